@@ -1,0 +1,2 @@
+//! Verifies a district of parks and publishes its totals.
+#![cfg_attr(test, allow(clippy::unwrap_used))]
