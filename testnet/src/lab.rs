@@ -3,6 +3,7 @@
 pub mod bench;
 pub mod chaos;
 pub(crate) mod commands;
+pub(crate) mod district;
 pub mod doctor;
 pub mod load;
 mod measure;

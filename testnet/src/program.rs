@@ -10,6 +10,7 @@ use clap::{Parser, Subcommand};
 use crate::demo::commands as demo;
 use crate::harness::command::Failure;
 use crate::lab::commands as lab;
+use crate::lab::district;
 
 /// Simulate, test and benchmark a Wattle park on one machine.
 #[derive(Debug, Parser)]
@@ -26,6 +27,8 @@ enum Command {
     Run(demo::RunArgs),
     /// Bill a park for three months and compare the bills with an independent calculation
     Billing(demo::billing::BillingArgs),
+    /// Build a district of parks with planted faults, and check what the regulator finds
+    District(district::Settings),
     /// Measure how many signed events a local cluster commits per second
     Load(lab::LoadArgs),
     /// Inject node, network and disk faults under load, and check consistency
@@ -64,6 +67,7 @@ pub fn main(version: &'static str) -> ExitCode {
     let result = match args.command {
         Command::Run(args) => demo::run::run(&args),
         Command::Billing(args) => demo::billing::run(&args),
+        Command::District(args) => district::run(&args),
         Command::Load(args) => lab::load::run(&args),
         Command::Chaos(args) => lab::chaos::run(&args),
         Command::Replay(args) => demo::replay::run(&args),

@@ -1,7 +1,7 @@
 //! Failures, directories and arguments that all commands share.
 
 use std::path::{Path, PathBuf};
-use std::{fs, io};
+use std::{env, fs, io};
 
 use anyhow::Context;
 
@@ -43,6 +43,16 @@ pub(crate) fn usage(error: impl Into<anyhow::Error>) -> Failure {
 /// This binary, which also serves as node, gateway and verifier.
 pub(crate) fn this_program() -> anyhow::Result<PathBuf> {
     std::env::current_exe().context("cannot find the path of this binary")
+}
+
+/// The directory of `wattle`: next to this binary, or else on the search path.
+pub(crate) fn client_directory(program: &Path) -> anyhow::Result<PathBuf> {
+    let path = env::var_os("PATH").unwrap_or_default();
+    let own = program.parent().map(Path::to_path_buf);
+    let mut directories = own.into_iter().chain(env::split_paths(&path));
+    directories
+        .find(|directory| directory.join("wattle").is_file())
+        .context("wattle was not found; install its package, or run `cargo build --bin wattle`")
 }
 
 /// A folder of its own for each run.

@@ -63,7 +63,7 @@ pub enum RecordError {
 type Sink<'a, E> = dyn FnMut(&Ledger, Vec<Vec<u8>>) -> Result<(), E> + 'a;
 
 /// A ledger that one node leads alone.
-struct Recorder<'a, E> {
+pub(crate) struct Recorder<'a, E> {
     keyring: &'a Keyring,
     ledger: Ledger,
     sink: &'a mut Sink<'a, E>,
@@ -121,34 +121,24 @@ pub(crate) fn run<E: From<RecordError>>(
     sink: &mut Sink<'_, E>,
 ) -> Result<(Genesis, Timestamp), E> {
     let script = Script::new(profile, prices, keyring).with_lists(lists);
-    let genesis = script.genesis(vec![keyring.node_record(NODE, BuildingId(1))]);
-    let genesis = genesis.map_err(RecordError::from)?;
-    // The recorder makes every signature itself.
-    let ledger = Ledger::with_signatures(&genesis, SignatureCheck::AlreadyVerified);
-    sink(&ledger, vec![genesis.leaf()])?;
-    let setup = script.setup();
-    let mut recorder = Recorder {
-        keyring,
-        ledger,
-        sink,
-        leader: keyring.node_key(NODE, NodeKey::Batch),
-        authors: Map::new(),
-        is_sealed: false,
-        open: Vec::new(),
-        now: setup.first().map_or(script.end(), |step| step.at),
-    };
+    let mut recorder = Recorder::new(&script, keyring, sink)?;
     let days = script.timeline().flat_map(|(_, steps)| steps);
-    for step in setup.into_iter().chain(days) {
+    for step in script.setup().into_iter().chain(days) {
         recorder.advance_to(step.at)?;
         recorder.sign(&step.signer, step.action)?;
     }
     recorder.advance_to(script.end())?;
     assert!(recorder.is_sealed, "a settled day ends with a seal");
-    Ok((genesis, recorder.now))
+    Ok((recorder.ledger.genesis().clone(), recorder.now))
 }
 
 /// A checkpoint with the signatures of the one node.
-fn signed(keyring: &Keyring, genesis: &Genesis, log: &TileBuilder, at: Timestamp) -> String {
+pub(crate) fn signed(
+    keyring: &Keyring,
+    genesis: &Genesis,
+    log: &TileBuilder,
+    at: Timestamp,
+) -> String {
     let checkpoint = Checkpoint::new(genesis.origin(), log.size(), log.root())
         .expect("a genesis's origin is a name");
     let mut note = checkpoint.to_note();
@@ -243,8 +233,35 @@ impl Recording {
     }
 }
 
-impl<E: From<RecordError>> Recorder<'_, E> {
-    fn sign(&mut self, signer: &Signer, action: Action) -> Result<(), E> {
+impl<'a, E: From<RecordError>> Recorder<'a, E> {
+    /// Founds the script's park, at the time of its first step.
+    pub(crate) fn new(
+        script: &Script<'_>,
+        keyring: &'a Keyring,
+        sink: &'a mut Sink<'a, E>,
+    ) -> Result<Self, E> {
+        let genesis = script.genesis(vec![keyring.node_record(NODE, BuildingId(1))]);
+        let genesis = genesis.map_err(RecordError::from)?;
+        // The recorder makes every signature itself.
+        let ledger = Ledger::with_signatures(&genesis, SignatureCheck::AlreadyVerified);
+        sink(&ledger, vec![genesis.leaf()])?;
+        Ok(Self {
+            keyring,
+            ledger,
+            sink,
+            leader: keyring.node_key(NODE, NodeKey::Batch),
+            authors: Map::new(),
+            is_sealed: false,
+            open: Vec::new(),
+            now: script.setup().first().map_or(script.end(), |step| step.at),
+        })
+    }
+
+    pub(crate) fn ledger(&self) -> &Ledger {
+        &self.ledger
+    }
+
+    pub(crate) fn sign(&mut self, signer: &Signer, action: Action) -> Result<(), E> {
         let new = || Author::new(self.ledger.genesis().park(), self.keyring.key(signer), 1);
         let author = self.authors.entry(signer.clone()).or_insert_with(new);
         let event = author.sign(action, self.now);
@@ -258,7 +275,7 @@ impl<E: From<RecordError>> Recorder<'_, E> {
     }
 
     /// Lets park time pass, with a batch whenever something is due.
-    fn advance_to(&mut self, time: Timestamp) -> Result<(), E> {
+    pub(crate) fn advance_to(&mut self, time: Timestamp) -> Result<(), E> {
         if time <= self.now {
             return Ok(());
         }
@@ -304,12 +321,12 @@ impl<E: From<RecordError>> Recorder<'_, E> {
     }
 }
 
-fn write_tiles(export: &Path, files: Vec<TileFile>) -> Result<(), RecordError> {
+pub(crate) fn write_tiles(export: &Path, files: Vec<TileFile>) -> Result<(), RecordError> {
     let mut files = files.iter();
     files.try_for_each(|file| write(&export.join(file.path.to_string()), &file.bytes))
 }
 
-fn write(path: &Path, bytes: &[u8]) -> Result<(), RecordError> {
+pub(crate) fn write(path: &Path, bytes: &[u8]) -> Result<(), RecordError> {
     let failed = |source| RecordError::Write {
         path: path.to_owned(),
         source,

@@ -1,6 +1,7 @@
 //! CPU time, memory and statistics for benchmarks.
 
 use std::hint::black_box;
+use std::path::Path;
 
 use rustix::time::{ClockId, clock_gettime};
 
@@ -61,6 +62,14 @@ pub(crate) fn rounded(value: f64, decimals: i32) -> f64 {
 /// This process's peak memory, or 0 if the system does not report it.
 pub(crate) fn peak_memory_kb() -> u64 {
     crate::harness::park::status_kb(std::process::id(), "VmHWM:").unwrap_or(0)
+}
+
+/// The size of a file, or of all files below a directory.
+pub(crate) fn bytes_in(path: &Path) -> std::io::Result<u64> {
+    match path.is_dir() {
+        true => path.read_dir()?.map(|entry| bytes_in(&entry?.path())).sum(),
+        false => Ok(path.metadata()?.len()),
+    }
 }
 
 #[cfg(test)]

@@ -2,15 +2,15 @@
 //!
 //! The park is written in Python, so that its bills are calculated without any Wattle code.
 
+use std::fs;
 use std::os::unix::process::CommandExt;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::Command;
-use std::{env, fs};
 
 use anyhow::{Context, anyhow};
 use clap::Args;
 
-use crate::harness::command::{Failure, check_out, this_program, usage};
+use crate::harness::command::{Failure, check_out, client_directory, this_program, usage};
 
 macro_rules! scripts {
     ($($name:literal),*) => {
@@ -72,14 +72,4 @@ pub(crate) fn run(args: &BillingArgs) -> Result<(), Failure> {
         .env("WATTLE_TESTNET", program)
         .exec();
     Err(anyhow!(error).context("cannot start python3").into())
-}
-
-/// The directory of `wattle`: next to this binary, or else on the search path.
-fn client_directory(program: &Path) -> anyhow::Result<PathBuf> {
-    let path = env::var_os("PATH").unwrap_or_default();
-    let own = program.parent().map(Path::to_path_buf);
-    let mut directories = own.into_iter().chain(env::split_paths(&path));
-    directories
-        .find(|directory| directory.join("wattle").is_file())
-        .context("wattle was not found; install its package, or run `cargo build --bin wattle`")
 }

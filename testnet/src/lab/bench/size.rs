@@ -26,6 +26,7 @@ use crate::harness::profile::ParkProfile;
 use crate::harness::replay::ParkPrices;
 use crate::harness::script::{Script, participant_id};
 use crate::harness::{datasets, drive};
+use crate::lab::measure::bytes_in;
 use traffic::Traffic;
 use wattle_defaults::park::UTC_OFFSET_MINUTES as OFFSET;
 
@@ -323,11 +324,4 @@ impl Run<'_> {
 
 fn megabytes(kb: Option<u64>) -> anyhow::Result<u64> {
     Ok(kb.context("cannot read the node's memory use")? / 1_024)
-}
-
-fn bytes_in(path: &Path) -> std::io::Result<u64> {
-    match path.is_dir() {
-        true => path.read_dir()?.map(|entry| bytes_in(&entry?.path())).sum(),
-        false => Ok(path.metadata()?.len()),
-    }
 }
