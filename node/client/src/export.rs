@@ -6,11 +6,13 @@
 //! (`wattle_verify`): this only copies. An earlier export in the directory is extended.
 
 mod earlier;
+mod older;
+mod origin;
 mod plain;
 
 pub use earlier::revert;
+pub use origin::{Origin, Sink};
 pub use plain::Plain;
-mod older;
 
 use crate::client::{Client, ClientError};
 use crate::durable;
@@ -32,7 +34,7 @@ const PAUSE: Duration = Duration::from_secs(1);
 pub struct Exported {
     /// The checkpoint that the copy ends with; its signatures are not checked yet.
     pub checkpoint: Checkpoint,
-    /// Files in the copy, the checkpoint included.
+    /// Files in the copy, the checkpoint included. [`Origin`] counts only the new part.
     pub files: u64,
     /// Their bytes.
     pub bytes: u64,
@@ -124,12 +126,9 @@ pub fn export_of(
     client: &Client,
     note: &str,
     folder: &Path,
-    mut progress: impl FnMut(u64, u64),
+    progress: impl FnMut(u64, u64),
 ) -> Result<Exported, ExportError> {
-    let read = |path: &TilePath| fetch(&path.to_string(), patiently(|| client.tile(path)));
-    let mut exported = copy_all(note, &read, folder, &mut progress)?;
-    exported.files += older::copy(client, folder, exported.checkpoint.size())?;
-    Ok(exported)
+    copy(Origin::Node(client), note, folder, Older::Repair, progress)
 }
 
 /// The same from a log's files as they lie in a folder, be it a node's while it writes, or behind
@@ -140,26 +139,40 @@ pub fn export_of(
 pub fn export_plain(
     plain: &Plain,
     folder: &Path,
-    mut progress: impl FnMut(u64, u64),
+    progress: impl FnMut(u64, u64),
 ) -> Result<Exported, ExportError> {
     let note = plain.checkpoint()?;
-    let mut exported = copy_all(&note, &|path| plain.tile(path), folder, &mut progress)?;
-    if let Plain::Folder(origin) = plain {
-        exported.files += older::copy_from(origin, folder, exported.checkpoint.size())?;
-    }
-    Ok(exported)
+    copy(Origin::Plain(plain), &note, folder, Older::Repair, progress)
 }
 
 /// Reads a file of the log.
 type ReadTile<'a> = dyn Fn(&TilePath) -> Result<Vec<u8>, ExportError> + 'a;
 
-fn copy_all(
+/// What an extension does about the files of the earlier export.
+#[derive(Clone, Copy)]
+enum Older {
+    /// Looks for each of them, and fetches those that are missing.
+    Repair,
+    /// Leaves them alone.
+    Skip,
+}
+
+/// The tiles and bundles of a log of `size` entries that a reader of the first `after` needs.
+fn files_after(after: u64, size: u64) -> Vec<TilePath> {
+    files_of(size)
+        .filter(|path| !path.is_full() || path.leaves().end > after)
+        .collect()
+}
+
+fn copy(
+    origin: Origin<'_>,
     note: &str,
-    read: &ReadTile<'_>,
     folder: &Path,
-    progress: &mut dyn FnMut(u64, u64),
+    older: Older,
+    mut progress: impl FnMut(u64, u64),
 ) -> Result<Exported, ExportError> {
-    let earlier = earlier::find(folder, &parse(note)?, read)?;
+    let read = |path: &TilePath| origin.tile(path);
+    let earlier = earlier::find(folder, &parse(note)?, &read)?;
     let previous = earlier.as_ref().map_or(0, |(_, size)| *size);
     // A lagging node never shortens an export.
     let note = match &earlier {
@@ -167,7 +180,10 @@ fn copy_all(
         _ => note,
     };
     let checkpoint = parse(note)?;
-    let files: Vec<TilePath> = files_of(checkpoint.size()).collect();
+    let files = match older {
+        Older::Repair => files_after(0, checkpoint.size()),
+        Older::Skip => files_after(previous, checkpoint.size()),
+    };
     let total = files.len() as u64 + 1;
     let (mut bytes, mut transferred) = (note.len() as u64, 0);
     for (done, path) in files.iter().enumerate() {
@@ -185,6 +201,17 @@ fn copy_all(
         bytes += content.len() as u64;
         transferred += content.len() as u64;
     }
+    let local = Plain::Folder(folder.to_owned());
+    let either = |path: &TilePath| local.tile(path).or_else(|_| read(path));
+    let mut scan = older::Scan::new(previous, checkpoint.size(), &either);
+    let is_new = |path: &&TilePath| path.leaves().end > previous;
+    for path in files.iter().filter(is_new) {
+        scan.file(
+            path,
+            &fs::read(folder.join(path.to_string())).unwrap_or_default(),
+        );
+    }
+    let notes = scan.copy(origin, &mut |path, note| write(&folder.join(path), note))?;
     if let Some((kept, size)) = earlier
         .as_ref()
         .filter(|(_, size)| *size < checkpoint.size())
@@ -199,7 +226,7 @@ fn copy_all(
     progress(total, total);
     Ok(Exported {
         checkpoint,
-        files: total,
+        files: total + notes,
         bytes,
         previous,
         transferred,

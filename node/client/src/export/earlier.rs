@@ -62,20 +62,28 @@ pub(super) fn find(
         true => (&kept, offered, remote),
         false => (offered, &kept, &local),
     };
-    let diverged = ExportError::Diverged { size: kept.size() };
+    match is_consistent(old, new, read)? {
+        true => Ok(Some((note, kept.size()))),
+        false => Err(ExportError::Diverged { size: kept.size() }),
+    }
+}
+
+/// Whether the tiles of `new` prove that it continues `old`.
+pub(super) fn is_consistent(
+    old: &Checkpoint,
+    new: &Checkpoint,
+    read: &ReadTile<'_>,
+) -> Result<bool, ExportError> {
     match prove_consistency(
         &mut TileHashes::new(new.size(), read),
         old.size(),
         new.size(),
     ) {
-        Ok(proof)
-            if verify_consistency(old.size(), old.root(), new.size(), new.root(), &proof)
-                .is_ok() =>
-        {
-            Ok(Some((note, kept.size())))
+        Ok(proof) => {
+            Ok(verify_consistency(old.size(), old.root(), new.size(), new.root(), &proof).is_ok())
         }
         Err(ProveError::Read(TileReadError::Read { error, .. })) => Err(error),
-        _ => Err(diverged),
+        Err(_) => Ok(false),
     }
 }
 

@@ -1,10 +1,8 @@
 //! Older checkpoints: from before the voters changed, for who has the policy of those who voted
 //! then, and from the ends of months, with which a month can be cut out.
 
-use super::{ExportError, write};
-use crate::client::{Client, ClientError};
-use std::fs;
-use std::path::Path;
+use super::{ExportError, Origin, ReadTile, Sink};
+use std::collections::BTreeSet;
 use wattle_formats::batch::SignedHeader;
 use wattle_formats::entry::Entry;
 use wattle_formats::genesis::Genesis;
@@ -31,82 +29,17 @@ const SEALS_OF_MONTH_MAX: usize = 8;
 /// Reasons for which checkpoints are asked for: 25 years have 600 ends of months.
 const REASONS_MAX: usize = 700;
 
-/// Fetches older checkpoints, as far as the node keeps them, into `checkpoints/`; their number.
-pub(super) fn copy(client: &Client, folder: &Path, size: u64) -> Result<u64, ExportError> {
-    let mut copied = 0;
-    for sizes in wanted(folder, size).into_iter().take(REASONS_MAX) {
-        if sizes
-            .first()
-            .is_some_and(|size| folder.join(format!("checkpoints/{size}")).exists())
-        {
-            copied += 1;
-            continue;
-        }
-        for size in sizes {
-            match client.checkpoint_of(size) {
-                Ok(note) => {
-                    let target = folder.join("checkpoints").join(size.to_string());
-                    write(&target, note.as_bytes())?;
-                    copied += 1;
-                    break;
-                }
-                Err(ClientError::Problem(problem)) if problem.status == 404 => {}
-                Err(source) => {
-                    let path = format!("checkpoint/{size}");
-                    return Err(ExportError::Fetch { path, source });
-                }
-            }
-        }
-    }
-    Ok(copied)
-}
-
-/// Copies the same checkpoints from another directory, and returns their number.
-pub(super) fn copy_from(origin: &Path, folder: &Path, size: u64) -> Result<u64, ExportError> {
-    let mut copied = 0;
-    for sizes in wanted(folder, size) {
-        let mut names = sizes.iter().map(|size| format!("checkpoints/{size}"));
-        if let Some((note, name)) =
-            names.find_map(|name| Some((fs::read(origin.join(&name)).ok()?, name)))
-        {
-            write(&folder.join(name), &note)?;
-            copied += 1;
-        }
-    }
-    Ok(copied)
-}
-
-/// The sizes to ask for, those of one reason together and the best first: of seals before the
-/// voters changed, and of seals after a month was complete. What cannot be read is passed over: it
-/// is for the verifier to say so.
-fn wanted(folder: &Path, size: u64) -> Vec<Vec<u64>> {
-    let width = u64::from(TILE_WIDTH);
-    let mut scan = Scan::default();
-    for number in 0..size.div_ceil(width) {
-        let wanted = (size - number * width).min(width);
-        let bundle = u16::try_from(wanted)
-            .ok()
-            .and_then(|wanted| TilePath::new(TileKind::Entries, number, wanted).ok())
-            .and_then(|path| Some((fs::read(folder.join(path.to_string())).ok()?, path.width())));
-        let Some((bytes, width_read)) = bundle else {
-            continue;
-        };
-        let leaves = parse_bundle(&bytes, width_read).unwrap_or_default();
-        for (index, leaf) in (number * width..).zip(leaves) {
-            scan.leaf(index, leaf);
-        }
-    }
-    scan.changes.into_iter().chain(scan.months).collect()
-}
-
 fn closes_a_month(leaf: &[u8]) -> bool {
     let fact = leaf.get(FACT_AT..).unwrap_or_default();
     leaf.starts_with(&OF_THE_PARK) && fact.starts_with(&MONTH_CLOSED)
 }
 
-/// What was seen of the leaves.
+/// Finds the sizes to ask for, grouped by reason with the best first: seals before the voters
+/// changed, and seals after a month was complete. Unreadable entries are left to the verifier.
 #[derive(Default)]
-struct Scan {
+pub(super) struct Scan {
+    /// The number of entries that an earlier export covered.
+    after: u64,
     /// The last seals.
     seals: Vec<u64>,
     changes: Vec<Vec<u64>>,
@@ -117,6 +50,59 @@ struct Scan {
 }
 
 impl Scan {
+    /// Prepares to scan what follows `after` entries. The genesis tells when months end.
+    pub(super) fn new(after: u64, size: u64, read: &ReadTile<'_>) -> Scan {
+        let mut scan = Scan {
+            after,
+            ..Scan::default()
+        };
+        if (1..size).contains(&after) {
+            scan.seals.push(after);
+            let width = u16::try_from(size).map_or(TILE_WIDTH, |size| size.min(TILE_WIDTH));
+            let path = TilePath::new(TileKind::Entries, 0, width).ok();
+            let bundle = path.and_then(|path| read(&path).ok()).unwrap_or_default();
+            if let Some(genesis) = parse_bundle(&bundle, width).unwrap_or_default().first() {
+                scan.leaf(0, genesis);
+            }
+        }
+        scan
+    }
+
+    /// Takes the next file. Bundles must come in order.
+    pub(super) fn file(&mut self, path: &TilePath, bytes: &[u8]) {
+        if path.kind() == TileKind::Entries {
+            let leaves = parse_bundle(bytes, path.width()).unwrap_or_default();
+            for (index, leaf) in path.leaves().zip(leaves) {
+                self.leaf(index, leaf);
+            }
+        }
+    }
+
+    /// Copies the checkpoints that the origin still has, and returns their number.
+    pub(super) fn copy(self, origin: Origin<'_>, sink: &mut Sink<'_>) -> Result<u64, ExportError> {
+        let reasons = self
+            .changes
+            .into_iter()
+            .chain(self.months)
+            .take(REASONS_MAX);
+        let listed = origin
+            .listed()
+            .into_iter()
+            .filter(|size| *size >= self.after);
+        let mut copied = BTreeSet::new();
+        for sizes in reasons.chain(listed.map(|size| vec![size])) {
+            for size in sizes {
+                if let Some(note) = origin.checkpoint_of(size)? {
+                    if copied.insert(size) {
+                        sink(&format!("checkpoints/{size}"), &note)?;
+                    }
+                    break;
+                }
+            }
+        }
+        Ok(copied.len() as u64)
+    }
+
     fn leaf(&mut self, index: u64, leaf: &[u8]) {
         if leaf.starts_with(&SEAL) {
             self.seals.push(index + 1);
@@ -144,7 +130,7 @@ impl Scan {
             // The final run of a month takes its time.
             self.months.push(Vec::new());
         } else if leaf.starts_with(&BATCH) {
-            self.batch(leaf);
+            self.batch(index, leaf);
         } else if index == 0
             && let Ok(Entry::Genesis(signed)) = Entry::decode(leaf)
             && let Ok(genesis) = Genesis::parse(&signed)
@@ -154,7 +140,7 @@ impl Scan {
     }
 
     /// Begins another list of seals where a month was completed since the batch before.
-    fn batch(&mut self, leaf: &[u8]) {
+    fn batch(&mut self, index: u64, leaf: &[u8]) {
         let Ok(Entry::Batch { header, .. }) = Entry::decode(leaf) else {
             return;
         };
@@ -163,7 +149,12 @@ impl Scan {
         };
         let (now, offset) = (header.body().time, self.utc_offset_minutes);
         let completed = DeliveryInterval::month_completed_by(now, offset);
-        if self.completed.is_some_and(|before| before != completed) {
+        // The month may have ended just before the first new batch.
+        let follows_unseen = (1..=index).contains(&self.after);
+        if self
+            .completed
+            .map_or(follows_unseen, |before| before != completed)
+        {
             self.months.push(Vec::new());
         }
         self.completed = Some(completed);
