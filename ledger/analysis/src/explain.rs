@@ -15,7 +15,7 @@ use gather::Gathered;
 use serde::Serialize;
 use thiserror::Error;
 use wattle_formats::derived::{Run, Standing, TradeRole};
-use wattle_formats::export::{Entries, EntriesError, Source};
+use wattle_formats::export::{Entries, EntriesError, Source, is_cut};
 use wattle_formats::hash::Hash;
 use wattle_formats::keys::PublicKey;
 use wattle_formats::registration::{MeterId, MeterKind, ParticipantId, Ratio, TariffId};
@@ -27,6 +27,7 @@ use wattle_market::settlement::{
 };
 use wattle_market::spot::SpotFormula;
 use wattle_market::units::{Money, Price, WattHours};
+use wattle_state::ledger::Ledger;
 
 /// All that one amount follows from. Energies in Wh, prices in micro-yuan per kWh, money in
 /// nano-yuan, entries by their index in the log.
@@ -554,8 +555,27 @@ pub fn explain(
     point: PointId,
     interval: DeliveryInterval,
 ) -> Result<Explanation, ExplainError> {
-    let entries = Entries::open(source)?;
-    let checkpoint = entries.checkpoint().clone();
-    let gathered = Gathered::read_from(source, point, interval)?;
-    amounts::explanation(&checkpoint, gathered)
+    explain_from(source, point, interval, &mut None)
+}
+
+/// Like [`explain`], with a `shortcut`: the caller's own state of this log, up to which entries are
+/// scanned instead of replayed. It is ignored if it is past the interval's gate closure, and is
+/// replaced by a state from about a day before the interval.
+///
+/// # Errors
+/// [`ExplainError`].
+pub fn explain_from(
+    source: &dyn Source,
+    point: PointId,
+    interval: DeliveryInterval,
+    shortcut: &mut Option<Ledger>,
+) -> Result<Explanation, ExplainError> {
+    let checkpoint = Entries::open_partial(source)?.checkpoint().clone();
+    match Gathered::read_from(source, point, interval, shortcut) {
+        // A reading that the amount depends on precedes the cut.
+        Err(ExplainError::Malformed(_)) if is_cut(source).unwrap_or(false) => {
+            Err(EntriesError::Cut.into())
+        }
+        gathered => amounts::explanation(&checkpoint, gathered?),
+    }
 }

@@ -8,17 +8,19 @@ mod orders;
 use crate::explain::signed::{Pinned, Signed};
 use crate::explain::{Auction, Continuous, Delivery, ExplainError, Issued, MeterUsed, OrderUsed};
 use crate::intervals::{AdjustedInterval, IntervalLeaves, SettledInterval, SettledIntervals};
+use crate::opening::Opening;
 use std::iter::Peekable;
 use wattle_formats::derived::{BillingFact, Fact, Run, Standing};
 use wattle_formats::entry::Entry;
 use wattle_formats::event::{OrderId, SignedEvent};
-use wattle_formats::export::{Entries, EntriesError, IndexedEntry, Source, genesis};
+use wattle_formats::export::{EntriesError, IndexedEntry, Source};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::settlement::MeteredEnergy;
 use wattle_ordered::Map;
 use wattle_state::State;
 use wattle_state::ledger::{Ledger, SignatureCheck};
+use wattle_verify::recovery::contains;
 
 /// The point's energy, and what of it comes from which meter, as one run saw them.
 pub(super) type Seen = (MeteredEnergy, Vec<MeterUsed>);
@@ -81,13 +83,31 @@ impl Gathered {
         source: &dyn Source,
         of: PointId,
         interval: DeliveryInterval,
+        shortcut: &mut Option<Ledger>,
     ) -> Result<Gathered, ExplainError> {
-        let genesis = genesis(source)?;
+        let opening = Opening::read(source)?;
+        if interval < opening.complete_from().orders {
+            return Err(EntriesError::Cut.into());
+        }
+        let mut entries = opening.entries()?.peekable();
+        let signed = Signed::new(of, interval, &opening.ledger);
+        let is_usable = |ledger: &Ledger| {
+            ledger.state().clock().next_gate <= interval
+                && ledger.size() > opening.ledger.size()
+                && contains(source, &ledger.checkpoint())
+        };
+        let ledger = match shortcut.take().filter(is_usable) {
+            Some(ledger) => ledger,
+            None if opening.ledger.size() > 1 => opening.ledger,
+            None => {
+                Ledger::with_signatures(opening.ledger.genesis(), SignatureCheck::AlreadyVerified)
+            }
+        };
         let mut gathered = Gathered {
             of,
             interval,
-            ledger: Ledger::with_signatures(&genesis, SignatureCheck::AlreadyVerified),
-            signed: Signed::new(of, interval),
+            ledger,
+            signed,
             pinned: None,
             auction: None,
             continuous: None,
@@ -101,9 +121,17 @@ impl Gathered {
             issued: None,
             deliveries: Map::new(),
         };
-        let mut entries = Entries::open(source)?.skip(1).peekable();
         while !gathered.is_over() && entries.peek().is_some() {
-            gathered.batch(&next_batch(&mut entries)?)?;
+            let batch = next_batch(&mut entries)?;
+            if batch[0].index < gathered.ledger.size() {
+                gathered.scan(&batch)?;
+                continue;
+            }
+            let gate = gathered.state().clock().next_gate;
+            if shortcut.is_none() && gate.plus(DeliveryInterval::PER_DAY) > interval {
+                *shortcut = Some(gathered.ledger.clone());
+            }
+            gathered.batch(&batch)?;
         }
         Ok(gathered)
     }
@@ -166,6 +194,11 @@ impl Gathered {
             .ledger
             .replay_entries(batch.iter().map(|leaf| &leaf.entry));
         replayed.map_err(|_| ExplainError::Malformed(first))?;
+        self.scan(batch)
+    }
+
+    /// Notes the relevant entries of a batch that the ledger already contains.
+    fn scan(&mut self, batch: &[IndexedEntry]) -> Result<(), ExplainError> {
         for leaf in batch {
             match &leaf.entry {
                 Entry::Event { signed, outcome } => {

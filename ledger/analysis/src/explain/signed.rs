@@ -10,6 +10,7 @@ use wattle_market::settlement::{ParkTerms, PointTerms};
 use wattle_market::units::{Price, WattHours};
 use wattle_ordered::Map;
 use wattle_state::State;
+use wattle_state::ledger::Ledger;
 use wattle_state::readings::registers::{Break, Read};
 
 /// What a gate pins for the point, and the entries that set it.
@@ -39,6 +40,8 @@ pub(super) struct MarketEntries {
 pub(super) struct Signed {
     of: PointId,
     interval: DeliveryInterval,
+    /// The genesis or a cut's opening seal, which stands for everything that precedes the export.
+    opening: u64,
     meters: Map<MeterId, u64>,
     /// The registers next to the interval's end: of each meter the last one before it, and the
     /// first one from there on.
@@ -54,11 +57,17 @@ pub(super) struct Signed {
 }
 
 impl Signed {
-    pub(super) fn new(of: PointId, interval: DeliveryInterval) -> Signed {
+    pub(super) fn new(of: PointId, interval: DeliveryInterval, ledger: &Ledger) -> Signed {
+        let (registry, opening) = (&ledger.state().registry, ledger.size() - 1);
         Signed {
             of,
             interval,
-            meters: Map::new(),
+            opening,
+            meters: registry
+                .meters()
+                .iter()
+                .map(|(id, _)| (*id, opening))
+                .collect(),
             registers: Map::new(),
             restarts: Map::new(),
             tariffs: Map::new(),
@@ -66,8 +75,8 @@ impl Signed {
             spot_terms: Map::new(),
             spot_estimate: None,
             spot_price: None,
-            instruction: None,
-            schedule: None,
+            instruction: registry.instructions().contains(&of).then_some(opening),
+            schedule: Some(opening),
         }
     }
 
@@ -87,9 +96,8 @@ impl Signed {
                 .unwrap_or_else(|| state.default_terms(point, self.interval)),
             park: state.registry.terms_at(self.interval),
             tariff,
-            // What no event has set stands in the genesis.
-            tariff_entry: tariff_entry.map_or(0, |(_, entry)| *entry),
-            park_entry: park_entry.map_or(0, |(_, entry)| *entry),
+            tariff_entry: tariff_entry.map_or(self.opening, |(_, entry)| *entry),
+            park_entry: park_entry.map_or(self.opening, |(_, entry)| *entry),
             instruction_entry: self.instruction,
             schedule_entry: self.schedule.filter(|_| is_scheduled),
             market: state
@@ -118,7 +126,7 @@ impl Signed {
     fn market_entries(&self, price: Option<u64>) -> MarketEntries {
         let formulas = self.spot_terms.range(..=self.interval).next_back();
         MarketEntries {
-            formulas: formulas.map_or(0, |(_, entry)| *entry),
+            formulas: formulas.map_or(self.opening, |(_, entry)| *entry),
             price,
         }
     }
