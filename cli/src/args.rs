@@ -20,8 +20,7 @@ mod park;
 mod reading;
 mod receipt;
 pub(crate) mod recovery;
-// The reference lists the formats of a build with all features.
-#[cfg(all(test, feature = "parquet"))]
+#[cfg(test)]
 mod reference;
 mod regulator;
 mod rules;

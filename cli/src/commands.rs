@@ -125,7 +125,14 @@ pub(crate) fn run(
             out,
             from,
             witnessed,
-        }) => log_export::run(out, from.as_deref(), *witnessed, settings, output),
+            since,
+        }) => log_export::run(
+            (out, since.as_deref()),
+            from.as_deref(),
+            *witnessed,
+            settings,
+            output,
+        ),
         Command::Log(LogCommand::Verifier { out }) => log_verifier::run(out, output),
         Command::Verify(args) | Command::Log(LogCommand::Verify(args)) => {
             log_verify::run(args, output)

@@ -3,16 +3,15 @@
 use tr::tr;
 use wattle_analysis::opening::Opening;
 use wattle_analysis::what_if::Period;
-use wattle_formats::export;
 use wattle_formats::genesis::Genesis;
 use wattle_formats::hash::{Hash, sha256};
 use wattle_market::interval::{DeliveryInterval, LocalMonth, LocalQuarter};
+use wattle_region::archive::Files;
+use wattle_verdict::reports::Basis;
 use wattle_verdict::reports::factors::FactorSet;
-pub(crate) use wattle_verdict::reports::not_verified;
-use wattle_verdict::reports::{About, Basis};
+pub(crate) use wattle_verdict::reports::{OPEN_END, not_verified};
 use wattle_verify::Verified;
 use wattle_verify::coverage::CompleteFrom;
-use wattle_verify::directory::Directory;
 use wattle_verify::view::is_view;
 use wattle_words::moment::{of_month, plain_text};
 
@@ -23,9 +22,6 @@ use crate::{folder, verified};
 
 /// The first and last interval of a period.
 type Range = (DeliveryInterval, DeliveryInterval);
-
-/// The end of a period for which no end was requested.
-pub(crate) const OPEN_END: DeliveryInterval = DeliveryInterval(u64::MAX);
 
 /// States whether an export was verified.
 pub(crate) fn worth(is_verified: bool) -> String {
@@ -65,10 +61,12 @@ pub(crate) fn of_year(year: u32, offset: i16) -> Result<Range, Failure> {
 /// A full or cut export.
 #[derive(Debug)]
 pub(crate) struct Export {
-    pub(crate) directory: Directory,
+    pub(crate) directory: Files,
     pub(crate) genesis: Genesis,
     pub(crate) is_verified: bool,
     pub(crate) complete_from: CompleteFrom,
+    /// The last entry before a cut.
+    pub(crate) opening_seal: Option<u64>,
     /// The hash of the policy, and the result of verifying with it.
     verified: Option<(Hash, Verified)>,
 }
@@ -98,6 +96,7 @@ impl Export {
         Ok(Export {
             genesis: opening.ledger.genesis().clone(),
             complete_from: opening.complete_from(),
+            opening_seal: Some(opening.ledger.size() - 1).filter(|seal| *seal > 0),
             is_verified: verified.is_some(),
             directory,
             verified,
@@ -105,28 +104,12 @@ impl Export {
     }
 
     /// What a report on this period is based on.
-    pub(crate) fn basis(&self, (from, to): Range) -> Result<Basis, Failure> {
-        let (_, checkpoint) = export::checkpoint(&self.directory)
-            .map_err(|what| Failure::new(Exit::Failure, what, tr!("download the export again")))?;
-        let mut coverage = Opening::read(&self.directory)?.coverage((from, to))?;
-        let result = self.verified.as_ref().map(|(_, result)| result);
-        if let Some(state) = result.and_then(|result| Some(result.ledger.as_ref()?.state())) {
-            coverage.conclude(state, to == OPEN_END || to < state.clock().next_settlement);
-        }
-        let about = About {
-            park: self.genesis.body().name.clone(),
-            log: checkpoint.origin().to_owned(),
-            size: checkpoint.size(),
-            root: *checkpoint.root(),
-            policy: self.verified.as_ref().map(|(policy, _)| *policy),
-            unchecked: result.map_or(checkpoint.size(), |result| result.report.unchecked),
-        };
-        Ok(Basis {
-            verified: self.is_verified,
-            about,
-            coverage,
-            offset: self.offset(),
-        })
+    pub(crate) fn basis(&self, period: Range) -> Result<Basis, Failure> {
+        let verified = self
+            .verified
+            .as_ref()
+            .map(|(policy, result)| (*policy, result));
+        Ok(Basis::read(&self.directory, period, verified)?)
     }
 
     /// The start of a report that needs the data which is `complete` from some interval on.

@@ -277,7 +277,11 @@ impl From<OutboxError> for Failure {
 
 impl From<ExportError> for Failure {
     fn from(error: ExportError) -> Failure {
-        let told = Failure::of(Exit::Failure, &error, tr!("try again, or use another node"));
+        let exit = match error {
+            ExportError::Diverged { .. } => Exit::Verification,
+            _ => Exit::Failure,
+        };
+        let told = Failure::of(exit, &error, tr!("try again, or use another node"));
         let ExportError::Fetch { source, path } = error else {
             return told;
         };

@@ -19,6 +19,16 @@ pub(crate) fn create(path: &Path) -> Result<(), Failure> {
         .map_err(|error| Failure::file("create the directory", path, &error))
 }
 
+/// Creates a file that only its owner can read, and the directories above it.
+pub(crate) fn create_private(path: &Path) -> io::Result<fs::File> {
+    path.parent().map_or(Ok(()), fs::create_dir_all)?;
+    OpenOptions::new()
+        .write(true)
+        .create_new(true)
+        .mode(0o600)
+        .open(path)
+}
+
 /// Writes a file that must not exist yet, durably: a private one is the owner's alone.
 pub(crate) fn write_new(path: &Path, bytes: &[u8], is_private: bool) -> Result<(), Failure> {
     let mode = if is_private { 0o600 } else { 0o644 };

@@ -5,7 +5,7 @@ use wattle_formats::entry::Entry;
 use wattle_formats::export::{Entries, EntriesError, IndexedEntry};
 use wattle_formats::genesis::Genesis;
 use wattle_formats::view::Header;
-use wattle_verify::directory::Directory;
+use wattle_region::archive::Files;
 use wattle_verify::view::{ViewEntries, verify_view};
 
 use crate::args::LeavesArgs;
@@ -16,7 +16,7 @@ use crate::verified::{progress, read_policy, verdict};
 
 /// A folder whose leaves can be read.
 pub(crate) struct Leaves {
-    pub(crate) directory: Directory,
+    pub(crate) directory: Files,
     /// Whose view it is; none for a whole export.
     pub(crate) view: Option<Header>,
     /// The genesis it begins with.
@@ -71,14 +71,14 @@ impl Leaves {
 pub(crate) type All<'a> = Box<dyn Iterator<Item = Result<IndexedEntry, EntriesError>> + 'a>;
 
 /// All leaves of an export or a view, in order.
-pub(crate) fn all(directory: &Directory) -> Result<All<'_>, EntriesError> {
+pub(crate) fn all(directory: &Files) -> Result<All<'_>, EntriesError> {
     Ok(match ViewEntries::open(directory)? {
         Some(entries) => Box::new(entries),
         None => Box::new(Entries::open(directory)?),
     })
 }
 
-fn begin(directory: &Directory) -> Result<(Genesis, u64), EntriesError> {
+fn begin(directory: &Files) -> Result<(Genesis, u64), EntriesError> {
     let size = match ViewEntries::open(directory)? {
         Some(entries) => entries.checkpoint().size(),
         None => Entries::open(directory)?.checkpoint().size(),

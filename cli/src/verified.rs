@@ -1,5 +1,6 @@
 //! Verification for every command that reads an export, and the files that it trusts.
 
+pub(crate) mod shortcut;
 pub(crate) mod stocks;
 
 use std::fs::{self, OpenOptions};
@@ -8,27 +9,56 @@ use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 
 use tr::tr;
+use wattle_archive::ArchiveError;
 use wattle_formats::export::{Progress, checkpoint, is_cut};
 use wattle_formats::log::policy::Policy;
+use wattle_region::archive::Files;
 use wattle_verdict::verdict::{has_new_voters, status_text};
 use wattle_verify::claim::{Claim, Finding, Report, Status};
-use wattle_verify::directory::Directory;
 use wattle_verify::resume::{self, Reading, Resumed};
 use wattle_verify::{Options, Verified, content, verify_with};
 use wattle_words::language::translated;
 
 use crate::failure::{Exit, Failure};
-use crate::folder;
+use crate::{folder, increment};
 
 /// Bytes read at once.
 const PIECE_BYTES: usize = 64 * 1024;
 
-/// Opens an export after checking that none of the `trusted` files came with it.
+/// Whether a path is a directory or a ZIP file, rather than a checkpoint or another small file.
+pub(crate) fn is_export(path: &Path) -> bool {
+    let mut magic = [0; 4];
+    let mut read = || fs::File::open(path)?.read_exact(&mut magic);
+    path.is_dir() || path.is_file() && read().is_ok() && magic == *b"PK\x03\x04"
+}
+
+/// Opens an export that is not an increment.
 pub(crate) fn open<'a>(
     export: &Path,
     trusted: impl IntoIterator<Item = &'a PathBuf>,
-) -> Result<Directory, Failure> {
-    let root = fs::read_dir(export).and_then(|_| export.canonicalize());
+) -> Result<Files, Failure> {
+    let source = open_any(export, trusted)?;
+    increment::check_follows(&source, 0)?;
+    Ok(source)
+}
+
+/// Reads the `--resume` file, if there is one, and prepares `source` to be verified from there.
+pub(crate) fn resume(source: &mut Files, path: Option<&Path>) -> Result<Option<Resumed>, Failure> {
+    let resumed = path.map(read).transpose()?.flatten();
+    let known = resumed.as_ref().map_or(0, |kept| kept.ledger.size());
+    increment::check_follows(source, known)?;
+    if let Files::Directory(directory) = source {
+        directory.skip_listing_before(known);
+    }
+    Ok(resumed)
+}
+
+/// Opens a directory or ZIP file after checking that none of the `trusted` files came with it.
+pub(crate) fn open_any<'a>(
+    export: &Path,
+    trusted: impl IntoIterator<Item = &'a PathBuf>,
+) -> Result<Files, Failure> {
+    let root = export.canonicalize();
     let root = root.map_err(|error| Failure::file("read the export in", export, &error))?;
     for path in trusted {
         // Ancestors catch a link inside the export that leads out of it. A `..` leaves it openly.
@@ -57,28 +87,59 @@ pub(crate) fn open<'a>(
         }
         eprintln!("{what}");
     }
-    Ok(Directory::new(export))
+    Files::open(export).map_err(|error| {
+        let exit = match &error {
+            ArchiveError::Io(error) => return Failure::file("read the export in", export, error),
+            ArchiveError::NotZip | ArchiveError::Encrypted | ArchiveError::Method { .. } => {
+                Exit::Failure
+            }
+            _ => Exit::Verification,
+        };
+        let mut failure = Failure::of(exit, &error, "");
+        if let Failure::Told(told) = &mut failure {
+            told.chain
+                .insert(0, tr!("{} cannot be used", export.display()));
+        }
+        failure
+    })
 }
 
 /// Verifies a whole export before it is used. With a file of an earlier verification only what is
 /// new is replayed; what came before must still have the bytes that were verified then.
 pub(crate) fn whole(
-    directory: &Directory,
+    directory: &Files,
     policy: &Policy,
     resume: Option<&Path>,
 ) -> Result<Verified, Failure> {
-    let mut resumed = resume.map(read).transpose()?.flatten();
+    let resumed = resume.map(read).transpose()?.flatten();
+    let mut verified = starting_at(directory, policy, resumed, 0)?;
+    if let Some(path) = resume {
+        keep(path, &mut verified)?;
+    }
+    Ok(verified)
+}
+
+/// Verifies an export for a caller that reads only the entries from `first` onward.
+pub(crate) fn starting_at(
+    directory: &Files,
+    policy: &Policy,
+    mut resumed: Option<Resumed>,
+    first: u64,
+) -> Result<Verified, Failure> {
     let is_whole = !is_cut(directory).unwrap_or(true);
     // A verification that started from a cut never replayed the older entries that reports read.
-    let earlier = resumed.take_if(|kept| is_whole && kept.unchecked > 0);
+    let earlier = resumed.take_if(|kept| is_whole && kept.unchecked > first);
     let earlier = earlier.map(|kept| kept.ledger.checkpoint());
-    let is_resumed = is_whole && resumed.is_some();
+    let is_resumed = is_whole
+        && resumed
+            .as_ref()
+            .is_some_and(|kept| kept.ledger.size() > first);
     let options = Options {
         resumed,
         earlier: earlier.as_ref(),
         at: None,
     };
-    let mut verified = verify_with(directory, policy, options, &mut progress("verified"));
+    let verified = verify_with(directory, policy, options, &mut progress("verified"));
     if !verified.report.is_ok() {
         return Err(verdict(&verified.report));
     }
@@ -90,10 +151,8 @@ pub(crate) fn whole(
             Failure::new(Exit::Verification, what, tr!("download the export again"))
         })?;
         let mut hashed = progress("hashed");
-        content::check(directory, &checkpoint, &mut hashed).map_err(|error| copy(&error))?;
-    }
-    if let Some(path) = resume {
-        keep(path, &mut verified)?;
+        content::check_from(directory, &checkpoint, first, &mut hashed)
+            .map_err(|error| copy(&error))?;
     }
     Ok(verified)
 }

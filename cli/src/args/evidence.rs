@@ -37,7 +37,7 @@ pub(crate) enum EvidenceCommand {
     },
     /// Extract recorded evidence from an export or view for standalone verification
     Extract {
-        /// Directory of the export or view
+        /// Directory or ZIP file of the export or view
         #[arg(value_name = "DIR")]
         folder: PathBuf,
 
@@ -69,11 +69,11 @@ pub(crate) enum EvidenceCommand {
 /// `wattle log compare`.
 #[derive(Debug, ClapArgs)]
 pub(crate) struct CompareArgs {
-    /// First export directory or signed checkpoint
+    /// First export or signed checkpoint
     #[arg(value_name = "DIR|CHECKPOINT")]
     pub(crate) one: PathBuf,
 
-    /// Second export directory or signed checkpoint
+    /// Second export or signed checkpoint
     #[arg(value_name = "DIR|CHECKPOINT")]
     pub(crate) other: PathBuf,
 

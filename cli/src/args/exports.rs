@@ -7,8 +7,8 @@ use clap::{Args as ClapArgs, ValueEnum};
 /// An export or a view that is read offline.
 #[derive(Debug, Clone, ClapArgs)]
 pub(crate) struct LeavesArgs {
-    /// Directory created by `wattle log export` or `wattle log view`
-    #[arg(value_name = "DIR")]
+    /// Directory or ZIP file from `wattle log export` or `wattle log view`
+    #[arg(value_name = "EXPORT")]
     pub(crate) folder: PathBuf,
 
     /// Trust policy (C2SP tlog-policy) pinned when the park was initialized
@@ -35,8 +35,8 @@ pub(crate) struct ViewArgs {
     #[arg(long, value_name = "NAME")]
     pub(crate) participant: String,
 
-    /// Output directory; must not already exist
-    #[arg(long, value_name = "NEW_DIR")]
+    /// New output directory, or a ZIP file if the name ends in .zip
+    #[arg(long, value_name = "PATH")]
     pub(crate) out: PathBuf,
 }
 
@@ -46,8 +46,8 @@ pub(crate) struct TablesArgs {
     #[command(flatten)]
     pub(crate) leaves: LeavesArgs,
 
-    /// Output directory; must not already exist
-    #[arg(long, value_name = "NEW_DIR")]
+    /// New output directory; with --resume, the tables of an earlier run in it are extended
+    #[arg(long, value_name = "DIR")]
     pub(crate) out: PathBuf,
 
     /// File format
@@ -62,8 +62,7 @@ pub(crate) enum TableFormat {
     Csv,
     /// CSV with a byte order mark, so that Excel displays Chinese correctly
     Excel,
-    /// Apache Parquet
-    #[cfg(feature = "parquet")]
+    /// Apache Parquet, compressed with Zstandard
     Parquet,
 }
 
@@ -72,7 +71,6 @@ impl TableFormat {
     pub(crate) fn extension(self) -> &'static str {
         match self {
             TableFormat::Csv | TableFormat::Excel => "csv",
-            #[cfg(feature = "parquet")]
             TableFormat::Parquet => "parquet",
         }
     }

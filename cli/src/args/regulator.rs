@@ -16,17 +16,23 @@ use crate::output::PageFormat;
 /// `wattle log …`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum LogCommand {
-    /// Export the full ledger from a node to a directory (C2SP tlog-tiles)
+    /// Export the ledger to a directory or ZIP file (C2SP tlog-tiles)
     ///
     /// Entries are private, so this requires a regulator, registrar or treasurer key. The default
     /// is regulator.pem in the data directory.
     Export {
-        /// Output directory; an earlier export in it is extended after a consistency check
-        #[arg(long, value_name = "DIR")]
+        /// New ZIP file if the name ends in .zip, or else a directory; an earlier export in the
+        /// directory is extended after a consistency check
+        #[arg(long, value_name = "PATH")]
         out: PathBuf,
 
-        /// Read from a node's history directory, a copy of it, or an http:// file server that hosts
-        /// it; needs no node or key
+        /// Write an increment with only what follows this export, checkpoint, --resume file or
+        /// number of entries
+        #[arg(long, value_name = "EARLIER")]
+        since: Option<PathBuf>,
+
+        /// Read from another export, an increment, a node's history directory or an http:// file
+        /// server; needs no node or key
         #[arg(long, value_name = "PLACE", conflicts_with_all = ["url", "key"])]
         from: Option<String>,
         /// Stop at the latest checkpoint cosigned by a witness and include that signature; the
@@ -60,6 +66,9 @@ pub(crate) enum LogCommand {
     ///
     /// Use them in spreadsheets or databases such as DuckDB. docs/reference/export-tables.md
     /// describes every column.
+    ///
+    /// For daily updates, repeat the command with the same --resume and --out. Each run verifies
+    /// the new entries and adds their rows as new files, without reading older entries.
     Tables(TablesArgs),
     /// Verify a full export and extract one month, or everything after a given entry
     ///
@@ -86,13 +95,17 @@ pub(crate) enum LogCommand {
 /// `wattle log next-policy`.
 #[derive(Debug, ClapArgs)]
 pub(crate) struct NextPolicyArgs {
-    /// Export directory from `wattle log export`, containing `checkpoint` and `tile/`
-    #[arg(value_name = "DIR")]
+    /// Directory or ZIP file from `wattle log export`
+    #[arg(value_name = "EXPORT")]
     pub(crate) folder: PathBuf,
 
     /// Your current trust policy (C2SP tlog-policy)
     #[arg(long, value_name = "FILE")]
     pub(crate) policy: PathBuf,
+
+    /// Your own verification state file, needed for an increment; it is not updated
+    #[arg(long, value_name = "FILE")]
+    pub(crate) resume: Option<PathBuf>,
 
     /// Accept the restore with this ID, after confirming it with the operator
     #[arg(long, value_name = "ID")]
@@ -102,8 +115,8 @@ pub(crate) struct NextPolicyArgs {
 /// `wattle log verify`.
 #[derive(Debug, ClapArgs)]
 pub(crate) struct VerifyArgs {
-    /// Export directory from `wattle log export`, containing `checkpoint` and `tile/`
-    #[arg(value_name = "DIR")]
+    /// Directory or ZIP file from `wattle log export`
+    #[arg(value_name = "EXPORT")]
     pub(crate) folder: PathBuf,
 
     /// Trust policy (C2SP tlog-policy) pinned when the park was initialized
@@ -138,8 +151,8 @@ pub(crate) struct VerifyArgs {
 /// `wattle log cut`.
 #[derive(Debug, ClapArgs)]
 pub(crate) struct CutArgs {
-    /// Directory of the full export
-    #[arg(value_name = "DIR")]
+    /// Directory or ZIP file of the full export
+    #[arg(value_name = "EXPORT")]
     pub(crate) folder: PathBuf,
 
     /// Trust policy (C2SP tlog-policy) pinned when the park was initialized
@@ -154,16 +167,21 @@ pub(crate) struct CutArgs {
     #[arg(long, value_name = "YYYY-MM", conflicts_with = "after")]
     pub(crate) month: Option<Month>,
 
-    /// Output directory; must not already exist
-    #[arg(long, value_name = "DIR")]
+    /// Write an increment with only what follows this export, checkpoint, --resume file or number
+    /// of entries
+    #[arg(long, value_name = "EARLIER", conflicts_with_all = ["after", "month"])]
+    pub(crate) since: Option<PathBuf>,
+
+    /// New output directory, or a ZIP file if the name ends in .zip
+    #[arg(long, value_name = "PATH")]
     pub(crate) out: PathBuf,
 }
 
 /// An export that is read offline.
 #[derive(Debug, Clone, ClapArgs)]
 pub(crate) struct ExportArgs {
-    /// Export directory from `wattle log export`, containing `checkpoint` and `tile/`
-    #[arg(long, value_name = "DIR")]
+    /// Directory or ZIP file from `wattle log export`
+    #[arg(long, value_name = "EXPORT")]
     pub(crate) export: PathBuf,
 
     /// Trust policy (C2SP tlog-policy) pinned when the park was initialized

@@ -238,7 +238,7 @@ pub(crate) enum StatementCommand {
 #[derive(Debug, ClapArgs)]
 #[command(group = clap::ArgGroup::new("verification"))]
 pub(crate) struct ExplainArgs {
-    /// Export directory from `wattle log export`; requires --point [default: query a node]
+    /// Full export or monthly extract; requires --point [default: query a node]
     #[arg(long, value_name = "DIR", requires_all = ["verification", "point"])]
     pub(crate) export: Option<PathBuf>,
 

@@ -9,7 +9,7 @@ use tr::tr;
 use wattle_client::api::EntryRecord;
 use wattle_client::{Client, durable, export};
 use wattle_formats::entry::{Dropped, Entry};
-use wattle_formats::export::unsealed;
+use wattle_formats::export::{Source as _, unsealed};
 use wattle_formats::genesis::Genesis;
 use wattle_formats::hash::{Hash, sha256};
 use wattle_formats::hex;
@@ -18,7 +18,6 @@ use wattle_formats::nodes::MemberChange;
 use wattle_formats::recovery::Request;
 use wattle_formats::registration::NodeId;
 use wattle_state::ledger::{Ledger, begins_batch};
-use wattle_verify::directory::Directory;
 use wattle_verify::recovery::Lineage;
 
 use crate::failure::{Exit, Failure};
@@ -125,7 +124,7 @@ pub(super) fn verify(
     policy: Option<Policy>,
     resume: Option<&Path>,
 ) -> Result<Ledger, Failure> {
-    let directory = Directory::new(path);
+    let directory = verified::open(path, [])?;
     let found = wattle_formats::export::genesis(&directory)?;
     if genesis.is_some_and(|genesis| *genesis != found) {
         let what = tr!("{} belongs to another park", path.display());
@@ -150,9 +149,10 @@ pub(super) fn verify(
 /// Replays a backup's unsealed entries, if it has any.
 pub(super) fn with_unsealed(backup: &Path, mut ledger: Ledger) -> Result<Ledger, Failure> {
     let path = backup.join(unsealed::FILE);
-    if !path.exists() {
+    let bytes = verified::open(backup, [])?.read(unsealed::FILE, usize::MAX);
+    let Some(bytes) = bytes.map_err(|error| Failure::file("read", &path, &error))? else {
         return Ok(ledger);
-    }
+    };
     let damaged = || {
         Failure::new(
             Exit::Verification,
@@ -162,7 +162,6 @@ pub(super) fn with_unsealed(backup: &Path, mut ledger: Ledger) -> Result<Ledger,
             ),
         )
     };
-    let bytes = fs::read(&path).map_err(|error| Failure::file("read", &path, &error))?;
     let leaves = unsealed::decode(&bytes, ledger.size()).ok_or_else(damaged)?;
     for batch in leaves.chunk_by(|_, next| !begins_batch(next)) {
         ledger.apply_leaves(batch).map_err(|_| damaged())?;

@@ -13,7 +13,7 @@ use wattle_formats::evidence::Evidence;
 use wattle_formats::export::EntriesError;
 use wattle_formats::hash::{Hash, sha256};
 use wattle_formats::log::policy::Policy;
-use wattle_verify::directory::Directory;
+use wattle_region::archive::Files;
 
 use crate::args::EvidenceCommand;
 use crate::failure::{Exit, Failure};
@@ -135,7 +135,7 @@ fn fetch(
 }
 
 fn extract(folder: &Path, entry: u64, out: &Path, output: &mut Output<'_>) -> Result<(), Failure> {
-    let directory = Directory::new(folder);
+    let directory = crate::verified::open(folder, [])?;
     let file = recorded(&directory, entry).map_err(Failure::from)?;
     let file = file.ok_or_else(|| {
         Failure::usage(
@@ -148,7 +148,7 @@ fn extract(folder: &Path, entry: u64, out: &Path, output: &mut Output<'_>) -> Re
 }
 
 /// The file that an event records, or the event before the leaf that says whom it convicts.
-fn recorded(directory: &Directory, entry: u64) -> Result<Option<Vec<u8>>, EntriesError> {
+fn recorded(directory: &Files, entry: u64) -> Result<Option<Vec<u8>>, EntriesError> {
     let mut last = None;
     for one in leaves::all(directory)? {
         let one = one?;

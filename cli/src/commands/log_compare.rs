@@ -13,8 +13,8 @@ use wattle_formats::log::difference::first_difference;
 use wattle_formats::log::note::MAX_NOTE_BYTES;
 use wattle_formats::log::proof::{prove_prefix, root};
 use wattle_formats::log::{Checkpoint, Note, Policy, TileHashes, TilePath};
+use wattle_region::archive::Files;
 use wattle_verify::content;
-use wattle_verify::directory::Directory;
 use wattle_verify::recovery::{self, Discarded};
 
 use super::evidence::{proves_nothing, tell};
@@ -38,7 +38,7 @@ struct Side {
     path: PathBuf,
     note: Note,
     checkpoint: Checkpoint,
-    export: Option<Directory>,
+    export: Option<Files>,
 }
 
 /// What the comparison shows.
@@ -65,9 +65,9 @@ pub(super) fn run(
     let (one, other) = (Side::read(&args.one)?, Side::read(&args.other)?);
     for path in [&args.one, &args.other]
         .into_iter()
-        .filter(|path| path.is_dir())
+        .filter(|path| crate::verified::is_export(path))
     {
-        crate::verified::open(path, args.policy.iter().chain(&args.genesis))?;
+        crate::verified::open_any(path, args.policy.iter().chain(&args.genesis))?;
     }
     let (small, large) = if one.checkpoint.size() <= other.checkpoint.size() {
         (one, other)
@@ -78,7 +78,7 @@ pub(super) fn run(
         side.check(small.checkpoint.origin())?;
     }
     let discarded = discarded(&small, &large)?;
-    let kept = |export: &Directory| recovery::precedes_restore(export, &small.checkpoint);
+    let kept = |export: &Files| recovery::precedes_restore(export, &small.checkpoint);
     match (
         small.check_policy(policy.as_ref()),
         large.check_policy(policy.as_ref()),
@@ -210,8 +210,8 @@ impl Compared<'_> {
 
 impl Side {
     fn read(path: &Path) -> Result<Side, Failure> {
-        let (bytes, export) = if path.is_dir() {
-            let directory = Directory::new(path);
+        let (bytes, export) = if crate::verified::is_export(path) {
+            let directory = crate::verified::open_any(path, [])?;
             let file = path.join("checkpoint");
             let bytes = directory.read("checkpoint", MAX_NOTE_BYTES);
             let bytes = bytes.map_err(|error| Failure::file("read", &file, &error))?;

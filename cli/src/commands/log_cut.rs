@@ -1,25 +1,26 @@
 //! `wattle log cut`: a month, or what follows a number of entries, out of a whole export.
 
-use std::fs;
-use std::io::{self, Write as _};
-use std::path::{Path, PathBuf};
+use std::io;
+use std::path::PathBuf;
 
 use serde::Serialize;
 use tr::tr;
+use wattle_client::export::Origin;
 use wattle_formats::export;
 use wattle_formats::export::Progress;
 use wattle_formats::hash::Hash;
 use wattle_formats::log::policy::Policy;
+use wattle_region::archive::Files;
 use wattle_verify::cut::{CutAt, CutError, MonthPart, Sink, cut, cut_month, find_month, find_seal};
-use wattle_verify::directory::Directory;
 
 use crate::args::CutArgs;
+use crate::destination::Destination;
 use crate::failure::{Exit, Failure};
-use crate::folder;
+use crate::increment::Since;
 use crate::moment::{self, Month};
 use crate::output::{Output, line};
 use crate::shown;
-use crate::verified::{progress, read_policy, verdict};
+use crate::verified::{self, progress, read_policy, verdict};
 
 /// What was made.
 #[derive(Debug, Serialize)]
@@ -35,7 +36,10 @@ struct Made {
 
 pub(super) fn run(args: &CutArgs, output: &mut Output<'_>) -> Result<(), Failure> {
     let policy = read_policy(&args.policy)?;
-    let source = crate::verified::open(&args.folder, [&args.policy])?;
+    let source = verified::open(&args.folder, [&args.policy])?;
+    if let Some(since) = &args.since {
+        return increment(&Since::read(since)?, args, (&source, &policy), output);
+    }
     let genesis = export::genesis(&source)
         .map_err(|error| Failure::of(Exit::Failure, &error, tr!("download the export again")))?;
     let offset = genesis.body().utc_offset_minutes;
@@ -49,11 +53,36 @@ pub(super) fn run(args: &CutArgs, output: &mut Output<'_>) -> Result<(), Failure
     }
 }
 
+/// What follows an earlier checkpoint, without an opening state.
+fn increment(
+    since: &Since,
+    args: &CutArgs,
+    (source, policy): (&Files, &Policy),
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let mut out = Destination::create(&args.out)?;
+    let report = verified::whole(source, policy, None)?.report;
+    let origin = Origin::Files(source);
+    let note = origin.checkpoint()?;
+    since.check(&note)?;
+    since.copy((origin, &note), &mut out, |_, _| {})?;
+    let (files, bytes) = out.finish()?;
+    let made = Made {
+        folder: args.out.clone(),
+        from: since.size(),
+        size: report.size,
+        root: report.root,
+        files,
+        bytes,
+    };
+    output.print(&made, |writer| made.write(writer))
+}
+
 /// What follows the last seal at or before so many entries.
 fn after(
     size: u64,
     args: &CutArgs,
-    (source, policy): (&Directory, &Policy),
+    (source, policy): (&Files, &Policy),
     (offset, output): (i16, &mut Output<'_>),
 ) -> Result<(), Failure> {
     let seal = find_seal(source, CutAt::Size(size)).map_err(failure)?;
@@ -79,7 +108,7 @@ fn after(
 fn of_month(
     month: Month,
     args: &CutArgs,
-    (source, policy): (&Directory, &Policy),
+    (source, policy): (&Files, &Policy),
     (offset, output): (i16, &mut Output<'_>),
 ) -> Result<(), Failure> {
     let part = find_month(source, policy, month.intervals(offset)?).map_err(failure)?;
@@ -153,20 +182,13 @@ fn writing<T>(
     args: &CutArgs,
     make: impl FnOnce(&mut Sink<'_>, &mut dyn FnMut(Progress)) -> Result<T, CutError>,
 ) -> Result<(T, Made), Failure> {
-    let mut writing = Writing::begin(&args.out)?;
+    let mut writing = Destination::create(&args.out)?;
     let made = make(
         &mut |path: &str, bytes: &[u8]| writing.file(path, bytes),
         &mut progress("verified"),
     );
-    let made = match made {
-        Ok(made) => made,
-        Err(error) => {
-            writing.forget();
-            return Err(failure(error));
-        }
-    };
-    let (files, bytes) = (writing.files, writing.bytes);
-    writing.end()?;
+    let made = made.map_err(failure)?;
+    let (files, bytes) = writing.finish()?;
     let folder = args.out.clone();
     let told = Made {
         folder,
@@ -201,76 +223,5 @@ fn failure(error: CutError) -> Failure {
             &error,
             tr!("check the path and free disk space"),
         ),
-    }
-}
-
-/// A new export beside its place, until it is whole.
-struct Writing {
-    place: PathBuf,
-    partial: PathBuf,
-    files: u64,
-    bytes: u64,
-}
-
-impl Writing {
-    fn begin(place: &Path) -> Result<Writing, Failure> {
-        let exists = || {
-            let what = tr!(
-                "{} already exists and will not be overwritten",
-                place.display()
-            );
-            Failure::new(Exit::Failure, what, tr!("choose another --out"))
-        };
-        let name = place.file_name().ok_or_else(|| {
-            Failure::usage(
-                tr!("invalid directory name {}", place.display()),
-                tr!("specify a new directory with --out"),
-            )
-        })?;
-        if place.exists() {
-            return Err(exists());
-        }
-        let mut partial_name = name.to_owned();
-        partial_name.push(format!(".partial-{}", std::process::id()));
-        let partial = place.with_file_name(partial_name);
-        folder::create(&partial)?;
-        Ok(Writing {
-            place: place.to_owned(),
-            partial,
-            files: 0,
-            bytes: 0,
-        })
-    }
-
-    fn file(&mut self, path: &str, bytes: &[u8]) -> io::Result<()> {
-        let path = self.partial.join(path);
-        if let Some(parent) = path.parent() {
-            fs::create_dir_all(parent)?;
-        }
-        let mut file = fs::File::create_new(path)?;
-        file.write_all(bytes)?;
-        file.sync_all()?;
-        self.files += 1;
-        self.bytes += bytes.len() as u64;
-        Ok(())
-    }
-
-    /// Takes out what would be no export.
-    fn forget(&self) {
-        if let Err(error) = fs::remove_dir_all(&self.partial) {
-            eprintln!(
-                "{}",
-                tr!(
-                    "{0} could not be removed: {error}",
-                    self.partial.display(),
-                    error
-                )
-            );
-        }
-    }
-
-    fn end(self) -> Result<(), Failure> {
-        fs::rename(&self.partial, &self.place)
-            .map_err(|error| Failure::file("write", &self.place, &error))
     }
 }

@@ -1,19 +1,21 @@
-//! `wattle log export`: a copy of the whole log.
+//! `wattle log export`: a copy of the ledger, or of its new entries.
 
 use std::io::{self, IsTerminal as _, Write as _};
 use std::path::{Path, PathBuf};
 
 use serde::Serialize;
 use tr::tr;
-use wattle_client::export::{self, ExportError, Plain};
+use wattle_client::export::{ExportError, Exported, Origin, Plain};
 use wattle_formats::hash::Hash;
-use wattle_verify::directory::Directory;
 use wattle_verify::recovery::Lineage;
 
-use crate::failure::{Exit, Failure};
+use crate::destination::{Destination, is_zip};
+use crate::failure::Failure;
+use crate::increment::{Since, check_follows};
 use crate::output::{Output, line};
 use crate::park::{Park, REGULATOR_KEY};
 use crate::settings::Settings;
+use crate::verified;
 
 /// What was copied.
 #[derive(Debug, Serialize)]
@@ -24,53 +26,70 @@ struct Copied {
     root: Hash,
     files: u64,
     bytes: u64,
-    /// The size of the export that was extended, or 0.
+    /// The size of the export that was extended or that an increment follows, or 0.
     previous: u64,
     transferred: u64,
 }
 
 pub(super) fn run(
-    out: &Path,
+    (out, since): (&Path, Option<&Path>),
     from: Option<&str>,
     witnessed: bool,
     settings: &Settings,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let is_terminal = io::stderr().is_terminal();
-    let progress = |done, of| {
-        if is_terminal {
-            let _ = write!(io::stderr(), "\r{}", tr!("{0} of {1} files", done, of));
-        }
-    };
-    let exported = match from {
-        Some(place) => {
-            let plain = match Plain::is_server(place) {
-                true => Plain::Server(Box::new(settings.client_of_stranger(place)?)),
-                false => Plain::at(place)?,
-            };
-            export::export_plain(&plain, out, progress)
-        }
-        None => {
-            let park = Park::open(settings)?;
-            let client = park.private_client(park.key(REGULATOR_KEY)?)?;
-            match witnessed {
-                false => export::export(&client, out, progress),
-                true => export::export_of(&client, &client.witnessed_checkpoint()?, out, progress),
-            }
-        }
-    };
-    if is_terminal {
-        eprintln!();
-    }
-    let exported = exported.map_err(|error| match (&error, from) {
+    let explain = |error| match (&error, from) {
         (ExportError::Fetch { .. }, Some(place)) => Failure::from(error).with_next(tr!(
             "check that {place} serves the directory that contains checkpoint and tile/",
             place
         )),
-        (ExportError::Diverged { .. }, None) => failure(error, out, settings),
-        (ExportError::Diverged { .. }, _) => Failure::of(Exit::Verification, &error, ""),
+        (_, None) => failure(error, since.unwrap_or(out), settings),
         _ => error.into(),
-    })?;
+    };
+    let known = since.map(Since::read).transpose()?;
+    let (files, plain, client);
+    let origin = match from {
+        Some(place) if is_delivery(Path::new(place)) => {
+            files = verified::open_any(Path::new(place), [])?;
+            let extended = || {
+                Since::read(&out.join("checkpoint"))
+                    .unwrap_or_default()
+                    .size()
+            };
+            check_follows(&files, known.as_ref().map_or_else(extended, Since::size))?;
+            Origin::Files(&files)
+        }
+        Some(place) => {
+            plain = match Plain::is_server(place) {
+                true => Plain::Server(Box::new(settings.client_of_stranger(place)?)),
+                false => Plain::at(place)?,
+            };
+            Origin::Plain(&plain)
+        }
+        None => {
+            let park = Park::open(settings)?;
+            client = park.private_client(park.key(REGULATOR_KEY)?)?;
+            Origin::Node(&client)
+        }
+    };
+    let note = match origin {
+        Origin::Node(client) if witnessed => client.witnessed_checkpoint()?,
+        _ => origin.checkpoint().map_err(explain)?,
+    };
+    let exported = if known.is_some() || is_zip(out) {
+        let (known, mut out) = (known.unwrap_or_default(), Destination::create(out)?);
+        known.check(&note)?;
+        let copied = counting(|progress| known.copy((origin, &note), &mut out, progress));
+        let copied = copied.map_err(explain)?;
+        let (files, bytes) = out.finish()?;
+        Exported {
+            files,
+            bytes,
+            ..copied
+        }
+    } else {
+        counting(|progress| origin.extend(&note, out, progress)).map_err(explain)?
+    };
     let copied = Copied {
         folder: out.to_owned(),
         origin: exported.checkpoint.origin().to_owned(),
@@ -81,12 +100,17 @@ pub(super) fn run(
         previous: exported.previous,
         transferred: exported.transferred,
     };
-    output.print(&copied, |writer| {
+    print(&copied, output)
+}
+
+fn print(copied: &Copied, output: &mut Output<'_>) -> Result<(), Failure> {
+    let out = &copied.folder;
+    output.print(copied, |writer| {
         line(
             writer,
             &tr!(
                 "copied {0} entries to {1}: {2} files, {3} bytes\nroot {4}",
-                copied.size,
+                copied.size - copied.previous,
                 out.display(),
                 copied.files,
                 copied.bytes,
@@ -94,24 +118,36 @@ pub(super) fn run(
             ),
         )
     })?;
-    if copied.previous > 0 {
-        eprintln!(
-            "{}",
-            tr!(
-                "extended the earlier export of {0} entries, transferring {1} bytes",
-                copied.previous,
-                copied.transferred
-            )
-        );
-    }
-    eprintln!(
-        "{}",
-        tr!(
+    let advice = match copied.previous {
+        0 => tr!(
             "Not verified yet. Run: wattle log verify {} --policy FILE",
             out.display()
-        )
-    );
+        ),
+        previous => tr!(
+            "These entries follow the first {0} and are not verified yet. Run: wattle log verify {1} --policy FILE --resume FILE",
+            previous,
+            out.display()
+        ),
+    };
+    eprintln!("{advice}");
     Ok(())
+}
+
+/// Whether a path is a ZIP file or an extracted increment, rather than a full directory.
+fn is_delivery(path: &Path) -> bool {
+    path.is_file() || path.join(wattle_archive::increment::FILE).exists()
+}
+
+/// Counts the copied files on a terminal.
+fn counting<T>(copy: impl FnOnce(&dyn Fn(u64, u64)) -> T) -> T {
+    if !io::stderr().is_terminal() {
+        return copy(&|_, _| {});
+    }
+    let copied = copy(&|done, of| {
+        let _ = write!(io::stderr(), "\r{}", tr!("{0} of {1} files", done, of));
+    });
+    eprintln!();
+    copied
 }
 
 /// Explains an export that a node's ledger does not continue, if a restore accounts for it.
@@ -122,7 +158,9 @@ pub(super) fn failure(error: ExportError, out: &Path, settings: &Settings) -> Fa
     let recovery = Park::open(settings)
         .ok()
         .and_then(|park| park.status.recovery);
-    let known = Lineage::read(&Directory::new(out)).ok();
+    let known = verified::open(out, [])
+        .ok()
+        .and_then(|files| Lineage::read(&files).ok());
     let mut restores = recovery.iter().flat_map(|recovery| &recovery.restores);
     let new = restores.find(|restore| {
         known
@@ -130,7 +168,7 @@ pub(super) fn failure(error: ExportError, out: &Path, settings: &Settings) -> Fa
             .is_some_and(|known| !known.has_restore(restore.id))
     });
     match new.filter(|restore| restore.size < size) {
-        Some(restore) => crate::verified::discarded(restore.size, size),
-        None => Failure::of(Exit::Verification, &error, ""),
+        Some(restore) => verified::discarded(restore.size, size),
+        None => error.into(),
     }
 }

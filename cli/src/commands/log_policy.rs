@@ -9,9 +9,10 @@ use tr::tr;
 use wattle_formats::hash::Hash;
 use wattle_formats::log::note::VerifierKey;
 use wattle_formats::log::policy::{PARK_GROUP, Policy};
+use wattle_region::archive::Files;
 use wattle_verify::claim::{Report, Status};
-use wattle_verify::directory::Directory;
-use wattle_verify::verify;
+use wattle_verify::resume::Resumed;
+use wattle_verify::{Options, verify_with};
 
 use crate::args::NextPolicyArgs;
 use crate::failure::{Exit, Failure};
@@ -42,19 +43,26 @@ pub(super) fn run(
 /// Follows the registrar's signed events from the voters that a policy trusts to those of the end.
 pub(super) fn next(args: &NextPolicyArgs, output: &mut Output<'_>) -> Result<(), Failure> {
     let policy = read_policy(&args.policy)?;
-    let source = crate::verified::open(&args.folder, [&args.policy])?;
-    let shown = successor(&source, &policy, args.accept_recovery)?;
+    let trusted = args.resume.iter().chain([&args.policy]);
+    let mut source = crate::verified::open_any(&args.folder, trusted)?;
+    let resumed = crate::verified::resume(&mut source, args.resume.as_deref())?;
+    let shown = successor(&source, &policy, resumed, args.accept_recovery)?;
     output.print(&shown, |writer| write!(writer, "{}", shown.policy))
 }
 
 /// The policy of an export's last voters. A restore on the way there must be `accepted` by its ID,
 /// which also covers the restores before it.
 pub(super) fn successor(
-    source: &Directory,
+    source: &Files,
     policy: &Policy,
+    resumed: Option<Resumed>,
     accepted: Option<Hash>,
 ) -> Result<Shown, Failure> {
-    let report = verify(source, policy, &mut progress("verified"));
+    let options = Options {
+        resumed,
+        ..Options::default()
+    };
+    let report = verify_with(source, policy, options, &mut progress("verified")).report;
     if !report.is_ok() && !is_but_for_its_quorum(&report) {
         return Err(verdict(&report));
     }

@@ -11,8 +11,8 @@ use wattle_formats::log::tiles::TilePath;
 use wattle_formats::log::{Checkpoint, Note};
 use wattle_formats::registration::NodeId;
 use wattle_market::interval::Timestamp;
+use wattle_region::archive::Files;
 use wattle_verify::claim::{Report, Status};
-use wattle_verify::directory::Directory;
 use wattle_verify::view::is_view;
 use wattle_verify::voters::VoterReport;
 use wattle_verify::witnessed::{self, Seen, compare};
@@ -41,7 +41,7 @@ pub(super) fn run(args: &VerifyArgs, output: &mut Output<'_>) -> Result<(), Fail
         .into_iter()
         .chain(&args.resume)
         .chain(&args.earlier);
-    let source = verified::open(&args.folder, trusted)?;
+    let mut source = verified::open_any(&args.folder, trusted)?;
     let seen = read_views(&args.witnesses)?;
     if args.view || is_view(&source) {
         if !seen.is_empty() {
@@ -61,10 +61,7 @@ pub(super) fn run(args: &VerifyArgs, output: &mut Output<'_>) -> Result<(), Fail
         Some(path) => Some(read_checkpoint(path, &policy, &source)?),
         None => None,
     };
-    let resumed = match &args.resume {
-        Some(path) => verified::read(path)?,
-        None => None,
-    };
+    let resumed = verified::resume(&mut source, args.resume.as_deref())?;
     let options = Options {
         earlier: earlier.as_ref(),
         resumed,
@@ -167,11 +164,7 @@ fn write_page(
 }
 
 /// A checkpoint that was kept: it must have been good when it was.
-fn read_checkpoint(
-    path: &Path,
-    policy: &Policy,
-    export: &Directory,
-) -> Result<Checkpoint, Failure> {
+fn read_checkpoint(path: &Path, policy: &Policy, export: &Files) -> Result<Checkpoint, Failure> {
     let useless = |reason: String| {
         let what = format!("{}: {reason}", path.display());
         let next = tr!("set --earlier to the `checkpoint` file of an export that you verified");

@@ -1,8 +1,5 @@
 //! `wattle log view`: one participant's view of a whole export.
 
-use std::fs::{self, OpenOptions};
-use std::io::{self, Write as _};
-use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 
 use serde::Serialize;
@@ -11,9 +8,9 @@ use wattle_formats::registration::ParticipantId;
 use wattle_formats::view::{MakeError, Registry, gather, make};
 
 use crate::args::ViewArgs;
+use crate::destination::Destination;
 use crate::export;
 use crate::failure::{Exit, Failure};
-use crate::folder;
 use crate::leaves::Leaves;
 use crate::output::{Output, line, printable};
 use crate::verified::progress;
@@ -47,25 +44,26 @@ pub(super) fn run(args: &ViewArgs, output: &mut Output<'_>) -> Result<(), Failur
     }
     let registry = gather(&leaves.directory)?;
     let (participant, name) = who(&registry, &args.participant)?;
-    folder::create(&args.out)?;
+    let mut out = Destination::create(&args.out)?;
     let made = make(
         &leaves.directory,
         participant,
         &mut progress("read"),
-        &mut |path, bytes| write(&args.out.join(path), bytes),
+        &mut |path, bytes| out.file(path, bytes),
     );
     let made = made.map_err(|error| match error {
         MakeError::Entries(source) => source.into(),
         _ => Failure::of(Exit::Failure, &error, tr!("download the export again")),
     })?;
+    let (files, bytes) = out.finish()?;
     let made = Made {
         folder: args.out.clone(),
         participant,
         name,
         leaves: made.header.leaves,
         size: made.size,
-        files: made.files,
-        bytes: made.bytes,
+        files,
+        bytes,
         is_verified: leaves.is_verified,
     };
     output.print(&made, |writer| {
@@ -126,18 +124,4 @@ fn who(registry: &Registry, text: &str) -> Result<(ParticipantId, String), Failu
                 tr!("choose one of: {}", names.join(", ")),
             )
         })
-}
-
-/// Writes a file of a view, which is private.
-fn write(path: &Path, bytes: &[u8]) -> io::Result<()> {
-    if let Some(parent) = path.parent() {
-        fs::create_dir_all(parent)?;
-    }
-    let mut options = OpenOptions::new();
-    let mut file = options
-        .write(true)
-        .create_new(true)
-        .mode(0o600)
-        .open(path)?;
-    file.write_all(bytes)
 }

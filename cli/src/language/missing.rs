@@ -137,6 +137,7 @@ fn every_text_is_there_in_chinese_with_the_same_figures() {
     let mut files = Vec::new();
     for folder in [
         "src",
+        "../node/archive/src",
         "../node/checks/src",
         "../node/words/src",
         "agent/src",

@@ -504,7 +504,6 @@ fn any_file_server_gives_an_export() {
     it.run(&line).reported_with(2, "--from --url");
 }
 
-#[cfg(feature = "parquet")]
 #[test]
 fn parquet_tables_are_written() {
     let it = closed();

@@ -14,7 +14,6 @@ pub mod coverage;
 pub mod figures;
 pub mod page;
 pub mod recovery;
-#[cfg(not(target_arch = "wasm32"))]
 pub mod reports;
 pub mod told;
 pub mod verdict;

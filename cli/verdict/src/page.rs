@@ -30,6 +30,11 @@ pub fn write(
     (report, verdict): (&Report, &Verdict<'_>),
     made: Made<'_>,
 ) -> io::Result<()> {
+    document((report, verdict), made).write_html(writer)
+}
+
+/// Lays out the page.
+pub fn document((report, verdict): (&Report, &Verdict<'_>), made: Made<'_>) -> Document {
     let mut document = Document::new(message!("report.title"));
     document.push(Block::Banner(verdict.reason.clone(), verdict.holds()));
     if !verdict.findings.is_empty() {
@@ -47,7 +52,7 @@ pub fn write(
     document.push(Block::Command(made.command.to_owned()));
     let root = report.root.map(|root| root.to_string()).unwrap_or_default();
     document.signature(&message!("report.signed", root, verdict.reason));
-    document.write_html(writer)
+    document
 }
 
 /// Appends the export's identity, its results and the checks.

@@ -9,13 +9,20 @@ pub mod surveillance;
 
 use serde::Serialize;
 use tr::tr;
+use wattle_analysis::opening::Opening;
+use wattle_formats::export::{Entries, EntriesError, Source};
 use wattle_formats::hash::Hash;
+use wattle_market::interval::DeliveryInterval;
+use wattle_verify::Verified;
 use wattle_verify::coverage::Coverage;
 use wattle_words::document::{Block, Document};
 use wattle_words::message;
 use wattle_words::{csv, moment, shown};
 
 use crate::coverage;
+
+/// The end of a period for which no end was requested.
+pub const OPEN_END: DeliveryInterval = DeliveryInterval(u64::MAX);
 
 /// The warning on everything that was read with `--trust`.
 pub fn not_verified() -> String {
@@ -55,6 +62,40 @@ pub struct Basis {
 }
 
 impl Basis {
+    /// The basis of a report on an inclusive period. `verified` has the hash of the policy and the
+    /// result, if the export was verified.
+    ///
+    /// # Errors
+    /// If the export cannot be read.
+    pub fn read(
+        source: &dyn Source,
+        (from, to): (DeliveryInterval, DeliveryInterval),
+        verified: Option<(Hash, &Verified)>,
+    ) -> Result<Basis, EntriesError> {
+        let checkpoint = Entries::open_partial(source)?.checkpoint().clone();
+        let opening = Opening::read(source)?;
+        let mut coverage = opening.coverage((from, to))?;
+        let (policy, result) = verified.unzip();
+        if let Some(state) = result.and_then(|result| Some(result.ledger.as_ref()?.state())) {
+            coverage.conclude(state, to == OPEN_END || to < state.clock().next_settlement);
+        }
+        let park = opening.ledger.genesis().body();
+        let about = About {
+            park: park.name.clone(),
+            log: checkpoint.origin().to_owned(),
+            size: checkpoint.size(),
+            root: *checkpoint.root(),
+            policy,
+            unchecked: result.map_or(checkpoint.size(), |result| result.report.unchecked),
+        };
+        Ok(Basis {
+            verified: result.is_some_and(|result| result.report.is_ok()),
+            about,
+            coverage,
+            offset: park.utc_offset_minutes,
+        })
+    }
+
     /// Creates a document in which this basis precedes the content, and its limits follow.
     pub fn document(&self, title: String, content: impl FnOnce(&mut Document)) -> Document {
         let (mut document, about) = (Document::new(title), &self.about);

@@ -39,9 +39,27 @@ pub fn check(
     checkpoint: &Checkpoint,
     progress: &mut dyn FnMut(Progress),
 ) -> Result<(), Changed> {
+    check_from(
+        source,
+        checkpoint,
+        first_bundle(source)? * u64::from(TILE_WIDTH),
+        progress,
+    )
+}
+
+/// Like [`check`], for the entries from `first` onward.
+///
+/// # Errors
+/// [`Changed`].
+pub fn check_from(
+    source: &dyn Source,
+    checkpoint: &Checkpoint,
+    first: u64,
+    progress: &mut dyn FnMut(Progress),
+) -> Result<(), Changed> {
     let size = checkpoint.size();
     let width = u64::from(TILE_WIDTH);
-    let mut builder = builder_at(source, checkpoint, first_bundle(source)? * width)?;
+    let mut builder = builder_at(source, checkpoint, first.min(size))?;
     // Hashes that are not those of the entries: either may be at fault.
     let mut differs = None;
     for index in builder.size() / width..size.div_ceil(width) {

@@ -4,6 +4,7 @@ use std::fs;
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 use wattle_formats::export::Source;
+use wattle_formats::log::tiles::TILE_WIDTH;
 
 /// Files listed at most; an export has one for each 256 leaves and a few more.
 const FILES_MAX: usize = 1 << 24;
@@ -12,15 +13,41 @@ const FILES_MAX: usize = 1 << 24;
 #[derive(Debug, Clone)]
 pub struct Directory {
     root: PathBuf,
+    /// The number of entries whose files need not be listed.
+    known: u64,
 }
 
 impl Directory {
     /// The export at a path.
     pub fn new(root: impl Into<PathBuf>) -> Directory {
-        Directory { root: root.into() }
+        Directory {
+            root: root.into(),
+            known: 0,
+        }
+    }
+
+    /// Stops listing the subdirectories of `tile/` that were filled by the first `size` entries,
+    /// so that a resumed verification does not slow down as the ledger grows.
+    pub fn skip_listing_before(&mut self, size: u64) {
+        self.known = size;
+    }
+
+    /// `tile/entries/x001` has bundles 1,000 to 1,999, and `tile/0/x001` has their hashes.
+    fn is_known(&self, folder: &Path) -> bool {
+        let end = |kind: &str| {
+            let name = folder.strip_prefix(self.root.join(kind)).ok()?.to_str()?;
+            let thousand: u16 = name.strip_prefix('x')?.parse().ok()?;
+            Some((u64::from(thousand) + 1) * 1_000 * u64::from(TILE_WIDTH))
+        };
+        end("tile/entries")
+            .or_else(|| end("tile/0"))
+            .is_some_and(|end| end <= self.known)
     }
 
     fn list_below(&self, folder: &Path, paths: &mut Vec<String>) -> io::Result<()> {
+        if self.is_known(folder) {
+            return Ok(());
+        }
         #[expect(clippy::disallowed_methods, reason = "reads the export")]
         let entries = match fs::read_dir(folder) {
             // A node that goes on writing removes folders of partial files that are outdated.

@@ -97,6 +97,11 @@ impl Reading {
         Ok(self.restoring.push(&waiting[length..])?)
     }
 
+    /// The verified checkpoint, which is known long before the snapshot has been read.
+    pub fn checkpoint(&self) -> Option<&Checkpoint> {
+        self.before.as_ref().map(|(_, checkpoint)| checkpoint)
+    }
+
     /// Where the verification ended, once all bytes are in.
     ///
     /// # Errors

@@ -8,8 +8,8 @@ use wattle_formats::hex;
 use wattle_formats::log::policy::Policy;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::units::Money;
+use wattle_region::archive::Files;
 use wattle_verify::claim::Finding;
-use wattle_verify::directory::Directory;
 use wattle_verify::summary::ParticipantSummary;
 use wattle_verify::view::{ViewReport, verify_view};
 
@@ -43,7 +43,7 @@ struct Key {
 
 pub(super) fn run(
     args: &VerifyArgs,
-    (directory, policy): (&Directory, &Policy),
+    (directory, policy): (&Files, &Policy),
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let view = verify_view(directory, policy, &mut progress("verified"));

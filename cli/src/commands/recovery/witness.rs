@@ -59,7 +59,7 @@ pub(in crate::commands) fn run(
     if let Some(discarded) = &discarded {
         eprintln!("{}", wattle_verdict::recovery::discarded(discarded));
     }
-    let text = successor(&source, &policy, accepted)?.policy;
+    let text = successor(&source, &policy, None, accepted)?.policy;
     let policy = Policy::parse(&text).map_err(|error| failed(&error))?;
     witness
         .take_policies(vec![policy])

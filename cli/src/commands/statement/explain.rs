@@ -8,7 +8,7 @@ use std::io::{self, Write};
 
 use serde::Serialize;
 use tr::tr;
-use wattle_analysis::explain::{Amount, Explanation, Fate, OrderUsed, explain};
+use wattle_analysis::explain::{Amount, Explanation, Fate, OrderUsed, explain_from};
 use wattle_formats::keys::PublicKey;
 use wattle_formats::registration::MeterId;
 use wattle_formats::rejection::Rejection;
@@ -26,6 +26,7 @@ use crate::output::{Output, Table, paragraph, printable};
 use crate::point::own_point;
 use crate::settings::Settings;
 use crate::shown;
+use crate::verified::shortcut;
 use wattle_reports::labels::kind_name;
 
 /// The explanation and what it is worth.
@@ -35,6 +36,9 @@ struct Shown<'a> {
     verified: bool,
     /// Meters whose energy is an estimate.
     estimated: Vec<MeterId>,
+    /// In a cut, the entry that is cited for everything that precedes it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    opening_seal: Option<u64>,
     #[serde(flatten)]
     explanation: &'a Explanation,
 }
@@ -50,14 +54,23 @@ pub(super) fn run(
     let export = Export::open(&source)?;
     let interval = args.interval.interval(export.offset())?;
     let point = own_point(args.point, settings)?;
-    let explanation = explain(&export.directory, point, interval)
+    let resume = source.resume.as_deref();
+    let mut state = resume.and_then(shortcut::read);
+    let explanation = explain_from(&export.directory, point, interval, &mut state)
         .map_err(|error| Failure::of(Exit::Failure, &error, tr!("choose another interval")))?;
+    if let Some((path, state)) = resume.zip(state) {
+        shortcut::write(path, state);
+    }
     let shown = Shown {
+        opening_seal: export.opening_seal,
         verified: export.is_verified,
         estimated: estimated(&explanation),
         explanation: &explanation,
     };
     output.print(&shown, |writer| {
+        if let Some(seal) = shown.opening_seal {
+            paragraph(writer, &tr!("Entry {} is the opening seal of this extract, and is cited for all earlier registrations and terms.", seal))?;
+        }
         Page {
             writer,
             of: &explanation,

@@ -80,7 +80,7 @@ fn interval_energy(reader: &Reader, entry: &IndexedEntry) -> Vec<Row> {
         _ => return Vec::new(),
     };
     let rows = values.iter().enumerate().map(|(item, value)| {
-        let point = reader.registry.point(meter, value.interval);
+        let point = reader.point(meter, value.interval);
         let mut row = vec![number(entry.index), reader.recorded()];
         row.extend(reader.interval(value.interval));
         row.extend([number(meter.0), point.and_then(|point| number(point.0))]);

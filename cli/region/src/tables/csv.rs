@@ -1,47 +1,53 @@
 //! Comma-separated values as RFC 4180 has them, for spreadsheets and databases.
 
-use std::fs::File;
-use std::io::{self};
+use std::io::{self, Write};
 
 use wattle_market::interval::Timestamp;
 use wattle_words::csv::{Writer, text};
+use wattle_words::{moment, shown};
 
-use super::{Cell, Column, Form, Row, Sink, Value};
-use crate::moment;
-use crate::shown;
+use super::{Cell, Column, Form, Row, Value};
 
 /// A file with one header line. Lines end as RFC 4180 says, with CR LF.
-pub(crate) struct CsvFile {
-    columns: &'static [Column],
-    file: Writer<File>,
+pub struct CsvWriter<W: Write> {
+    columns: Vec<Column>,
+    file: Writer<W>,
 }
 
-impl CsvFile {
+impl<W: Write> CsvWriter<W> {
     /// Writes the header.
-    pub(crate) fn new(columns: &'static [Column], file: File) -> io::Result<CsvFile> {
+    pub fn new(columns: &[Column], file: W) -> io::Result<CsvWriter<W>> {
         let mut file = Writer::crlf(file);
         file.row(columns.iter().map(|column| column.name))?;
-        Ok(CsvFile { columns, file })
+        Ok(CsvWriter {
+            columns: columns.to_vec(),
+            file,
+        })
     }
-}
 
-impl Sink for CsvFile {
-    fn row(&mut self, row: Row) -> io::Result<()> {
+    /// Writes a row, which has a cell for each column.
+    pub fn row(&mut self, row: Row) -> io::Result<()> {
         assert_eq!(row.len(), self.columns.len(), "one cell for each column");
         let cells = self.columns.iter().zip(&row);
         self.file
             .row(cells.map(|(column, cell)| field(column.form, cell)))
     }
 
-    fn finish(self: Box<Self>) -> io::Result<()> {
-        self.file.finish()?.sync_all()
+    /// Flushes and returns the output.
+    pub fn finish(self) -> io::Result<W> {
+        self.file.finish()
     }
 }
 
 fn field(form: Form, cell: &Cell) -> String {
     match (form, cell) {
         (_, None) => String::new(),
-        (Form::Decimal(decimals), Some(Value::Number(number))) => {
+        (Form::Decimal(decimals) | Form::Wide(decimals), Some(Value::Wide(number))) => {
+            shown::fixed(*number, decimals.into())
+        }
+        (_, Some(Value::Wide(number))) => number.to_string(),
+        (_, Some(Value::Flag(flag))) => flag.to_string(),
+        (Form::Decimal(decimals) | Form::Wide(decimals), Some(Value::Number(number))) => {
             shown::fixed(*number, decimals.into())
         }
         (Form::Utc, Some(Value::Number(number))) => utc(*number),

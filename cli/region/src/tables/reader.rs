@@ -1,47 +1,120 @@
 //! What rows need to know beside their own leaf: who holds what, and when the batch was.
 
-use wattle_ordered::Map;
+use std::collections::BTreeMap;
 
+use serde::{Deserialize, Serialize};
 use wattle_formats::batch::SignedHeader;
 use wattle_formats::entry::Entry;
 use wattle_formats::event::{Action, SignedEvent};
 use wattle_formats::export::IndexedEntry;
 use wattle_formats::genesis::Genesis;
+use wattle_formats::keys::PublicKey;
 use wattle_formats::registration::{MeterId, MeterKind, ParticipantId, Role};
 use wattle_formats::rejection::Rejection;
 use wattle_formats::view::Registry;
 use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_market::point::PointId;
+use wattle_state::ledger::Ledger;
+use wattle_words::moment;
 
 use super::{Cell, number, words};
-use crate::moment;
 
 /// The log as far as it was read.
-pub(crate) struct Reader {
+pub struct Reader {
     /// The park's clock, minutes ahead of UTC.
     offset: i16,
     pub(super) registry: Registry,
-    pub(super) kinds: Map<MeterId, MeterKind>,
+    pub(super) kinds: BTreeMap<MeterId, MeterKind>,
+    owners: BTreeMap<PointId, ParticipantId>,
+    /// The point that each meter measures from an interval onward.
+    places: BTreeMap<MeterId, BTreeMap<DeliveryInterval, PointId>>,
     /// The time of the batch that the leaf is in.
     time: Timestamp,
     /// The event of the leaf, with its outcome.
     event: Option<(SignedEvent, Vec<u16>)>,
 }
 
-impl Reader {
-    /// Before the first leaf.
-    pub(crate) fn new(genesis: &Genesis) -> Reader {
+/// What a [`Reader`] needs to know of earlier entries in order to start after a seal.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Registrations {
+    utc_offset_minutes: i16,
+    keys: Vec<(PublicKey, Role)>,
+    names: Vec<(ParticipantId, String)>,
+    kinds: BTreeMap<MeterId, MeterKind>,
+    owners: BTreeMap<PointId, ParticipantId>,
+    places: BTreeMap<MeterId, BTreeMap<DeliveryInterval, PointId>>,
+}
+
+impl Registrations {
+    /// Those of a ledger's state.
+    pub fn of(ledger: &Ledger) -> Registrations {
+        let registry = &ledger.state().registry;
+        let meters = || registry.meters().iter();
+        let boundary = registry
+            .boundary()
+            .iter()
+            .map(|meter| (meter.id, meter.kind));
+        let places = |meter| registry.tenancy().points_of(meter).into_iter().collect();
+        Registrations {
+            utc_offset_minutes: registry.utc_offset_minutes(),
+            keys: registry
+                .keys()
+                .iter()
+                .map(|(key, row)| (*key, row.role))
+                .collect(),
+            names: registry
+                .participants()
+                .iter()
+                .map(|(id, row)| (*id, row.name.clone()))
+                .collect(),
+            kinds: meters()
+                .map(|(id, meter)| (*id, meter.kind))
+                .chain(boundary)
+                .collect(),
+            owners: registry
+                .points()
+                .iter()
+                .map(|(id, row)| (*id, row.participant))
+                .collect(),
+            places: meters().map(|(id, meter)| (*id, places(meter))).collect(),
+        }
+    }
+}
+
+impl From<Registrations> for Reader {
+    fn from(known: Registrations) -> Reader {
+        let mut registry = Registry::default();
+        for (key, role) in known.keys {
+            registry.hold_key(key, role);
+        }
+        for (participant, name) in known.names {
+            registry.hold_name(participant, name);
+        }
         Reader {
-            offset: genesis.body().utc_offset_minutes,
-            registry: Registry::found(genesis),
-            kinds: Map::new(),
+            offset: known.utc_offset_minutes,
+            registry,
+            kinds: known.kinds,
+            owners: known.owners,
+            places: known.places,
             time: Timestamp(0),
             event: None,
         }
     }
+}
+
+impl Reader {
+    /// Before the first leaf.
+    pub fn new(genesis: &Genesis) -> Reader {
+        Reader::after(&Ledger::found(genesis))
+    }
+
+    /// After a ledger's last leaf.
+    pub fn after(ledger: &Ledger) -> Reader {
+        Registrations::of(ledger).into()
+    }
 
     /// Takes in the next leaf, before any rows are made of it.
-    pub(crate) fn take(&mut self, entry: &IndexedEntry) {
+    pub fn take(&mut self, entry: &IndexedEntry) {
         self.event = None;
         match &entry.entry {
             Entry::Batch { header, .. } => {
@@ -53,7 +126,7 @@ impl Reader {
                 self.registry.gather(&entry.entry);
                 if let Ok(event) = SignedEvent::parse(signed) {
                     for action in event.body().action.accepted(outcome) {
-                        self.meter(&action);
+                        self.register(&action);
                     }
                     self.event = Some((event, outcome.clone()));
                 }
@@ -66,13 +139,30 @@ impl Reader {
         }
     }
 
-    fn meter(&mut self, action: &Action) {
-        let (id, kind) = match action {
-            Action::RegisterMeter(meter) => (meter.id, meter.kind),
-            Action::RegisterBoundaryMeter(meter) => (meter.id, meter.kind),
-            _ => return,
-        };
-        self.kinds.insert(id, kind);
+    fn register(&mut self, action: &Action) {
+        match action {
+            Action::RegisterPoint(point) => {
+                self.owners.insert(point.id, point.participant);
+            }
+            Action::RegisterMeter(meter) => {
+                self.kinds.insert(meter.id, meter.kind);
+                self.places
+                    .insert(meter.id, [(meter.from, meter.point)].into());
+            }
+            Action::RegisterBoundaryMeter(meter) => {
+                self.kinds.insert(meter.id, meter.kind);
+            }
+            Action::AssignMeter { meter, point, from } => {
+                self.places.entry(*meter).or_default().insert(*from, *point);
+            }
+            _ => {}
+        }
+    }
+
+    /// The point that a meter measures in an interval.
+    pub(super) fn point(&self, meter: MeterId, interval: DeliveryInterval) -> Option<PointId> {
+        let (_, point) = self.places.get(&meter)?.range(..=interval).next_back()?;
+        Some(*point)
     }
 
     /// The leaf's event, if it is one.
@@ -136,6 +226,6 @@ impl Reader {
 
     /// The participant of a point.
     pub(super) fn of_point(&self, point: PointId) -> Option<ParticipantId> {
-        self.registry.participant_of(point)
+        self.owners.get(&point).copied()
     }
 }

@@ -144,7 +144,7 @@ fn row(reader: &Reader, entry: &IndexedEntry, register: &Register<'_>) -> Row {
     let interval = register.interval;
     let point = register
         .meter
-        .and_then(|meter| reader.registry.point(meter, interval));
+        .and_then(|meter| reader.point(meter, interval));
     let participant = point.and_then(|point| reader.of_point(point));
     let mut row: Vec<Cell> = vec![
         number(entry.index),

@@ -1,16 +1,13 @@
 //! An export as tables of trades, orders, settlements, readings, bills and other records,
 //! each row with the leaf that says it (docs/reference/export-tables.md).
 //!
-//! Columns and values are here, their spelling in the writers: [`csv`], and `parquet` where the
-//! feature is compiled in. Amounts are integers with the place of their decimal point; nothing is
-//! ever a floating-point number.
+//! [`csv`] and [`parquet`] write any table. Amounts are scaled integers, never floating point.
 
 mod billing;
 mod certificates;
-pub(crate) mod csv;
+pub mod csv;
 mod orders;
-#[cfg(feature = "parquet")]
-pub(crate) mod parquet;
+pub mod parquet;
 mod postings;
 mod prices;
 mod reader;
@@ -18,20 +15,22 @@ mod readings;
 mod settlements;
 mod trades;
 
-pub(crate) use reader::Reader;
-
-use std::io;
+pub use reader::{Reader, Registrations};
 
 use wattle_formats::export::IndexedEntry;
 use wattle_market::units::{Money, Price, WattHours};
 
 /// How the values of a column are written.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Form {
+pub enum Form {
     /// A whole number.
     Integer,
     /// A whole number of so many decimals: 12500 with three is 12.500.
     Decimal(u8),
+    /// The same with up to 38 digits instead of 18, for sums.
+    Wide(u8),
+    /// True or false.
+    Flag,
     /// Words of ours: names of kinds, ids, times in the park's clock.
     Label,
     /// Words of people, which could be anything.
@@ -42,40 +41,44 @@ pub(crate) enum Form {
 
 /// A column.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Column {
+pub struct Column {
     /// Its name, with the unit last.
-    pub(crate) name: &'static str,
+    pub name: &'static str,
     /// Its form.
-    pub(crate) form: Form,
+    pub form: Form,
 }
 
 /// One value; the column says what it is. None where there is nothing to say.
-pub(crate) type Cell = Option<Value>;
+pub type Cell = Option<Value>;
 
 /// What a value can be.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Value {
+pub enum Value {
     /// Of the forms integer, decimal and UTC.
     Number(i64),
+    /// Of the wide form, which also accepts [`Value::Number`].
+    Wide(i128),
+    /// Of the flag form.
+    Flag(bool),
     /// Of the forms label and text.
     Words(String),
 }
 
 /// One row, a cell for each column.
-pub(crate) type Row = Vec<Cell>;
+pub type Row = Vec<Cell>;
 
 /// A table.
-pub(crate) struct Table {
+pub struct Table {
     /// Its name, which is also that of its file.
-    pub(crate) name: &'static str,
+    pub name: &'static str,
     /// Its columns. Those that are there never change; new ones come at the end.
-    pub(crate) columns: &'static [Column],
+    pub columns: &'static [Column],
     /// The rows that an entry makes.
-    pub(crate) rows: fn(&Reader, &IndexedEntry) -> Vec<Row>,
+    pub rows: fn(&Reader, &IndexedEntry) -> Vec<Row>,
 }
 
 /// All tables.
-pub(crate) const TABLES: [Table; 10] = [
+pub const TABLES: [Table; 10] = [
     trades::TABLE,
     orders::TABLE,
     settlements::TABLE,
@@ -88,59 +91,67 @@ pub(crate) const TABLES: [Table; 10] = [
     billing::NOTES,
 ];
 
-/// Writes the rows of one table.
-pub(crate) trait Sink {
-    /// Writes a row, which has a cell for each column.
-    fn row(&mut self, row: Row) -> io::Result<()>;
-
-    /// Everything is in the file, durably.
-    fn finish(self: Box<Self>) -> io::Result<()>;
+/// A column of up to 38 digits, `scale` of them after the decimal point.
+pub const fn wide(name: &'static str, scale: u8) -> Column {
+    let form = Form::Wide(scale);
+    Column { name, form }
 }
 
-const fn integer(name: &'static str) -> Column {
+/// A Boolean column.
+pub const fn flag(name: &'static str) -> Column {
+    let form = Form::Flag;
+    Column { name, form }
+}
+
+/// A column of whole numbers.
+pub const fn integer(name: &'static str) -> Column {
     let form = Form::Integer;
     Column { name, form }
 }
 
-const fn label(name: &'static str) -> Column {
+/// A column of identifiers.
+pub const fn label(name: &'static str) -> Column {
     let form = Form::Label;
     Column { name, form }
 }
 
-const fn text(name: &'static str) -> Column {
+/// A column of users' text.
+pub const fn text(name: &'static str) -> Column {
     let form = Form::Text;
     Column { name, form }
 }
 
-const fn utc(name: &'static str) -> Column {
+/// A column of times.
+pub const fn utc(name: &'static str) -> Column {
     let form = Form::Utc;
     Column { name, form }
 }
 
 /// Kilowatt-hours to the watt-hour.
-const fn kwh(name: &'static str) -> Column {
+pub const fn kwh(name: &'static str) -> Column {
     let form = Form::Decimal(3);
     Column { name, form }
 }
 
 /// Yuan per kilowatt-hour to the millionth.
-const fn price(name: &'static str) -> Column {
+pub const fn price(name: &'static str) -> Column {
     let form = Form::Decimal(6);
     Column { name, form }
 }
 
 /// Yuan to the thousand-millionth.
-const fn cny(name: &'static str) -> Column {
+pub const fn cny(name: &'static str) -> Column {
     let form = Form::Decimal(9);
     Column { name, form }
 }
 
 /// A number of any type that the ledger has; none where it does not fit, which no rule allows.
-fn number(value: impl TryInto<i64>) -> Cell {
+pub fn number(value: impl TryInto<i64>) -> Cell {
     value.try_into().ok().map(Value::Number)
 }
 
-fn words(value: impl Into<String>) -> Cell {
+/// A cell of a label or text column.
+pub fn words(value: impl Into<String>) -> Cell {
     Some(Value::Words(value.into()))
 }
 
@@ -170,9 +181,9 @@ mod tests {
                 let unit = match column.form {
                     Form::Decimal(3) => "_kwh",
                     Form::Decimal(6) => "_cny_per_kwh",
-                    Form::Decimal(_) => "_cny",
+                    Form::Decimal(_) | Form::Wide(_) => "_cny",
                     Form::Utc => "_utc",
-                    Form::Integer | Form::Label | Form::Text => "",
+                    Form::Integer | Form::Flag | Form::Label | Form::Text => "",
                 };
                 assert!(
                     column.name.ends_with(unit),
