@@ -6,6 +6,7 @@
 //! ([`description`], docs/reference/http-api.md).
 
 mod access;
+mod alerts;
 mod billing;
 mod body;
 mod bundles;
@@ -62,6 +63,7 @@ use crate::scrub::Scrub;
 use crate::sessions::Sessions;
 use crate::storage::Sums;
 use crate::tls::Tls;
+use crate::webhooks::Webhooks;
 use crate::witnesses::Witnesses;
 use axum::{Router, middleware};
 use failure::Failure;
@@ -77,6 +79,7 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
 /// What handlers share.
 #[derive(Clone)]
 pub struct Api {
+    alerts: Arc<alerts::Cache>,
     shared: Arc<Shared>,
     drafts: Arc<draft::Drafts>,
 }
@@ -97,6 +100,10 @@ pub struct Shared {
     pub genesis: Genesis,
     /// The park's display name, if one is configured.
     pub display_name: Option<String>,
+    /// The address for links that leave the node, without a trailing slash.
+    pub public_url: Option<String>,
+    /// Delivers alerts.
+    pub webhooks: Arc<Webhooks>,
     /// This node.
     pub node: NodeId,
     /// The data folder, whose free space is watched.
@@ -139,6 +146,7 @@ impl Api {
     /// The API of a node.
     pub fn new(shared: Shared) -> Api {
         Api {
+            alerts: Arc::default(),
             shared: Arc::new(shared),
             drafts: Arc::default(),
         }

@@ -2,12 +2,15 @@
 
 use crate::clock::{ClockSettings, SPEED_MAX};
 use crate::setup::{self, NodeSecrets, SetupError};
-use crate::tls::{self, RawTls, Tls, TlsError};
+use crate::tls::{self, RawPublicTls, RawTls, Tls, TlsError};
+use crate::webhooks::{self, Webhook};
 use crate::witnesses::{NOTE_LINES_MAX, WITNESS_TIMEOUT};
 use serde::{Deserialize, Serialize};
 use std::io;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use ureq::http::Uri;
 use wattle_client::witness::WitnessClient;
 use wattle_client::{Client, Trust, given, keyfile};
 use wattle_formats::admission::Admission;
@@ -22,7 +25,7 @@ use wattle_replica::config::SnapshotRule;
 use wattle_words::display_name;
 
 /// The most that the configuration or a file that it names may have.
-const FILE_BYTES_MAX: u64 = 1 << 24;
+pub(crate) const FILE_BYTES_MAX: u64 = 1 << 24;
 
 /// The configuration file, TOML. Paths are relative to the folder it lies in.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -55,6 +58,15 @@ pub struct RawConfig {
     /// Whether a node that has served TLS may start with plain HTTP.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub allow_http: bool,
+    /// The address at which browsers reach this node, for invitations and alerts.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub public_url: Option<String>,
+    /// A publicly trusted certificate for that address.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub public_tls: Option<RawPublicTls>,
+    /// The file that lists the webhooks for alerts.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub webhooks: Option<PathBuf>,
     /// Where the other nodes listen for peers.
     #[serde(default)]
     pub peers: Vec<RawPeer>,
@@ -197,6 +209,10 @@ pub struct Config {
     pub api_listen: SocketAddr,
     /// With what it speaks TLS.
     pub tls: Option<Tls>,
+    /// The address at which browsers reach this node, without a trailing slash.
+    pub public_url: Option<String>,
+    /// Destinations for alerts.
+    pub webhooks: Vec<Arc<Webhook>>,
     /// Where peers are listened for.
     pub p2p_listen: SocketAddr,
     /// Where the other nodes listen.
@@ -379,6 +395,24 @@ impl RawConfig {
                  [tls], or add allow_http = true at the top of the file to serve plain HTTP";
             return Err(value("tls.certificate", reason.to_owned()));
         }
+        let (public_url, host) = self
+            .check_public_url(tls.is_some())
+            .map_err(|reason| value("public_url", reason))?
+            .unzip();
+        let tls = match (tls, &self.public_tls, host) {
+            (tls, None, _) => Ok(tls),
+            (Some(tls), Some(raw), Some(host)) => tls.with_public(raw, folder, &host).map(Some),
+            _ => Err("requires public_url and the park's certificate in [tls]".to_owned()),
+        };
+        let tls = tls.map_err(|reason| value("public_tls", reason))?;
+        let webhooks = self.webhooks.as_ref().map_or(Ok(Vec::new()), |file| {
+            let path = folder.join(file);
+            webhooks::load(&path).map_err(|reason| ConfigError::Value {
+                path,
+                key: "the webhook file",
+                reason,
+            })
+        })?;
         let (clock, raft) = (self.clock, self.raft);
         Ok(Config {
             display_name: read_display_name(&folder.join(&self.genesis))?,
@@ -393,11 +427,34 @@ impl RawConfig {
             data_dir,
             api_listen,
             tls,
+            public_url,
+            webhooks,
             p2p_listen,
             peers,
             clock,
             raft,
         })
+    }
+
+    /// Returns the normalized URL and its host.
+    fn check_public_url(&self, has_tls: bool) -> Result<Option<(String, String)>, String> {
+        let Some(text) = &self.public_url else {
+            return Ok(None);
+        };
+        let url = text.trim_end_matches('/').to_ascii_lowercase();
+        let host = url.parse::<Uri>().ok().and_then(|uri| {
+            let (scheme, host) = (uri.scheme_str()?, uri.host()?);
+            let port = uri
+                .port()
+                .map(|port| format!(":{port}"))
+                .unwrap_or_default();
+            let is_served = scheme == "https" || scheme == "http" && !has_tls;
+            let is_origin =
+                (1..=253).contains(&host.len()) && url == format!("{scheme}://{host}{port}");
+            (is_served && is_origin).then(|| host.to_owned())
+        });
+        let invalid = || format!("{text:?} is invalid; use https://HOST:PORT without a path");
+        Ok(Some((url, host.ok_or_else(invalid)?)))
     }
 
     /// Witnesses with a key of a cosigner and a name of their own, so few that a checkpoint stays

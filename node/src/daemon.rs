@@ -24,6 +24,7 @@ use crate::snapshots::{self, SnapshotFile, Snapshots, Written};
 use crate::storage::{Identity, Storage, StorageError, Sums, outlive_panics};
 use crate::watch::disk;
 use crate::watchdog;
+use crate::webhooks::{self, Webhooks};
 use crate::witnesses::Witnesses;
 use anyhow::{Context as _, anyhow};
 use clap::Parser;
@@ -93,6 +94,14 @@ enum Command {
         #[arg(long, value_name = "DIR")]
         from: PathBuf,
     },
+    /// Send a test message to a webhook. The node may be running.
+    TestWebhook {
+        /// The node's configuration file.
+        #[arg(long, value_name = "FILE")]
+        config: PathBuf,
+        /// The webhook's name.
+        name: String,
+    },
 }
 
 /// Runs the program with its arguments, of which the first is its name: 0 after a stop that was
@@ -106,7 +115,7 @@ pub fn main(version: &'static str, arguments: impl IntoIterator<Item = OsString>
     };
     let log_format = match arguments.command {
         Command::Run { log_format, .. } => log_format,
-        Command::Restore { .. } => LogFormat::Text,
+        Command::Restore { .. } | Command::TestWebhook { .. } => LogFormat::Text,
     };
     log::start(log_format);
     wattle_pages::speak();
@@ -118,6 +127,7 @@ pub fn main(version: &'static str, arguments: impl IntoIterator<Item = OsString>
             ..
         } => run(&config, version, stall_timeout),
         Command::Restore { config, from } => restore::run(&config, &from),
+        Command::TestWebhook { config, name } => webhooks::send_test(&config, &name),
     };
     match result {
         Ok(()) => ExitCode::SUCCESS,
@@ -234,12 +244,15 @@ async fn node(config: Config, version: &'static str) -> anyhow::Result<()> {
         evidence::record::start(handle.clone(), recorder)?;
     }
     let scrub = scrub::start(handle.clone())?;
+    let webhooks = Webhooks::start(&config, outbound.clone())?;
     let tls = config.tls.map(Arc::new);
     match &tls {
         Some(tls) => {
             tls.review_authority(&handle, &config.data_dir).await?;
-            let (handle, data_dir) = (handle.clone(), config.data_dir.clone());
-            tokio::spawn(Arc::clone(tls).look_after(handle, data_dir, stopped.clone()));
+            for certificate in tls.certificates().cloned() {
+                let (handle, data_dir) = (handle.clone(), config.data_dir.clone());
+                tokio::spawn(certificate.look_after(handle, data_dir, stopped.clone()));
+            }
         }
         None => tracing::warn!(
             "the API uses plain HTTP, so traffic can be read or modified in transit; see \
@@ -267,6 +280,8 @@ async fn node(config: Config, version: &'static str) -> anyhow::Result<()> {
         green: api::GreenCache::default(),
         genesis: config.genesis,
         display_name: config.display_name,
+        public_url: config.public_url,
+        webhooks: Arc::clone(&webhooks),
         traffic: Arc::clone(&traffic),
         version,
         started_ms,
@@ -275,6 +290,9 @@ async fn node(config: Config, version: &'static str) -> anyhow::Result<()> {
     disk::start(config.data_dir);
     tokio::spawn(api::refresh_green(api.clone()));
     api.schedule_drafts(stopped.clone());
+    if !config.webhooks.is_empty() {
+        tokio::spawn(api.clone().scan_alerts());
+    }
     let router = api::router(api);
     let server = tokio::spawn(api::serve(listener, router, traffic, tls, stopped));
     say_ready(&ready_file, api_addr, p2p_addr)?;
@@ -284,6 +302,7 @@ async fn node(config: Config, version: &'static str) -> anyhow::Result<()> {
         () = stop_signal.asked() => None,
         result = ended.as_mut() => Some(result),
     };
+    webhooks.stop().await;
     let _watched = watchdog::watch();
     let result = match asked {
         Some(result) => result,

@@ -14,6 +14,7 @@
 //! - [`witnesses`]: asks witnesses to cosign; `recorder`: signs what the node finds out by itself,
 //!   which is evidence, and for `following` checkpoints of other logs
 //! - [`watch`]: what the operator is told; [`notices`]: what gateways say of their meters
+//! - [`webhooks`]: delivers alerts to chat groups and other systems
 //! - [`clock`]: park time; `safeguards`: wrong clocks and lost data; `watchdog`: hanging disks
 //!
 //! # Example
@@ -55,6 +56,7 @@ pub mod snapshots;
 pub mod storage;
 pub mod tls;
 pub mod watch;
+pub mod webhooks;
 pub mod witnesses;
 
 mod folder;

@@ -6,12 +6,14 @@
 //! message, his registration, and is let in or cut off. Messages are opaque here; they may be
 //! lost, and what arrives from one peer arrives in the order in which it was sent.
 
+mod calls;
 mod frame;
 mod kept;
 mod outbound;
 mod reach;
 mod swarm;
 
+pub(crate) use calls::Call;
 pub use outbound::Outbound;
 pub use reach::Cause;
 

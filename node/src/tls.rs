@@ -2,20 +2,22 @@
 //! one needs no restart.
 
 mod authorities;
+mod public;
 
 pub(crate) use authorities::has_served;
+pub use public::RawPublicTls;
 
 use crate::clock::wall_ms;
 use crate::event_loop::Handle;
 use crate::watchdog;
 use authorities::Authorities;
 use serde::{Deserialize, Serialize};
+use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use std::{fmt, fs, io};
 use tokio::sync::watch;
-use tokio_rustls::TlsAcceptor;
 use tokio_rustls::rustls::ServerConfig;
 use tokio_rustls::rustls::crypto::ring;
 use tokio_rustls::rustls::pki_types::pem::PemObject as _;
@@ -61,10 +63,16 @@ pub struct Tls {
     passphrase: Option<Zeroizing<String>>,
     served: Mutex<Served>,
     authorities: Mutex<Authorities>,
+    /// The publicly trusted certificate, which is served in addition.
+    public: Option<Arc<Tls>>,
+    /// The host name, if this is that certificate.
+    public_host: Option<String>,
 }
 
 struct Served {
     config: Arc<ServerConfig>,
+    own: CertificateDer<'static>,
+    lifetime_ms: u64,
     /// The certificates that follow the node's own.
     authorities: Vec<CertificateDer<'static>>,
     /// The end of the certificate, in real time.
@@ -101,6 +109,14 @@ pub enum TlsError {
         path: PathBuf,
         /// What is wrong.
         reason: String,
+    },
+    /// The public certificate is for another name.
+    #[error("{path} is not valid for {host}; request a certificate for the host in public_url")]
+    Host {
+        /// The file.
+        path: PathBuf,
+        /// The host of the public URL.
+        host: String,
     },
     /// The key cannot be used.
     #[error("cannot load tls.key")]
@@ -169,12 +185,9 @@ impl Tls {
             passphrase,
             served: Mutex::new(served),
             authorities: Mutex::default(),
+            public: None,
+            public_host: None,
         })
-    }
-
-    /// What begins a connection with the certificate of this moment.
-    pub(crate) fn acceptor(&self) -> TlsAcceptor {
-        TlsAcceptor::from(Arc::clone(&self.served().config))
     }
 
     /// When the certificate ends, in real time.
@@ -184,7 +197,11 @@ impl Tls {
 
     /// What is to be said of a certificate that ends soon or has ended.
     pub(crate) fn warning(&self) -> Option<String> {
-        warning(self.ends().0, wall_ms())
+        let served = self.served();
+        match &self.public_host {
+            Some(host) => served.public_warning(host, wall_ms()),
+            None => warning(served.ends.0, wall_ms()),
+        }
     }
 
     /// Whether clients can accept the certificate, disregarding a step of the system clock.
@@ -216,6 +233,7 @@ impl Tls {
         self.served().seen = seen;
         let passphrase = self.passphrase.as_deref().map(String::as_str);
         let served = read(&self.certificate, &self.key, passphrase)?;
+        self.check_host(&served)?;
         *self.served() = served;
         Ok(true)
     }
@@ -242,6 +260,9 @@ impl Tls {
             }
             let tls = Arc::clone(&self);
             match tokio::task::spawn_blocking(move || tls.renew()).await {
+                Ok(Ok(true)) if self.public_host.is_some() => {
+                    tracing::info!("public certificate reloaded")
+                }
                 Ok(Ok(true)) => {
                     tracing::info!("API certificate reloaded");
                     if let Err(error) = self.review_authority(&handle, &data_dir).await {
@@ -274,7 +295,9 @@ fn warning(ends_ms: u64, now_ms: u64) -> Option<String> {
 
 fn look(certificate: &Path, key: &Path) -> Hash {
     let hash = |path| sha256(&[&Zeroizing::new(fs::read(path).unwrap_or_default())]);
-    sha256(&[hash(certificate).0.as_slice(), hash(key).0.as_slice()])
+    // A key that was rejected for its permissions is read again once they are fixed.
+    let mode = fs::metadata(key).map_or(0, |it| it.mode()).to_le_bytes();
+    sha256(&[&hash(certificate).0, &hash(key).0, &mode])
 }
 
 fn read(certificate: &Path, key: &Path, passphrase: Option<&str>) -> Result<Served, TlsError> {
@@ -300,7 +323,8 @@ fn read(certificate: &Path, key: &Path, passphrase: Option<&str>) -> Result<Serv
         .ok_or_else(|| odd("no certificate found".to_owned()))?;
     let (_, parsed) = X509Certificate::from_der(own).map_err(|error| odd(error.to_string()))?;
     let ends_s = u64::try_from(parsed.validity().not_after.timestamp()).unwrap_or(0);
-    let authorities = chain[1..].to_vec();
+    let starts_s = u64::try_from(parsed.validity().not_before.timestamp()).unwrap_or(0);
+    let (own, authorities) = (own.clone(), chain[1..].to_vec());
     let pair = |reason: String| TlsError::Pair {
         certificate: certificate.to_owned(),
         key: key.to_owned(),
@@ -318,6 +342,8 @@ fn read(certificate: &Path, key: &Path, passphrase: Option<&str>) -> Result<Serv
     config.alpn_protocols = vec![b"http/1.1".to_vec()];
     Ok(Served {
         config: Arc::new(config),
+        own,
+        lifetime_ms: ends_s.saturating_sub(starts_s).saturating_mul(1_000),
         authorities,
         ends: Timestamp(ends_s.saturating_mul(1_000)),
         seen,

@@ -16,6 +16,7 @@
 //! It asks no node, serves nothing and knows no session: `wattle-node` does.
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
+pub mod alerts;
 pub mod assets;
 pub mod browser;
 pub mod chart;

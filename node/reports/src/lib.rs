@@ -9,6 +9,7 @@
 
 pub mod account;
 pub mod accounting;
+pub mod alerts;
 pub mod bands;
 pub mod closing;
 pub mod contracts;

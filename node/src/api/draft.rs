@@ -9,7 +9,9 @@ use axum::extract::{RawQuery, State};
 use wattle_checks::draft::{calculate, is_available};
 use wattle_client::api::{Draft, DraftResponse, Position};
 use wattle_formats::registration::ParticipantId;
-use wattle_market::interval::{DeliveryInterval, LocalQuarter};
+use wattle_market::interval::{DeliveryInterval, LocalQuarter, Timestamp};
+use wattle_market::units::Money;
+use wattle_ordered::Map;
 use wattle_state::journal::AccountId;
 
 use super::Api;
@@ -192,6 +194,29 @@ async fn wait_for(
         thread.map_err(|error| Failure::internal("start a draft", &error))?;
     }
     Ok(cached())
+}
+
+/// Updates the draft as a tenant's request would, or to at least `entries`. Returns whether it is
+/// still pending.
+pub(super) async fn request(api: &Api, entries: Option<u64>) -> Result<bool, Failure> {
+    // Naming a participant avoids a copy of every bill.
+    let response = response(api, Some(ParticipantId(0)), entries, entries.is_some());
+    Ok(response.await?.pending)
+}
+
+/// The time and unbilled charges of the latest draft, unless final settlement has overtaken it.
+pub(super) fn unbilled(api: &Api, view: &View) -> Option<(Timestamp, Map<ParticipantId, Money>)> {
+    let cached = api
+        .drafts
+        .latest()
+        .clone()
+        .filter(|it| it.next_final == next_final(view))?;
+    let charges = cached
+        .draft
+        .positions
+        .iter()
+        .map(|it| (it.participant, it.unbilled));
+    Some((cached.draft.calculated_ms, charges.collect()))
 }
 
 /// The cached position with the payments and initial settlements since then.

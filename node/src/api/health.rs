@@ -87,7 +87,8 @@ pub(super) async fn readyz(
             )
             .expect("writing to a String cannot fail");
         }
-        if let Some(warning) = api.tls.as_ref().and_then(|tls| tls.warning()) {
+        let certificates = api.tls.iter().flat_map(|tls| tls.certificates());
+        for warning in certificates.filter_map(|tls| tls.warning()) {
             writeln!(text, "[!] tls: {warning}").expect("writing to a String cannot fail");
         }
     }

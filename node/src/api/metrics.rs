@@ -39,6 +39,8 @@ pub(super) async fn metrics(State(api): State<Api>) -> Result<Response, Failure>
     write_disk(&mut page, &api);
     write_host(&mut page, &api);
     write_traffic(&mut page, &api.traffic);
+    page.add(&api.webhooks.pending);
+    page.add(&api.webhooks.requests);
     process::write(&mut page, api.version, api.started_ms);
     let version = [(header::CONTENT_TYPE, prometheus::TEXT_FORMAT)];
     Ok((version, page.into_text()).into_response())
@@ -160,6 +162,13 @@ fn write_host(page: &mut Page, api: &Api) {
         "wattle_tls_certificate_expiry_timestamp_seconds",
         "Expiry of the API certificate, in seconds since 1970.",
         api.tls.as_ref().map(|tls| tls.ends().0 as f64 / 1e3),
+    );
+    page.float(
+        "wattle_tls_public_certificate_expiry_timestamp_seconds",
+        "Expiry of the certificate for browsers, in seconds since 1970.",
+        api.tls
+            .as_ref()
+            .and_then(|tls| Some(tls.public()?.ends().0 as f64 / 1e3)),
     );
 }
 

@@ -111,7 +111,7 @@ async fn begin(stream: TcpStream, tls: &Tls, limit: Duration) -> io::Result<Begu
         if stream.peek(&mut first).await? == 1 && first != [HANDSHAKE] {
             return Ok(Begun::Plain(stream));
         }
-        let stream = tls.acceptor().accept(stream).await?;
+        let stream = tls.accept(stream).await?;
         Ok(Begun::Tls(Box::new(stream)))
     };
     tokio::time::timeout(limit, begun).await?

@@ -1,5 +1,6 @@
 //! Messages on their way out: one bounded queue for each peer.
 
+use super::calls::Calls;
 use super::frame::FRAME_OVERHEAD_BYTES;
 use super::{Cause, MESSAGE_BYTES_MAX};
 use std::collections::VecDeque;
@@ -26,6 +27,7 @@ pub struct Outbound {
     /// Whom to let in, until the network has taken it over.
     peers: Arc<Mutex<Option<Vec<NodeRecord>>>>,
     wake: Arc<Notify>,
+    calls: Arc<Calls>,
 }
 
 #[derive(Debug, Default)]
@@ -49,7 +51,12 @@ impl Outbound {
             dismissals: Arc::default(),
             peers: Arc::default(),
             wake: Arc::new(Notify::new()),
+            calls: Arc::default(),
         }
+    }
+
+    pub(crate) fn calls(&self) -> &Calls {
+        &self.calls
     }
 
     /// Lets these nodes in from now on, and nobody else.

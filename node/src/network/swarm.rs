@@ -1,5 +1,6 @@
 //! The task that drives libp2p.
 
+use super::calls::{self, Command, InFlight};
 use super::frame::{Arrived, FrameCodec, PROTOCOL};
 use super::kept::{self, Deliver, KEPT};
 use super::outbound::Outbound;
@@ -58,6 +59,7 @@ struct Behaviour {
     limits: connection_limits::Behaviour,
     frames: request_response::Behaviour<FrameCodec>,
     streams: libp2p_stream::Behaviour,
+    calls: calls::Behaviour,
 }
 
 /// How a connected peer gets its messages.
@@ -110,6 +112,7 @@ struct Driver {
     outbound: Outbound,
     deliver: Deliver,
     control: Control,
+    calls: InFlight,
     /// Streams that peers keep to this node; none where it keeps none itself.
     incoming: Option<IncomingStreams>,
     /// Kept streams that ended, and why.
@@ -184,6 +187,7 @@ pub(super) async fn start(
         outbound: outbound.clone(),
         deliver,
         control,
+        calls: InFlight::default(),
         incoming,
         say_ended,
         ended,
@@ -209,6 +213,7 @@ fn build(settings: &Settings) -> Result<Swarm<Behaviour>, NetworkError> {
         limits: connection_limits::Behaviour::new(limits),
         frames: request_response::Behaviour::with_codec(FrameCodec, protocols, settings),
         streams: libp2p_stream::Behaviour::new(),
+        calls: calls::behaviour(),
     };
     let swarm = SwarmBuilder::with_existing_identity(keypair)
         .with_tokio()
@@ -245,6 +250,7 @@ impl Driver {
                 event = self.swarm.select_next_some() => self.on_event(event),
                 Some((id, stream)) = next(&mut self.incoming) => self.on_stream(&id, stream),
                 Some((id, ended)) = self.ended.recv() => self.on_stream_ended(&id, &ended),
+                Some(command) = outbound.calls().command() => self.on_command(command),
                 () = outbound.queued() => {
                     self.follow_peers();
                     self.send_all();
@@ -428,8 +434,18 @@ impl Driver {
                 }
             }
             SwarmEvent::Behaviour(BehaviourEvent::Frames(event)) => self.on_frame(event),
+            SwarmEvent::Behaviour(BehaviourEvent::Calls(event)) => {
+                let member = |id: &PeerId| self.peers.get(id).map(|peer| peer.node);
+                self.calls.on_event(event, self.outbound.calls(), member);
+            }
             _ => {}
         }
+    }
+
+    fn on_command(&mut self, command: Command) {
+        let peer_of = |node| Some(*self.peers.iter().find(|(_, peer)| peer.node == node)?.0);
+        self.calls
+            .perform(command, &mut self.swarm.behaviour_mut().calls, peer_of);
     }
 
     fn on_connected(&mut self, id: &PeerId) {

@@ -210,6 +210,9 @@ fn configs(nodes: u64, clock: ClockSettings) -> Vec<RawConfig> {
         follow: Vec::new(),
         tls: None,
         allow_http: false,
+        public_url: None,
+        public_tls: None,
+        webhooks: None,
     };
     (1..=nodes).map(config).collect()
 }

@@ -380,6 +380,9 @@ pub(crate) fn node_config(
         follow: Vec::new(),
         tls: None,
         allow_http: false,
+        public_url: None,
+        public_tls: None,
+        webhooks: None,
     })
 }
 

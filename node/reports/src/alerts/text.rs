@@ -1,0 +1,152 @@
+//! The wording of alerts.
+
+use tr::tr;
+use wattle_market::units::Money;
+use wattle_words::moment;
+use wattle_words::shown::{self, amount};
+use wattle_words::text::one_line;
+
+use super::{Alert, Correction, Event, OfflineMeter};
+
+impl Alert {
+    /// A heading in the current language.
+    pub fn title(&self) -> String {
+        match &self.event {
+            Event::Arrears {
+                overdue: Money::ZERO,
+                ..
+            } => tr!("Account in arrears"),
+            Event::Arrears { .. } => tr!("Payment overdue"),
+            Event::LowBalance { .. } => tr!("Low balance"),
+            Event::MeterOffline(meter) if meter.is_hand_read => tr!("Meter read overdue"),
+            Event::MeterOffline(_) => tr!("Meter offline"),
+            Event::Bill { .. } => tr!("New bill"),
+            Event::Correction(_) => tr!("Billing correction"),
+        }
+    }
+
+    /// The details on one line, in the current language.
+    pub fn text(&self) -> String {
+        one_line(&match &self.event {
+            Event::Arrears {
+                owed,
+                overdue: Money::ZERO,
+            } => {
+                tr!(
+                    "{} is owed, including unbilled charges. Please top up.",
+                    amount(*owed)
+                )
+            }
+            Event::Arrears { overdue, .. } => {
+                tr!("{} is past its due date. Please pay now.", amount(*overdue))
+            }
+            Event::LowBalance {
+                available,
+                days_left: 0 | 1,
+            } => {
+                tr!(
+                    "{} is left, enough for less than two days. Please top up.",
+                    amount(*available)
+                )
+            }
+            Event::LowBalance {
+                available,
+                days_left,
+            } => {
+                tr!(
+                    "{0} is left, enough for about {1} days. Please top up.",
+                    amount(*available),
+                    days_left
+                )
+            }
+            Event::MeterOffline(meter) => self.offline(meter),
+            Event::Bill { month, total } if total.0 < 0 => {
+                tr!(
+                    "The bill for {0} is a credit of {1}.",
+                    month,
+                    unsigned(*total)
+                )
+            }
+            Event::Bill { month, total } => tr!("The bill for {0} is {1}.", month, amount(*total)),
+            Event::Correction(correction) => self.correction(correction),
+        })
+    }
+
+    fn offline(&self, meter: &OfflineMeter) -> String {
+        let name = meter
+            .serial
+            .clone()
+            .unwrap_or_else(|| meter.meter.to_string());
+        let since = moment::plain_text(meter.since, self.utc_offset_minutes);
+        match self.participant {
+            Some(_) => tr!(
+                "Meter {0} has no readings since {1}, so its energy is estimated.",
+                name,
+                since
+            ),
+            None => tr!("Main meter {0} has no readings since {1}.", name, since),
+        }
+    }
+
+    fn correction(&self, correction: &Correction) -> String {
+        let time = |from| moment::plain_text(from, self.utc_offset_minutes);
+        match correction {
+            Correction::Bill {
+                month,
+                amount,
+                reason,
+            } if amount.0 < 0 => {
+                tr!(
+                    "{0} was credited for {1}. Reason: {2}",
+                    unsigned(*amount),
+                    month,
+                    reason
+                )
+            }
+            Correction::Bill {
+                month,
+                amount,
+                reason,
+            } => {
+                tr!(
+                    "An additional {0} was charged for {1}. Reason: {2}",
+                    unsigned(*amount),
+                    month,
+                    reason
+                )
+            }
+            Correction::Meter {
+                meter,
+                from,
+                reason,
+            } => {
+                tr!(
+                    "The data of meter {0} was corrected from {1}. Reason: {2}",
+                    meter,
+                    time(*from),
+                    reason
+                )
+            }
+            Correction::Terms { from, reason } => {
+                tr!(
+                    "Prices or lease terms were corrected from {0}. Reason: {1}",
+                    time(*from),
+                    reason
+                )
+            }
+        }
+    }
+}
+
+fn unsigned(amount: Money) -> String {
+    shown::money(i128::from(amount.0).abs())
+}
+
+/// The text of a test message.
+pub fn test_message(webhook: &str, node: u64) -> String {
+    tr!(
+        "This is a test of webhook {0} from node {1}. No action is needed.",
+        webhook,
+        node
+    )
+}

@@ -1,0 +1,190 @@
+//! Collects the inputs of alerts. Callers check access.
+
+mod credit;
+mod scan;
+
+pub(super) use credit::credit_of;
+
+use std::cmp::Reverse;
+use std::sync::Arc;
+
+use tokio::sync::{Mutex, OnceCell};
+use wattle_client::api::Registry;
+use wattle_formats::hash::Hash;
+use wattle_formats::registration::ParticipantId;
+use wattle_market::interval::{DeliveryInterval, Timestamp};
+use wattle_ordered::Map;
+use wattle_reports::account::Customer;
+use wattle_reports::alerts::{Alert, OfflineMeter, RECENT_DAYS, Recipient};
+use wattle_reports::payment::Date;
+use wattle_state::State;
+
+use super::failure::Failure;
+use super::market::read;
+use super::months::invoices_of;
+use super::private::facts;
+use super::registry::registry_of;
+use super::{Api, days, draft};
+
+/// Each account's documents, and under `None` the park's.
+#[derive(Default)]
+pub(super) struct Cache(Mutex<Map<Option<ParticipantId>, Arc<Documents>>>);
+
+struct Documents {
+    /// The day and the ledger entries for which this is valid.
+    version: (Date, Hash),
+    recipient: Recipient,
+    customer: Option<Customer>,
+    recent: Vec<Alert>,
+}
+
+/// A tenant's alerts, most urgent first.
+pub(super) async fn of_tenant(api: &Api, id: ParticipantId) -> Result<Vec<Alert>, Failure> {
+    draft::request(api, None).await?;
+    collect(api, Some(id)).await
+}
+
+/// Every tenant's arrears or low balance, and all offline meters.
+pub(super) async fn of_office(api: &Api) -> Result<Vec<Alert>, Failure> {
+    draft::request(api, None).await?;
+    let mut alerts = collect(api, None).await?;
+    alerts.retain(|alert| alert.entry.is_none());
+    Ok(alerts)
+}
+
+/// All offline meters, longest silence first.
+pub(super) async fn offline_meters(api: &Api) -> Result<Vec<Alert>, Failure> {
+    api.ask(|view| offline(view.ledger().state())).await
+}
+
+/// Uses ledger time, because no reading can be recorded while the ledger is stalled.
+fn offline(state: &State) -> Vec<Alert> {
+    let (registry, time) = (&state.registry, state.clock().time);
+    let now = DeliveryInterval::containing(time);
+    let mut silent: Vec<_> = state.silent(time).collect();
+    silent.sort_by_key(|it| (it.since, it.meter));
+    let alerts = silent.into_iter().filter_map(|it| {
+        let meter = registry.meters().get(&it.meter);
+        let point =
+            meter.and_then(|it| registry.points().get(&registry.tenancy().point_of(it, now)));
+        let meter = OfflineMeter {
+            meter: it.meter,
+            serial: state
+                .billing
+                .setup(it.meter, now)
+                .and_then(|setup| setup.asset.clone()),
+            since: it.since,
+            is_hand_read: state.billing.is_periodic(it.meter, now),
+        };
+        recipient(state, point.map(|point| point.participant)).offline(meter, now)
+    });
+    alerts.collect()
+}
+
+fn recipient(state: &State, id: Option<ParticipantId>) -> Recipient {
+    let name = |id| {
+        state
+            .registry
+            .participants()
+            .get(&id)
+            .map(|it| it.name.clone())
+    };
+    Recipient {
+        participant: id.map(|id| (id, name(id).unwrap_or_default())),
+        utc_offset_minutes: state.registry.utc_offset_minutes(),
+    }
+}
+
+/// One participant's alerts or everyone's, using the latest draft.
+async fn collect(api: &Api, only: Option<ParticipantId>) -> Result<Vec<Alert>, Failure> {
+    let registry = OnceCell::new();
+    let mut alerts = offline_meters(api).await?;
+    alerts.retain(|alert| only.is_none() || alert.participant == only);
+    alerts.extend_from_slice(&documents(api, None, &registry).await?.recent);
+    let accounts = credit::accounts(api, only).await?;
+    for (id, credit) in accounts.credits {
+        let own = documents(api, Some(id), &registry).await?;
+        alerts.extend_from_slice(&own.recent);
+        // A payment that arrived during the scan is not in the credit yet.
+        let is_counted = |it: &&Customer| it.entries.iter().all(|it| it.leaf < accounts.entries);
+        if let Some(customer) = own.customer.as_ref().filter(is_counted)
+            && accounts.is_known
+        {
+            alerts.extend(own.recipient.balance(customer, &credit, own.version.0));
+        }
+    }
+    alerts.sort_by_key(|alert| (alert.kind(), Reverse(alert.entry)));
+    Ok(alerts)
+}
+
+/// Reads an account's history only after it has changed, and once a day.
+async fn documents(
+    api: &Api,
+    id: Option<ParticipantId>,
+    registry: &OnceCell<Registry>,
+) -> Result<Arc<Documents>, Failure> {
+    let offset = api.genesis.body().utc_offset_minutes;
+    let indexed = api.ask(move |view| {
+        let (index, state) = (&view.index, view.ledger().state());
+        let months = |id| index.months_of(id, DeliveryInterval(0), DeliveryInterval(u64::MAX));
+        (
+            id.map_or_else(|| index.months(), months),
+            id.map(|id| index.funds(id, Timestamp(0), Timestamp(u64::MAX))),
+            recipient(state, id),
+            Date::of(state.clock().time, offset),
+        )
+    });
+    let (months, payments, recipient, today) = indexed.await?;
+    let leaves = read(months.leaves())?;
+    let payments = payments.map_or(Ok(Vec::new()), |found| read(found.leaves()))?;
+    let version = (today, days::mark(&[&leaves[..], &payments].concat()));
+    let cached = api.alerts.0.lock().await.get(&id).cloned();
+    if let Some(cached) = cached.filter(|it| it.version == version) {
+        return Ok(cached);
+    }
+    let mut recent = corrections(api, &recipient, &leaves, today).await?;
+    let mut customer = None;
+    if let Some(id) = id {
+        let shared = api.clone();
+        let registry = registry.get_or_try_init(|| api.ask(move |view| registry_of(&shared, view)));
+        let mut own = Customer::new(
+            invoices_of(api, id).await?,
+            registry.await?,
+            (today, offset),
+        );
+        // Only the entries are needed, and every account stays in memory.
+        (own.invoices.invoices, own.invoices.account) = (Vec::new(), None);
+        recent.extend(recipient.documents(&own, today));
+        customer = Some(own);
+    }
+    let documents = Arc::new(Documents {
+        version,
+        recipient,
+        customer,
+        recent,
+    });
+    api.alerts.0.lock().await.insert(id, Arc::clone(&documents));
+    Ok(documents)
+}
+
+async fn corrections(
+    api: &Api,
+    recipient: &Recipient,
+    leaves: &[u64],
+    today: Date,
+) -> Result<Vec<Alert>, Failure> {
+    let (mut leaves, offset) = (leaves.to_vec(), recipient.utc_offset_minutes);
+    let recent = api.ask(move |view| {
+        let is_old = |time| today.since(Date::of(time, offset)) >= RECENT_DAYS;
+        let old =
+            leaves.partition_point(|leaf| view.index.seal_after(leaf + 1).is_some_and(is_old));
+        (leaves.split_off(old), view.history.open_bundle())
+    });
+    let (leaves, open) = recent.await?;
+    let facts = facts(api, &leaves, &open)?.into_iter();
+    let mut alerts: Vec<_> = facts
+        .filter_map(|(at, fact)| recipient.correction(at, fact))
+        .collect();
+    alerts.dedup_by(|a, b| a.id == b.id);
+    Ok(alerts)
+}

@@ -1,0 +1,72 @@
+//! Keeps the webhooks supplied with the park's current alerts.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use wattle_ordered::Set;
+use wattle_reports::alerts::{Alert, Kind};
+
+use super::collect;
+use crate::api::failure::Failure;
+use crate::api::{Api, draft};
+use crate::webhooks::Scan;
+use crate::webhooks::limits::{BACKFILL_TIME, DRAFT_AGE_MS, SCAN_PERIOD, SCAN_PERIOD_MIN};
+
+impl Api {
+    /// Scans the ledger whenever it has grown, for as long as the node runs.
+    pub(crate) async fn scan_alerts(self) {
+        let speed = self.clock_speed.max(1);
+        let (mut online_since, mut scanned, mut known) = (Instant::now(), None, Set::new());
+        let position = || self.ask(|view| view.replica.is_current().then(|| view.ledger().size()));
+        while let Ok(position) = position().await {
+            let (start, mut pause) = (Instant::now(), SCAN_PERIOD / speed);
+            let has_meters = online_since.elapsed() >= BACKFILL_TIME / speed;
+            match position {
+                None => {
+                    (online_since, scanned, pause) = (start, None, Duration::ZERO);
+                    self.webhooks.publish(None);
+                }
+                Some(entries) if scanned != Some((entries, has_meters)) => {
+                    // A failure is logged where it occurs, and the next round tries again.
+                    if let Ok(mut scan) = self.scan(entries, &known).await {
+                        scan.alerts
+                            .retain(|it| has_meters || it.kind() != Kind::MeterOffline);
+                        known = scan.alerts.iter().map(|alert| alert.id.clone()).collect();
+                        scanned = Some((entries, has_meters));
+                        self.webhooks.publish(Some(Arc::new(scan)));
+                    }
+                }
+                Some(_) => {}
+            }
+            tokio::time::sleep(pause.max(SCAN_PERIOD_MIN).max(start.elapsed())).await;
+        }
+    }
+
+    async fn scan(&self, entries: u64, known: &Set<String>) -> Result<Scan, Failure> {
+        let shared = self.clone();
+        let asked = self.ask(move |view| {
+            let state = view.ledger().state();
+            let participants = state.registry.participants().iter();
+            let scan = Scan {
+                entries,
+                time: state.clock().time,
+                voters: view.ledger().members().membership().voters,
+                participants: participants.map(|(_, it)| it.clone()).collect(),
+                alerts: Vec::new(),
+            };
+            (scan, draft::unbilled(&shared, view).map(|(time, _)| time))
+        });
+        let (mut scan, drafted) = asked.await?;
+        if drafted.is_some_and(|time| scan.time < time.plus_millis(DRAFT_AGE_MS)) {
+            scan.alerts = collect(self, None).await?;
+            // Drafts are expensive, but nobody is asked to pay on the strength of an old one.
+            let is_new = |it: &Alert| it.kind() != Kind::MeterOffline && !known.contains(&it.id);
+            if !scan.alerts.iter().any(is_new) {
+                return Ok(scan);
+            }
+        }
+        while draft::request(self, Some(entries)).await? {}
+        scan.alerts = collect(self, None).await?;
+        Ok(scan)
+    }
+}

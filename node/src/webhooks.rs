@@ -1,0 +1,107 @@
+//! Delivers alerts to the webhooks that the operator has configured.
+//!
+//! There is no queue to lose: each node derives the alerts from its ledger, and subtracts a `record`
+//! of those that were delivered. Before each message, the `sender` obtains a `lease` from a majority
+//! of the nodes, which exchanges the records as well. `message` builds and posts the requests.
+
+mod config;
+mod lease;
+pub(crate) mod limits;
+mod message;
+mod record;
+mod sender;
+#[cfg(test)]
+mod tests;
+
+pub use config::Webhook;
+pub(crate) use config::load;
+
+use std::path::Path;
+use std::sync::Arc;
+
+use anyhow::ensure;
+use prometheus::{IntCounterVec, IntGaugeVec, Opts};
+use tokio::sync::{RwLock, watch};
+use wattle_formats::registration::{NodeId, Participant};
+use wattle_market::interval::Timestamp;
+use wattle_reports::alerts::Alert;
+
+use crate::config::Config;
+use crate::network::Outbound;
+use lease::Leases;
+use message::{Message, Origin};
+
+/// A node's part in delivering alerts. A node without webhooks still grants leases.
+pub struct Webhooks {
+    origin: Origin,
+    leases: Arc<Leases>,
+    /// `None` while the node is out of sync with the park.
+    scan: watch::Sender<Option<Arc<Scan>>>,
+    /// Read-locked during each delivery.
+    is_stopping: RwLock<bool>,
+    pub(crate) pending: IntGaugeVec,
+    pub(crate) requests: IntCounterVec,
+}
+
+/// The park's alerts at one ledger position.
+pub(crate) struct Scan {
+    pub(crate) entries: u64,
+    pub(crate) time: Timestamp,
+    pub(crate) voters: Vec<NodeId>,
+    pub(crate) participants: Vec<Participant>,
+    pub(crate) alerts: Vec<Alert>,
+}
+
+impl Webhooks {
+    /// Starts one task for each webhook, so that none can delay another.
+    pub(crate) fn start(config: &Config, network: Outbound) -> anyhow::Result<Arc<Webhooks>> {
+        let pending = Opts::new(
+            "wattle_webhook_pending_alerts",
+            "Alerts that await delivery, by webhook.",
+        );
+        let requests = Opts::new(
+            "wattle_webhook_requests_total",
+            "Messages that this node posted, by webhook and result (delivered or failed).",
+        );
+        let webhooks = Arc::new(Webhooks {
+            origin: Origin::of(config),
+            leases: Leases::start(config.record.id, config.data_dir.join("webhooks"), network),
+            scan: watch::Sender::new(None),
+            is_stopping: RwLock::new(false),
+            pending: IntGaugeVec::new(pending, &["webhook"])?,
+            requests: IntCounterVec::new(requests, &["webhook", "result"])?,
+        });
+        for webhook in &config.webhooks {
+            tokio::spawn(sender::run(Arc::clone(&webhooks), Arc::clone(webhook)));
+        }
+        Ok(webhooks)
+    }
+
+    pub(crate) fn publish(&self, scan: Option<Arc<Scan>>) {
+        self.scan.send_replace(scan);
+    }
+
+    /// Waits until the messages in flight are recorded, so that a restart does not repeat them.
+    pub(crate) async fn stop(&self) {
+        *self.is_stopping.write().await = true;
+    }
+}
+
+/// Posts a test message to the named webhook, and prints the result.
+pub(crate) fn send_test(config: &Path, name: &str) -> anyhow::Result<()> {
+    let config = Config::load(config)?;
+    ensure!(
+        !config.webhooks.is_empty(),
+        "no webhooks are configured; see docs/guides/operator/alerts.md"
+    );
+    let Some(webhook) = config.webhooks.iter().find(|it| it.name == name) else {
+        let names: Vec<&str> = config.webhooks.iter().map(|it| it.name.as_str()).collect();
+        anyhow::bail!("unknown webhook {name:?}; use one of: {}", names.join(", "));
+    };
+    let message = Message::test(webhook, &Origin::of(&config), config.record.id);
+    message
+        .post(webhook)
+        .map_err(|failure| anyhow::anyhow!("{name}: {}", failure.reason))?;
+    println!("Test message delivered to {name}.");
+    Ok(())
+}
