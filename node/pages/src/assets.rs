@@ -20,6 +20,34 @@ pub const STYLE: Asset = Asset {
     text: include_str!("../assets/style.css"),
 };
 
+/// The style of navigation, buttons and forms.
+pub const CONTROL_STYLE: Asset = Asset {
+    name: "controls.css",
+    media: STYLE.media,
+    text: include_str!("../assets/controls.css"),
+};
+
+/// The style of charts and the flow diagram.
+pub const CHART_STYLE: Asset = Asset {
+    name: "charts.css",
+    media: STYLE.media,
+    text: include_str!("../assets/charts.css"),
+};
+
+/// The style of the Home, Energy and Bills pages.
+pub const TENANT_STYLE: Asset = Asset {
+    name: "tenant.css",
+    media: STYLE.media,
+    text: include_str!("../assets/tenant.css"),
+};
+
+/// Chart tooltips, menus and printing.
+pub const UI_SCRIPT: Asset = Asset {
+    name: "ui.js",
+    media: SCRIPT.media,
+    text: include_str!("../assets/ui.js"),
+};
+
 /// What pages do beyond showing: live figures, keys and signatures.
 pub const SCRIPT: Asset = Asset {
     name: "page.js",
@@ -35,7 +63,15 @@ pub const ICON: Asset = Asset {
 };
 
 /// All of them.
-pub const ALL: [Asset; 3] = [STYLE, SCRIPT, ICON];
+pub const ALL: [Asset; 7] = [
+    STYLE,
+    CONTROL_STYLE,
+    CHART_STYLE,
+    TENANT_STYLE,
+    UI_SCRIPT,
+    SCRIPT,
+    ICON,
+];
 
 impl Asset {
     /// Its address, which changes with its content, so that a browser may keep it.

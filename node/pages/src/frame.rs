@@ -1,11 +1,13 @@
-//! What is around every page.
+//! The header, navigation and footer of every page.
 
 use maud::{DOCTYPE, Markup, html};
 use tr::tr;
+use wattle_formats::registration::ParticipantId;
 use wattle_words::language::{Language, spoken};
 use wattle_words::text::one_line;
 
-use crate::assets::{ICON, SCRIPT, STYLE};
+use crate::assets::{CHART_STYLE, CONTROL_STYLE, ICON, SCRIPT, STYLE, UI_SCRIPT};
+use crate::ui::{Icon, icon};
 
 /// Which of the three ways a page belongs to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -42,62 +44,156 @@ pub struct Frame<'a> {
     pub reader: Option<&'a str>,
 }
 
-/// A whole page.
+/// The role of the signed-in user, which selects the navigation.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum Viewer {
+    /// Nobody is signed in.
+    #[default]
+    Visitor,
+    /// A tenant.
+    Tenant(ParticipantId),
+    /// The park office or the regulator.
+    Office,
+}
+
+/// Renders a page with the navigation for visitors.
 pub fn page(frame: &Frame<'_>, content: &Content) -> String {
-    let (other, name, code) = match spoken() {
-        Language::English => (Language::Chinese, "中文", "zh-CN"),
-        Language::Chinese => (Language::English, "English", "en"),
+    page_for(Viewer::Visitor, frame, content)
+}
+
+/// Renders a page.
+pub fn page_for(viewer: Viewer, frame: &Frame<'_>, content: &Content) -> String {
+    let (name, code) = match spoken() {
+        Language::English => ("中文", "zh-CN"),
+        Language::Chinese => ("English", "en"),
     };
-    debug_assert_ne!(
-        other,
-        spoken(),
-        "a page links to itself in the other language"
-    );
     let park = one_line(frame.park);
-    let link = |part: Part, address: &str, name: String| {
-        let current = (part == frame.part).then_some("page");
-        html! { a href=(address) aria-current=[current] { (name) } }
-    };
+    let path = frame.other_language.split('?').next().unwrap_or_default();
     let page = html! {
         (DOCTYPE)
         html lang=(spoken().code()) {
             head {
                 meta charset="utf-8";
-                meta name="viewport" content="width=device-width, initial-scale=1";
+                meta name="viewport"
+                    content="width=device-width, initial-scale=1, viewport-fit=cover";
                 title { (one_line(&content.title)) " · " (park) }
-                link rel="stylesheet" href=(STYLE.address());
+                @for style in [STYLE, CONTROL_STYLE, CHART_STYLE] {
+                    link rel="stylesheet" href=(style.address());
+                }
                 link rel="icon" type="image/svg+xml" href=(ICON.address());
-                script src=(SCRIPT.address()) defer {}
+                @for script in [SCRIPT, UI_SCRIPT] { script src=(script.address()) defer {} }
             }
             body {
                 a.skip href="#main" { (tr!("Skip to content")) }
-                header {
-                    a.brand href="/" { img src=(ICON.address()) alt="" width="28" height="28"; bdi { (park) } }
-                    nav aria-label=(tr!("Navigation")) {
-                        (link(Part::Park, "/", tr!("Park")))
-                        (link(Part::Mine, "/mine", tr!("My account")))
-                        (link(Part::Verify, "/verify", tr!("Verify")))
+                header.top {
+                    a.brand href="/" {
+                        img src=(ICON.address()) alt="" width="28" height="28";
+                        bdi { (park) }
                     }
+                    nav.tabs aria-label=(tr!("Navigation")) { (tabs(viewer, frame.part, path)) }
                     div.tools {
-                        @if let Some(reader) = frame.reader {
-                            form method="post" action="/close" {
-                                bdi { (one_line(reader)) } " "
-                                button.plain { (tr!("Sign out")) }
-                            }
-                        }
                         a href=(frame.other_language) lang=(code) hreflang=(code) { (name) }
+                        @if let Some(reader) = frame.reader { (menu(viewer, reader)) }
                     }
                 }
+                @if viewer == Viewer::Office && path.starts_with("/office") { (office(path)) }
                 main id="main" { (content.body) }
-                footer {
-                    p {
-                        (tr!("This page shows data from node {} without independent verification.", frame.node)) " "
-                        (tr!("To verify the ledger yourself, use:")) " " code { "wattle log verify" } ". "
-                        a href="/openapi.json" { "API" }
-                    }
-                }
+                footer { p {
+                    (tr!("This page shows data from node {} without independent verification.",
+                        frame.node))
+                    " " a href="/verify" { (tr!("How to verify the ledger")) }
+                    " · " a href="/openapi.json" { "API" }
+                } }
             }
         }
     };
     page.into_string()
+}
+
+/// The addresses and names of the office pages.
+fn office_tabs() -> Vec<(&'static str, String)> {
+    vec![
+        ("/office", tr!("Month end")),
+        ("/office/readings", tr!("Readings")),
+        ("/office/payments", tr!("Payments")),
+        ("/office/bills", tr!("Bills")),
+        ("/office/arrears", tr!("Arrears")),
+        ("/office/meters", tr!("Meters")),
+        ("/office/invitations", tr!("Invitations")),
+    ]
+}
+
+fn office(path: &str) -> Markup {
+    let tabs = office_tabs();
+    let current = tabs
+        .iter()
+        .rposition(|(address, _)| path.starts_with(address));
+    html! { nav.subtabs aria-label=(tr!("Office")) {
+        @for (index, (address, name)) in tabs.iter().enumerate() {
+            a href=(address) aria-current=[(current == Some(index)).then_some("page")] { (name) }
+        }
+    } }
+}
+
+fn link(address: &str, symbol: Icon, name: &str, is_current: bool) -> Markup {
+    html! { a href=(address) aria-current=[is_current.then_some("page")] { (icon(symbol)) (name) } }
+}
+
+fn tabs(viewer: Viewer, part: Part, path: &str) -> Markup {
+    let mut segments = path
+        .strip_prefix("/participants/")
+        .unwrap_or_default()
+        .split('/');
+    let shown = segments
+        .next()
+        .and_then(|id| id.parse().ok())
+        .map(ParticipantId);
+    let tenant = match viewer {
+        Viewer::Visitor => None,
+        Viewer::Tenant(own) => Some(own),
+        Viewer::Office => shown,
+    };
+    let current = shown.map(|_| match segments.next().unwrap_or_default() {
+        "days" | "intervals" | "efficiency" => "energy",
+        "order" | "events" => "trade",
+        other => other,
+    });
+    html! {
+        @if viewer == Viewer::Office {
+            (link("/office", Icon::Wallet, &tr!("Office"), path.starts_with("/office")))
+        }
+        @if let Some(tenant) = tenant {
+            @for (page, symbol, name) in [
+                ("", Icon::Home, tr!("Home")),
+                ("energy", Icon::Chart, tr!("Energy")),
+                ("trade", Icon::Trade, tr!("Trade")),
+                ("bills", Icon::Bill, tr!("Bills")),
+            ] {
+                @let address = format!("/participants/{tenant}/{page}");
+                (link(address.trim_end_matches('/'), symbol, &name, current == Some(page)))
+            }
+        } @else {
+            (link("/", Icon::Park, &tr!("Park"), part == Part::Park))
+            @if viewer == Viewer::Office {
+                (link("/mine", Icon::User, &tr!("Participants"), path == "/mine"))
+            } @else {
+                (link("/mine", Icon::User, &tr!("My account"), part == Part::Mine))
+            }
+            (link("/verify", Icon::Shield, &tr!("Verify"), part == Part::Verify))
+        }
+    }
+}
+
+fn menu(viewer: Viewer, reader: &str) -> Markup {
+    html! { details.menu {
+        summary { (icon(Icon::User)) bdi { (one_line(reader)) } }
+        div {
+            @if let Viewer::Tenant(own) = viewer {
+                (link(&format!("/participants/{own}/devices"), Icon::Phone, &tr!("Devices"), false))
+            }
+            (link("/", Icon::Park, &tr!("Park overview"), false))
+            (link("/verify", Icon::Shield, &tr!("Verify the ledger"), false))
+            form method="post" action="/close" { button.secondary.block { (tr!("Sign out")) } }
+        }
+    } }
 }

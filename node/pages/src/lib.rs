@@ -22,14 +22,17 @@ pub mod chart;
 pub mod day;
 pub mod efficiency;
 pub mod explained;
+pub mod flow;
 pub mod frame;
 pub mod market;
 pub mod month;
 pub mod notice;
 pub mod park;
+pub mod plot;
 pub mod regulator;
 pub mod saved;
 pub mod ticket;
+pub mod ui;
 
 pub use maud::Markup;
 pub use wattle_words::language::Language;

@@ -8,7 +8,9 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::{Price, WattHours};
 use wattle_words::{moment, shown};
 
-use crate::chart::{Chart, Line};
+use crate::month::Ahead;
+use crate::plot::scale::Scale;
+use crate::plot::{Plot, Series, Slot, Unit};
 
 /// Prices over a local day, a value for each of its intervals.
 #[derive(Debug, Clone, Default)]
@@ -109,34 +111,37 @@ fn row(auction: &Auction, offset: i16) -> Markup {
     }
 }
 
-/// Width and height of a curve's own units.
-const SIZE: i64 = 1_000;
+/// Slots between two ticks on the quantity axis.
+const SLOTS_PER_TICK: i128 = 40;
 
-/// Who offers how much at most for which price, and who wants it.
+/// The supply and demand curves.
 fn curve(auction: &Auction, offset: i16) -> Markup {
     let book = &auction.book;
-    let most = sum(&book.bids).max(sum(&book.offers)).max(1);
-    let limits = book.bids.iter().chain(&book.offers);
-    let dearest = limits.map(|level| level.price).chain(auction.grid);
-    let dearest = dearest.max().unwrap_or(Price(1)).0.max(1);
-    // A little air above the highest line.
-    let dearest = rounded(Price(dearest.saturating_add(dearest / 8))).0;
-    let x = |quantity: i64| scaled(quantity, most);
-    let y = |price: Price| SIZE - scaled(price.0, dearest);
-    let steps = |levels: &[Level]| {
-        let (mut path, mut before) = (String::new(), 0i64);
-        for (place, level) in levels.iter().enumerate() {
-            let until = before.saturating_add(level.quantity.0);
-            let begin = if place == 0 { 'M' } else { 'L' };
-            path.push_str(&format!(
-                "{begin}{} {}H{}",
-                x(before),
-                y(level.price),
-                x(until)
-            ));
-            before = until;
-        }
-        path
+    let scale = Scale::covering(
+        [sum(&book.bids), sum(&book.offers)]
+            .map(i128::from)
+            .into_iter(),
+        1_000,
+    );
+    let indexes = 0..scale.high / scale.step * SLOTS_PER_TICK;
+    let quantity = |index: i128| index * scale.step / SLOTS_PER_TICK;
+    let slots = indexes.clone().map(|index| Slot {
+        title: tr!("{} kWh", shown::kwh(quantity(index))),
+        tick: (index % SLOTS_PER_TICK == 0).then(|| match index {
+            0 => tr!("{} kWh", 0),
+            _ => scale.label(quantity(index), 1_000),
+        }),
+        ..Slot::default()
+    });
+    let limits = |levels: &[Level]| {
+        let limit = |index| {
+            let mut total = 0;
+            levels.iter().find_map(|level| {
+                total += i128::from(level.quantity.0);
+                (total > quantity(index)).then_some(level.price.0)
+            })
+        };
+        indexes.clone().map(limit).collect::<Vec<_>>()
     };
     let (price, volume) = expected(book);
     let time = moment::plain_text(book.interval, offset);
@@ -149,35 +154,64 @@ fn curve(auction: &Auction, offset: i16) -> Markup {
         ),
         None => tr!("No bids and offers match yet for {}.", time),
     };
-    html! {
-        figure.chart {
-            p { (told) }
-            div.plot {
-                span.top aria-hidden="true" { (shown::unit_price(Price(dearest))) }
-                svg viewBox={ "0 0 " (SIZE) " " (SIZE) } preserveAspectRatio="none" role="img" aria-label=(told) {
-                    @if let Some(grid) = auction.grid {
-                        path.grid d={ "M0 " (y(grid)) "H" (SIZE) } {}
-                    }
-                    path.park d=(steps(&book.offers)) {}
-                    path.price d=(steps(&book.bids)) {}
-                    @if let Some(price) = price {
-                        path.mark d={ "M" (x(volume.0)) " " (SIZE) "V" (y(price)) "H0" } {}
-                    }
-                }
-            }
-            div.marks aria-hidden="true" { span { "0" } span { (shown::short_kwh(most.into())) " kWh" } }
-            figcaption.legend {
-                span.price { (tr!("bids")) } " "
-                span.park { (tr!("offers")) } " "
-                span.grid { (tr!("retail price")) }
-            }
-        }
-    }
+    let retail = indexes.clone().map(|_| auction.grid.map(|price| price.0));
+    let plot = Plot::new(told.clone(), Unit::Price, slots.collect())
+        .with(Series::steps("price", tr!("bids"), limits(&book.bids)))
+        .with(Series::steps("park", tr!("offers"), limits(&book.offers)))
+        .with(Series::dashed("grid", tr!("retail price"), retail));
+    html! { p { (told) } (plot.draw()) }
 }
 
-fn scaled(value: i64, most: i64) -> i64 {
-    let part = i128::from(value.max(0)) * i128::from(SIZE) / i128::from(most.max(1));
-    i64::try_from(part).unwrap_or(SIZE).min(SIZE)
+fn price_series(color: &'static str, name: String, prices: &[Option<Price>]) -> Series {
+    Series::steps(color, name, prices.iter().map(|price| price.map(|it| it.0)))
+}
+
+/// The runs of intervals that have a given price.
+fn spans(prices: &[Option<Price>], wanted: Option<Price>) -> Vec<(usize, usize)> {
+    let mut spans: Vec<(usize, usize)> = Vec::new();
+    for (place, price) in prices.iter().enumerate() {
+        if *price != wanted {
+            continue;
+        }
+        match spans.last_mut() {
+            Some((_, end)) if *end == place => *end += 1,
+            _ => spans.push((place, place + 1)),
+        }
+    }
+    spans
+}
+
+/// The prices of the next 24 hours.
+pub fn outlook(ahead: &Ahead, utc_offset_minutes: i16) -> Markup {
+    let time =
+        |place: usize| moment::day_and_time(ahead.first.plus(place as u64), utc_offset_minutes).1;
+    let label = tr!("Retail prices for the next 24 hours and the previous day's park prices");
+    let slots = Slot::intervals(ahead.first, ahead.grid.len(), utc_offset_minutes);
+    let plot = Plot::new(label, Unit::Price, slots)
+        .with(price_series("grid", tr!("retail price"), &ahead.grid))
+        .with(price_series(
+            "park",
+            tr!("previous day's park price"),
+            &ahead.before,
+        ));
+    let known = || ahead.grid.iter().flatten().copied();
+    let times = |price| {
+        let spans = spans(&ahead.grid, Some(price)).into_iter();
+        let texts = spans.map(|(begin, end)| tr!("{0} to {1}", time(begin), time(end)));
+        texts.collect::<Vec<_>>().join(", ")
+    };
+    html! { @if let Some((low, high)) = known().min().zip(known().max()) { section {
+        h2 { (tr!("Next 24 hours")) }
+        (plot.draw())
+        @if low == high {
+            p.soft { (tr!("The retail price is {} all day.", shown::unit_price(low))) }
+        } @else {
+            p.soft { (tr!("Cheapest time to use electricity: {0}, at a retail price of {1}.",
+                times(low), shown::unit_price(low))) }
+            p.soft { (tr!("Best time to reduce usage or sell: {0}, at a retail price of {1}.",
+                times(high), shown::unit_price(high))) }
+        }
+    } } }
 }
 
 /// What the park's market paid today, beside the grid.
@@ -193,30 +227,25 @@ pub fn prices(day: &DayPrices) -> Markup {
         }
         values
     };
-    let mut chart = Chart {
-        label: tr!("Today's retail, auction and surplus pool prices"),
-        lines: vec![
-            Line {
-                class: "grid",
-                name: tr!("retail price"),
-                values: day.grid.iter().map(|price| price.map(|it| it.0)).collect(),
-            },
-            Line {
-                class: "storage",
-                name: tr!("surplus pool"),
-                values: of(|one| one.pool_price),
-            },
-            Line {
-                class: "park",
-                name: tr!("auction price"),
-                values: of(|one| one.price),
-            },
-        ],
-        top: String::new(),
-        marks: hours(),
-        now: Some(day.begun),
-    };
-    chart.top = shown::unit_price(Price(chart.highest()));
+    // Every local day has the same times as the first day in UTC.
+    let slots = Slot::intervals(DeliveryInterval(0), day.grid.len(), 0);
+    let chart = Plot::new(
+        tr!("Today's retail, auction and surplus pool prices"),
+        Unit::Price,
+        slots,
+    )
+    .with(price_series("grid", tr!("retail price"), &day.grid))
+    .with(Series::steps(
+        "storage",
+        tr!("surplus pool"),
+        of(|one| one.pool_price),
+    ))
+    .with(Series::steps(
+        "park",
+        tr!("auction price"),
+        of(|one| one.price),
+    ))
+    .now(day.begun);
     html! {
         section {
             h2 { (tr!("Today's prices")) }
@@ -247,6 +276,13 @@ mod tests {
             quantity: WattHours(quantity),
             orders: 1,
         }
+    }
+
+    #[test]
+    fn the_same_price_without_a_break_is_one_time() {
+        let prices = [1, 1, 2, 1, 2, 2].map(|price| Some(Price(price)));
+        assert_eq!(spans(&prices, Some(Price(1))), [(0, 2), (3, 4)]);
+        assert_eq!(spans(&prices, Some(Price(2))), [(2, 3), (4, 6)]);
     }
 
     #[test]

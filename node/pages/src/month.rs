@@ -14,7 +14,7 @@ use wattle_words::document::{Block, Report};
 use wattle_words::text::one_line;
 use wattle_words::{moment, shown};
 
-use crate::chart::{Chart, Column, Line, Part, bar, columns};
+use crate::chart::{Column, Part, bar, columns};
 use crate::frame::Content;
 use crate::saved::{self, Saved};
 use crate::ticket;
@@ -106,7 +106,7 @@ pub fn month(page: &Month) -> Content {
             (days(page, &base))
             (saved::saved(&page.saved))
         }
-        (ahead(&page.ahead, page.utc_offset_minutes))
+        (crate::market::outlook(&page.ahead, page.utc_offset_minutes))
         (ticket::form(page.participant, &page.points, &page.ahead, page.utc_offset_minutes))
         (orders(&page.orders, page.utc_offset_minutes))
     };
@@ -208,68 +208,6 @@ fn days(page: &Month, base: &str) -> Markup {
     }
 }
 
-/// A time without a break in which the price is the same.
-fn spans(prices: &[Option<Price>], wanted: Option<Price>) -> Vec<(usize, usize)> {
-    let mut spans: Vec<(usize, usize)> = Vec::new();
-    for (place, price) in prices.iter().enumerate() {
-        if *price != wanted {
-            continue;
-        }
-        match spans.last_mut() {
-            Some((_, end)) if *end == place => *end += 1,
-            _ => spans.push((place, place + 1)),
-        }
-    }
-    spans
-}
-
-fn ahead(ahead: &Ahead, offset: i16) -> Markup {
-    let time = |place: usize| {
-        let interval = ahead.first.plus(place as u64);
-        moment::day_and_time(interval, offset).1
-    };
-    let line = |class, name, values: &[Option<Price>]| Line {
-        class,
-        name,
-        values: values.iter().map(|price| price.map(|it| it.0)).collect(),
-    };
-    let mut chart = Chart {
-        label: tr!("Retail prices for the next 24 hours and the previous day's park prices"),
-        lines: vec![
-            line("grid", tr!("retail price"), &ahead.grid),
-            line("park", tr!("previous day's park price"), &ahead.before),
-        ],
-        marks: [0, 24, 48, 72, 96].map(time).to_vec(),
-        ..Chart::default()
-    };
-    chart.top = shown::unit_price(Price(chart.highest()));
-    let known = || ahead.grid.iter().flatten().copied();
-    let told = |price: Option<Price>| {
-        let price = price?;
-        let spans = spans(&ahead.grid, Some(price)).into_iter();
-        let texts = spans.map(|(begin, end)| tr!("{0} to {1}", time(begin), time(end)));
-        Some((
-            texts.collect::<Vec<_>>().join(", "),
-            shown::unit_price(price),
-        ))
-    };
-    html! {
-        section {
-            h2 { (tr!("Next 24 hours")) }
-            @let extremes = told(known().min()).zip(told(known().max()));
-            @if let Some(((cheap, low), (dear, high))) = extremes {
-                @if low == high {
-                    p { (tr!("The retail price is {} all day.", low)) }
-                } @else {
-                    p { (tr!("Cheapest time to use electricity: {0}, at a retail price of {1}.", cheap, low)) }
-                    p { (tr!("Best time to reduce usage or sell: {0}, at a retail price of {1}.", dear, high)) }
-                }
-            }
-            (chart.draw())
-        }
-    }
-}
-
 /// A side as people say it.
 pub(crate) fn side(side: Side) -> String {
     match side {
@@ -311,17 +249,5 @@ fn orders(orders: &[OpenOrder], offset: i16) -> Markup {
                 }
             }
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_same_price_without_a_break_is_one_time() {
-        let prices = [1, 1, 2, 1, 2, 2].map(|price| Some(Price(price)));
-        assert_eq!(spans(&prices, Some(Price(1))), [(0, 2), (3, 4)]);
-        assert_eq!(spans(&prices, Some(Price(2))), [(2, 3), (4, 6)]);
     }
 }

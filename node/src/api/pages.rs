@@ -32,7 +32,7 @@ use axum::routing::{MethodRouter, get, post};
 use wattle_client::api::Problem;
 use wattle_client::request;
 use wattle_formats::hex;
-use wattle_pages::frame::{Content, Frame, Part, page};
+use wattle_pages::frame::{Content, Frame, Part, page_for};
 use wattle_pages::notice::{self, Request as SignIn};
 use wattle_pages::{assets, park, regulator};
 use wattle_words::language::within;
@@ -93,7 +93,7 @@ fn framed(api: &Api, asked: &Asked, part: Part, content: impl FnOnce() -> Conten
         let mut content = content();
         let now = event_loop::now(&api.clock);
         content.body = notice::dated(content.body, stale_since, now, offset);
-        page(&frame, &content)
+        page_for(asked.viewer, &frame, &content)
     });
     let mut response = text.into_response();
     guard(response.headers_mut());

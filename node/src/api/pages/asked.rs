@@ -1,13 +1,14 @@
 //! What a browser says of its reader: his language, and whose session he has.
 
 use super::super::Api;
-use super::super::access::{Identified, cookie};
+use super::super::access::{Identified, Reader, cookie};
 use super::reader_name;
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderValue, header};
 use std::convert::Infallible;
 use wattle_pages::Language;
+use wattle_pages::frame::Viewer;
 
 /// The cookie that remembers a language.
 const LANGUAGE: &str = "wattle-lang";
@@ -20,6 +21,8 @@ pub(super) struct Asked {
     pub(super) other_language: String,
     /// His name, where he is signed in.
     pub(super) reader: Option<String>,
+    /// The role of the signed-in user.
+    pub(super) viewer: Viewer,
     /// The node's address as he has it.
     pub(super) url: String,
     is_chosen: bool,
@@ -53,17 +56,24 @@ impl FromRequestParts<Api> for Asked {
         let scheme = if api.tls.is_some() { "https" } else { "http" };
         let url = format!("{scheme}://{host}");
         let other_language = in_other_language(parts.uri.path(), &query, language);
-        let reader = match cookie(&parts.headers, &api.sessions.cookie) {
-            Some(_) => match Identified::from_request_parts(parts, api).await {
-                Ok(identified) => reader_name(api, identified).await,
-                Err(_) => None,
-            },
+        let identified = match cookie(&parts.headers, &api.sessions.cookie) {
+            Some(_) => Identified::from_request_parts(parts, api).await.ok(),
+            None => None,
+        };
+        let viewer = match identified {
+            Some(Identified(_, Reader::Tenant(own))) => Viewer::Tenant(own),
+            Some(Identified(_, Reader::Office)) => Viewer::Office,
+            _ => Viewer::Visitor,
+        };
+        let reader = match identified {
+            Some(identified) => reader_name(api, identified).await,
             None => None,
         };
         Ok(Asked {
             language,
             other_language,
             reader,
+            viewer,
             url,
             is_chosen,
         })

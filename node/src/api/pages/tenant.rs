@@ -163,7 +163,7 @@ pub(super) async fn month(
 }
 
 /// A participant's points, and the prices of the day that begins with an interval.
-async fn ahead(
+pub(super) async fn ahead(
     api: &Api,
     participant: ParticipantId,
     first: DeliveryInterval,
