@@ -25,8 +25,8 @@
 //! ```
 
 pub use wattle_formats::{
-    batch, bill, billing, certificate, codec, derived, entry, event, evidence, hash, hex, keys,
-    limits, log, metering, nodes, receipt, registration, rejection, supply, view,
+    batch, bill, billing, browser, certificate, codec, derived, entry, event, evidence, hash, hex,
+    identifier, keys, limits, log, metering, nodes, receipt, registration, rejection, supply, view,
 };
 pub use wattle_state::{journal, ledger, snapshot};
 

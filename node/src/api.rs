@@ -8,6 +8,7 @@
 mod access;
 mod billing;
 mod body;
+mod browser_keys;
 mod bundles;
 mod certificate;
 mod clock;

@@ -5,6 +5,7 @@ use wattle_formats::derived::{BillingFact, Fact};
 use wattle_formats::entry::Entry;
 use wattle_formats::event::Action;
 use wattle_formats::export::IndexedEntry;
+use wattle_formats::metering::MeterValues;
 use wattle_formats::registration::Role;
 
 use super::{
@@ -74,6 +75,13 @@ fn interval_energy(reader: &Reader, entry: &IndexedEntry) -> Vec<Row> {
     };
     let (meter, values, reason) = match (&body.action, reader.registry.role(&body.author)) {
         (Action::SubmitEnergy(values), Some(Role::Meter(meter))) => (meter, values, None),
+        (
+            Action::EnterReadings {
+                meter,
+                values: MeterValues::Energy(values),
+            },
+            _,
+        ) => (*meter, values, None),
         (Action::ReviseReadings(revision), _) => {
             (revision.meter, &revision.energies, Some(&revision.reason))
         }

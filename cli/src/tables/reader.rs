@@ -96,7 +96,7 @@ impl Reader {
         let event = self.event()?;
         match self.registry.role(&event.body().author)? {
             Role::Tenant(participant) | Role::Delegate(participant) => Some(participant),
-            Role::Registrar | Role::Treasurer | Role::Regulator => None,
+            Role::Registrar | Role::Treasurer | Role::Regulator | Role::Clerk => None,
             Role::Meter(_) | Role::Node(_) => None,
         }
     }

@@ -61,19 +61,21 @@ fn rows(reader: &Reader, entry: &IndexedEntry) -> Vec<Row> {
         return Vec::new();
     };
     let body = event.body();
-    match &body.action {
+    let entered = body.action.as_submitted();
+    let (action, meter, by) = match (&entered, reader.registry.role(&body.author)) {
+        (Some((meter, action)), _) => (action, Some(*meter), "office"),
+        (None, Some(Role::Meter(meter))) => (&body.action, Some(meter), "meter"),
+        (None, _) => (&body.action, None, "meter"),
+    };
+    match action {
         Action::SubmitReadings(list) => {
-            let meter = match reader.registry.role(&body.author) {
-                Some(Role::Meter(meter)) => Some(meter),
-                _ => None,
-            };
             let one = |(item, reading): (usize, &Reading)| {
                 let register = Register {
                     item,
                     meter,
                     interval: reading.interval,
                     register: reading.register,
-                    by: "meter",
+                    by,
                     reason: None,
                 };
                 row(reader, entry, &register)
@@ -97,16 +99,12 @@ fn rows(reader: &Reader, entry: &IndexedEntry) -> Vec<Row> {
             vec![row(reader, entry, &register)]
         }
         Action::SubmitBillingReads(reads) => {
-            let meter = match reader.registry.role(&body.author) {
-                Some(Role::Meter(meter)) => Some(meter),
-                _ => None,
-            };
             let registers = reads.iter().enumerate().map(|(item, read)| Register {
                 item,
                 meter,
                 interval: read.interval,
                 register: read.register,
-                by: "meter",
+                by,
                 reason: None,
             });
             registers

@@ -8,7 +8,7 @@ use crate::codec::{self, CodecError};
 use crate::event::{Action, EVENT_DOMAIN, EVENT_VERSION, EventBody, SignedEvent};
 use crate::hash::Hash;
 use crate::keys::{PublicKey, Signature};
-use crate::registration::RuleSet;
+use crate::registration::{Registration, Role, RuleSet};
 
 /// How many kinds an edition knows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -47,13 +47,16 @@ pub const EDITIONS: Editions = Editions(&[
         rules: 6,
     },
     Edition {
-        actions: 88,
+        actions: 92,
         rules: 7,
     },
 ]);
 
 /// The first edition that knows [`Action::SetEdition`] and stops at a ledger too new for it.
 pub const FIRST_RECORDED: u32 = 5;
+
+/// The first edition that knows [`Role::Clerk`].
+const FIRST_WITH_CLERKS: u32 = 5;
 
 /// Where an event's bytes name the action: behind version, author, sequence and time.
 const ACTION_OFFSET: usize = 1 + 32 + 8 + 8;
@@ -72,6 +75,11 @@ impl Editions {
         match event.body().action {
             Action::ActivateRules { rules, .. } => by_action.max(self.of_rules(rules)),
             Action::SetEdition(edition) => by_action.max(edition),
+            // The ledger rejects these, but older nodes cannot even decode the role.
+            Action::AddKey {
+                role: Role::Clerk, ..
+            } => FIRST_WITH_CLERKS,
+            Action::Register(ref items) if items.iter().any(names_clerk) => FIRST_WITH_CLERKS,
             _ => by_action,
         }
     }
@@ -86,6 +94,10 @@ impl Editions {
         let first = first.expect("the newest edition knows all that this program does");
         u32::try_from(first).expect("releases are few")
     }
+}
+
+fn names_clerk(item: &Registration) -> bool {
+    matches!(item, Registration::Key { role, .. } if *role == Role::Clerk)
 }
 
 /// Whether bytes that are no event to this program are one to a newer one.

@@ -5,6 +5,7 @@
 //! they came and are never encoded again.
 
 mod backdate;
+mod entered;
 mod orders;
 mod signed;
 
@@ -13,10 +14,12 @@ pub use signed::{ReadEvent, SignedEvent, body_len, event_hash, message_to_sign};
 
 use crate::bill::Note;
 use crate::billing::{MonthCloseTerms, Party, UtilityBill};
+use crate::browser::{BrowserGrant, DepositId};
 use crate::certificate::{CancelItem, CertificatePolicy, ExternalLink, TransferItem, Withdrawal};
 use crate::hash::Hash;
+use crate::identifier::Identifiers;
 use crate::keys::{PublicKey, Signature};
-use crate::metering::{Amendment, BillingRead, IntervalEnergy, MeterSetup, Revision};
+use crate::metering::{Amendment, BillingRead, IntervalEnergy, MeterSetup, MeterValues, Revision};
 use crate::nodes::{NodeRecord, NodeStanding};
 use crate::registration::{
     AffiliateGroupId, BoundaryMeter, CarbonFactor, DelegationLimits, MarketMode, Meter, MeterId,
@@ -281,7 +284,7 @@ pub enum Action {
         /// The new key's signature over [`delegation_message`].
         proof: Signature,
     },
-    /// Tenant: a delegated key of his ends. Registrar: any delegated key ends.
+    /// Revokes a delegate key or a browser key: a tenant their own, the registrar any.
     RevokeDelegate {
         /// The key.
         key: PublicKey,
@@ -602,6 +605,19 @@ pub enum Action {
     Recovery(Box<crate::recovery::Request>),
     /// Registrar: raises the edition that every node must support.
     SetEdition(u32),
+    /// Tenant, registrar or treasurer: lets a browser sign some actions, within limits.
+    GrantBrowserKey(Box<BrowserGrant>),
+    /// Registrar: enters readings without the meter's key.
+    EnterReadings {
+        /// The meter.
+        meter: MeterId,
+        /// The values.
+        values: MeterValues,
+    },
+    /// Treasurer: confirms deposits that were entered in a browser.
+    ConfirmDeposits(Vec<DepositId>),
+    /// Registrar: binds a meter or its plant to externally issued identifiers.
+    SetIdentifiers(Box<Identifiers>),
 }
 
 impl From<Registration> for Action {
@@ -730,6 +746,10 @@ impl Action {
             Action::RecordParty { .. } => "record_party",
             Action::Recovery(_) => "recovery",
             Action::SetEdition(_) => "set_edition",
+            Action::GrantBrowserKey(_) => "grant_browser_key",
+            Action::EnterReadings { .. } => "enter_readings",
+            Action::ConfirmDeposits(_) => "confirm_deposits",
+            Action::SetIdentifiers(_) => "set_identifiers",
         }
     }
 }

@@ -72,6 +72,7 @@ pub(crate) fn registered_key(action: &Action, author: Option<Role>) -> Option<(P
         Action::RegisterBoundaryMeter(meter) => Some((meter.key, Role::Meter(meter.id))),
         Action::ReplaceMeter { meter, key, .. } => Some((*key, Role::Meter(*meter))),
         Action::Recovery(request) => request.operation.new_key(),
+        Action::GrantBrowserKey(grant) => Some((grant.key, grant.role())),
         Action::RotateKey { new, .. } => Some((*new, author?)),
         Action::Delegate { key, .. } => match author? {
             Role::Tenant(participant) => Some((*key, Role::Delegate(participant))),

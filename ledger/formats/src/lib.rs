@@ -10,7 +10,7 @@
 //!   [`edition`]
 //! * what stands in the log: [`entry`] · [`derived`]
 //! * names in them: [`registration`] · [`nodes`] · [`certificate`] · [`billing`] · [`rejection`] ·
-//!   [`limits`]
+//!   [`limits`] · [`browser`] · [`identifier`]
 //! * the log: [`log`] (tree, tiles, proofs, signed notes, checkpoints, cosignatures, policy)
 //! * files for others: [`export`] · [`view`] · [`evidence`]
 //! * read out of it: [`holders`]
@@ -35,6 +35,7 @@ pub mod admission;
 pub mod batch;
 pub mod bill;
 pub mod billing;
+pub mod browser;
 pub mod certificate;
 pub mod change;
 pub mod codec;
@@ -48,6 +49,7 @@ pub mod genesis;
 pub mod hash;
 pub mod hex;
 pub mod holders;
+pub mod identifier;
 pub mod keys;
 pub mod limits;
 pub mod log;

@@ -102,6 +102,23 @@ pub const SUPPLY_BUYERS_MAX: usize = 64;
 pub const SUPPLIES_PER_POINT_MAX: usize = 4;
 /// A solar contract's notice period in days; a longer one is rejected.
 pub const NOTICE_DAYS_MAX: u16 = 3_660;
+/// The lifetime of a tenant's browser key in days; a longer grant is rejected.
+pub const TENANT_BROWSER_DAYS_MAX: u16 = 400;
+/// The lifetime of an office browser key in days; a longer grant is rejected.
+pub const OFFICE_BROWSER_DAYS_MAX: u16 = 92;
+/// Active browser keys of a tenant or of the office, and new ones that office browsers may grant
+/// to a tenant per day; the next one is rejected.
+pub const BROWSER_KEYS_MAX: usize = 16;
+/// With this many keys ever registered, browser keys are rejected, to leave room for other keys.
+pub const KEYS_WITH_BROWSERS_MAX: usize = 3 * REGISTRATIONS_MAX;
+/// The notice period in days of a contract signed in a browser; a longer one is rejected.
+pub const BROWSER_NOTICE_DAYS_MAX: u16 = 92;
+/// How many days ahead a tariff set in a browser may start; a later one is rejected.
+pub const BROWSER_TARIFF_DAYS_MAX: u16 = 62;
+/// Deposits that await confirmation; the next one from a browser is rejected.
+pub const UNCONFIRMED_DEPOSITS_MAX: usize = 10_000;
+/// Periods in the history of a meter's identifier; a longer one is rejected.
+pub const IDENTIFIER_PERIODS_MAX: usize = 64;
 /// Logs that a park follows; a further one is refused.
 pub const FOLLOWED_LOGS_MAX: usize = 64;
 /// A followed log's policy has at most this many bytes; a longer one is refused.

@@ -131,6 +131,28 @@ pub struct IntervalEnergy {
     pub energy: WattHours,
 }
 
+/// Values that the office enters for a meter.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub enum MeterValues {
+    /// Interval registers.
+    Registers(Vec<Reading>),
+    /// Billing reads.
+    Reads(Vec<BillingRead>),
+    /// Interval energy.
+    Energy(Vec<IntervalEnergy>),
+}
+
+impl MeterValues {
+    /// The interval of each value.
+    pub fn intervals(&self) -> Vec<DeliveryInterval> {
+        match self {
+            MeterValues::Registers(items) => items.iter().map(|item| item.interval).collect(),
+            MeterValues::Reads(items) => items.iter().map(|item| item.interval).collect(),
+            MeterValues::Energy(items) => items.iter().map(|item| item.interval).collect(),
+        }
+    }
+}
+
 /// Replaces all of a meter's readings in a range.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct Revision {

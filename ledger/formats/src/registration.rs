@@ -183,10 +183,12 @@ pub enum Role {
     Meter(MeterId),
     /// Orders and standing instructions of one participant.
     Tenant(ParticipantId),
-    /// Orders for one participant, within the limits they authorized.
+    /// A participant's delegate key or browser key, which signs within limits.
     Delegate(ParticipantId),
     /// A node's own observations, such as checkpoints of other ledgers.
     Node(NodeId),
+    /// An office browser key, which signs only what the registrar or treasurer has granted.
+    Clerk,
 }
 
 impl fmt::Display for Role {
@@ -195,6 +197,7 @@ impl fmt::Display for Role {
             Role::Registrar => formatter.write_str("registrar"),
             Role::Treasurer => formatter.write_str("treasurer"),
             Role::Regulator => formatter.write_str("regulator"),
+            Role::Clerk => formatter.write_str("office browser"),
             Role::Meter(meter) => write!(formatter, "meter {meter}"),
             Role::Tenant(participant) => write!(formatter, "tenant {participant}"),
             Role::Delegate(participant) => write!(formatter, "delegate of tenant {participant}"),

@@ -51,6 +51,7 @@ rejections! {
     8 QuotaExceeded "quota_exceeded" "This key has reached its hourly submission limit; wait until the next hour, and combine items into fewer submissions.";
     9 OutcomeForgotten "outcome_forgotten" "The result of this submission is too old to be returned; look it up in the ledger.";
     10 NodesTooOld "nodes_too_old" "Some nodes do not support this operation yet; ask the operator to upgrade wattled on every node, then try again.";
+    11 KeyExpired "key_expired" "This browser's key has expired; ask for a new invitation.";
 
     100 NotAllowed "not_allowed" "This key is not authorized for the operation; use a key with the required role.";
     101 ListEmpty "list_empty" "The list is empty; submit at least one item.";
@@ -201,6 +202,7 @@ rejections! {
     323 SupplyInvalid "supply_invalid" "Invalid solar contract; list 1 to 64 other metering points in ascending order with positive keys, an end after the start, at most 3,660 days of notice, and a price of at most 100 CNY/kWh or 100% of the tariff.";
     324 TooManySupplies "too_many_supplies" "A plant can have one solar contract at a time (four in open months) and a buyer four; end an existing contract or start later.";
     325 UnknownSupply "unknown_supply" "There is no solar contract with this ID for you to accept or end; check the list of contracts.";
+    326 IdentifiersInvalid "identifiers_invalid" "Invalid identifiers; use 1 to 64 bytes each, for at most 64 periods that end after they start and do not overlap.";
 
     400 AmountInvalid "amount_invalid" "Invalid amount; enter more than zero and at most 10,000,000 CNY (the API uses nano-yuan).";
     401 InsufficientFunds "insufficient_funds" "The available balance does not cover the withdrawal; withdraw less or wait for settlement.";
@@ -243,6 +245,18 @@ rejections! {
     605 TreasurerNotIndependent "treasurer_not_independent" "This treasurer key was appointed by the registrar alone; also sign with the park's original treasurer or regulator key, or its successor by rotation.";
     606 RecoveryKeyRequired "recovery_key_required" "Only the recovery key can replace the keys of an office; sign the request with it.";
     607 EditionNotNewer "edition_not_newer" "The park already has this edition or a newer one; no action is needed.";
+
+    700 BrowserGrantInvalid "browser_grant_invalid" "Invalid browser key limits; use a future expiry within 400 days (92 for the office), a daily amount no lower than the amount per submission, and a price range within 0 to 100 CNY/kWh.";
+    701 BrowserGrantTooWide "browser_grant_too_wide" "The browser key would have more rights than the signer may grant; reduce its permissions, limits or lifetime.";
+    702 TooManyBrowserKeys "too_many_browser_keys" "The limit of 16 active devices, or of 16 new ones per day, has been reached; revoke an unused device or try again tomorrow.";
+    703 BrowserPriceLimit "browser_price_limit" "The price is outside this browser's limits; check the price, or ask for an invitation with wider limits.";
+    704 BrowserEventLimit "browser_event_limit" "The amount exceeds this browser's limit per submission; reduce it, or ask for an invitation with higher limits.";
+    705 BrowserDayLimit "browser_day_limit" "The amount exceeds today's limit for browsers; try again tomorrow, or ask for an invitation with higher limits.";
+    706 BrowserTermLimit "browser_term_limit" "A browser cannot sign a notice period above 92 days, a tariff more than 62 days ahead, or a change to a closed month; use the command line.";
+    707 DepositUnconfirmed "deposit_unconfirmed" "The payout could include deposits that were entered in a browser; check them against the bank statement, then run: wattle treasurer deposits confirm.";
+    708 UnknownDeposit "unknown_deposit" "No unconfirmed deposit has this entry, participant and amount; check whether it has already been confirmed or reversed.";
+    709 DepositTraded "deposit_traded" "The deposit has been used as collateral for orders; ask the treasurer to reverse it on the command line.";
+    710 TooManyDeposits "too_many_deposits" "10,000 deposits are awaiting confirmation; ask the treasurer to confirm them first.";
 }
 
 impl From<Refusal> for Rejection {

@@ -223,6 +223,7 @@ impl State {
         }
         check_amount(amount)?;
         self.check_payout(amount)?;
+        self.check_confirmed(participant, amount)?;
         self.move_funds(participant, moved, facts)
     }
 

@@ -31,6 +31,7 @@ pub use draft::{Carried, Draft, Gap, MonthDraft, Rehearsal};
 pub use lock::MonthStatus;
 pub use points::PointEnergy;
 
+use crate::ensure;
 use crate::months::grid::GridUse;
 use crate::rows::groups::{GroupedKey, Groups};
 use crate::rows::parts;
@@ -351,10 +352,6 @@ fn clear<K: Ord + Copy + Encode, V: Encode>(table: &mut Table<K, V>) {
 /// Whether an interval is between 22:00 and 04:00, when reports treat solar output as suspect.
 pub fn is_night(at: DeliveryInterval, utc_offset_minutes: i16) -> bool {
     !(16..88).contains(&LocalQuarter::of(at, utc_offset_minutes).quarter_of_day)
-}
-
-fn ensure(holds: bool, otherwise: Rejection) -> Result<(), Rejection> {
-    holds.then_some(()).ok_or(otherwise)
 }
 
 fn keys(meter: MeterId, (first, last): Range) -> RangeInclusive<MeterKey> {

@@ -293,8 +293,11 @@ impl State {
 fn concerned(role: Role) -> Option<ParticipantId> {
     match role {
         Role::Tenant(participant) | Role::Delegate(participant) => Some(participant),
-        Role::Registrar | Role::Treasurer | Role::Regulator | Role::Meter(_) | Role::Node(_) => {
-            None
-        }
+        Role::Registrar
+        | Role::Treasurer
+        | Role::Regulator
+        | Role::Clerk
+        | Role::Meter(_)
+        | Role::Node(_) => None,
     }
 }

@@ -8,6 +8,7 @@ mod checked;
 mod leaves;
 mod own;
 mod perform;
+mod readings;
 mod recover;
 mod signer;
 
@@ -389,6 +390,9 @@ impl Ledger {
         if record.revoked.is_some() {
             return Err(Rejection::KeyRevoked);
         }
+        if self.state.has_expired(&body.author, record.role, time) {
+            return Err(Rejection::KeyExpired);
+        }
         if body.sequence != record.sequence + 1 {
             return Err(Rejection::WrongSequence);
         }
@@ -590,6 +594,7 @@ impl Ledger {
                     self.state.pin_terms(interval);
                     self.state.clear(interval, &mut facts);
                     self.state.pin_departed(interval);
+                    self.state.browsers.forget_expired(now);
                 }
                 Due::Settlement(interval) => {
                     self.state.clock_mut().next_settlement = interval.next();

@@ -8,7 +8,7 @@
 //!
 //! * how a batch becomes leaves, and who may sign what: [`ledger`]
 //! * park time: [`clock`]; the work that falls due: `agenda`
-//! * who and what is registered: [`registry`]; what bounds trading: [`trading`]
+//! * who and what is registered: [`registry`], [`browsers`]; what bounds trading: [`trading`]
 //! * an interval's way: [`orders`] and [`joint`], then [`readings`], [`settlement`] and [`runs`];
 //!   by which rules: [`fairness`], [`billing`]
 //! * what comes of it: [`accounts`], [`journal`], [`months`], [`certificates`]
@@ -24,11 +24,13 @@
 pub mod accounts;
 mod agenda;
 pub mod billing;
+pub mod browsers;
 pub mod certificates;
 pub mod clock;
 pub mod convictions;
 pub mod fairness;
 pub mod foreign;
+mod identifiers;
 pub mod joint;
 pub mod journal;
 pub mod ledger;
@@ -49,6 +51,7 @@ pub mod trading;
 
 use accounts::Accounts;
 use billing::Billing;
+use browsers::Browsers;
 use certificates::Certificates;
 use clock::Clock;
 use convictions::Convictions;
@@ -69,7 +72,9 @@ use trading::Trading;
 use wattle_formats::derived::Fact;
 use wattle_formats::genesis::Genesis;
 use wattle_formats::hash::Hash;
-use wattle_formats::registration::ParticipantId;
+use wattle_formats::identifier::{IdentifierKind, IdentifierPeriod};
+use wattle_formats::registration::{MeterId, ParticipantId};
+use wattle_formats::rejection::Rejection;
 
 /// What a change derives, each fact with whom it concerns; none: the park.
 pub(crate) type Facts = Vec<(Option<ParticipantId>, Fact)>;
@@ -189,6 +194,10 @@ pub mod table_number {
     pub const EDITION: u8 = 130;
     pub const RECOVERY_RECORDS: u8 = 131;
     pub const KEPT_SEQUENCES: u8 = 132;
+    pub const BROWSER_KEYS: u8 = 133;
+    pub const BROWSER_TOTALS: u8 = 134;
+    pub const UNCONFIRMED_DEPOSITS: u8 = 135;
+    pub const IDENTIFIERS: u8 = 136;
 }
 
 /// Everything a park knows.
@@ -226,12 +235,15 @@ pub struct State {
     pub convictions: Convictions,
     /// What became of each key's latest events.
     pub outcomes: outcomes::Outcomes,
+    /// Browser keys and unconfirmed deposits.
+    pub browsers: Browsers,
+    identifiers: Table<(MeterId, IdentifierKind), Vec<IdentifierPeriod>>,
     trie: Trie,
 }
 
 parts!(State {
     clock, registry, accounts, orders, joint, trading, readings, pins, certificates, runs,
-    fairness, billing, months, foreign, convictions, outcomes
+    fairness, billing, months, foreign, convictions, outcomes, browsers, identifiers
 } beside { trie });
 
 impl State {
@@ -256,6 +268,8 @@ impl State {
             foreign: ForeignLogs::default(),
             convictions: Convictions::default(),
             outcomes: outcomes::Outcomes::default(),
+            browsers: Browsers::default(),
+            identifiers: Table::new(table_number::IDENTIFIERS),
             trie: Trie::default(),
         };
         state.activate_founding(genesis);
@@ -341,4 +355,8 @@ impl State {
         self.readings.index(&self.registry);
         Ok(())
     }
+}
+
+fn ensure(holds: bool, otherwise: Rejection) -> Result<(), Rejection> {
+    holds.then_some(()).ok_or(otherwise)
 }

@@ -68,6 +68,7 @@ impl State {
         let registry = &self.registry;
         registry.check()?;
         self.trading.check(registry)?;
+        self.browsers.check(registry)?;
         self.readings.check(registry)?;
         self.billing.check(registry)?;
         self.check_closing()?;

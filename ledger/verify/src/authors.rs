@@ -4,9 +4,12 @@
 //! that a mistake in one of them shows against the other. Sequences and the ends of keys are its
 //! own; who holds which key it takes from [`Holders`], which the state machine does not use.
 
+mod browsers;
+
 use crate::claim::{Claim, Findings};
 use crate::parallel::Job;
 use crate::reason::reason;
+use browsers::Browsers;
 use wattle_formats::batch::SignedHeader;
 use wattle_formats::edition::{EDITIONS, is_newer};
 use wattle_formats::entry::Entry;
@@ -42,6 +45,7 @@ pub(crate) struct Authors {
     voters: Set<NodeId>,
     /// Delegated keys, each with the tenant's key that answers for it.
     delegated: Map<PublicKey, PublicKey>,
+    browsers: Browsers,
     recovery: Vec<Record>,
     /// The time of the last batch.
     time: Timestamp,
@@ -65,6 +69,7 @@ impl Authors {
                 .collect(),
             voters: body.nodes.iter().map(|node| node.id).collect(),
             delegated: Map::new(),
+            browsers: Browsers::default(),
             recovery: Vec::new(),
             time: Timestamp(0),
         }
@@ -108,6 +113,7 @@ impl Authors {
         let delegations = state.trading.delegations.rows().iter();
         authors.delegated = delegations.map(|(key, row)| (*key, row.by)).collect();
         authors.recovery = state.registry.recovery().records().cloned().collect();
+        authors.browsers = Browsers::continued(state);
         authors.time = state.clock().time;
         authors
     }
@@ -207,6 +213,9 @@ impl Authors {
             );
             findings.fail(Claim::KeyValidity, Some(index), reason);
         }
+        if let Some(reason) = self.browsers.violation(body, outcome, self.time) {
+            findings.fail(Claim::KeyValidity, Some(index), reason);
+        }
         if body.sequence != author.sequence.wrapping_add(1) {
             let reason = reason!(
                 "the sequence number of key {0} jumps from {1} to {2}",
@@ -239,6 +248,7 @@ impl Authors {
             }
             Action::Recovery(request) => self.recover(index, request),
             Action::RotateKey { new, .. } => {
+                self.browsers.rotate(signer, *new);
                 self.end(index, &[signer]);
                 let delegated = self.delegated.values_mut();
                 for by in delegated.filter(|by| **by == signer) {
@@ -254,6 +264,10 @@ impl Authors {
             }
             Action::Delegate { key, .. } => {
                 self.delegated.insert(*key, signer);
+            }
+            Action::GrantBrowserKey(grant) => {
+                self.browsers
+                    .grant(signer, self.holders.role(&signer), grant)
             }
             Action::RevokeDelegate { key } => self.end(index, &[*key]),
             Action::ReplaceMeter { meter, .. } => {
@@ -320,9 +334,9 @@ impl Authors {
         });
     }
 
-    /// Ends keys, but for those that have ended before.
+    /// Ends keys and the browser keys that they granted, unless they have already ended.
     fn end(&mut self, index: u64, keys: &[PublicKey]) {
-        for key in keys {
+        for key in keys.iter().chain(&self.browsers.granted_by(keys)) {
             if let Some(author) = self.authors.get_mut(key) {
                 author.ended.get_or_insert(index);
             }

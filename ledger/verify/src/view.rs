@@ -377,7 +377,9 @@ impl Pass<'_, '_> {
                 *participant == self.participant
             }
             Role::Meter(meter) => self.holders.owners(*meter).iter().eq([&self.participant]),
-            Role::Registrar | Role::Treasurer | Role::Regulator | Role::Node(_) => false,
+            Role::Registrar | Role::Treasurer | Role::Regulator | Role::Clerk | Role::Node(_) => {
+                false
+            }
         }
     }
 }

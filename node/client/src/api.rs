@@ -6,6 +6,7 @@
 
 mod account;
 mod billing;
+mod browser_keys;
 mod bundle;
 mod certificate;
 mod days;
@@ -32,6 +33,7 @@ mod witness;
 
 pub use account::{AccountHistory, BillDetails, Occupancy, TrueUp};
 pub use billing::{BillingStatus, Corrections, MonthState, PendingNote, UnclosedMonth};
+pub use browser_keys::{BrowserKeys, UnconfirmedDeposits};
 pub use bundle::{Bundles, ClosedBundle, OpenBundle};
 pub use certificate::{
     CertificateRecord, Certificates, HeldCertificate, Link, RolledUpMonth, UncoveredUse,
@@ -64,9 +66,9 @@ pub use recovery::{
 pub use reference::{Referenced, References, reference_hash};
 pub use registry::{
     PriceBounds, RegisteredCapacity, RegisteredCapacityPrices, RegisteredContract,
-    RegisteredGridTerms, RegisteredKey, RegisteredKeys, RegisteredMonthTerms, RegisteredNode,
-    RegisteredPoint, RegisteredSpot, RegisteredSpotTerms, RegisteredTariff, RegisteredTerms,
-    Registry,
+    RegisteredGridTerms, RegisteredIdentifiers, RegisteredKey, RegisteredKeys,
+    RegisteredMonthTerms, RegisteredNode, RegisteredPoint, RegisteredSpot, RegisteredSpotTerms,
+    RegisteredTariff, RegisteredTerms, Registry,
 };
 pub use session::SessionTicket;
 pub use statement::{Funds, Posting, RunLine, SettledLine, Standing, Statement};

@@ -21,11 +21,11 @@ pub use proxy::Proxy;
 pub(crate) use transport::{agent, base_url};
 
 use crate::api::{
-    AskedWitness, Balance, Book, Bundles, CertificateRecord, Certificates, Days, Entries,
-    EventOutcome, EventPending, EventReceipts, EventState, EvidenceGiven, EvidenceList,
+    AskedWitness, Balance, Book, BrowserKeys, Bundles, CertificateRecord, Certificates, Days,
+    Entries, EventOutcome, EventPending, EventReceipts, EventState, EvidenceGiven, EvidenceList,
     FollowedLogs, GreenMonth, Invoices, KeyStatus, MeterNotice, MeterReading, MeterRegisters,
-    Months, OpenOrders, PriceIndex, Prices, References, RegisteredKeys, Registry, SessionTicket,
-    Statement, Status, Trades, reference_hash,
+    Months, OpenOrders, PriceIndex, Prices, References, RegisteredIdentifiers, RegisteredKeys,
+    Registry, SessionTicket, Statement, Status, Trades, UnconfirmedDeposits, reference_hash,
 };
 use crate::request::Credentials;
 use crate::trust::Trust;
@@ -320,6 +320,21 @@ impl Client {
     /// Deposits and withdrawals with a bank's reference, of the whole log; private.
     pub fn references(&self, reference: &str) -> Result<References, ClientError> {
         self.private(&format!("/v1/references/{}", reference_hash(reference)))
+    }
+
+    /// The active browser keys: all for the office, and its own for a tenant.
+    pub fn browser_keys(&self) -> Result<BrowserKeys, ClientError> {
+        self.private("/v1/browser-keys")
+    }
+
+    /// The deposits that await confirmation: all for the office, and its own for a tenant.
+    pub fn unconfirmed_deposits(&self) -> Result<UnconfirmedDeposits, ClientError> {
+        self.private("/v1/unconfirmed-deposits")
+    }
+
+    /// The externally issued identifiers of meters and plants.
+    pub fn identifiers(&self) -> Result<RegisteredIdentifiers, ClientError> {
+        self.json("/v1/identifiers")
     }
 
     /// A key's role and next sequence.

@@ -4,6 +4,7 @@
 //! # Layout
 //! * [`park`]: the default rule sets, prices and genesis.
 //! * [`start`]: the events that complete the setup once the nodes are running.
+//! * [`browser`]: the default terms of browser keys.
 //! * [`published`]: published tariff tables and holiday calendars.
 //! * [`days`]: tariffs written as prices by month, day type and time of day.
 //!
@@ -21,6 +22,7 @@
 //! never changes how an existing log replays.
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
+pub mod browser;
 pub mod days;
 pub mod park;
 pub mod published;

@@ -222,6 +222,7 @@ pub(crate) fn is_final(rejection: Rejection) -> bool {
         | Rejection::EventTooLarge
         | Rejection::BadSignature
         | Rejection::KeyRevoked
+        | Rejection::KeyExpired
         | Rejection::SequenceUsed
         | Rejection::OutcomeForgotten => true,
         other => {

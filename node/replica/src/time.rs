@@ -248,6 +248,9 @@ impl Replica {
                 readings.iter().any(|reading| is_future(reading.interval))
                     && (hold == Hold::Gap || !readings.iter().any(is_urgent))
             }
+            Action::EnterReadings { .. } => action
+                .as_submitted()
+                .is_some_and(|(_, action)| self.must_wait(&action, now)),
             Action::SubmitEnergy(items) => items.iter().any(|item| is_future(item.interval)),
             Action::SubmitBillingReads(items) => items.iter().any(|item| is_future(item.interval)),
             Action::PlaceOrders(_)

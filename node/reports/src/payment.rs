@@ -6,11 +6,11 @@ use std::str::FromStr;
 use serde::{Serialize, Serializer};
 use tr::tr;
 use wattle_client::api::Funds;
+use wattle_formats::browser::REVERSAL;
 use wattle_market::interval::{LocalMonth, Timestamp};
 use wattle_market::units::Money;
 
 const DATE_MARK: &str = " @";
-const REVERSAL: &str = "reversal of entry ";
 
 /// A calendar day in park time.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]

@@ -11,12 +11,12 @@ use wattle_client::request::{RequestError, SignedRequest};
 use wattle_formats::keys::PublicKey;
 use wattle_formats::nodes::NodeStanding;
 use wattle_formats::registration::{MeterId, ParticipantId, Role};
-use wattle_market::interval::DeliveryInterval;
+use wattle_market::interval::{DeliveryInterval, Timestamp};
 
 /// Whoever signed a request, and what he may read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Reader {
-    /// A node, registrar, treasurer or regulator: everything.
+    /// A node, registrar, treasurer, regulator or office browser: everything.
     Office,
     /// A tenant: his own.
     Tenant(ParticipantId),
@@ -137,7 +137,7 @@ pub(super) async fn reader(api: &Api, key: PublicKey) -> Result<Reader, Failure>
         active_role(view, &key).map(checked).transpose()
     });
     match role.await?? {
-        Some(Role::Registrar | Role::Treasurer | Role::Regulator | Role::Node(_)) => {
+        Some(Role::Registrar | Role::Treasurer | Role::Regulator | Role::Clerk | Role::Node(_)) => {
             Ok(Reader::Office)
         }
         Some(Role::Tenant(id) | Role::Delegate(id)) => Ok(Reader::Tenant(id)),
@@ -162,15 +162,22 @@ pub(super) fn active_role(view: &View, key: &PublicKey) -> Option<Role> {
             Role::Node(node.id)
         }
     };
-    // Neither a slow local clock nor a stalled log extends a delegation.
-    let now = DeliveryInterval::containing(view.now.max(state.clock().time));
+    let now = expiry_time(view);
     let is_active = match role {
         Role::Node(node) => members.wanted(node)? != NodeStanding::Removed,
-        Role::Delegate(_) => now < delegated_until(view, key)?,
+        Role::Delegate(_) | Role::Clerk => match state.browsers.get(key) {
+            Some(browser) => now < browser.expires(),
+            None => DeliveryInterval::containing(now) < delegated_until(view, key)?,
+        },
         Role::Registrar | Role::Treasurer | Role::Regulator => true,
         Role::Tenant(_) | Role::Meter(_) => true,
     };
     is_active.then_some(role)
+}
+
+/// The time by which keys expire. Neither a slow local clock nor a stalled ledger delays it.
+pub(super) fn expiry_time(view: &View) -> Timestamp {
+    view.now.max(view.ledger().state().clock().time)
 }
 
 /// The first interval that a key's delegation does not cover.

@@ -11,7 +11,7 @@ use axum::routing::{MethodRouter, get, post};
 use serde_json::{Map, Value};
 use wattle_client::api::{
     Book, EventOutcome, EventPending, EventReceipts, EventState, KeyStatus, PriceIndex, Prices,
-    RegisteredKeys, Registry, Status, TrustUpdate,
+    RegisteredIdentifiers, RegisteredKeys, Registry, Status, TrustUpdate,
 };
 use wattle_formats::hash::Hash;
 use wattle_formats::keys::PublicKey;
@@ -187,6 +187,7 @@ fn registry() -> Vec<Route> {
             )
             .json::<Registry>(),
         ),
+route("/v1/identifiers", get(registry::identifiers), Operation::get("List external identifiers", "Asset numbers of meters and codes of plants, with their periods of validity.").json::<RegisteredIdentifiers>()),
         route(
             "/v1/keys",
             get(registry::keys),

@@ -39,7 +39,7 @@ pub(super) fn check_read(registry: &Registry, key: PublicKey, role: Role) -> Res
     };
     let role_of = |key| registry.keys().get(key).map(|record| record.role);
     let may_read = match role {
-        Role::Tenant(_) | Role::Delegate(_) => false,
+        Role::Tenant(_) | Role::Delegate(_) | Role::Clerk => false,
         Role::Meter(_) | Role::Node(_) => true,
         Role::Registrar | Role::Treasurer | Role::Regulator => {
             let is_represented = role != Role::Regulator

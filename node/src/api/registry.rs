@@ -10,23 +10,28 @@ use axum::Json;
 use axum::extract::State;
 use wattle_client::api::{
     KeyStatus, PriceBounds, RegisteredCapacity, RegisteredCapacityPrices, RegisteredContract,
-    RegisteredGridTerms, RegisteredKey, RegisteredKeys, RegisteredMonthTerms, RegisteredNode,
-    RegisteredPoint, RegisteredSpot, RegisteredSpotTerms, RegisteredTariff, RegisteredTerms,
-    Registry,
+    RegisteredGridTerms, RegisteredIdentifiers, RegisteredKey, RegisteredKeys,
+    RegisteredMonthTerms, RegisteredNode, RegisteredPoint, RegisteredSpot, RegisteredSpotTerms,
+    RegisteredTariff, RegisteredTerms, Registry,
 };
 use wattle_formats::keys::PublicKey;
 use wattle_formats::limits::ORDER_HORIZON_INTERVALS;
 use wattle_formats::nodes::NodeRecord;
-use wattle_formats::registration::{MeterId, Point, TariffId};
+use wattle_formats::registration::{MeterId, Point, Role, TariffId};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::tariff::Tariff;
 use wattle_state::State as LedgerState;
 
-/// `GET /v1/keys`: all keys that sign events or did; they stand in the log anyhow.
+/// `GET /v1/keys`: all current and former signing keys, except those of office browsers.
 pub(super) async fn keys(State(api): State<Api>) -> Result<Json<RegisteredKeys>, Failure> {
     let keys = api.ask(|view| {
         let state = view.ledger().state();
-        let all = state.registry.keys().iter();
+        // Released clients reject a list that has an unknown role.
+        let all = state
+            .registry
+            .keys()
+            .iter()
+            .filter(|(_, record)| record.role != Role::Clerk);
         let keys = all.map(|(key, record)| RegisteredKey {
             key: *key,
             role: record.role,
@@ -73,6 +78,17 @@ pub(super) async fn key(
         skipped,
         log,
     }))
+}
+
+/// `GET /v1/identifiers`.
+pub(super) async fn identifiers(
+    State(api): State<Api>,
+) -> Result<Json<RegisteredIdentifiers>, Failure> {
+    let found = api.ask(|view| RegisteredIdentifiers {
+        identifiers: view.ledger().state().identifiers(),
+        log: extent(view),
+    });
+    Ok(Json(found.await?))
 }
 
 /// `GET /v1/registry`.

@@ -47,13 +47,13 @@ impl EvidenceStore {
     }
 }
 
-/// Whether a tenant's key signed. Who orders on two computers at once has done nothing wrong: only
-/// one of the two events is recorded, and he signs the other again.
+/// Whether a tenant or a browser signed. Using two computers or tabs at once is no misconduct: only
+/// one of the two events is recorded, and the other is signed again.
 fn is_tenants(ledger: &Ledger, key: &PublicKey) -> bool {
     let record = ledger.state().registry.keys().get(key);
     matches!(
         record.map(|record| record.role),
-        Some(Role::Tenant(_) | Role::Delegate(_))
+        Some(Role::Tenant(_) | Role::Delegate(_) | Role::Clerk)
     )
 }
 

@@ -32,7 +32,8 @@ enum Class {
 const PUBLIC: &str = "/ /verify /live /pages/{name} /open /close /livez /readyz /metrics \
     /openapi.json /checkpoint /checkpoint/{size} /checkpoint/witnessed /tile/{level}/{index} \
     /tile/{level}/{index}.p/{width} /v1/events /v1/events/{hash} /v1/events/{hash}/receipts \
-    /v1/registry /v1/keys /v1/keys/{key} /v1/genesis /v1/book /v1/prices /v1/price-index \
+    /v1/registry /v1/keys \
+    /v1/identifiers /v1/keys/{key} /v1/genesis /v1/book /v1/prices /v1/price-index \
     /v1/witnesses /v1/logs /v1/status /v1/trust";
 
 /// Who may use a route; `None` if it is public. An unlisted route must be private to its owner.
@@ -44,6 +45,7 @@ fn allowed(path: &str) -> Option<&'static [Class]> {
         "/mine" | "/v1/months" => &[Office, Owner, Neighbor],
         "/v1/efficiency/inputs" => &[Owner],
         "/v1/efficiency/temperatures" => &[Office],
+        "/v1/browser-keys" | "/v1/unconfirmed-deposits" => &[Office, Owner, Neighbor],
         "/v1/readings" => &[Office, Owner, Meter],
         "/v1/meters/{meter}/notice" => &[Meter],
         // Evidence is filtered per reader, which the evidence tests cover.

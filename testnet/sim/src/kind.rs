@@ -48,6 +48,8 @@ classify! {
         Deposit Withdraw SetCreditLimit SetGridLines RecordUtilityBill ReverseUtilityBill
         MoveResidue DeclareDefault ClearDefault
         ReversePayment
+        // Browser keys.
+        GrantBrowserKey EnterReadings ConfirmDeposits
         // Month close under the billing rules.
         SetBillingTerms ApproveMonth WithdrawApproval Backdate IssueNote CountersignNotes CancelNote
         OfferSupply AcceptSupply EndSupply
@@ -58,7 +60,7 @@ classify! {
         // Access control.
         AddKey RotateKey RevokeKey Delegate RevokeDelegate Recovery
         // Inputs to reports, which change no posting or certificate.
-        SetFactor SetTrace DeclareYearly Dispute RecordParty
+        SetFactor SetTrace DeclareYearly Dispute RecordParty SetIdentifiers
         // Cluster membership and auditing.
         RegisterNode SetNodeStanding FollowLog RecordCheckpoint RecordEvidence SetEdition;
 }

@@ -3,6 +3,7 @@
 use crate::explain::{Correction, RegisterRead, Restart, RestartKind};
 use wattle_formats::event::{Action, EventBody, Reading};
 use wattle_formats::keys::PublicKey;
+use wattle_formats::metering::MeterValues;
 use wattle_formats::registration::{MeterId, Role, TariffId};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
@@ -161,11 +162,23 @@ impl Signed {
         (entry, body, outcome): (u64, &EventBody, &[u16]),
         state: &State,
     ) {
-        if let Action::SubmitReadings(readings) = &body.action {
-            let author = state.registry.keys().get(&body.author);
-            let Some(Role::Meter(meter)) = author.map(|record| record.role) else {
-                return;
-            };
+        let registers = match &body.action {
+            Action::SubmitReadings(readings) => match state
+                .registry
+                .keys()
+                .get(&body.author)
+                .map(|record| record.role)
+            {
+                Some(Role::Meter(meter)) => Some((meter, readings)),
+                _ => None,
+            },
+            Action::EnterReadings {
+                meter,
+                values: MeterValues::Registers(readings),
+            } => Some((*meter, readings)),
+            _ => None,
+        };
+        if let Some((meter, readings)) = registers {
             let accepted = readings.iter().zip(outcome);
             for (reading, _) in accepted.filter(|(_, code)| **code == 0) {
                 self.read((entry, body.author), meter, *reading);

@@ -142,7 +142,7 @@ fn registrations(
 fn registration(action: &Action, author: Role) -> Result<(PublicKey, Role), RegistrationError> {
     match (action, registered_key(action, Some(author))) {
         // Its authority depends on the ledger's state, which a file cannot show.
-        (Action::Recovery(_), _) => Err(RegistrationError::NothingNew),
+        (Action::Recovery(_) | Action::GrantBrowserKey(_), _) => Err(RegistrationError::NothingNew),
         (Action::RotateKey { .. } | Action::Delegate { .. }, Some(named)) => Ok(named),
         (_, Some(named)) if author == Role::Registrar => Ok(named),
         // A registrar's RegisterNode was taken before; nobody else may sign one.

@@ -81,7 +81,7 @@ impl Holders {
                 self.of_readings(meter, energies.iter().map(|item| item.interval))
             }
             (Some(Role::Meter(meter)), _) => self.ever_of(meter),
-            (Some(Role::Registrar | Role::Treasurer | Role::Regulator), action) => {
+            (Some(Role::Registrar | Role::Treasurer | Role::Regulator | Role::Clerk), action) => {
                 self.of_office(action)
             }
             // Checkpoints of other logs are no secret.
@@ -105,6 +105,7 @@ impl Holders {
             | Action::SetNodeStanding { .. }
             | Action::Recovery(_)
             | Action::SetEdition(_)
+            | Action::SetIdentifiers(_)
             | Action::AddKey { .. }
             | Action::RotateKey { .. }
             | Action::RevokeKey { .. }
@@ -157,6 +158,12 @@ impl Holders {
             Action::ReviseReadings(revision) => {
                 self.of_readings(revision.meter, revision.intervals())
             }
+            Action::EnterReadings { meter, values } => {
+                self.of_readings(*meter, values.intervals().into_iter())
+            }
+            Action::GrantBrowserKey(grant) => grant.participant.map_or(Whose::Everyone, Whose::one),
+            // One list names the payments of many tenants.
+            Action::ConfirmDeposits(_) => Whose::offices(),
             Action::IssueNote(note) => Whose::one(note.participant),
             Action::SetDemand { point, .. } => self.of_point(*point),
             Action::SetAffiliates { members, .. } => {

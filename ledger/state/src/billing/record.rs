@@ -19,7 +19,7 @@ impl State {
     /// Records an interval register, displacing billing reads that contradict it.
     pub(crate) fn record_register(
         &mut self,
-        (id, key): (MeterId, PublicKey),
+        (id, key): (MeterId, Option<PublicKey>),
         reading: &Reading,
         facts: &mut Facts,
     ) -> Result<(), Rejection> {
@@ -30,16 +30,19 @@ impl State {
                 is_known || !self.runs.is_final(interval),
                 Rejection::AfterFinal,
             )?;
-            return self.with_recorder(id, &key, |mut recorder| recorder.record(reading, facts));
+            return self.with_recorder(id, key, |mut recorder| recorder.record(reading, facts));
         }
-        ensure(!self.is_frozen(&key), Rejection::KeyFrozen)?;
+        ensure(
+            key.is_none_or(|key| !self.is_frozen(&key)),
+            Rejection::KeyFrozen,
+        )?;
         let meter = self.registry.device(id).ok_or(Rejection::UnknownMeter)?;
         check_register(register)?;
         let recorded = self.readings.register(id, interval);
         if recorded != Some(register) {
             self.check_register_time(&meter, interval)?;
             if let Some(recorded) = recorded.filter(|_| !self.is_displaceable(id, interval)) {
-                if !self.is_manual(id, interval) {
+                if let Some(key) = key.filter(|_| !self.is_manual(id, interval)) {
                     let (meter, claimed) = (id, register);
                     self.readings.freeze(
                         key,

@@ -69,6 +69,7 @@ impl State {
         let before = self.readings.breaks().of(id).at(from).ratio;
         self.readings.put_breaks(&breaks);
         self.registry.set_rating(id, rated_w);
+        self.amend_identifiers(amendment);
         let later = self.billing.setups.range(keys(id, (from, LATEST)));
         for key in later.map(|(key, _)| *key).collect::<Vec<_>>() {
             self.billing.setups.remove(&key);

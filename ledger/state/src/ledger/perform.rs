@@ -19,10 +19,34 @@ use wattle_market::book::Lifetime;
 use wattle_market::units::WattHours;
 
 impl Ledger {
+    /// Performs an event's action. A browser key first needs a permit, which names the role on
+    /// whose behalf it signs.
+    pub(super) fn perform(
+        &mut self,
+        role: Role,
+        body: &EventBody,
+        leaf: u64,
+        facts: &mut Facts,
+    ) -> Outcome {
+        let codes = match self.state.browsers.get(&body.author) {
+            None => self.perform_as(role, body, leaf, facts)?,
+            Some(browser) => {
+                let permit = self.state.permit(browser, &body.action)?;
+                let codes = self.perform_as(permit.role, body, leaf, facts)?;
+                self.state.count_permit(&permit, &codes);
+                codes
+            }
+        };
+        if codes.contains(&0) {
+            self.state.track_deposits(role, body, leaf);
+        }
+        Ok(codes)
+    }
+
     /// Performs an event's action, if the role of its author may sign it. An action that has no
     /// entry here does not compile.
     #[deny(clippy::wildcard_enum_match_arm)]
-    pub(super) fn perform(
+    fn perform_as(
         &mut self,
         role: Role,
         body: &EventBody,
@@ -65,6 +89,7 @@ impl Ledger {
             Action::AssignMeter { meter, point, from } => {
                 by.registrar(|| state.assign_meter(*meter, *point, *from, false))
             }
+            Action::SetIdentifiers(new) => by.registrar(|| state.set_identifiers(new)),
 
             // Keys.
             Action::AddKey { key, role } => by.registrar(|| registry.add_key(*key, *role, leaf)),
@@ -82,6 +107,12 @@ impl Ledger {
                 };
                 state.delegate(&genesis.park(), (key, proof), delegation, leaf)
             }),
+            Action::GrantBrowserKey(grant) => {
+                by.grantor(|| state.grant_browser_key(&genesis.park(), (role, author), grant, leaf))
+            }
+            Action::RevokeDelegate { key } if state.browsers.get(key).is_some() => {
+                by.grantor(|| state.revoke_browser_key(role, key, leaf))
+            }
             Action::RevokeDelegate { key } => {
                 by.tenant_or_registrar(|tenant| state.revoke_delegate(tenant, key, leaf))
             }
@@ -120,20 +151,12 @@ impl Ledger {
             }
 
             // Registers of meters.
-            Action::SubmitReadings(readings) => by.meter(|meter| {
-                if state.billing.from().is_some() {
-                    let codes = by_item(readings, |_, item| {
-                        state.record_register((meter, author), item, facts)
-                    })?;
-                    if codes.contains(&0) {
-                        state.update_rates(meter);
-                    }
-                    return Ok(codes);
-                }
-                state.with_recorder(meter, &author, |mut recorder| {
-                    by_item(readings, |_, reading| recorder.record(reading, facts))
-                })
-            }),
+            Action::SubmitReadings(readings) => {
+                by.meter(|meter| state.submit_registers((meter, Some(author)), readings, facts))
+            }
+            Action::EnterReadings { meter, values } => {
+                by.registrar(|| state.enter_readings(*meter, values, facts))
+            }
             Action::CorrectReading {
                 meter,
                 interval,
@@ -196,16 +219,8 @@ impl Ledger {
             Action::AmendMeter(amendment) => {
                 by.registrar(|| state.amend_meter(amendment, leaf, facts))
             }
-            Action::SubmitBillingReads(reads) => by.meter(|meter| {
-                let codes = by_item(reads, |_, read| state.record_read(meter, read))?;
-                if codes.contains(&0) {
-                    state.update_rates(meter);
-                }
-                Ok(codes)
-            }),
-            Action::SubmitEnergy(items) => {
-                by.meter(|meter| by_item(items, |_, item| state.record_energy(meter, item)))
-            }
+            Action::SubmitBillingReads(reads) => by.meter(|meter| state.submit_reads(meter, reads)),
+            Action::SubmitEnergy(items) => by.meter(|meter| state.submit_energy(meter, items)),
             Action::ReviseReadings(revision) => {
                 by.registrar(|| state.revise_readings(revision, leaf, facts))
             }
@@ -382,6 +397,9 @@ impl Ledger {
                 state.fairness.check_reference(reference)?;
                 state.reverse_payment(*participant, *amount, facts)
             }),
+            Action::ConfirmDeposits(ids) => {
+                by.treasurer(|| by_item(ids, |_, id| state.browsers.confirm(*id)))
+            }
             Action::RecordParty { participant, party } => {
                 by.registrar(|| state.record_party(*participant, party, facts))
             }
@@ -438,9 +456,11 @@ impl Ledger {
             Action::SetEdition(edition) => {
                 by.registrar(|| registry.members_mut().set_edition(*edition))
             }
-            Action::Recovery(request) => {
-                by.office(|| registry.submit_recovery(request, leaf, time))
-            }
+            Action::Recovery(request) => by.office(|| {
+                state.registry.submit_recovery(request, leaf, time)?;
+                state.revoke_orphaned_browsers(leaf);
+                Ok(())
+            }),
             Action::FollowLog { policy } => {
                 by.registrar(|| state.foreign.follow(&genesis.origin(), policy))
             }

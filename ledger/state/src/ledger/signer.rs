@@ -107,12 +107,21 @@ impl Signer {
         allowed(is_office.then_some(()), |()| perform())
     }
 
+    /// A tenant, the registrar or the treasurer: the roles on whose behalf a browser can sign.
+    pub(super) fn grantor<T: Codes>(
+        self,
+        perform: impl FnOnce() -> Result<T, Rejection>,
+    ) -> Outcome {
+        let is_grantor = matches!(self.0, Role::Tenant(_) | Role::Registrar | Role::Treasurer);
+        allowed(is_grantor.then_some(()), |()| perform())
+    }
+
     /// Every role but that of a delegated key.
     pub(super) fn any_but_delegate<T: Codes>(
         self,
         perform: impl FnOnce() -> Result<T, Rejection>,
     ) -> Outcome {
-        let is_delegate = matches!(self.0, Role::Delegate(_));
+        let is_delegate = matches!(self.0, Role::Delegate(_) | Role::Clerk);
         allowed((!is_delegate).then_some(()), |()| perform())
     }
 }

@@ -22,7 +22,8 @@ use wattle_ordered::{Map, Set};
 pub(crate) struct Recorder<'a> {
     /// None: nobody registered it.
     meter: Option<Meter>,
-    key: PublicKey,
+    /// The meter's key, or `None` if the office enters the readings.
+    key: Option<PublicKey>,
     is_frozen: bool,
     now: Timestamp,
     deadline_time: Timestamp,
@@ -41,10 +42,13 @@ impl State {
     pub(crate) fn with_recorder<T>(
         &mut self,
         meter: MeterId,
-        key: &PublicKey,
+        key: Option<PublicKey>,
         act: impl FnOnce(Recorder<'_>) -> T,
     ) -> T {
-        let (now, is_frozen) = (self.clock().time, self.is_frozen(key));
+        let (now, is_frozen) = (
+            self.clock().time,
+            key.is_some_and(|key| self.is_frozen(&key)),
+        );
         let deadline_time = self.deadline_time();
         let State {
             registry,
@@ -64,7 +68,7 @@ impl State {
         registers.with_owner(meter, |registers| {
             act(Recorder {
                 meter: registry.device(meter),
-                key: *key,
+                key,
                 is_frozen,
                 now,
                 deadline_time,
@@ -126,7 +130,10 @@ impl Recorder<'_> {
         recorded: WattHours,
         facts: &mut Facts,
     ) {
-        let (key, interval, claimed) = (self.key, reading.interval, reading.register);
+        let Some(key) = self.key else {
+            return;
+        };
+        let (interval, claimed) = (reading.interval, reading.register);
         let frozen = Frozen {
             meter,
             interval,

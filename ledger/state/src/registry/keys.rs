@@ -49,8 +49,8 @@ impl Registry {
             Role::Meter(_) => return Err(Rejection::UnknownMeter),
             Role::Tenant(participant) if self.participants.contains(&participant) => {}
             Role::Tenant(_) => return Err(Rejection::UnknownParticipant),
-            // Only the tenant can say what a key may do for him.
-            Role::Delegate(_) => return Err(Rejection::NotAllowed),
+            // These keys exist only together with their limits.
+            Role::Delegate(_) | Role::Clerk => return Err(Rejection::NotAllowed),
             Role::Node(node) => match self.members.wanted(node) {
                 None => return Err(Rejection::UnknownNode),
                 Some(NodeStanding::Removed) => return Err(Rejection::NodeRemoved),
@@ -155,6 +155,7 @@ impl State {
             .map_err(|_| Rejection::BadRotationProof)?;
         self.registry.rotate_key(*old, *new, leaf)?;
         self.trading.delegations.hand_over(old, *new);
+        self.browsers.hand_over(old, *new);
         Ok(())
     }
 
@@ -169,6 +170,7 @@ impl State {
                 .expect("a delegation in force has a key in force");
             delegations.remove(&delegated);
         }
+        self.revoke_orphaned_browsers(leaf);
         Ok(())
     }
 

@@ -4,7 +4,7 @@
 use super::Registry;
 use crate::rows::table::Table;
 use crate::rows::{RowError, parts, require};
-use crate::{State, table_number};
+use crate::{State, ensure, table_number};
 use wattle_formats::event::{Action, EventBody};
 use wattle_formats::genesis::Genesis;
 use wattle_formats::hash::Hash;
@@ -332,8 +332,4 @@ impl State {
     pub(crate) fn deadline_time(&self) -> Timestamp {
         self.deadlines_paused_at().unwrap_or(self.clock().time)
     }
-}
-
-fn ensure(holds: bool, rejection: Rejection) -> Result<(), Rejection> {
-    holds.then_some(()).ok_or(rejection)
 }

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use wattle_formats::billing::MonthCloseTerms;
 use wattle_formats::event::ScheduleEntry;
 use wattle_formats::hash::Hash;
+use wattle_formats::identifier::Binding;
 use wattle_formats::keys::PublicKey;
 use wattle_formats::nodes::{NodeRecord, NodeStanding};
 use wattle_formats::registration::{
@@ -251,6 +252,16 @@ impl PriceBounds {
     pub fn is_set(&self) -> bool {
         self.floor > Price::ZERO || self.cap.0 < PRICE_MAX
     }
+}
+
+/// `GET /v1/identifiers`: the externally issued identifiers of meters and plants.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RegisteredIdentifiers {
+    /// Current and past identifiers. Those of one meter and kind are in order.
+    pub identifiers: Vec<Binding>,
+    /// The ledger position of this response.
+    pub log: Extent,
 }
 
 /// `GET /v1/keys`.

@@ -189,6 +189,8 @@ fn is_worth_resending(action: &Action, outcome: &EventOutcome) -> bool {
         Action::SubmitReadings(_)
         | Action::SubmitBillingReads(_)
         | Action::SubmitEnergy(_)
+        | Action::EnterReadings { .. }
+        | Action::ConfirmDeposits(_)
         | Action::Register(_)
         | Action::CancelOrders(_) => has(0) && !has(Rejection::ReadingContradicts.code()),
         // The author may have replaced a rejected item, which could now succeed as well.

@@ -2,16 +2,16 @@
 
 use super::super::operation::{Content, Operation};
 use super::super::{
-    billing, bundles, certificate, days, draft, green, months, notice, pages, private, readings,
-    references, statement,
+    billing, browser_keys, bundles, certificate, days, draft, green, months, notice, pages,
+    private, readings, references, statement,
 };
 use super::{Route, route};
 use axum::routing::{get, post};
 use schemars::json_schema;
 use wattle_client::api::{
-    Balance, BillingStatus, Bundles, CertificateRecord, Certificates, Corrections, Days,
-    DraftResponse, Entries, GreenMonth, Invoices, MeterReading, MeterRegisters, Months, OpenOrders,
-    References, SessionTicket, Statement, Trades,
+    Balance, BillingStatus, BrowserKeys, Bundles, CertificateRecord, Certificates, Corrections,
+    Days, DraftResponse, Entries, GreenMonth, Invoices, MeterReading, MeterRegisters, Months,
+    OpenOrders, References, SessionTicket, Statement, Trades, UnconfirmedDeposits,
 };
 use wattle_formats::certificate::CertificateId;
 use wattle_formats::hash::Hash;
@@ -231,6 +231,26 @@ pub(super) fn offices() -> Vec<Route> {
             )
             .signed("The key does not belong to a participant or an administrative role.")
             .json::<Months>(),
+        ),
+        route(
+            "/v1/browser-keys",
+            get(browser_keys::keys),
+            Operation::get(
+                "List browser keys",
+                "Active keys with their limits. A tenant sees only their own.",
+            )
+            .signed("The key does not belong to a participant or an administrative role.")
+            .json::<BrowserKeys>(),
+        ),
+        route(
+            "/v1/unconfirmed-deposits",
+            get(browser_keys::deposits),
+            Operation::get(
+                "List unconfirmed deposits",
+                "Deposits entered in a browser. A tenant sees only their own.",
+            )
+            .signed("The key does not belong to a participant or an administrative role.")
+            .json::<UnconfirmedDeposits>(),
         ),
         route(
             "/v1/references/{hash}",

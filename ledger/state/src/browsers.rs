@@ -1,0 +1,129 @@
+//! Browser keys (docs/reference/rules/browser-keys.md).
+//!
+//! A browser key signs ordinary actions on behalf of a role. `limits` decides whether it may,
+//! `grants` adds and ends keys, and `deposits` holds back money that only a browser vouches for.
+
+mod deposits;
+mod grants;
+mod limits;
+
+use crate::registry::Registry;
+use crate::rows::table::Table;
+use crate::rows::{RowError, parts, require};
+use crate::trading::delegation::day_of;
+use crate::{State, table_number};
+use bincode::{Decode, Encode};
+use wattle_formats::browser::{BrowserKey, UnconfirmedDeposit};
+use wattle_formats::keys::PublicKey;
+use wattle_formats::registration::{ParticipantId, Role};
+use wattle_market::interval::{DeliveryInterval, Timestamp};
+use wattle_market::units::Money;
+
+/// Browser keys, their daily totals, and the deposits that they have entered.
+#[derive(Debug, Clone)]
+pub struct Browsers {
+    keys: Table<PublicKey, BrowserKey>,
+    /// By tenant, or `None` for the office, so that more devices give no higher limit.
+    totals: Table<Option<ParticipantId>, DayTotal>,
+    deposits: Table<(ParticipantId, u64), UnconfirmedDeposit>,
+}
+
+parts!(Browsers {
+    keys,
+    totals,
+    deposits
+});
+
+/// A holder's totals on the last day that had any.
+#[derive(Debug, Clone, Copy, Default, Encode, Decode)]
+struct DayTotal {
+    day: DeliveryInterval,
+    amount: Money,
+    /// New keys that office browsers have granted.
+    invited: u16,
+}
+
+impl Default for Browsers {
+    fn default() -> Browsers {
+        Browsers {
+            keys: Table::new(table_number::BROWSER_KEYS),
+            totals: Table::new(table_number::BROWSER_TOTALS),
+            deposits: Table::new(table_number::UNCONFIRMED_DEPOSITS),
+        }
+    }
+}
+
+impl Browsers {
+    /// A browser key that has not been revoked. An expired one stays until the next gate closure.
+    pub fn get(&self, key: &PublicKey) -> Option<&BrowserKey> {
+        self.keys.get(key)
+    }
+
+    /// The keys that are neither revoked nor expired.
+    pub fn active(&self, now: Timestamp) -> impl Iterator<Item = &BrowserKey> {
+        self.keys
+            .iter()
+            .map(|(_, row)| row)
+            .filter(move |row| now < row.expires())
+    }
+
+    pub(crate) fn forget_expired(&mut self, now: Timestamp) {
+        for key in self.select(|row| row.expires() <= now) {
+            self.keys.remove(&key);
+        }
+    }
+
+    fn select(&self, is_meant: impl Fn(&BrowserKey) -> bool) -> Vec<PublicKey> {
+        self.keys
+            .iter()
+            .filter(|(_, row)| is_meant(row))
+            .map(|(key, _)| *key)
+            .collect()
+    }
+
+    pub(crate) fn check(&self, registry: &Registry) -> Result<(), RowError> {
+        for (key, row) in self.keys.iter() {
+            let role = row.participant.map_or(Role::Clerk, Role::Delegate);
+            let holds = row.key == *key
+                && registry
+                    .keys()
+                    .get(key)
+                    .is_some_and(|it| it.role == role && it.revoked.is_none())
+                && row.authorities.iter().all(|it| it.terms.limits.is_valid());
+            require(
+                table_number::BROWSER_KEYS,
+                holds,
+                "refers to a key that is not an active delegate",
+            )?;
+        }
+        Ok(())
+    }
+}
+
+impl State {
+    /// Whether a registered key that has not been revoked is an expired browser key.
+    pub fn has_expired(&self, key: &PublicKey, role: Role, now: Timestamp) -> bool {
+        matches!(role, Role::Clerk | Role::Delegate(_))
+            && !self.trading.delegations.is_delegated(key)
+            && self
+                .browsers
+                .get(key)
+                .is_none_or(|row| row.expires() <= now)
+    }
+
+    fn browser_total(&self, holder: Option<ParticipantId>) -> DayTotal {
+        let day = day_of(
+            DeliveryInterval::containing(self.clock().time),
+            self.registry.utc_offset_minutes(),
+        );
+        let total = self
+            .browsers
+            .totals
+            .get(&holder)
+            .filter(|total| total.day == day);
+        total.copied().unwrap_or(DayTotal {
+            day,
+            ..DayTotal::default()
+        })
+    }
+}

@@ -1,0 +1,145 @@
+//! The expiry, allow-list and grantors of browser keys, read from the entries alone. The replay
+//! checks their amount and price limits.
+
+use crate::reason::{Reason, reason};
+use wattle_formats::browser::{BrowserGrant, BrowserTerms, Permission};
+use wattle_formats::event::{Action, EventBody};
+use wattle_formats::keys::PublicKey;
+use wattle_formats::registration::Role;
+use wattle_market::interval::Timestamp;
+use wattle_ordered::Map;
+use wattle_state::State;
+
+#[derive(Debug)]
+struct Grant {
+    is_treasurers: bool,
+    by: PublicKey,
+    terms: BrowserTerms,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Browsers(Map<PublicKey, Vec<Grant>>);
+
+impl Browsers {
+    pub(super) fn continued(state: &State) -> Browsers {
+        let (mut browsers, now) = (Browsers::default(), state.clock().time);
+        for (key, record) in state.registry.keys().iter() {
+            if record.revoked.is_none() && state.has_expired(key, record.role, now) {
+                browsers.0.insert(*key, Vec::new());
+            }
+        }
+        for row in state.browsers.active(now) {
+            let grants = row.authorities.iter().map(|it| Grant {
+                is_treasurers: it.role == Role::Treasurer,
+                by: it.by,
+                terms: it.terms.clone(),
+            });
+            browsers.0.insert(row.key, grants.collect());
+        }
+        browsers
+    }
+
+    pub(super) fn grant(&mut self, signer: PublicKey, role: Option<Role>, grant: &BrowserGrant) {
+        let inherited = self
+            .0
+            .get(&signer)
+            .into_iter()
+            .flatten()
+            .find(|it| !it.is_treasurers);
+        let by = inherited.map_or(signer, |it| it.by);
+        let is_treasurers = role == Some(Role::Treasurer);
+        let grants = self.0.entry(grant.key).or_default();
+        grants.retain(|it| it.is_treasurers != is_treasurers);
+        grants.push(Grant {
+            is_treasurers,
+            by,
+            terms: grant.terms.clone(),
+        });
+    }
+
+    pub(super) fn rotate(&mut self, old: PublicKey, new: PublicKey) {
+        for grant in self.0.values_mut().flatten().filter(|it| it.by == old) {
+            grant.by = new;
+        }
+    }
+
+    pub(super) fn granted_by(&self, keys: &[PublicKey]) -> Vec<PublicKey> {
+        let granted = self
+            .0
+            .iter()
+            .filter(|(_, grants)| grants.iter().any(|it| keys.contains(&it.by)));
+        granted.map(|(key, _)| *key).collect()
+    }
+
+    /// Why a recorded event exceeds its browser key, if it does.
+    pub(super) fn violation(
+        &self,
+        body: &EventBody,
+        outcome: &[u16],
+        now: Timestamp,
+    ) -> Option<Reason> {
+        let mut current = self
+            .0
+            .get(&body.author)?
+            .iter()
+            .filter(|it| now < it.terms.expires)
+            .peekable();
+        if current.peek().is_none() {
+            return Some(reason!("browser key {0} had expired", body.author));
+        }
+        let name = body.action.name();
+        let is_allowed = current.any(|own| match &body.action {
+            Action::RevokeDelegate { key } if *key == body.author => true,
+            Action::GrantBrowserKey(new) => own.terms.ceiling.as_ref().is_some_and(|ceiling| {
+                new.participant.is_some() && new.terms.limits.is_within(&ceiling.limits)
+            }),
+            _ => own
+                .terms
+                .limits
+                .permissions
+                .iter()
+                .any(|it| actions(*it).contains(&name)),
+        });
+        (outcome.contains(&0) && !is_allowed).then(|| {
+            reason!(
+                "browser key {0} was not allowed to sign {1}",
+                body.author,
+                name
+            )
+        })
+    }
+}
+
+/// Deliberately separate from the state machine's allow-list.
+fn actions(permission: Permission) -> &'static [&'static str] {
+    match permission {
+        Permission::Orders => &[
+            "place_orders",
+            "place_orders_with",
+            "place_immediate",
+            "change_orders",
+            "cancel_orders",
+            "cancel_all",
+            "place_bundle",
+            "cancel_bundle",
+        ],
+        Permission::Pool => &["set_standing_instruction", "set_schedule"],
+        Permission::Contracts => &["offer_supply", "accept_supply", "end_supply"],
+        Permission::Disputes => &["dispute"],
+        Permission::Devices | Permission::Invitations => &["revoke_delegate"],
+        Permission::Readings => &[
+            "enter_readings",
+            "revise_readings",
+            "correct_reading",
+            "set_demand",
+        ],
+        Permission::Tariffs => &["set_tariff", "set_calendar_tariff"],
+        Permission::Deposits => &["deposit", "reverse_payment"],
+        Permission::UtilityBills => &[
+            "record_utility_bill",
+            "reverse_utility_bill",
+            "set_grid_lines",
+        ],
+        Permission::Approval => &["approve_month", "withdraw_approval"],
+    }
+}
