@@ -65,6 +65,7 @@ impl Ledger {
             clock,
             registry,
             trading,
+            browsers,
             ..
         } = &mut *state;
         let clock = clock::row(clock);
@@ -110,7 +111,7 @@ impl Ledger {
             Action::GrantBrowserKey(grant) => {
                 by.grantor(|| state.grant_browser_key(&genesis.park(), (role, author), grant, leaf))
             }
-            Action::RevokeDelegate { key } if state.browsers.get(key).is_some() => {
+            Action::RevokeDelegate { key } if browsers.get(key).is_some() => {
                 by.grantor(|| state.revoke_browser_key(role, key, leaf))
             }
             Action::RevokeDelegate { key } => {
@@ -398,7 +399,7 @@ impl Ledger {
                 state.reverse_payment(*participant, *amount, facts)
             }),
             Action::ConfirmDeposits(ids) => {
-                by.treasurer(|| by_item(ids, |_, id| state.browsers.confirm(*id)))
+                by.treasurer(|| by_item(ids, |_, id| browsers.confirm(*id)))
             }
             Action::RecordParty { participant, party } => {
                 by.registrar(|| state.record_party(*participant, party, facts))
