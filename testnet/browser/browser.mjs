@@ -12,6 +12,7 @@ import { chromium } from "playwright-core";
 export const { CHROMIUM, PARK, PICTURES, WATTLE, WATTLE_URL: url } = process.env;
 const axe = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
 export const data = mkdtempSync(join(tmpdir(), "wattle-browser-"));
+const origins = [url, process.env.REFERENCE_URL].filter(Boolean);
 let browser;
 
 before(async () => {
@@ -37,7 +38,7 @@ export async function open(settings = {}) {
   });
   page.on("request", (request) => {
     const address = request.url();
-    const isOwn = [url, "file:", "blob:", "data:"].some((own) => address.startsWith(own));
+    const isOwn = [...origins, "file:", "blob:", "data:"].some((own) => address.startsWith(own));
     if (!isOwn) page.complaints.push(`it asks ${address}`);
   });
   return page;
@@ -64,6 +65,7 @@ async function barriers(page) {
 /** Everything that holds of any page. */
 export async function check(page, name) {
   assert.deepEqual(await barriers(page), [], `${name}: barriers`);
+  const viewport = page.viewportSize();
   for (const [kind, width] of [
     ["phone", 375],
     ["screen", 1200],
@@ -74,10 +76,13 @@ export async function check(page, name) {
       document.documentElement.clientWidth,
     ]);
     assert.ok(wide <= seen, `${name}: ${wide} pixels on a ${kind} of ${seen}`);
+    if (PICTURES) {
+      mkdirSync(PICTURES, { recursive: true });
+      const path = join(PICTURES, kind === "phone" ? `${name}-phone.png` : `${name}.png`);
+      if (kind === "phone") await page.setViewportSize({ width: 390, height: 844 });
+      await page.screenshot({ path, fullPage: true });
+    }
   }
-  if (PICTURES) {
-    mkdirSync(PICTURES, { recursive: true });
-    await page.screenshot({ path: join(PICTURES, `${name}.png`), fullPage: true });
-  }
+  await page.setViewportSize(viewport);
   assert.deepEqual(page.complaints, [], name);
 }

@@ -1,7 +1,7 @@
-// What pages do beyond showing. Everything can be read without this file.
+// Signing, sign-in and live updates. Every page can be read without this file.
 //
-// Bytes that are signed come from the node, which makes them with the same code as the command line.
-// The private key was made here and cannot be taken out of the browser.
+// The node encodes the bytes to be signed, with the same code as the CLI. The private key is
+// created in the browser and cannot be exported.
 
 /** @param {string} text @returns {Uint8Array<ArrayBuffer>} */
 function bytes(text) {
@@ -14,155 +14,325 @@ function hex(buffer) {
   return Array.from(new Uint8Array(buffer), (byte) => byte.toString(16).padStart(2, "0")).join("");
 }
 
-// --- The browser's key --------------------------------------------------------------------------
-
-/** @typedef {{ pair: CryptoKeyPair, name: string }} BrowserKey */
-
-/** @returns {Promise<IDBObjectStore>} */
-function store() {
-  return new Promise((resolve, reject) => {
-    const opening = indexedDB.open("wattle", 1);
-    opening.onupgradeneeded = () => opening.result.createObjectStore("keys");
-    opening.onerror = () => reject(opening.error);
-    opening.onsuccess = () =>
-      resolve(opening.result.transaction("keys", "readwrite").objectStore("keys"));
-  });
+/** @param {string} data in hexadecimal */
+async function sha256(data) {
+  return hex(await crypto.subtle.digest("SHA-256", bytes(data)));
 }
 
-/** @template T @param {IDBRequest<T>} request @returns {Promise<T>} */
-function done(request) {
-  return new Promise((resolve, reject) => {
-    request.onsuccess = () => resolve(request.result);
-    request.onerror = () => reject(request.error);
-  });
-}
+// --- Requests -----------------------------------------------------------------------------------
 
-/** @returns {Promise<BrowserKey | undefined>} */
-async function browserKey() {
-  return done((await store()).get("own"));
-}
-
-async function makeKey() {
-  const made = await crypto.subtle.generateKey({ name: "Ed25519" }, false, ["sign", "verify"]);
-  const pair = /** @type {CryptoKeyPair} */ (made);
-  const name = hex(await crypto.subtle.exportKey("raw", pair.publicKey));
-  await done((await store()).put({ pair, name }, "own"));
-  return name;
-}
-
-/** @param {BrowserKey} key @param {string} message */
-async function sign(key, message) {
-  return hex(await crypto.subtle.sign("Ed25519", key.pair.privateKey, bytes(message)));
-}
-
-// --- Forms --------------------------------------------------------------------------------------
-
-/**
- * Does something when a form is sent, and shows the reason where it fails.
- * @param {HTMLFormElement} form
- * @param {() => Promise<void>} work
- */
-function on(form, work) {
-  form.addEventListener("submit", async (event) => {
-    event.preventDefault();
-    const output = form.querySelector("output");
-    const button = form.querySelector("button");
-    if (button) button.disabled = true;
-    try {
-      await work();
-    } catch (error) {
-      if (output) output.textContent = error instanceof Error ? error.message : String(error);
-      if (button) button.disabled = false;
-    }
-  });
-}
-
-/** @param {string} name @returns {HTMLFormElement | null} */
-function form(name) {
-  return document.querySelector(`form[data-${name}]`);
+/** A failure with a stable name, which the node translates. */
+class Problem extends Error {
+  /** @param {{ name: string, code?: number, detail?: string }} problem */
+  constructor({ name, code = 0, detail = "" }) {
+    super(detail);
+    this.name = name;
+    this.code = code;
+    this.context = "";
+  }
 }
 
 /** @param {Response} response */
 async function checked(response) {
   if (response.ok) return response;
-  const problem = await response.json().catch(() => ({}));
-  throw new Error(problem.detail ?? `${response.status}`);
+  throw new Problem(await response.json().catch(() => ({ name: "unconfirmed" })));
 }
 
-/** @param {BrowserKey} key @param {string} message @param {string} time */
-async function signedHeaders(key, message, time) {
-  return {
-    "wattle-key": key.name,
-    "wattle-time": time,
-    "wattle-signature": await sign(key, message),
-  };
+/** @param {string} target @param {RequestInit} [options] */
+async function fetchJson(target, options) {
+  return (await checked(await fetch(target, options))).json();
 }
 
-/** @param {BrowserKey} key @param {HTMLFormElement} form */
-async function sendUpdate(key, form) {
-  const { post = "", body = "", message = "", time = "", then = "/" } = form.dataset;
-  const headers = await signedHeaders(key, message, time);
-  await checked(await fetch(post, { method: "POST", headers, body }));
-  location.href = then;
+// --- The browser's key --------------------------------------------------------------------------
+
+/** @typedef {{ pair: CryptoKeyPair, name: string }} BrowserKey */
+
+/**
+ * Runs one request on the store, and resolves when its transaction is on disk.
+ * @template T @param {(store: IDBObjectStore) => IDBRequest<T>} work @returns {Promise<T>}
+ */
+function stored(work) {
+  return new Promise((resolve, reject) => {
+    const opening = indexedDB.open("wattle", 1);
+    opening.onupgradeneeded = () => opening.result.createObjectStore("keys");
+    opening.onerror = () => reject(opening.error);
+    opening.onsuccess = () => {
+      try {
+        const change = opening.result.transaction("keys", "readwrite", { durability: "strict" });
+        const request = work(change.objectStore("keys"));
+        change.oncomplete = () => resolve(request.result);
+        change.onabort = () => reject(change.error);
+      } catch (error) {
+        reject(error);
+      }
+      opening.result.close();
+    };
+  });
 }
 
-/** @param {BrowserKey} key @param {HTMLFormElement} form */
-async function signIn(key, form) {
-  const { signIn = "", time = "" } = form.dataset;
-  const headers = await signedHeaders(key, signIn, time);
-  const answer = await checked(await fetch("/v1/sessions", { method: "POST", headers }));
-  const { ticket } = await answer.json();
-  const to = encodeURIComponent(location.pathname + location.search);
-  location.href = `/open?ticket=${ticket}&to=${to}`;
+/**
+ * The header of a key's next event is null unless the key is active.
+ * @param {BrowserKey} key
+ * @returns {Promise<{ time_ms: number, request: string, event: string, header: string | null }>}
+ */
+function signingContext(key) {
+  return fetchJson(`/signing?key=${key.name}`);
 }
 
-/** @param {BrowserKey} key @param {HTMLFormElement} form */
-async function sendOrder(key, form) {
-  const { event = "", body = "0", then = "/" } = form.dataset;
-  const signed = event.slice(-2 * Number(body)) + (await sign(key, event));
-  const sent = await fetch("/v1/events?wait_ms=8000", { method: "POST", body: bytes(signed) });
-  await checked(sent);
-  location.href = then + hex(await crypto.subtle.digest("SHA-256", bytes(signed)));
-}
-
-async function keys() {
-  const make = form("make-key");
-  if (make) {
-    on(make, async () => {
-      location.href = `${make.dataset.makeKey}?key=${await makeKey()}`;
+/**
+ * A key created for an invitation replaces the current key only once the ledger has it.
+ * @returns {Promise<BrowserKey>}
+ */
+async function browserKey() {
+  const invited = await stored((store) => store.get("invited"));
+  if (invited && (await signingContext(invited)).header) {
+    await stored((store) => {
+      store.delete("invited");
+      return store.put(invited, "own");
     });
   }
-  const forget = form("forget-key");
-  if (forget) {
-    on(forget, async () => {
-      await done((await store()).delete("own"));
-      location.search = "";
-    });
-  }
+  const key = await stored((store) => store.get("own"));
+  if (!key) throw new Problem({ name: invited ? "key_unconfirmed" : "no_key" });
+  return key;
+}
+
+/** @param {BrowserKey} key @param {string} message in hexadecimal */
+async function sign(key, message) {
+  return hex(await crypto.subtle.sign("Ed25519", key.pair.privateKey, bytes(message)));
+}
+
+/** Sends a signed POST request. @param {string} target @param {BodyInit} [body] */
+async function signedFetch(target, body) {
   const key = await browserKey();
-  if (!key) return;
-  for (const input of document.querySelectorAll("input[data-browser-key]")) {
-    if (input instanceof HTMLInputElement) input.value = key.name;
+  const { time_ms, request, header } = await signingContext(key);
+  if (!header) throw new Problem({ name: "key_ended" });
+  const { pathname, search } = new URL(target, location.href);
+  const line = new TextEncoder().encode(`POST ${pathname}${search}\n${time_ms}`);
+  const headers = {
+    "wattle-key": key.name,
+    "wattle-time": String(time_ms),
+    "wattle-signature": await sign(key, request + hex(line.buffer)),
+  };
+  return fetch(pathname + search, { method: "POST", headers, body });
+}
+
+// --- Submitting actions -------------------------------------------------------------------------
+
+/**
+ * The latest submission. It is stored before anything is sent, so that a retry resends the same
+ * bytes: two events with one sequence number would be evidence of double-signing.
+ * @typedef {object} Job
+ * @property {string} id the hash of the key and the actions
+ * @property {number} done how many actions were accepted
+ * @property {number} time when it last changed
+ * @property {string} [event] the signed event whose result is unknown
+ * @property {Item[]} [partial] the results of a partly accepted action, which is never repeated
+ */
+/** @typedef {{ name: string, code: number }} Item */
+
+/** How long a reloaded page continues an unfinished submission of the same actions. */
+const RESUME_MS = 3_600_000;
+/** A request that has not reached the node after this time never will. */
+const IN_FLIGHT_MS = 120_000;
+/** After these failures the node may still record the event. */
+const UNDECIDED = ["unconfirmed", "busy", "stopping", "too_slow", "internal"];
+
+/** Sends an event until its result is known. @param {string} event @returns {Promise<Item[]>} */
+async function deliver(event) {
+  for (let attempt = 0; attempt < 3; attempt++) {
+    await new Promise((resolve) => setTimeout(resolve, attempt * 500));
+    try {
+      const request = { method: "POST", body: bytes(event), signal: AbortSignal.timeout(20_000) };
+      const { items } = await fetchJson("/v1/events?wait_ms=8000", request);
+      if (items) return items;
+    } catch (error) {
+      if (error instanceof Problem && !UNDECIDED.includes(error.name)) {
+        return [{ name: error.name, code: error.code }];
+      }
+    }
   }
-  if (make && !location.search) location.replace(`${make.dataset.makeKey}?key=${key.name}`);
-  const proof = document.querySelector("code[data-proof]");
-  const place = proof?.querySelector("span");
-  if (proof instanceof HTMLElement && place) {
-    place.textContent = await sign(key, proof.dataset.proof ?? "");
+  throw new Problem({ name: "unconfirmed" });
+}
+
+/** @param {BrowserKey} key @param {string[]} actions @returns {Promise<Job>} */
+async function jobFor(key, actions) {
+  const id = await sha256(key.name + actions.join(""));
+  /** @type {Job | undefined} */
+  const last = await stored((store) => store.get("job"));
+  const age = Date.now() - (last?.time ?? 0);
+  if (last?.id === id) {
+    const isUnfinished = last.done < actions.length && age < RESUME_MS;
+    if (isUnfinished || last.time >= loadedAt) return last;
   }
-  const order = form("event");
-  if (order) on(order, () => sendOrder(key, order));
-  const update = form("post");
-  if (update) {
-    update.hidden = false;
-    on(update, () => sendUpdate(key, update));
+  if (last?.event) {
+    const { status } = await fetch(`/v1/events/${await sha256(last.event)}`);
+    if (status !== 404 || age < IN_FLIGHT_MS) await deliver(last.event);
   }
-  const entry = form("sign-in");
-  if (entry) {
-    entry.hidden = false;
-    on(entry, () => signIn(key, entry));
+  return { id, done: 0, time: 0 };
+}
+
+/**
+ * Submits actions in order, and returns the results of the first that is not fully accepted.
+ * @param {string[]} actions @param {(done: number) => void} report
+ */
+async function submitActions(actions, report) {
+  const key = await browserKey();
+  const job = await jobFor(key, actions);
+  const save = () => stored((store) => store.put({ ...job, time: Date.now() }, "job"));
+  while (job.done < actions.length) {
+    report(job.done);
+    if (job.partial) return job.partial;
+    if (!job.event) {
+      const { event, header } = await signingContext(key);
+      if (!header) throw new Problem({ name: "key_ended" });
+      const body = header + actions[job.done];
+      job.event = body + (await sign(key, event + body));
+      await save();
+    }
+    const items = await deliver(job.event);
+    job.event = undefined;
+    if (items.every(isAccepted)) job.done++;
+    else if (items.some(isAccepted)) job.partial = items;
+    await save();
+    if (!items.every(isAccepted)) return items;
+  }
+  return [];
+}
+
+/** @param {Item} item */
+function isAccepted(item) {
+  return item.name === "accepted";
+}
+
+/** Signs what `source` holds, and reports in `form`. @param {HTMLFormElement} form */
+async function signForm(form, source = form) {
+  const { sign = "", then = "/", names = "", question } = source.dataset;
+  if (question && !confirm(question)) return;
+  if (!navigator.locks) throw new Problem({ name: "no_key" });
+  const actions = sign.split(" ").filter(Boolean);
+  const count = (/** @type {number} */ part, /** @type {number} */ all, text = "") =>
+    part ? `${text.replace("{0}", `${part}`).replace("{1}", `${all}`)} ` : "";
+  let done = 0;
+  const report = (/** @type {number} */ value) => {
+    done = value;
+    Object.assign(form.querySelector("progress") ?? {}, { value, hidden: false });
+  };
+  let item = "";
+  try {
+    const items = await navigator.locks.request("signing", () => submitActions(actions, report));
+    const rejected = items.find((item) => !isAccepted(item));
+    if (!rejected) return leave(form, then);
+    const name = names.split("\n")[done];
+    item = name ? `${name}: ` : "";
+    item += count(items.filter(isAccepted).length, items.length, source.dataset.partial);
+    throw new Problem(rejected);
+  } catch (error) {
+    const progress = count(done, actions.length, source.dataset.progress);
+    if (error instanceof Problem) error.context = progress + item;
+    throw error;
   }
 }
+
+// --- Forms --------------------------------------------------------------------------------------
+
+const loadedAt = Date.now();
+
+/** Opens a page in place of this one. @param {HTMLFormElement} form @param {string} target */
+function leave(form, target) {
+  form.inert = true;
+  const next = new URL(target, location.href);
+  const isHere = next.pathname + next.search === location.pathname + location.search;
+  location.replace(next);
+  if (isHere && next.hash) location.reload();
+}
+
+/** @param {HTMLOutputElement} output @param {unknown} error */
+async function showError(output, error) {
+  const { offline } = output.dataset;
+  let text = error instanceof Error ? error.message : String(error);
+  if (error instanceof Problem) {
+    const { lang } = document.documentElement;
+    const query = new URLSearchParams({ name: error.name, code: `${error.code}`, lang });
+    const reason = await fetchJson(`/signing/reason?${query}`).catch(() => offline);
+    text = error.context + (reason ?? (text || error.name));
+  } else if (error instanceof TypeError) {
+    text = offline ?? text;
+  }
+  output.textContent = text;
+  output.dataset.rejection = error instanceof Problem ? error.name : "error";
+}
+
+/**
+ * Handles matching forms, one submission at a time, and shows a failure in the form's `output`.
+ * @param {string} selector @param {(form: HTMLFormElement) => Promise<unknown>} work
+ */
+function onSubmit(selector, work) {
+  document.addEventListener("submit", async (event) => {
+    const form = event.target;
+    if (!(form instanceof HTMLFormElement) || !form.matches(selector)) return;
+    event.preventDefault();
+    if (form.ariaBusy || form.inert) return;
+    form.ariaBusy = "true";
+    const output = form.querySelector("output");
+    output?.replaceChildren();
+    output?.removeAttribute("data-rejection");
+    try {
+      await work(form);
+    } catch (error) {
+      if (output) await showError(output, error);
+    }
+    form.ariaBusy = null;
+  });
+}
+
+/** The address that a GET form opens. @param {HTMLFormElement} form */
+function formTarget(form) {
+  const target = new URL(form.getAttribute("action") ?? "", location.href);
+  const fields = [...new FormData(form)].map(([name, value]) => [name, String(value)]);
+  target.search = String(new URLSearchParams(fields));
+  return target.href;
+}
+
+/** Skips the review page if it has nothing to warn about. @param {HTMLFormElement} form */
+async function submitDirectly(form) {
+  const response = await fetch(formTarget(form));
+  const page = new DOMParser().parseFromString(await response.text(), "text/html");
+  const problem = page.querySelector("[data-problem]");
+  const ready = page.querySelector("form[data-ready]");
+  if (problem) throw new Problem({ name: "invalid_input", detail: problem.textContent ?? "" });
+  if (ready instanceof HTMLFormElement) return signForm(form, ready);
+  location.assign(formTarget(form));
+}
+
+/** @param {HTMLFormElement} form */
+async function signIn(form, to = location.pathname + location.search) {
+  const { ticket } = await (await checked(await signedFetch("/v1/sessions"))).json();
+  localStorage.removeItem("signed-out");
+  sessionStorage.setItem("signing-in", "true");
+  leave(form, `/open?${new URLSearchParams({ ticket, to })}${location.hash}`);
+}
+
+/** Signs a returning browser in, unless the user signed out or the last attempt led back here. */
+async function resumeSession() {
+  const hasTried = sessionStorage.getItem("signing-in");
+  sessionStorage.removeItem("signing-in");
+  const form = document.querySelector("form[data-sign-in]");
+  if (!(form instanceof HTMLFormElement) || !(await stored((store) => store.count()))) return;
+  form.hidden = false;
+  if (!hasTried && !localStorage.getItem("signed-out")) form.requestSubmit();
+}
+
+onSubmit("form[data-sign]", signForm);
+onSubmit("form[data-direct]", submitDirectly);
+onSubmit("form[data-sign-in]", signIn);
+onSubmit("form[data-post]", async (form) => {
+  const { post = "", body, then = "/" } = form.dataset;
+  await checked(await signedFetch(post, body));
+  leave(form, then);
+});
+document.querySelector("form[action='/close']")?.addEventListener("submit", () => {
+  localStorage.setItem("signed-out", "true");
+});
 
 // --- Live figures -------------------------------------------------------------------------------
 
@@ -220,6 +390,6 @@ function live() {
 }
 
 live();
-keys().catch(() => {
-  // A browser without keys shows the pages all the same, and they say how else to sign.
+resumeSession().catch(() => {
+  // Without storage there is no key, and the page explains the other ways to sign in.
 });

@@ -29,6 +29,7 @@ pub mod notice;
 pub mod park;
 pub mod regulator;
 pub mod saved;
+pub mod sign;
 pub mod ticket;
 
 pub use maud::Markup;

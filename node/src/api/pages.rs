@@ -12,6 +12,7 @@ mod live;
 mod order;
 mod saved;
 mod session;
+mod signing;
 mod tenant;
 
 pub use live::Live;
@@ -60,6 +61,8 @@ pub(super) fn routes() -> Vec<(&'static str, String, MethodRouter<Api>)> {
         own("/browser", get(order::browser)),
         page("/open", get(session::open)),
         ("post", "/close".to_owned(), post(session::close)),
+        page("/signing", get(signing::context)),
+        page("/signing/reason", get(signing::reason)),
         page("/live", get(live::stream)),
         page("/pages/{name}", get(asset)),
     ]
@@ -69,7 +72,7 @@ pub(super) fn router(api: Api) -> Router<Api> {
     let html = middleware::from_fn_with_state(api, for_people);
     let routes = routes().into_iter();
     routes.fold(Router::new(), |router, (_, path, handler)| match &*path {
-        "/live" | "/pages/{name}" => router.route(&path, handler),
+        "/live" | "/pages/{name}" | "/signing" | "/signing/reason" => router.route(&path, handler),
         _ => router.route(&path, handler.layer(html.clone())),
     })
 }

@@ -33,7 +33,7 @@ const PUBLIC: &str = "/ /verify /live /pages/{name} /open /close /livez /readyz 
     /openapi.json /checkpoint /checkpoint/{size} /checkpoint/witnessed /tile/{level}/{index} \
     /tile/{level}/{index}.p/{width} /v1/events /v1/events/{hash} /v1/events/{hash}/receipts \
     /v1/registry /v1/keys /v1/keys/{key} /v1/genesis /v1/book /v1/prices /v1/price-index \
-    /v1/witnesses /v1/logs /v1/status /v1/trust";
+    /v1/witnesses /v1/logs /v1/status /v1/trust /signing /signing/reason";
 
 /// Who may use a route; `None` if it is public. An unlisted route must be private to its owner.
 fn allowed(path: &str) -> Option<&'static [Class]> {

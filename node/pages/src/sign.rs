@@ -1,0 +1,124 @@
+//! Forms that have the browser key sign and submit actions. `assets/page.js` runs them.
+
+use maud::{Markup, html};
+use tr::tr;
+use wattle_formats::event::Action;
+use wattle_formats::rejection::Rejection;
+use wattle_formats::{codec, hex};
+use wattle_words::language::translated;
+use wattle_words::text::one_line;
+
+/// A button that submits one event per action, in order, and stops at the first rejection.
+#[derive(Debug, Clone, Default)]
+#[must_use]
+pub struct Sign {
+    actions: Vec<String>,
+    label: String,
+    then: String,
+    class: Option<String>,
+    question: Option<String>,
+    names: Option<String>,
+    is_on: Option<bool>,
+    is_direct: bool,
+}
+
+impl Sign {
+    /// The browser opens the address `then` once every action is accepted.
+    pub fn new(actions: &[Action], label: String, then: &str) -> Sign {
+        let encoded = |action| hex::encode(&codec::encode(action));
+        Sign {
+            actions: actions.iter().map(encoded).collect(),
+            label,
+            then: then.to_owned(),
+            ..Sign::default()
+        }
+    }
+
+    /// Sets the button's CSS classes.
+    pub fn class(mut self, class: &str) -> Sign {
+        self.class = Some(class.to_owned());
+        self
+    }
+
+    /// Shows the button as a switch in its current state.
+    pub fn switch(mut self, is_on: bool) -> Sign {
+        self.is_on = Some(is_on);
+        self.class("switch")
+    }
+
+    /// Asks for confirmation before signing.
+    pub fn confirm(mut self, question: String) -> Sign {
+        self.question = Some(question);
+        self
+    }
+
+    /// Names each action, so that a rejection can say which one failed.
+    pub fn names(mut self, names: Vec<String>) -> Sign {
+        let lines: Vec<_> = names.into_iter().map(|name| one_line(&name)).collect();
+        self.names = Some(lines.join("\n"));
+        self
+    }
+
+    /// Lets a `data-direct` form that leads to this page sign without showing it. Opening the page
+    /// through a link still signs nothing.
+    pub fn direct(mut self) -> Sign {
+        self.is_direct = true;
+        self
+    }
+
+    /// Renders the form.
+    pub fn form(self) -> Markup {
+        let progress = tr!("{0} of {1} submitted.", "{0}", "{1}");
+        let partial = tr!("Only {0} of {1} items were accepted.", "{0}", "{1}");
+        html! {
+            form data-sign=(self.actions.join(" ")) data-then=(self.then) data-names=[self.names]
+                data-question=[self.question] data-ready[self.is_direct]
+                data-progress=(progress) data-partial=(partial) {
+                button class=[self.class] role=[self.is_on.map(|_| "switch")]
+                    aria-checked=[self.is_on] { (self.label) }
+                @if self.actions.len() > 1 {
+                    progress hidden max=(self.actions.len()) aria-label=(self.label) {}
+                }
+                (status())
+                noscript { (tr!("Enable JavaScript to submit.")) }
+            }
+        }
+    }
+}
+
+/// The place where a form reports a failure.
+pub fn status() -> Markup {
+    html! { output data-offline=(unconfirmed()) {} }
+}
+
+/// An input error. A `data-direct` form shows its text without leaving the page.
+pub fn problem(text: &str) -> Markup {
+    html! { p.verdict data-problem { (text) } }
+}
+
+/// Explains a rejection code, or a problem by its name, to the user of a browser.
+pub fn reason(name: &str, code: u16) -> Option<String> {
+    Some(match name {
+        "no_key" => tr!("This browser can only view. Ask the park office for an invitation."),
+        "key_unconfirmed" => tr!(
+            "The park office has not confirmed this device yet. Open your invitation again to see \
+             the code."
+        ),
+        "key_ended" | "key_revoked" => tr!(
+            "This device's access has expired or was revoked. Ask the park office for a new \
+             invitation."
+        ),
+        "unconfirmed" | "busy" | "stopping" | "too_slow" => unconfirmed(),
+        "no_leader" | "full" | "time_held" => {
+            tr!("The park is not accepting submissions at the moment. Try again later.")
+        }
+        _ => translated(Rejection::from_code(code)?.sentence()),
+    })
+}
+
+fn unconfirmed() -> String {
+    tr!(
+        "No confirmation was received. Check your connection and try again; nothing is submitted \
+         twice."
+    )
+}
