@@ -51,7 +51,8 @@ pub(super) fn trade(
     let count = args.at.map_or(1, |at| at.intervals);
     let quantities = match args.per_interval || count == 1 {
         true => vec![args.energy; count.into()],
-        false => split(args.energy, count.into())?,
+        false => wattle_checks::order::split(args.energy, count.into())
+            .map_err(|(what, next)| Failure::usage(what, next))?,
     };
     // This may prompt for a passphrase, so it comes before the park's clock is read.
     let point = own_point(args.options.point, settings)?;
@@ -66,18 +67,6 @@ pub(super) fn trade(
     };
     let items: Vec<OrderItem> = (0..).zip(quantities).map(item).collect();
     place(&items, &args.options, (&park, settings), output)
-}
-
-/// Splits energy evenly. The earliest intervals take the remainder, so that the total is exact.
-fn split(total: WattHours, count: i64) -> Result<Vec<WattHours>, Failure> {
-    if total.0 < count {
-        return Err(Failure::usage(
-            tr!("{0} Wh cannot be split over {1} intervals", total.0, count),
-            tr!("order at least 1 Wh per interval"),
-        ));
-    }
-    let part = |index| WattHours(total.0 / count + i64::from(index < total.0 % count));
-    Ok((0..count).map(part).collect())
 }
 
 /// A side as people say it.

@@ -8,6 +8,7 @@ use wattle_formats::genesis::Genesis;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::order::Side;
 use wattle_market::point::PointId;
+use wattle_market::settlement::supply::SupplyPrice;
 use wattle_market::units::Price;
 use wattle_words::shown::unit_price;
 
@@ -97,4 +98,12 @@ pub fn suggested_limit(
     let bounds = registry.bounds.map(|bounds| (bounds.floor, bounds.cap));
     let (floor, cap) = bounds.unwrap_or((Price::ZERO, limit));
     (limit >= floor).then_some(limit.min(cap))
+}
+
+/// Whether a solar contract's price is plausible. Any other is probably a typing error.
+pub fn is_usual_contract_price(price: SupplyPrice) -> bool {
+    match price {
+        SupplyPrice::Fixed(price) => (100_000..=1_500_000).contains(&price.0),
+        SupplyPrice::TariffShare(basis_points) => basis_points >= 3_000,
+    }
 }

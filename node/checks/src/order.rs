@@ -54,6 +54,21 @@ fn refused(rule: Rejection, what: String, next: String) -> Refused {
     Refused { rule, told }
 }
 
+/// Splits energy evenly. The earliest intervals take the remainder, so that the total is exact.
+///
+/// # Errors
+/// What is wrong and what to do, if an interval would get nothing.
+pub fn split(total: WattHours, count: i64) -> Result<Vec<WattHours>, (String, String)> {
+    if total.0 < count {
+        return Err((
+            tr!("{0} Wh cannot be split over {1} intervals", total.0, count),
+            tr!("order at least 1 Wh per interval"),
+        ));
+    }
+    let part = |index| WattHours(total.0 / count + i64::from(index < total.0 % count));
+    Ok((0..count).map(part).collect())
+}
+
 /// Whether these orders can be taken at all, as far as registry and clock tell.
 ///
 /// # Errors

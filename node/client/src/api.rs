@@ -14,6 +14,7 @@ mod event;
 mod evidence;
 mod extent;
 mod green;
+mod invitation;
 mod market;
 mod metering;
 mod months;
@@ -45,6 +46,7 @@ pub use evidence::{
 };
 pub use extent::{Extent, STALE_HEADER, Sealing, Stage};
 pub use green::{GreenMonth, GreenPark, GreenPoint, GreenSettings};
+pub use invitation::{Invitation, Invitations, JoinRequest};
 pub use market::{
     Balance, Book, ClearedInterval, Entries, EntryRecord, IndexedDay, JointPart, JointPrice, Level,
     OpenOrder, OpenOrders, PoolSchedule, PriceIndex, Prices, Trade, TradedSoFar, Trades,

@@ -11,6 +11,7 @@ mod connection;
 mod efficiency;
 mod error;
 mod fence;
+mod invitations;
 mod proxy;
 #[cfg(test)]
 mod tests;
@@ -164,6 +165,17 @@ impl Client {
     /// The base URL of the node whose response was used last.
     pub fn url(&self) -> &str {
         &self.urls[self.last_good.get()]
+    }
+
+    /// A client for each node, for data that is not replicated.
+    pub fn each_node(&self) -> impl Iterator<Item = Client> {
+        self.urls.iter().map(|url| Client {
+            trust: self.trust.clone(),
+            credentials: self.credentials.clone(),
+            proxy: self.proxy.clone(),
+            timeout: self.timeout,
+            ..Client::new(std::slice::from_ref(url)).expect("the URL was accepted before")
+        })
     }
 
     /// Hands a signed event to the park and waits for its outcome up to `wait`.

@@ -3,6 +3,7 @@
 use std::io;
 
 use tr::tr;
+use wattle_checks::advice::is_usual_contract_price;
 use wattle_formats::event::Action;
 use wattle_formats::keys::SigningKey;
 use wattle_formats::rejection::Rejection;
@@ -113,11 +114,7 @@ fn offer(
         wheeling: args.wheeling,
     };
     contracts::offer(&offer, registry, park.offset()).write_text(&mut io::stderr())?;
-    let is_usual = match offer.price {
-        SupplyPrice::Fixed(price) => (100_000..=1_500_000).contains(&price.0),
-        SupplyPrice::TariffShare(basis_points) => basis_points >= 3_000,
-    };
-    match is_usual {
+    match is_usual_contract_price(offer.price) {
         true => review::agree(park, args.yes, &tr!("Sign this contract?"))?,
         false => review::confirm(
             park,

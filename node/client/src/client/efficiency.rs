@@ -47,20 +47,11 @@ impl Client {
         json: &[u8],
     ) -> Vec<(String, Result<(), ClientError>)> {
         let target = Client::efficiency_target(site, json);
-        let send = |url: &String| {
-            let node = Client {
-                trust: self.trust.clone(),
-                credentials: self.credentials.clone(),
-                proxy: self.proxy.clone(),
-                timeout: self.timeout,
-                ..Client::new(std::slice::from_ref(url))?
-            };
-            node.post(&target, true, (json, Duration::ZERO), Response::empty)
+        let send = |node: Client| {
+            let result = node.post(&target, true, (json, Duration::ZERO), Response::empty);
+            (node.url().to_owned(), result)
         };
-        self.urls
-            .iter()
-            .map(|url| (url.clone(), send(url)))
-            .collect()
+        self.each_node().map(send).collect()
     }
 
     /// The path and query of such an update. It contains the body's hash, which is thereby signed.
