@@ -57,17 +57,22 @@ pub struct ParkUse {
     pub exchange_w: i128,
 }
 
-/// A point in a quarter of an hour, as its latest run has it.
-#[derive(Debug, Clone, Copy)]
-struct Cell {
-    generation: i64,
-    load: i64,
-    net: i64,
-    actual: bool,
+/// A point's energy in one interval, in watt-hours.
+#[derive(Debug, Clone, Copy, bincode::Encode, bincode::Decode)]
+pub struct Cell {
+    /// Generation.
+    pub generation: i64,
+    /// Consumption, excluding battery charging.
+    pub load: i64,
+    /// Export less import.
+    pub net: i64,
+    /// Whether no reading was estimated.
+    pub actual: bool,
 }
 
 impl Cell {
-    fn of(line: &PointSettlement) -> Cell {
+    /// The energy of a settlement line.
+    pub fn of(line: &PointSettlement) -> Cell {
         let green = &line.green;
         Cell {
             generation: green.self_used.0 + green.stored.0 + green.surplus.0 + green.lost.0,
@@ -95,8 +100,12 @@ impl Settled {
 
     /// Takes in what a run found; of several the latest is given last.
     pub fn take(&mut self, interval: DeliveryInterval, point: PointId, line: &PointSettlement) {
-        let cells = self.0.entry(interval).or_default();
-        cells.insert(point, Cell::of(line));
+        self.insert(interval, point, Cell::of(line));
+    }
+
+    /// Sets a point's energy in an interval.
+    pub fn insert(&mut self, interval: DeliveryInterval, point: PointId, cell: Cell) {
+        self.0.entry(interval).or_default().insert(point, cell);
     }
 
     /// Takes out the intervals before one, with what other runs made of them.

@@ -24,7 +24,18 @@ pub struct Traced {
 }
 
 /// What a storage has taken and not given back.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+#[derive(
+    Clone,
+    Copy,
+    Debug,
+    Default,
+    PartialEq,
+    Eq,
+    serde::Serialize,
+    serde::Deserialize,
+    bincode::Encode,
+    bincode::Decode,
+)]
 pub struct Stock {
     /// All of it.
     pub charged: WattHours,

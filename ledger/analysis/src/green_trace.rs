@@ -2,12 +2,11 @@
 //! ratios: from the entries of an export.
 
 use crate::opening::Opening;
+use crate::over_issued::OverIssued;
 use crate::rules_in_force::RulesInForce;
 use serde::Serialize;
 use std::collections::BTreeMap;
-use wattle_formats::bill::{LineKind, Note};
-use wattle_formats::certificate::CertificateFact;
-use wattle_formats::derived::{BillingFact, Fact};
+use wattle_formats::derived::Fact;
 use wattle_formats::entry::Entry;
 use wattle_formats::event::{Action, SignedEvent};
 use wattle_formats::export::{EntriesError, Source};
@@ -89,7 +88,7 @@ struct Reader {
     start: DeliveryInterval,
     /// Whether a battery discharged in the traced intervals.
     has_discharge: bool,
-    over_issued: BTreeMap<(ParticipantId, LocalMonth), i128>,
+    over_issued: OverIssued,
     rules: RulesInForce,
     holders: Holders,
     settings: BTreeMap<DeliveryInterval, TraceTerms>,
@@ -116,32 +115,6 @@ impl Reader {
 
     fn is_provisional(&self, interval: DeliveryInterval) -> bool {
         self.rules.has_final_run(interval) && self.final_until.is_none_or(|last| interval > last)
-    }
-
-    fn note(&mut self, note: &Note) {
-        let sales = note.lines.iter().filter(|line| {
-            matches!(
-                line.kind,
-                LineKind::FeedIn | LineKind::SupplySold | LineKind::PoolSold
-            )
-        });
-        *self
-            .over_issued
-            .entry((note.participant, note.month))
-            .or_default() -= sales.map(|line| i128::from(line.energy.0)).sum::<i128>();
-    }
-
-    /// A withdrawal offsets its holder's oldest over-issue first.
-    fn withdrawn(&mut self, holder: Option<ParticipantId>, mut left: i128) {
-        for (_, open) in self
-            .over_issued
-            .iter_mut()
-            .filter(|((producer, _), _)| Some(*producer) == holder)
-        {
-            let offset = left.min(*open).max(0);
-            *open -= offset;
-            left -= offset;
-        }
     }
 
     fn entry(&mut self, entry: &Entry, last: DeliveryInterval) {
@@ -178,10 +151,6 @@ impl Reader {
             Entry::Derived {
                 participant, fact, ..
             } => match fact {
-                Fact::Billing(BillingFact::NoteIssued(issued)) => self.note(&issued.note),
-                Fact::Certificate(CertificateFact::Withdrawn { quantity, .. }) => {
-                    self.withdrawn(*participant, quantity.0.into())
-                }
                 Fact::PointSettled {
                     interval,
                     point,
@@ -206,7 +175,7 @@ impl Reader {
                     self.has_discharge |= supplied > generated;
                 }
                 Fact::MonthClosed { last, .. } => self.final_until = Some(*last),
-                _ => {}
+                _ => self.over_issued.gather(*participant, fact),
             },
             _ => {}
         }
@@ -314,12 +283,7 @@ impl GreenTrace {
         (found.intervals, found.range) = (sums.intervals, sums.range);
         let last = found.range.map_or(to, |(_, last)| last);
         let months = LocalMonth::of(from, offset)..=LocalMonth::of(last, offset);
-        found.over_issued_wh = reader
-            .over_issued
-            .iter()
-            .filter(|((_, month), _)| months.contains(month))
-            .map(|(_, open)| (*open).max(0))
-            .sum();
+        found.over_issued_wh = reader.over_issued.within(months);
         let connected = reader.capacity.range(..=last).next_back();
         found.connected_w = connected.and_then(|(_, prices)| Some((*prices)?.connected_w));
         let points = reader.holders.points();

@@ -46,6 +46,24 @@ pub struct Use {
     pub substituted: i128,
 }
 
+impl Use {
+    /// A purchase with its certificates and emissions. The other fields are zero.
+    pub fn purchased(taken: i128, received: i128, claimed: i128, mg_per_kwh: u32) -> Use {
+        let rest = taken - received - claimed;
+        // Milligrams per kilowatt-hour times watt-hours are micrograms.
+        let factor = i128::from(mg_per_kwh);
+        Use {
+            taken,
+            received,
+            claimed,
+            rest,
+            taken_ug: taken * factor,
+            rest_ug: rest * factor,
+            ..Use::default()
+        }
+    }
+}
+
 impl AddAssign for Use {
     fn add_assign(&mut self, other: Use) {
         self.used += other.used;
@@ -276,20 +294,12 @@ fn use_of(cell: &Cell, factor: &CarbonFactor) -> Use {
     let (taken, received) = (i128::from(cell.taken), i128::from(cell.received));
     let (stored, claimed) = (i128::from(cell.stored), i128::from(cell.claimed));
     let covered = own + stored + received + claimed;
-    let rest = taken - received - claimed;
-    // Milligrams a kilowatt-hour times watt-hours are micrograms.
-    let factor = i128::from(factor.milligrams_per_kwh);
     Use {
         used,
         own,
         stored,
-        taken,
-        received,
-        claimed,
         matched: used.min(covered),
-        rest,
-        taken_ug: taken * factor,
-        rest_ug: rest * factor,
         substituted: i128::from(cell.is_estimate),
+        ..Use::purchased(taken, received, claimed, factor.milligrams_per_kwh)
     }
 }

@@ -15,6 +15,7 @@ pub mod green_use;
 pub mod intervals;
 pub mod named;
 pub mod opening;
+pub mod over_issued;
 mod rules_in_force;
 pub mod surveillance;
 pub mod what_if;

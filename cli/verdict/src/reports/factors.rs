@@ -28,7 +28,7 @@ pub struct FactorSet {
     /// Of all power that was taken.
     pub(crate) location_mg: u32,
     /// Of what nothing covers.
-    pub(crate) market_mg: u32,
+    pub market_mg: u32,
     pub(crate) source: String,
 }
 
