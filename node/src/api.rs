@@ -9,6 +9,7 @@ mod access;
 mod alerts;
 mod billing;
 mod body;
+mod browser_keys;
 mod bundles;
 mod certificate;
 mod clock;

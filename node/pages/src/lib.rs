@@ -32,6 +32,7 @@ pub mod park;
 pub mod plot;
 pub mod regulator;
 pub mod saved;
+pub mod sign;
 pub mod ticket;
 pub mod ui;
 
