@@ -6,6 +6,7 @@
 
 mod account;
 mod billing;
+mod browser_keys;
 mod bundle;
 mod certificate;
 mod days;
@@ -14,6 +15,7 @@ mod event;
 mod evidence;
 mod extent;
 mod green;
+mod invitation;
 mod market;
 mod metering;
 mod months;
@@ -32,6 +34,7 @@ mod witness;
 
 pub use account::{AccountHistory, BillDetails, Occupancy, TrueUp};
 pub use billing::{BillingStatus, Corrections, MonthState, PendingNote, UnclosedMonth};
+pub use browser_keys::{BrowserKeys, UnconfirmedDeposits};
 pub use bundle::{Bundles, ClosedBundle, OpenBundle};
 pub use certificate::{
     CertificateRecord, Certificates, HeldCertificate, Link, RolledUpMonth, UncoveredUse,
@@ -45,6 +48,7 @@ pub use evidence::{
 };
 pub use extent::{Extent, STALE_HEADER, Sealing, Stage};
 pub use green::{GreenMonth, GreenPark, GreenPoint, GreenSettings};
+pub use invitation::{Invitation, Invitations, JoinRequest};
 pub use market::{
     Balance, Book, ClearedInterval, Entries, EntryRecord, IndexedDay, JointPart, JointPrice, Level,
     OpenOrder, OpenOrders, PoolSchedule, PriceIndex, Prices, Trade, TradedSoFar, Trades,
@@ -64,9 +68,9 @@ pub use recovery::{
 pub use reference::{Referenced, References, reference_hash};
 pub use registry::{
     PriceBounds, RegisteredCapacity, RegisteredCapacityPrices, RegisteredContract,
-    RegisteredGridTerms, RegisteredKey, RegisteredKeys, RegisteredMonthTerms, RegisteredNode,
-    RegisteredPoint, RegisteredSpot, RegisteredSpotTerms, RegisteredTariff, RegisteredTerms,
-    Registry,
+    RegisteredGridTerms, RegisteredIdentifiers, RegisteredKey, RegisteredKeys,
+    RegisteredMonthTerms, RegisteredNode, RegisteredPoint, RegisteredSpot, RegisteredSpotTerms,
+    RegisteredTariff, RegisteredTerms, Registry,
 };
 pub use session::SessionTicket;
 pub use statement::{Funds, Posting, RunLine, SettledLine, Standing, Statement};

@@ -16,20 +16,25 @@
 //! It asks no node, serves nothing and knows no session: `wattle-node` does.
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
+pub mod alerts;
 pub mod assets;
 pub mod browser;
 pub mod chart;
 pub mod day;
 pub mod efficiency;
 pub mod explained;
+pub mod flow;
 pub mod frame;
 pub mod market;
 pub mod month;
 pub mod notice;
 pub mod park;
+pub mod plot;
 pub mod regulator;
 pub mod saved;
+pub mod sign;
 pub mod ticket;
+pub mod ui;
 
 pub use maud::Markup;
 pub use wattle_words::language::Language;
