@@ -384,7 +384,9 @@ impl Index {
             Fact::OrderMatched { item, .. } | Fact::JointFilled { item, .. } => {
                 self.put(Kind::Trade, whose, item.interval.0, place);
             }
-            Fact::PointSettled { interval, .. } | Fact::PointAdjusted { interval, .. } => {
+            Fact::PointSettled { interval, .. }
+            | Fact::PointAdjusted { interval, .. }
+            | Fact::Billing(BillingFact::Supplied { interval, .. }) => {
                 self.put(Kind::Settled, whose, interval.0, place);
             }
             Fact::FundsMoved { .. } => {

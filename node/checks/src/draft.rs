@@ -29,7 +29,11 @@ pub fn is_available(state: &State) -> bool {
 
 /// Calculates the draft. This costs about one final settlement per unclosed month.
 pub fn calculate(state: &State, log: Extent) -> Draft {
-    let draft = state.clone().into_draft();
+    review(state, &state.clone().into_draft(), log)
+}
+
+/// Checks a draft of `state`, and converts it to the API's form.
+pub fn review(state: &State, draft: &wattle_state::billing::Draft, log: Extent) -> Draft {
     let positions = draft.positions.iter().map(|(&participant, &position)| {
         let balance = state
             .accounts

@@ -32,6 +32,8 @@ pub struct Draft {
 /// Billed energy and its price, by meter, interval and payer. Credited energy is negative.
 pub type Carried = BTreeMap<(MeterId, DeliveryInterval, PointId), (WattHours, Price)>;
 
+type Observer<'a> = &'a mut dyn FnMut(DeliveryInterval, &[(Option<ParticipantId>, Fact)]);
+
 /// The draft of one month.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct MonthDraft {
@@ -109,17 +111,22 @@ impl Rehearsal {
 
     /// Drafts the unclosed months up to and including one.
     pub fn draft_through(mut self, month: LocalMonth) -> Draft {
-        self.0.state_mut().draft_through(month)
+        self.0.state_mut().draft_through(month, &mut |_, _| {})
     }
 }
 
 impl State {
     /// Drafts all unclosed months. This costs as much as their final settlement.
-    pub fn into_draft(mut self) -> Draft {
-        self.draft_through(LocalMonth(u32::MAX))
+    pub fn into_draft(self) -> Draft {
+        self.into_draft_with(&mut |_, _| {})
     }
 
-    fn draft_through(&mut self, through: LocalMonth) -> Draft {
+    /// Also shows `observe` the facts of each interval's final settlement, in order of time.
+    pub fn into_draft_with(mut self, observe: Observer<'_>) -> Draft {
+        self.draft_through(LocalMonth(u32::MAX), observe)
+    }
+
+    fn draft_through(&mut self, through: LocalMonth, observe: Observer<'_>) -> Draft {
         let (mut months, unsettled) = (Vec::new(), self.clock().next_settlement);
         while let Some(course) = self.runs.course().copied() {
             let end = course
@@ -137,7 +144,7 @@ impl State {
             } else {
                 course.month
             };
-            months.push(self.draft_month((first, last), course.next));
+            months.push(self.draft_month((first, last), course.next, observe));
         }
         Draft {
             time: self.clock().time,
@@ -147,7 +154,12 @@ impl State {
         }
     }
 
-    fn draft_month(&mut self, range @ (first, last): Range, next: DeliveryInterval) -> MonthDraft {
+    fn draft_month(
+        &mut self,
+        range @ (first, last): Range,
+        next: DeliveryInterval,
+        observe: Observer<'_>,
+    ) -> MonthDraft {
         let (month, before) = (self.month_of(first), self.balances());
         let (mut facts, mut gaps) = (Facts::new(), Vec::new());
         let mut net_import = vec![WattHours::ZERO; super::intervals(range).count()];
@@ -159,6 +171,7 @@ impl State {
                 gaps = self.gaps(range);
             }
             self.run_final(at, &mut derived);
+            observe(at, &derived);
             derived.retain(|(_, fact)| is_monthly(fact));
             let closed = derived.iter().find_map(|(_, fact)| match fact {
                 Fact::MonthBalanced { net, .. } => Some(wide(*net)),
