@@ -12,6 +12,7 @@ mod live;
 mod order;
 mod saved;
 mod session;
+mod signing;
 mod tenant;
 
 pub use live::Live;
@@ -32,7 +33,7 @@ use axum::routing::{MethodRouter, get, post};
 use wattle_client::api::Problem;
 use wattle_client::request;
 use wattle_formats::hex;
-use wattle_pages::frame::{Content, Frame, Part, page};
+use wattle_pages::frame::{Content, Frame, Part, page_for};
 use wattle_pages::notice::{self, Request as SignIn};
 use wattle_pages::{assets, park, regulator};
 use wattle_words::language::within;
@@ -60,6 +61,8 @@ pub(super) fn routes() -> Vec<(&'static str, String, MethodRouter<Api>)> {
         own("/browser", get(order::browser)),
         page("/open", get(session::open)),
         ("post", "/close".to_owned(), post(session::close)),
+        page("/signing", get(signing::context)),
+        page("/signing/reason", get(signing::reason)),
         page("/live", get(live::stream)),
         page("/pages/{name}", get(asset)),
     ]
@@ -69,7 +72,7 @@ pub(super) fn router(api: Api) -> Router<Api> {
     let html = middleware::from_fn_with_state(api, for_people);
     let routes = routes().into_iter();
     routes.fold(Router::new(), |router, (_, path, handler)| match &*path {
-        "/live" | "/pages/{name}" => router.route(&path, handler),
+        "/live" | "/pages/{name}" | "/signing" | "/signing/reason" => router.route(&path, handler),
         _ => router.route(&path, handler.layer(html.clone())),
     })
 }
@@ -93,7 +96,7 @@ fn framed(api: &Api, asked: &Asked, part: Part, content: impl FnOnce() -> Conten
         let mut content = content();
         let now = event_loop::now(&api.clock);
         content.body = notice::dated(content.body, stale_since, now, offset);
-        page(&frame, &content)
+        page_for(asked.viewer, &frame, &content)
     });
     let mut response = text.into_response();
     guard(response.headers_mut());
