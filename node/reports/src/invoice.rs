@@ -2,6 +2,7 @@
 
 mod capitals;
 mod document;
+mod explain;
 mod items;
 mod meters;
 #[cfg(test)]
@@ -34,10 +35,11 @@ use crate::energy::{self, BothWays};
 use crate::estimates::Estimates;
 use crate::payment::Date;
 use crate::sheet::{Cell, Sheet};
-pub use document::bundle;
-pub(crate) use document::note_document;
+pub use document::{bundle, note_document};
+pub use explain::{Basis, Breakdown, Line};
 pub use items::Item;
-pub(crate) use items::vat;
+pub(crate) use items::{band, vat};
+pub use meters::ratio;
 
 /// A bill with its parties, lines and account balance. Amounts are nano-yuan in whole fen.
 #[derive(Debug, Serialize)]

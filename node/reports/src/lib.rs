@@ -21,11 +21,13 @@ pub mod invoice;
 pub mod labels;
 pub mod markup;
 pub mod notes;
+pub mod overview;
 pub mod payment;
 pub mod receivables;
 pub mod savings;
 pub mod sheet;
 pub mod statement;
+pub mod usage;
 
 /// Enables translation of this package's messages.
 pub fn speaks_here() {

@@ -47,27 +47,7 @@ pub struct Receivable {
 impl Receivable {
     /// Applies credit notes to their own month, and all other credits to the oldest debt.
     pub fn of(customer: &Customer, date: Date) -> Receivable {
-        let (mut debts, mut credit): (Vec<(&Entry, i128)>, i128) = (Vec::new(), 0);
-        let is_void =
-            |entry: &Entry| matches!(&entry.kind, EntryKind::Payment(it) if !it.is_effective());
-        for entry in customer
-            .entries
-            .iter()
-            .filter(|entry| entry.date <= date && !is_void(entry))
-        {
-            if entry.amount > 0 {
-                debts.push((entry, entry.amount));
-                continue;
-            }
-            let own = debts
-                .iter_mut()
-                .rev()
-                .filter(|(debt, _)| debt.month.is_some() && debt.month == entry.month);
-            credit += settle(own.map(|(_, unpaid)| unpaid), -entry.amount);
-        }
-        // A payout uses up credit before any bill does.
-        debts.sort_by_key(|(debt, _)| (!matches!(debt.kind, EntryKind::Payment(_)), debt.due));
-        let prepaid = settle(debts.iter_mut().map(|(_, unpaid)| unpaid), credit);
+        let (debts, prepaid) = unpaid(customer, date);
         let mut ageing = [0; 5];
         for (debt, unpaid) in debts {
             ageing[AGES.partition_point(|days| *days < date.since(debt.due))] += unpaid;
@@ -94,6 +74,32 @@ impl Receivable {
             self.prepaid,
         ]
     }
+}
+
+/// The unpaid part of each debt on a day, and the unused credit.
+pub(crate) fn unpaid(customer: &Customer, date: Date) -> (Vec<(&Entry, i128)>, i128) {
+    let (mut debts, mut credit): (Vec<(&Entry, i128)>, i128) = (Vec::new(), 0);
+    let is_void =
+        |entry: &Entry| matches!(&entry.kind, EntryKind::Payment(it) if !it.is_effective());
+    for entry in customer
+        .entries
+        .iter()
+        .filter(|entry| entry.date <= date && !is_void(entry))
+    {
+        if entry.amount > 0 {
+            debts.push((entry, entry.amount));
+            continue;
+        }
+        let own = debts
+            .iter_mut()
+            .rev()
+            .filter(|(debt, _)| debt.month.is_some() && debt.month == entry.month);
+        credit += settle(own.map(|(_, unpaid)| unpaid), -entry.amount);
+    }
+    // A payout uses up credit before any bill does.
+    debts.sort_by_key(|(debt, _)| (!matches!(debt.kind, EntryKind::Payment(_)), debt.due));
+    let prepaid = settle(debts.iter_mut().map(|(_, unpaid)| unpaid), credit);
+    (debts, prepaid)
 }
 
 /// Pays debts in order, and returns the unused credit.

@@ -33,7 +33,8 @@ pub fn bundle(bills: &[Bill]) -> Option<Document> {
     Some(first)
 }
 
-pub(crate) fn note_document(customer: &Customer, entry: &Entry, issued: &IssuedNote) -> Document {
+/// The printable form of a debit or credit note.
+pub fn note_document(customer: &Customer, entry: &Entry, issued: &IssuedNote) -> Document {
     let (note, number) = (&issued.note, issued.number);
     let mut document = Document::new(match entry.amount {
         ..0 => tr!("Credit note N{}", number),
@@ -121,6 +122,16 @@ impl Bill {
         document
     }
 
+    /// The account from the previous bill to this one, as on the printed bill.
+    pub fn account_document(&self) -> Option<Document> {
+        let mut document = Document::new(tr!("Your account"));
+        self.add_account(
+            &mut document,
+            self.account.as_ref().filter(|_| !self.is_own_use)?,
+        );
+        Some(document)
+    }
+
     fn balance_label(&self, account: &AmountDue) -> String {
         match (account.amount_due, self.draft) {
             (..0, _) => tr!("Balance in your favor"),
@@ -176,7 +187,8 @@ impl Bill {
         }
     }
 
-    fn remarks(&self) -> Vec<String> {
+    /// Remarks on estimates, corrections and the status of the bill.
+    pub fn remarks(&self) -> Vec<String> {
         let mut all = [self.metering_remarks(), self.correction_remarks()].concat();
         all.extend(
             self.is_own_use
@@ -218,7 +230,7 @@ impl Bill {
     }
 
     /// The month's own energy cost and baseline, which exclude true-ups.
-    fn usage(&self) -> Day {
+    pub fn usage(&self) -> Day {
         if let Some(settled) = &self.settled {
             return settled.usage;
         }

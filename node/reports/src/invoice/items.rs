@@ -177,7 +177,7 @@ pub(super) fn of(
 }
 
 /// The band of a price, if all the customer's tariffs in the month agree on it.
-fn band(
+pub(crate) fn band(
     price: Price,
     (registry, participant): (&Registry, ParticipantId),
     (month, first, last): (LocalMonth, DeliveryInterval, DeliveryInterval),

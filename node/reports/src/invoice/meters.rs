@@ -34,7 +34,8 @@ impl Bill {
         moment::plain_text(at, self.utc_offset_minutes)
     }
 
-    pub(super) fn readings(&self) -> Table {
+    /// The opening and closing readings. Bills from before the billing rules have none.
+    pub fn readings(&self) -> Table {
         let mut table = Table::of([
             tr!("Meter number"),
             tr!(">Previous reading"),
@@ -263,7 +264,8 @@ pub(super) fn days(intervals: u32) -> String {
     )
 }
 
-fn ratio(
+/// A transformer ratio as printed on a bill.
+pub fn ratio(
     Ratio {
         numerator,
         denominator,

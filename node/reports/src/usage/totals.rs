@@ -1,0 +1,306 @@
+//! Sums of settled intervals, with their cost split into the lines of a bill.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use wattle_client::api::{Day, SettledLine, Standing, Statement, StorageGain};
+use wattle_formats::bill::LineKind;
+use wattle_formats::derived::{BillingFact, Fact};
+use wattle_formats::registration::ParticipantId;
+use wattle_market::interval::DeliveryInterval;
+use wattle_market::point::PointId;
+use wattle_market::settlement::PostingKind;
+use wattle_market::settlement::supply::SupplyDelivery;
+use wattle_market::units::{Price, WattHours};
+
+/// A contribution to a line of a bill.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Charge {
+    /// The kind of line.
+    pub kind: LineKind,
+    /// The retail price of grid energy, which has one line per price.
+    pub price: Option<Price>,
+    /// Watt-hours.
+    pub energy: i128,
+    /// Nano-yuan; positive if the tenant pays.
+    pub amount: i128,
+}
+
+/// A point's highest net import in an interval.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Peak {
+    /// The metering point.
+    pub point: PointId,
+    /// The energy of that interval.
+    pub need: WattHours,
+    /// When it first occurred. `None` if the office read it from the meter.
+    pub at: Option<DeliveryInterval>,
+    /// Whether it is an estimate.
+    pub is_estimate: bool,
+}
+
+impl Peak {
+    /// The mean power.
+    pub fn watts(&self) -> i128 {
+        4 * i128::from(self.need.0)
+    }
+}
+
+/// A participant's totals over any number of intervals. Energy is in Wh.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Totals {
+    /// The figures of `wattle days`.
+    pub day: Day,
+    /// The number of settled intervals.
+    pub intervals: u32,
+    /// The number of intervals with an estimated reading.
+    pub estimated: u32,
+    /// Solar generation.
+    pub generated: i64,
+    /// Battery discharge less charging.
+    pub discharged: i64,
+    /// Purchases within the park, including those that charge a battery.
+    pub received: i64,
+    /// Sales within the park.
+    pub sold_park: i64,
+    /// Sales to the grid.
+    pub sold_grid: i64,
+    /// The retail price, if it is the same throughout.
+    pub retail: Option<Price>,
+    /// Each point's peak demand.
+    pub peaks: Vec<Peak>,
+    /// The parts of the energy cost.
+    pub charges: Vec<Charge>,
+}
+
+/// The settlement of one point in one interval.
+#[derive(Debug, Clone)]
+pub struct Settled {
+    /// Its line in the statement.
+    pub line: SettledLine,
+    /// Its deliveries under solar contracts.
+    pub deliveries: Vec<SupplyDelivery>,
+}
+
+impl Settled {
+    /// Collects one participant's settlements, by interval and point, from facts in ledger order.
+    pub fn all(facts: impl IntoIterator<Item = (u64, Fact)>) -> Vec<Settled> {
+        let mut statement =
+            Statement::empty(ParticipantId(0), DeliveryInterval(0), DeliveryInterval(0));
+        let mut supplied = BTreeMap::new();
+        for (leaf, fact) in facts {
+            match fact {
+                Fact::Billing(BillingFact::Supplied {
+                    interval,
+                    point,
+                    deliveries,
+                }) => {
+                    supplied.insert((interval, point), deliveries);
+                }
+                fact => statement.take(leaf, fact, |_| Standing::Only),
+            }
+        }
+        let settled = |line: SettledLine| Settled {
+            deliveries: supplied
+                .remove(&(line.interval, line.point))
+                .unwrap_or_default(),
+            line,
+        };
+        statement.lines.into_iter().map(settled).collect()
+    }
+
+    /// Its postings as lines of a bill. They add up to its energy cost.
+    pub fn charges(&self) -> Vec<Charge> {
+        use LineKind as Kind;
+        let Some(run) = self.line.last() else {
+            return Vec::new();
+        };
+        let (line, pool, rest) = (&run.line, &run.line.pool, &run.line.unmatched);
+        let paid = |kind| -> i128 {
+            let postings = self.line.postings().filter(|it| it.kind == kind);
+            postings.map(|it| -i128::from(it.amount.0)).sum()
+        };
+        let net = |bought, sold, energy: i128, amount: i128| {
+            (
+                if (energy, amount) < (0, 0) {
+                    sold
+                } else {
+                    bought
+                },
+                energy.abs(),
+                amount,
+            )
+        };
+        let mut forward = (-i128::from(line.contracted.0), paid(PostingKind::Forward));
+        let mut all = Vec::new();
+        for delivery in &self.deliveries {
+            let (energy, amount) = delivery.sold_by(self.line.point);
+            forward = (forward.0 + energy, forward.1 + amount);
+            all.push(net(Kind::SupplyBought, Kind::SupplySold, -energy, -amount));
+        }
+        let pooled = pool.need.0 + pool.short.0 - pool.green.0 - pool.other.0 - pool.long.0;
+        let imbalance = rest.short.0 - rest.long.0;
+        let retail = i128::from(rest.need.0) * i128::from(self.line.retail.0);
+        let feed_in =
+            -i128::from(rest.green.0) * i128::from(self.line.feed_in.unwrap_or_default().0);
+        all.extend([
+            (Kind::GridEnergy, rest.need.0.into(), retail),
+            (Kind::FeedIn, rest.green.0.into(), feed_in),
+            (
+                Kind::Export,
+                rest.other.0.into(),
+                paid(PostingKind::Grid) - retail - feed_in,
+            ),
+            net(Kind::ForwardBought, Kind::ForwardSold, forward.0, forward.1),
+            net(
+                Kind::PoolBought,
+                Kind::PoolSold,
+                pooled.into(),
+                paid(PostingKind::Pool),
+            ),
+            net(
+                Kind::Shortfall,
+                Kind::Excess,
+                imbalance.into(),
+                paid(PostingKind::Balancing),
+            ),
+            (
+                Kind::Wheeling,
+                line.received.0.into(),
+                paid(PostingKind::Wheeling),
+            ),
+            (Kind::Other, 0, paid(PostingKind::Replacement)),
+        ]);
+        all.retain(|(_, energy, amount)| (*energy, *amount) != (0, 0));
+        all.sort_unstable();
+        let charge = |(kind, energy, amount)| {
+            let price = (kind == Kind::GridEnergy).then_some(self.line.retail);
+            Charge {
+                kind,
+                price,
+                energy,
+                amount,
+            }
+        };
+        all.into_iter().map(charge).collect()
+    }
+
+    fn totals(&self) -> Option<Totals> {
+        let (run, at) = (self.line.last()?, self.line.interval);
+        let (line, green, lines) = (&run.line, &run.line.green, std::slice::from_ref(&self.line));
+        let generated = green.self_used.0 + green.stored.0 + green.surplus.0 + green.lost.0;
+        let sold_grid = line.unmatched.green.0 + line.unmatched.other.0;
+        let is_estimate = !run.substituted.is_empty();
+        Some(Totals {
+            day: Day::of_lines(at, lines)
+                .with_storage(lines, |_| self.line.feed_in.unwrap_or_default()),
+            intervals: 1,
+            estimated: is_estimate.into(),
+            generated,
+            discharged: line.net.0 + line.load.0 - generated,
+            received: line.received.0,
+            sold_park: line.surplus.0 - sold_grid,
+            sold_grid,
+            retail: Some(self.line.retail),
+            peaks: vec![Peak {
+                point: self.line.point,
+                need: line.need,
+                at: Some(at),
+                is_estimate,
+            }],
+            charges: self.charges(),
+        })
+    }
+}
+
+impl Totals {
+    /// The totals of each interval, over all points.
+    pub fn by_interval(settled: &[Settled]) -> Vec<Totals> {
+        let intervals = settled.chunk_by(|left, right| left.line.interval == right.line.interval);
+        let sum = |points: &[Settled]| {
+            let points: Vec<Totals> = points.iter().filter_map(Settled::totals).collect();
+            let sum: Totals = points.iter().sum();
+            Totals {
+                intervals: 1,
+                estimated: sum.estimated.min(1),
+                ..sum
+            }
+        };
+        intervals.map(sum).collect()
+    }
+
+    /// Net purchases from other participants.
+    pub fn net_park(&self) -> i64 {
+        self.received - self.sold_park
+    }
+
+    /// Net import from the grid.
+    pub fn net_grid(&self) -> i64 {
+        self.day.used.0 - self.generated - self.discharged - self.net_park()
+    }
+
+    /// The highest peak demand of any point.
+    pub fn peak(&self) -> Option<&Peak> {
+        self.peaks
+            .iter()
+            .filter(|it| it.need.0 > 0)
+            .max_by_key(|it| it.need)
+    }
+
+    pub(super) fn add_peak(&mut self, peak: Peak) {
+        match self.peaks.iter_mut().find(|it| it.point == peak.point) {
+            Some(known) if known.need < peak.need => *known = peak,
+            Some(_) => {}
+            None => self.peaks.push(peak),
+        }
+    }
+}
+
+impl<'a> std::iter::Sum<&'a Totals> for Totals {
+    /// Adds totals that are in order of time.
+    fn sum<I: Iterator<Item = &'a Totals>>(parts: I) -> Totals {
+        let parts: Vec<_> = parts.collect();
+        let Some(first) = parts.first() else {
+            return Totals::default();
+        };
+        let add =
+            |of: fn(&Totals) -> i64| parts.iter().map(|it| of(it)).fold(0, i64::saturating_add);
+        let mut sum = Totals {
+            day: parts.iter().map(|it| &it.day).sum(),
+            intervals: parts.iter().map(|it| it.intervals).sum(),
+            estimated: parts.iter().map(|it| it.estimated).sum(),
+            generated: add(|it| it.generated),
+            discharged: add(|it| it.discharged),
+            received: add(|it| it.received),
+            sold_park: add(|it| it.sold_park),
+            sold_grid: add(|it| it.sold_grid),
+            retail: first
+                .retail
+                .filter(|_| parts.iter().all(|it| it.retail == first.retail)),
+            ..Totals::default()
+        };
+        sum.day.first = first.day.first;
+        if parts.iter().any(|it| it.day.storage.is_some()) {
+            let gain = sum.day.storage.insert(StorageGain::default());
+            gain.money.0 = add(|it| it.day.storage.unwrap_or_default().money.0);
+            gain.energy.0 = add(|it| it.day.storage.unwrap_or_default().energy.0);
+        }
+        parts
+            .iter()
+            .flat_map(|it| &it.peaks)
+            .for_each(|peak| sum.add_peak(*peak));
+        let mut charges = BTreeMap::new();
+        for charge in parts.iter().flat_map(|it| &it.charges) {
+            let add = |known: &mut Charge| {
+                known.energy += charge.energy;
+                known.amount += charge.amount;
+            };
+            charges
+                .entry((charge.kind, charge.price))
+                .and_modify(add)
+                .or_insert(*charge);
+        }
+        sum.charges = charges.into_values().collect();
+        sum
+    }
+}
