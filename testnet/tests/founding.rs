@@ -318,9 +318,9 @@ fn pages_commands_and_the_bill_show_one_number_for_each_label() {
             .unwrap()
     };
     let [month, day, web_bill] = [
-        "?month=2027-02",
+        "/energy?period=2027-02",
         "/days/2027-02-28",
-        "?month=2027-02&bill=1",
+        "/bills/2027-02?format=print",
     ]
     .map(page);
     let [statement, days, bill] = ["statement", "days", "invoice"].map(|command| {

@@ -58,12 +58,9 @@ impl Chart {
         }
     }
 
-    /// The chart as SVG, and as sparklines for a terminal.
-    pub(crate) fn blocks(&self) -> Vec<Block> {
-        let [first, .., last] = &self.labels[..] else {
-            return Vec::new();
-        };
-        let (y_title, x_title, reference) = match self.quantity {
+    /// The titles of the vertical axis, the horizontal axis and the reference series.
+    pub fn titles(&self) -> (String, String, String) {
+        match self.quantity {
             Quantity::OffHoursPower => (
                 tr!("Power outside operating hours (kW)"),
                 tr!("Time of day"),
@@ -82,7 +79,15 @@ impl Chart {
                 tr!("Month"),
                 tr!("Achievable"),
             ),
+        }
+    }
+
+    /// The chart as SVG, and as sparklines for a terminal.
+    pub(crate) fn blocks(&self) -> Vec<Block> {
+        let [first, .., last] = &self.labels[..] else {
+            return Vec::new();
         };
+        let (y_title, x_title, reference) = self.titles();
         let lines = [
             (tr!("Actual"), &self.actual[..]),
             (reference, &self.reference[..]),

@@ -11,9 +11,16 @@ use crate::findings::{Finding, FindingKind};
 use crate::report::{EfficiencyReport, MeasureResult};
 use crate::savings::{SavingsEstimate, SavingsStatus};
 
+type Draw = fn(&mut Document, &Chart);
+
 impl EfficiencyReport {
     /// Lays out the report in the current language.
     pub fn document(&self) -> Document {
+        self.document_with(draw)
+    }
+
+    /// Lays out the report with another renderer for its charts.
+    pub fn document_with(&self, draw: Draw) -> Document {
         let mut document = Document::new(tr!("Energy efficiency"));
         for alert in self.alerts.iter().filter(|alert| alert.active) {
             document.push(Block::Banner(alert_text(alert), false));
@@ -31,7 +38,7 @@ impl EfficiencyReport {
             document.text(action);
         }
         for result in &self.measures {
-            measure(&mut document, result);
+            measure(&mut document, result, draw);
         }
         if self.alerts.iter().any(|alert| !alert.active) {
             document.heading(tr!("Earlier alerts"));
@@ -42,7 +49,7 @@ impl EfficiencyReport {
                     .map(alert_text),
             );
         }
-        self.basis(&mut document);
+        self.basis(&mut document, draw);
         document
     }
 
@@ -88,7 +95,7 @@ impl EfficiencyReport {
         }
     }
 
-    fn basis(&self, document: &mut Document) {
+    fn basis(&self, document: &mut Document, draw: Draw) {
         document.heading(tr!("Baseline and data"));
         let mut notes = Vec::new();
         if let Some([first, last]) = self.period {
@@ -240,7 +247,7 @@ fn advice(finding: &Finding) -> (String, String) {
     }
 }
 
-fn measure(document: &mut Document, result: &MeasureResult) {
+fn measure(document: &mut Document, result: &MeasureResult, draw: Draw) {
     document.heading(tr!(
         "Measure: {0} (from {1})",
         result.measure.name,

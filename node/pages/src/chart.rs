@@ -1,9 +1,8 @@
-//! Charts as SVG. Their words stand around them as HTML, so that they keep their size on a phone
-//! and are read aloud.
-
-use std::fmt::Write as _;
+//! A proportional bar, and the chart types of version 0.1, which `plot` replaces.
 
 use maud::{Markup, html};
+
+use crate::plot::{Plot, Series, Slot, Unit};
 
 /// One line of a chart.
 #[derive(Debug, Clone)]
@@ -41,70 +40,23 @@ impl Chart {
         values.flatten().copied().max().unwrap_or(0).max(1)
     }
 
-    /// The lowest value; 0 where there is none below.
-    fn lowest(&self) -> i64 {
-        let values = self.lines.iter().flat_map(|line| &line.values);
-        values.flatten().copied().min().unwrap_or(0).min(0)
-    }
-
     /// The chart with its legend.
+    #[deprecated(note = "use `plot::Plot`")]
     pub fn draw(&self) -> Markup {
         let steps = self.lines.iter().map(|line| line.values.len()).max();
-        let steps = steps.unwrap_or(0).max(1);
-        let range = (self.lowest(), self.highest());
-        html! {
-            figure.chart {
-                div.plot {
-                    span.top aria-hidden="true" { (self.top) }
-                    svg viewBox={ "0 0 " (steps) " " (HEIGHT) } preserveAspectRatio="none" role="img"
-                        aria-label=(self.label) {
-                        @if let Some(now) = self.now {
-                            rect.past x="0" y="0" width=(now) height=(HEIGHT) {}
-                        }
-                        @if range.0 < 0 {
-                            path.zero d={ "M0 " (height(0, range)) "H" (steps) } {}
-                        }
-                        @for line in &self.lines {
-                            path class=(line.class) d=(steps_of(&line.values, range)) {}
-                        }
-                    }
-                }
-                div.marks aria-hidden="true" { @for mark in &self.marks { span { (mark) } } }
-                figcaption.legend {
-                    @for line in &self.lines { span class=(line.class) { (line.name) } " " }
-                }
-            }
+        let mut slots = vec![Slot::default(); steps.unwrap_or(0)];
+        let distance = (slots.len() / (self.marks.len().max(2) - 1)).max(1);
+        for (slot, mark) in slots.iter_mut().step_by(distance).zip(&self.marks) {
+            slot.tick = Some(mark.clone());
         }
+        let lines = self.lines.iter().cloned();
+        let lines = lines.map(|line| Series::steps(line.class, line.name, line.values));
+        let plot = Plot::new(self.label.clone(), Unit::Count, slots);
+        lines
+            .fold(plot, Plot::with)
+            .now(self.now.unwrap_or(usize::MAX))
+            .draw()
     }
-}
-
-/// A path that keeps each value for its whole step.
-fn steps_of(values: &[Option<i64>], range: (i64, i64)) -> String {
-    let mut path = String::new();
-    let mut is_drawn = false;
-    for (place, value) in values.iter().enumerate() {
-        let Some(value) = value else {
-            is_drawn = false;
-            continue;
-        };
-        let y = height(*value, range);
-        let (begin, end) = (place, place + 1);
-        // Writing to a String cannot fail.
-        let _ = match is_drawn {
-            true => write!(path, "V{y}H{end}"),
-            false => write!(path, "M{begin} {y}H{end}"),
-        };
-        is_drawn = true;
-    }
-    path
-}
-
-/// Where a value stands between the lowest and the highest, counted from above.
-fn height(value: i64, (lowest, highest): (i64, i64)) -> i64 {
-    let up = i128::from(value.max(lowest)) - i128::from(lowest);
-    let whole = i128::from(highest.max(1)) - i128::from(lowest);
-    let up = up * i128::from(HEIGHT) / whole;
-    HEIGHT - i64::try_from(up).unwrap_or(HEIGHT).min(HEIGHT)
 }
 
 /// One part of a bar.
@@ -162,61 +114,23 @@ pub struct Column {
 }
 
 /// Columns side by side, as high as the highest.
+#[deprecated(note = "use `plot::Plot`")]
 pub fn columns(all: &[Column]) -> Markup {
-    let sum = |column: &Column| {
-        column
-            .parts
-            .iter()
-            .map(|(_, value)| value.max(&0))
-            .sum::<i64>()
-    };
-    let highest = all.iter().map(sum).max().unwrap_or(0).max(1);
-    html! {
-        ol.columns {
-            @for column in all {
-                li {
-                    a href=(column.address) title=(column.text) aria-label=(column.text) {
-                        svg viewBox={ "0 0 10 " (HEIGHT) } preserveAspectRatio="none" aria-hidden="true" {
-                            @for (class, y, height) in stacked(&column.parts, highest) {
-                                rect class=(class) x="0" y=(y) width="10" height=(height) {}
-                            }
-                        }
-                        span { (column.mark) }
-                    }
-                }
-            }
-        }
-    }
-}
-
-fn stacked(parts: &[(&'static str, i64)], highest: i64) -> Vec<(&'static str, i64, i64)> {
-    let mut below = 0i64;
-    let placed = parts.iter().map(|(class, value)| {
-        let from = height(below, (0, highest));
-        below = below.saturating_add((*value).max(0));
-        let to = height(below, (0, highest));
-        (*class, to, from - to)
+    let slots = all.iter().cloned().map(|column| Slot {
+        title: column.text,
+        tick: Some(column.mark),
+        link: Some(column.address),
+        ..Slot::default()
     });
-    placed.filter(|(_, _, height)| *height > 0).collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_line_keeps_each_value_for_its_step_and_has_gaps() {
-        let values = [Some(10), Some(5), None, Some(0)];
-        assert_eq!(steps_of(&values, (0, 10)), "M0 0H1V500H2M3 1000H4");
-        assert_eq!(steps_of(&[], (0, 10)), "");
-    }
-
-    #[test]
-    fn columns_are_stacked_from_below_and_stay_within() {
-        let parts = [("sun", 30), ("grid", 70), ("park", 0)];
-        assert_eq!(stacked(&parts, 100), [("sun", 700, 300), ("grid", 0, 700)]);
-        assert_eq!(height(i64::MAX, (0, 1)), 0);
-        assert_eq!(height(-5, (0, 10)), HEIGHT);
-        assert_eq!(height(0, (-10, 10)), HEIGHT / 2, "zero stands between");
-    }
+    let parts = all.iter().take(1).flat_map(|column| &column.parts);
+    let series = parts.enumerate().map(|(index, (color, _))| {
+        let values = all.iter().map(|column| Some(column.parts.get(index)?.1));
+        Series::bars(color, (*color).to_owned(), values)
+    });
+    series
+        .fold(
+            Plot::new(String::new(), Unit::Count, slots.collect()),
+            Plot::with,
+        )
+        .draw()
 }

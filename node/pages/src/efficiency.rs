@@ -2,14 +2,17 @@
 
 use maud::{Markup, html};
 use tr::tr;
+use wattle_efficiency::chart::{Chart, Quantity};
 use wattle_efficiency::limits::NAME_CHARS_MAX;
 use wattle_efficiency::report::EfficiencyReport;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::point::PointId;
+use wattle_words::document::{Block, Document};
 use wattle_words::shown;
 use wattle_words::text::one_line;
 
 use crate::frame::Content;
+use crate::plot::{Plot, Series, Slot, Unit};
 
 /// The content of the page.
 #[derive(Debug)]
@@ -46,7 +49,7 @@ pub struct Preview {
 /// Renders the page.
 pub fn efficiency(page: &EfficiencyPage) -> Content {
     let (document, base) = (
-        page.report.document(),
+        page.report.document_with(draw),
         format!("/participants/{}", page.participant),
     );
     let body = html! {
@@ -61,7 +64,7 @@ pub fn efficiency(page: &EfficiencyPage) -> Content {
             }
         }
         @if let Some(preview) = &page.preview { (save(preview, page.point, &base)) }
-        (document.body())
+        section { (document.body()) }
         h2 { (tr!("Record a measure")) }
         form.ticket {
             input type="hidden" name="point" value=(page.point.0);
@@ -83,8 +86,38 @@ pub fn efficiency(page: &EfficiencyPage) -> Content {
     }
 }
 
+fn draw(document: &mut Document, chart: &Chart) {
+    let (title, _, reference) = chart.titles();
+    let (unit, factor) = match chart.quantity {
+        Quantity::OffHoursPower => (Unit::Power, 1e3),
+        Quantity::DailyConsumption | Quantity::DailyGeneration => (Unit::Energy, 1e3),
+        Quantity::MonthlyCharge => (Unit::Money, 1e9),
+    };
+    let every = chart.labels.len().div_ceil(4);
+    let slots = chart.labels.iter().enumerate().map(|(index, label)| Slot {
+        title: label.clone(),
+        tick: (index % every == 0).then(|| label.clone()),
+        ..Slot::default()
+    });
+    let value = |value: &f64| Some((value * factor).round() as i64);
+    let plot = Plot::new(title.clone(), unit, slots.collect())
+        .with(Series::area(
+            "grid",
+            tr!("Actual"),
+            chart.actual.iter().map(value),
+        ))
+        .with(Series::dashed(
+            "use",
+            reference,
+            chart.reference.iter().map(value),
+        ));
+    if chart.labels.len() > 1 {
+        document.push(Block::Html(html! { h3 { (title) } (plot.draw()) }));
+    }
+}
+
 fn save(preview: &Preview, point: PointId, base: &str) -> Markup {
-    html! { section.alarms {
+    html! { section {
         h2 { (tr!("This measure is not saved yet")) }
         form hidden data-post=(preview.target) data-body=(preview.body)
             data-message=(preview.message) data-time=(preview.time_ms)

@@ -1,18 +1,26 @@
-//! One quarter of an hour of a participant: from registers and trades to every amount.
+//! One interval of a participant: its readings, trades and charges.
+
+use std::collections::BTreeMap;
 
 use maud::{Markup, html};
 use tr::tr;
 use wattle_client::api::{Day, SettledLine, Trade};
-use wattle_formats::registration::{MeterId, MeterKind, ParticipantId};
+use wattle_formats::registration::{MeterId, MeterKind, ParticipantId, Ratio};
 use wattle_market::interval::DeliveryInterval;
+use wattle_market::point::PointId;
+use wattle_market::settlement::supply::SupplyDelivery;
 use wattle_market::units::WattHours;
 use wattle_reports::daily::Measure;
-use wattle_reports::labels::{kind_name, meter_name};
-use wattle_words::table::Table;
+use wattle_reports::invoice::{Bill, ratio};
+use wattle_reports::labels::{line_name, meter_name};
+use wattle_reports::usage::{Period, Settled, Span};
+use wattle_words::text::one_line;
 use wattle_words::{moment, shown};
 
 use crate::frame::Content;
 use crate::month::side;
+use crate::tenant::{Links, Stage, back, bills, content};
+use crate::ui::{Icon, Tone, badge, empty, heading};
 
 /// What a meter's register showed at both ends of the interval.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -55,94 +63,116 @@ pub struct Explained {
     pub utc_offset_minutes: i16,
 }
 
-/// The page.
-pub fn explained(page: &Explained) -> Content {
-    let offset = page.utc_offset_minutes;
-    let (date, begin) = moment::day_and_time(page.interval, offset);
-    let (_, end) = moment::day_and_time(page.interval.next(), offset);
-    let body = html! {
-        p { a href={ "/participants/" (page.participant) "/days/" (date) } { "← " (date) } }
-        h1 { (tr!("{0}, {1} to {2}", date, begin, end)) }
-        @if page.points.is_empty() {
-            p { (tr!("This interval has not been settled.")) }
-        }
-        @for point in &page.points { (of_point(point, offset)) }
-    };
-    Content {
-        title: format!("{date} {begin}"),
-        body,
-    }
+/// What the billing rules add to the page.
+#[derive(Debug, Default)]
+pub struct Billing {
+    /// Each point's deliveries under solar contracts.
+    pub deliveries: BTreeMap<PointId, Vec<SupplyDelivery>>,
+    /// Each meter's asset number and transformer ratio, and whether it has sub-meters.
+    pub meters: BTreeMap<MeterId, (Option<String>, Ratio, bool)>,
+    /// The month's bill, whose readings also cover hand-read meters.
+    pub bill: Option<Bill>,
+    /// How final the figures are.
+    pub stage: Stage,
 }
 
-fn of_point(point: &Point, offset: i16) -> Markup {
+/// Renders the page without billing details.
+pub fn explained(page: &Explained) -> Content {
+    with_billing(page, &Billing::default())
+}
+
+/// Renders the page.
+pub fn with_billing(page: &Explained, billing: &Billing) -> Content {
+    let period = Period::of(Span::Interval, page.interval, page.utc_offset_minutes);
+    let day = period.within(Span::Day);
+    let body = html! {
+        (back(&Links(page.participant).energy(day), &day.name()))
+        (heading(&period.name(), "", html! {}))
+        @if page.points.is_empty() {
+            section { (empty(Icon::Clock, &tr!("This interval has not been settled."))) }
+        }
+        @for point in &page.points { (of_point(point, billing, page.utc_offset_minutes)) }
+        @if let Some(bill) = &billing.bill { (bills::readings(bill)) }
+        (billing.stage.remark())
+    };
+    content(period.to_string(), &body)
+}
+
+fn of_point(point: &Point, billing: &Billing, offset: i16) -> Markup {
     let line = &point.line;
     let sums = Day::of_lines(line.interval, std::slice::from_ref(line));
-    let time = moment::plain_text(line.interval, offset);
-    html! {
-        section {
-            h2 { (tr!("Point {}", line.point.0)) }
-            (meters(&point.meters))
-            @if let Some(run) = line.last() {
-                (energy(&sums))
-                (trades(&point.trades))
-                (amounts(line, &sums))
-                p.soft {
-                    (tr!("Ledger entry {}.", run.leaf)) " "
-                    (tr!("To see the full calculation and signed source records, run:")) " "
-                    code { "wattle statement explain --point " (line.point.0) " --interval '" (time) "'" }
-                }
-            }
-        }
-    }
-}
-
-fn meters(all: &[Registers]) -> Markup {
-    let register = |value: Option<WattHours>| {
-        value.map_or_else(|| "–".to_owned(), |value| shown::kwh(value.0.into()))
+    let settled = Settled {
+        line: line.clone(),
+        deliveries: billing
+            .deliveries
+            .get(&line.point)
+            .cloned()
+            .unwrap_or_default(),
     };
-    html! {
-        div.wide tabindex="0" role="region" aria-label=(tr!("Meter readings")) {
-            table {
-                thead { tr {
-                    th { (tr!("meter")) } th { (tr!("meter type")) }
-                    th.number { (tr!("opening reading, kWh")) } th.number { (tr!("closing reading, kWh")) }
-                    th.number { (tr!("energy")) }
-                } }
-                tbody { @for one in all { tr {
-                    td { (one.meter) }
-                    td { (meter_name(one.kind)) }
-                    td.number { (register(one.begin)) }
-                    td.number { (register(one.end)) }
-                    td.number {
-                        @if one.is_estimate { (tr!("estimated")) } @else { (register(one.energy)) }
-                    }
-                } } }
-            }
+    let name = tr!("Point {}", line.point.0);
+    html! { div.cards {
+        section.charges {
+            div.card-head { h2 { (tr!("Itemized charges")) } (badge(Tone::Neutral, &name)) }
+            (amounts(&settled, &sums))
+            (trades(&point.trades))
+            // A drafted result has no ledger entry yet.
+            @if let Some(run) = line.last().filter(|run| run.leaf > 0) { details {
+                summary { (tr!("Ledger entry {}.", run.leaf)) }
+                p.soft { (tr!("To see the full calculation and signed source records, run:")) }
+                code {
+                    "wattle statement explain --point " (line.point.0)
+                    " --interval '" (moment::plain_text(line.interval, offset)) "'"
+                }
+            } }
         }
-    }
+        section.meters {
+            h2 { (tr!("Meter readings")) }
+            ul.rows { @for one in &point.meters { (meter(one, billing)) } }
+            dl.facts.savings { @for measure in Measure::columns(&sums) {
+                @if measure != Measure::Charges {
+                    dt { (measure.label()) } dd { (shown::kwh(measure.value(&sums))) " kWh" }
+                }
+            } }
+        }
+    } }
 }
 
-fn energy(sums: &Day) -> Markup {
-    let mut table = Table::of([tr!("item"), tr!(">kWh")]);
-    for measure in Measure::columns(sums)
-        .into_iter()
-        .filter(|it| *it != Measure::Charges)
-    {
-        table.row([measure.label(), shown::kwh(measure.value(sums))]);
-    }
-    table.html()
+fn meter(meter: &Registers, billing: &Billing) -> Markup {
+    let setup = billing.meters.get(&meter.meter).cloned();
+    let (asset, factor, is_parent) = setup.unwrap_or((None, Ratio::ONE, false));
+    let number = asset.map_or_else(|| format!("#{}", meter.meter), |asset| one_line(&asset));
+    let kwh = |energy: WattHours| shown::kwh(energy.0.into());
+    html! { li {
+        div {
+            (tr!("{name}, {0}", meter_name(meter.kind), name = number))
+            span.soft { @match (meter.begin.zip(meter.end), meter.energy) {
+                (Some((begin, end)), _) => {
+                    (kwh(begin)) " → " (kwh(end))
+                    @if factor != Ratio::ONE { " · " (tr!("ratio {}", ratio(factor))) }
+                }
+                (None, Some(_)) => (tr!("interval data")),
+                (None, None) if meter.is_estimate => (tr!("not read")),
+                (None, None) => (tr!("This reading is archived in the ledger.")),
+            } }
+            @if is_parent { span.soft { (tr!("Sub-meters are deducted from this meter.")) } }
+        }
+        span.trailing {
+            @if let Some(energy) = meter.energy { b { (shown::energy(energy)) } }
+            @if meter.is_estimate { (badge(Tone::Warn, &tr!("Estimated"))) }
+        }
+    } }
 }
 
 fn trades(all: &[Trade]) -> Markup {
     html! {
         @if !all.is_empty() {
-            ul { @for trade in all { li {
+            ul.soft { @for trade in all { li {
                 (tr!(
                     "Filled {0} order: {1} at {2}, total {3}",
                     side(trade.side),
                     shown::energy(trade.filled),
                     shown::unit_price(trade.price),
-                    shown::exact(-i128::from(trade.amount.0))
+                    shown::money(-i128::from(trade.amount.0))
                 ))
                 " " span.soft { (tr!("(entry {})", trade.leaf)) }
             } } }
@@ -150,20 +180,17 @@ fn trades(all: &[Trade]) -> Markup {
     }
 }
 
-fn amounts(line: &SettledLine, sums: &Day) -> Markup {
-    let mut table = Table::of([tr!("item"), tr!(">CNY")]);
-    for posting in line.postings() {
-        table.row([
-            kind_name(posting.kind),
-            shown::exact_yuan(-i128::from(posting.amount.0)),
-        ]);
-    }
-    table.rule();
-    for measure in [Measure::Charges, Measure::GridOnly, Measure::Savings] {
-        table.row([measure.label(), shown::exact_yuan(measure.value(sums))]);
-    }
+fn amounts(settled: &Settled, sums: &Day) -> Markup {
+    let line = &settled.line;
+    let yuan = |nano| shown::decimal(nano, 1_000_000_000, 4);
     html! {
-        (table.html())
+        ul.rows { @for charge in settled.charges() { li {
+            div { (line_name(charge.kind)) span.soft { (charge.formula()) } }
+            b.number { (yuan(charge.amount)) }
+        } } }
+        dl.facts.savings { @for measure in [Measure::Charges, Measure::GridOnly, Measure::Savings] {
+            dt { (measure.label()) } dd { (yuan(measure.value(sums))) " " (tr!("CNY")) }
+        } }
         p.soft {
             (tr!("Retail price: {}.", shown::unit_price(line.retail))) " "
             @if let Some(price) = line.feed_in { (tr!("Feed-in price: {}.", shown::unit_price(price))) " " }

@@ -26,11 +26,20 @@ pub struct Flows {
 
 /// Renders the diagram.
 pub fn diagram(flows: &Flows) -> Markup {
-    // The labels for outflow, no flow and inflow.
+    let grid = [tr!("To the grid"), tr!("Grid"), tr!("From the grid")];
+    draw(flows, grid)
+}
+
+/// Renders an interval before settlement, when `grid_w` still includes trades with neighbors.
+pub fn unsettled(flows: &Flows) -> Markup {
+    draw(flows, [tr!("Exporting"), tr!("Grid"), tr!("Importing")])
+}
+
+/// Each source has labels for outflow, no flow and inflow.
+fn draw(flows: &Flows, grid: [String; 3]) -> Markup {
     let solar = [(); 3].map(|()| tr!("Solar"));
     let battery = [tr!("Charging"), tr!("Battery"), tr!("Discharging")];
     let park = [tr!("To neighbors"), tr!("Neighbors"), tr!("From neighbors")];
-    let grid = [tr!("To the grid"), tr!("Grid"), tr!("From the grid")];
     let sources = [
         ("sun", Icon::Sun, flows.solar_w, &solar),
         ("storage", Icon::Battery, flows.battery_w, &battery),

@@ -1,12 +1,12 @@
 //! The pages that a node serves: HTML from what its API answers.
 //!
 //! Each page is a function of its data. Names and texts from elsewhere are escaped by the templates
-//! (maud), charts are SVG without text, and everything can be read without a script.
+//! (maud), charts are SVG, and everything can be read without a script.
 //!
 //! # Layout
-//! - `frame`: what is around every page; `chart`: lines, columns and bars
+//! - `frame`: navigation; `ui`: components; `plot`: charts; `flow`: the flow diagram
 //! - `park`: what everybody may see; `market`: its auctions and prices
-//! - `month`, `day`, `explained`: a participant's power, from a month down to its meters
+//! - `tenant`: Home, Energy and Bills; `explained`: one interval with its readings
 //! - `saved`: battery savings; `efficiency`: findings, alerts and verified savings
 //! - `ticket`: an order before it is signed; `browser`: a key that stays in a browser
 //! - `notice`: who may not see a page, and what he can do; `regulator`: how to verify
@@ -33,6 +33,7 @@ pub mod plot;
 pub mod regulator;
 pub mod saved;
 pub mod sign;
+pub mod tenant;
 pub mod ticket;
 pub mod ui;
 

@@ -5,8 +5,6 @@ use tr::tr;
 use wattle_reports::savings::{Saving, Unused};
 use wattle_words::shown;
 
-use crate::month::figure;
-
 /// What was saved in a month.
 #[derive(Debug, Clone, Default)]
 pub struct Saved {
@@ -20,6 +18,10 @@ pub struct Saved {
     pub unused: Option<Unused>,
 }
 
+fn figure(value: &str, name: &str) -> Markup {
+    html! { div { b { (value) } span { (name) } } }
+}
+
 /// How far chance moves a figure.
 fn margin(margin: Option<String>) -> String {
     margin.map_or_else(String::new, |margin| format!(" ± {margin}"))
@@ -30,7 +32,7 @@ pub(crate) fn saved(saved: &Saved) -> Markup {
     html! {
         @if let Some(storage) = &saved.storage {
             section {
-                h2 { (tr!("Savings")) }
+                h2 { (tr!("Battery savings")) }
                 div.figures { (by_storage(storage, saved.milligrams_per_kwh)) }
                 p.soft {
                     (tr!("Battery savings are measured against the same load and generation \

@@ -1,12 +1,16 @@
 //! Serves drafts. One thread at a time calculates on a copy of the state, and its result is cached
 //! even if the request that started it has ended.
 
+mod intervals;
+
+pub(super) use intervals::Intervals;
+
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use axum::Json;
 use axum::extract::{RawQuery, State};
-use wattle_checks::draft::{calculate, is_available};
+use wattle_checks::draft::{is_available, review};
 use wattle_client::api::{Draft, DraftResponse, Position};
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::{DeliveryInterval, LocalQuarter, Timestamp};
@@ -36,16 +40,23 @@ pub(super) struct Drafts {
     /// Held during a calculation.
     worker: Arc<tokio::sync::Mutex<()>>,
     latest: Mutex<Option<Arc<Cached>>>,
+    /// The participants whose pages were opened, most recent first.
+    visitors: Mutex<Vec<ParticipantId>>,
 }
 
 struct Cached {
     draft: Draft,
+    intervals: Arc<Intervals>,
     /// The next interval of final settlement, which posts what the draft counts as unbilled.
     next_final: Option<DeliveryInterval>,
     reusable_until: Option<Instant>,
 }
 
 impl Drafts {
+    fn visitors(&self) -> MutexGuard<'_, Vec<ParticipantId>> {
+        self.visitors.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     fn latest(&self) -> MutexGuard<'_, Option<Arc<Cached>>> {
         self.latest.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -67,12 +78,37 @@ pub(super) async fn draft(
     ))
 }
 
-/// A participant's position for a page. While a draft is pending, the previous one is used.
-pub(super) async fn position_of(api: &Api, id: ParticipantId) -> Result<Option<Position>, Failure> {
-    response(api, Some(id), None, false).await?;
-    let latest = api.drafts.latest().clone();
-    api.ask(move |view| current_position(view, latest.as_deref()?, id))
-        .await
+/// A participant's part of the latest draft.
+#[derive(Default)]
+pub(super) struct OwnDraft {
+    pub(super) draft: Option<Draft>,
+    pub(super) intervals: Option<Arc<Intervals>>,
+    /// Whether the park has drafts, but none is ready.
+    pub(super) is_pending: bool,
+}
+
+/// The draft for a participant's pages. While a new one is pending, the previous one is used.
+pub(super) async fn own_draft(api: &Api, id: ParticipantId) -> Result<OwnDraft, Failure> {
+    {
+        let mut visitors = api.drafts.visitors();
+        visitors.retain(|other| *other != id);
+        visitors.insert(0, id);
+        visitors.truncate(intervals::PARTICIPANTS_MAX);
+    }
+    let is_pending = request(api, None).await?;
+    let next = api.ask(next_final).await?;
+    let latest = api
+        .drafts
+        .latest()
+        .clone()
+        .filter(|it| it.next_final == next);
+    Ok(OwnDraft {
+        is_pending: is_pending && latest.is_none(),
+        draft: latest.as_ref().map(|it| it.draft.of_participant(id)),
+        intervals: latest
+            .map(|it| Arc::clone(&it.intervals))
+            .filter(|it| it.covers(id)),
+    })
 }
 
 impl Api {
@@ -181,11 +217,14 @@ async fn wait_for(
             .name("draft".to_owned())
             .spawn(move || {
                 let start = Instant::now();
-                let draft = calculate(&state, log);
+                let visitors = drafts.visitors().clone();
+                let (draft, intervals) = Intervals::draft(&state, &visitors);
+                let draft = review(&state, &draft, log);
                 let elapsed = start.elapsed();
                 let reusable_until = (elapsed > SLOW).then(|| start + elapsed * REUSE_FACTOR);
                 *drafts.latest() = Some(Arc::new(Cached {
                     draft,
+                    intervals: Arc::new(intervals),
                     next_final,
                     reusable_until,
                 }));

@@ -10,7 +10,6 @@ mod efficiency;
 mod flow;
 mod live;
 mod order;
-mod saved;
 mod session;
 mod signing;
 mod tenant;
@@ -52,9 +51,12 @@ pub(super) fn routes() -> Vec<(&'static str, String, MethodRouter<Api>)> {
         page("/", get(everybody)),
         page("/verify", get(verify)),
         page("/mine", get(tenant::mine)),
-        own("", get(tenant::month)),
-        own("/days/{day}", get(tenant::day)),
-        own("/intervals/{interval}", get(tenant::interval)),
+        own("", get(tenant::home::page)),
+        own("/energy", get(tenant::energy::page)),
+        own("/bills", get(tenant::bills::list)),
+        own("/bills/{month}", get(tenant::bills::page)),
+        own("/days/{day}", get(tenant::energy::day)),
+        own("/intervals/{interval}", get(tenant::energy::interval)),
         own("/efficiency", get(efficiency::page)),
         own("/order", get(order::ticket)),
         own("/events/{event}", get(order::outcome)),

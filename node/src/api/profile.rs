@@ -181,7 +181,7 @@ async fn settled(
 }
 
 /// Covers only the time in which a meter belonged to the point, never another tenancy.
-fn recorded(
+pub(super) fn recorded(
     state: &LedgerState,
     point: &Point,
     (from, to): (DeliveryInterval, DeliveryInterval),

@@ -75,6 +75,7 @@ fn target(path: &str, operation: &serde_json::Value) -> String {
         "id" if path.contains("certificates") => "1-2000000".to_owned(),
         "hash" | "event" | "id" | "sha256" | "key" => MeterNotice::hash("").to_string(),
         "interval" | "from" | "to" => FIRST.0.to_string(),
+        "month" => "2027-01".to_owned(),
         "day" => "2027-01-15".to_owned(),
         "index" => "000".to_owned(),
         "name" => "page.js".to_owned(),

@@ -1,0 +1,247 @@
+//! The list of a tenant's bills, notes and payments, and a single bill.
+
+use maud::{Markup, html};
+use tr::tr;
+use wattle_client::api::Registry;
+use wattle_reports::account::{Customer, Entry, EntryKind, bill_number};
+use wattle_reports::invoice::{Bill, Line};
+use wattle_reports::overview::{BilledMonth, Dues, Status, adjustments};
+use wattle_reports::payment::Payment;
+use wattle_reports::usage::{Period, month_name};
+use wattle_words::document::Document;
+use wattle_words::shown;
+use wattle_words::text::one_line;
+
+use super::{Links, amount, back, card_head, content, payment, pending};
+use crate::frame::Content;
+use crate::ui::{Icon, Tone, badge, empty, heading, icon};
+
+/// The number of rows in a list before the rest is folded.
+const UNFOLDED: usize = 12;
+
+/// A tenant's bills.
+#[derive(Debug)]
+pub struct Bills<'a> {
+    /// The tenant's account.
+    pub customer: &'a Customer,
+    /// The park's registry.
+    pub registry: &'a Registry,
+    /// What the tenant has to pay.
+    pub dues: Dues,
+    /// Bills and drafts, oldest first.
+    pub months: Vec<BilledMonth>,
+    /// Months of the tenancy that have neither, oldest first.
+    pub unbilled: Vec<Period>,
+    /// Whether the drafts are still being calculated.
+    pub is_pending: bool,
+}
+
+/// Renders the list. `shortfall` is the overdraft including unbilled usage.
+pub fn list(page: &Bills<'_>, shortfall: i128) -> Content {
+    let (customer, links) = (page.customer, Links(page.customer.id));
+    let billed = page
+        .months
+        .iter()
+        .map(|it| (it.month, month_row(it, links)));
+    let unbilled = page.unbilled.iter().map(|period| {
+        let label =
+            html! { div { b { (period.name()) } } (badge(Tone::Neutral, &tr!("Not billed"))) };
+        (period.month(), row(&links.energy(*period), &label))
+    });
+    let mut months: Vec<_> = billed.chain(unbilled).collect();
+    months.sort_by_key(|(month, _)| *month);
+    let payments: Vec<_> = customer.payments().map(payment_row).collect();
+    let body = html! {
+        (heading(&tr!("Bills"), &customer.name, html! {}))
+        @if page.is_pending { (pending()) }
+        div.split {
+            @if !customer.is_landlord { section id="dues" {
+                h2 { (tr!("Unpaid bills")) }
+                (amount(page.dues.outstanding))
+                @if page.dues.prepaid > 0 { p.soft {
+                    (tr!("{} in your favor, before unbilled usage", shown::money(page.dues.prepaid)))
+                } }
+                (payment::request(&page.dues, shortfall))
+                (payment::instructions(customer, &page.dues, page.dues.outstanding > 0))
+            } }
+            div {
+                section id="months" {
+                    h2 { (tr!("Monthly bills")) }
+                    @if months.is_empty() { (empty(Icon::Bill, &tr!("You have no bills yet."))) }
+                    (rows(months.into_iter().rev().map(|(_, row)| row)))
+                }
+                (notes(adjustments(customer), links))
+                section id="payments" {
+                    h2 { (tr!("Deposits and payouts")) }
+                    @if payments.is_empty() { p.soft { (tr!("No payments are recorded yet.")) } }
+                    (rows(payments.into_iter().rev()))
+                }
+            }
+        }
+    };
+    content(tr!("Bills"), &body)
+}
+
+/// Renders a month's bill, or states that there is none.
+pub fn bill(page: &Bills<'_>, period: Period, bill: Option<&Bill>) -> Content {
+    let (links, month) = (Links(page.customer.id), period.month());
+    let status = page
+        .months
+        .iter()
+        .find(|it| it.month == month)
+        .map(|it| it.status);
+    let body = html! {
+        (back(&links.page("bills"), &tr!("Bills")))
+        (heading(&period.name(), &page.customer.name, html! { @if bill.is_some() {
+            @for (format, symbol, name) in [
+                ("print", Icon::Print, tr!("Print")),
+                ("csv", Icon::Download, "CSV".to_owned()),
+            ] {
+                a.button.secondary.small href={ "?format=" (format) } { (icon(symbol)) (name) }
+            }
+        } }))
+        @if let Some((bill, status)) = bill.zip(status) { div.split {
+            (summary(page, bill, status))
+            div {
+                section id="lines" {
+                    (card_head(&tr!("Itemized charges"), &links.energy(period), &tr!("Energy")))
+                    (lines(bill.lines(page.registry).iter()))
+                }
+                (notes(adjustments(page.customer).filter(|it| it.month == Some(month)), links))
+                (readings(bill))
+                @if let Some(account) = bill.account_document() {
+                    section.wrapped { (account.body()) }
+                }
+                (remarks(bill))
+            }
+        } } @else { section {
+            (card_head(&tr!("Not billed"), &links.energy(period), &tr!("Energy")))
+            (empty(Icon::Bill, &tr!("There is no bill for this month.")))
+        } }
+    };
+    content(tr!("Electricity bill {}", month), &body)
+}
+
+/// Renders a bill or note as an A4 sheet.
+pub fn sheet(document: &Document, links: Links) -> Content {
+    let body = html! {
+        div.title.no-print {
+            (back(&links.page("bills"), &tr!("Bills")))
+            button.small data-print { (icon(Icon::Print)) (tr!("Print or save as PDF")) }
+        }
+        article.card.a4.wrapped { h1 { bdi { (document.title) } } (document.body()) }
+    };
+    content(document.title.clone(), &body)
+}
+
+fn summary(page: &Bills<'_>, bill: &Bill, status: Status) -> Markup {
+    html! { section id="total" {
+        div.card-head { h2 { (tr!("Bill total")) } (status_badge(status)) }
+        (amount(bill.total))
+        @if bill.is_draft() { p.soft { (tr!("This draft can change until the month closes.")) } }
+        dl.facts {
+            dt { (tr!("Bill number")) } dd { (bill.number) }
+            @if let Status::Due(unpaid, date) | Status::Overdue(unpaid, date) = status {
+                dt { (tr!("Still to pay")) } dd { (shown::money(unpaid)) }
+                dt { (tr!("Due date")) } dd { (date) }
+            }
+        }
+        @if matches!(status, Status::Due(..) | Status::Overdue(..)) {
+            (payment::instructions(page.customer, &page.dues, false))
+        }
+    } }
+}
+
+/// Lines of the bill at the current address, each linking to its details.
+pub(super) fn lines<'a>(lines: impl Iterator<Item = &'a Line<'a>>) -> Markup {
+    html! { ul.rows { @for line in lines {
+        (row(&format!("?line={}", line.item.key()), &html! {
+            div { (line.item.label()) span.soft { (line.formula) } }
+            b.number { (shown::yuan(line.item.amount)) }
+        }))
+    } } }
+}
+
+pub(crate) fn readings(bill: &Bill) -> Markup {
+    let table = bill.readings();
+    html! { @if !table.is_empty() { section.wrapped id="readings" {
+        h2 { (tr!("Meter readings for {}", month_name(bill.month()))) }
+        (table.html())
+    } } }
+}
+
+pub(super) fn remarks(bill: &Bill) -> Markup {
+    html! { @for remark in bill.remarks() { p.soft { (one_line(&remark)) } } }
+}
+
+pub(super) fn row(address: &str, content: &Markup) -> Markup {
+    html! { li { a href=(address) { (content) (icon(Icon::Right)) } } }
+}
+
+fn rows(mut rows: impl Iterator<Item = Markup>) -> Markup {
+    html! {
+        ul.rows { @for row in rows.by_ref().take(UNFOLDED) { (row) } }
+        @let rest = rows.collect::<Vec<_>>();
+        @if !rest.is_empty() { details {
+            summary { (tr!("Show {} more", rest.len())) }
+            ul.rows { @for row in rest { (row) } }
+        } }
+    }
+}
+
+fn status_badge(status: Status) -> Markup {
+    let (tone, text) = match status {
+        Status::Running => (Tone::Neutral, tr!("In progress")),
+        Status::Draft => (Tone::Neutral, tr!("Awaiting approval")),
+        Status::Locked => (Tone::Neutral, tr!("Being issued")),
+        Status::Due(..) => (Tone::Warn, tr!("Unpaid")),
+        Status::Overdue(..) => (Tone::Bad, tr!("Overdue")),
+        Status::Paid => (Tone::Good, tr!("Paid in full")),
+        Status::Credited => (Tone::Good, tr!("Credited")),
+        Status::OwnUse => (Tone::Neutral, tr!("Own use")),
+    };
+    badge(tone, &text)
+}
+
+fn month_row(month: &BilledMonth, links: Links) -> Markup {
+    let detail = match month.status {
+        Status::Due(_, date) | Status::Overdue(_, date) => tr!("Due {}", date),
+        Status::Running | Status::Draft | Status::Locked => tr!("Provisional"),
+        _ => bill_number(month.month, links.0),
+    };
+    row(
+        &links.bill(month.month),
+        &html! {
+            div { b { (month_name(month.month)) } span.soft { (detail) } }
+            span.trailing { b { (shown::money(month.total)) } (status_badge(month.status)) }
+        },
+    )
+}
+
+fn payment_row(payment: &Payment) -> Markup {
+    html! { li {
+        div { (one_line(&payment.label())) }
+        span.trailing {
+            b { (shown::amount(payment.amount)) }
+            @if payment.reversed { (badge(Tone::Warn, &tr!("Reversed"))) }
+        }
+    } }
+}
+
+fn notes<'a>(entries: impl Iterator<Item = &'a Entry>, links: Links) -> Markup {
+    let entries = entries.map(|entry| {
+        let label = html! {
+            div { (one_line(&entry.label())) span.soft { (entry.date) } }
+            b.number { (shown::money(entry.amount)) }
+        };
+        match &entry.kind {
+            EntryKind::Note(it) => row(&links.page(&format!("bills?note={}", it.number)), &label),
+            _ => html! { li { (label) } },
+        }
+    });
+    let mut entries = entries.peekable();
+    html! { @if entries.peek().is_some() { section id="notes" {
+        h2 { (tr!("Notes and adjustments")) }
+        (rows(entries))
+    } } }
+}

@@ -1,0 +1,197 @@
+//! The Home page: the account, the latest energy flow and the month so far.
+
+use maud::{Markup, html};
+use tr::tr;
+use wattle_client::api::MeasuredInterval;
+use wattle_reports::account::Customer;
+use wattle_reports::alerts::{Alert, Credit, Kind};
+use wattle_reports::daily::Measure;
+use wattle_reports::overview::{Dues, MonthCost, shortfall};
+use wattle_reports::usage::{Period, Span, Usage};
+use wattle_words::shown;
+
+use super::{Links, Stage, amount, card_head, charts, content, payment, pending};
+use crate::flow::{self, Flows};
+use crate::frame::Content;
+use crate::ui::{Icon, Tone, badge, empty, heading, icon};
+
+/// The content of the page.
+#[derive(Debug)]
+pub struct Home {
+    /// The tenant's account.
+    pub customer: Customer,
+    /// What the tenant has to pay.
+    pub dues: Dues,
+    /// The account position, and how long it will last.
+    pub credit: Credit,
+    /// Whether unbilled charges are still being calculated.
+    pub is_pending: bool,
+    /// How final the month's figures are.
+    pub stage: Stage,
+    /// The tenant's alerts.
+    pub alerts: Vec<Alert>,
+    /// The latest day with data.
+    pub day: Usage,
+    /// The month of that day.
+    pub month: Usage,
+    /// The month's cost so far.
+    pub cost: MonthCost,
+    /// Whether the month has a bill or draft.
+    pub has_bill: bool,
+    /// The meters' latest interval over all points, if it is not settled yet.
+    pub measured: Option<MeasuredInterval>,
+    /// Whether the tenant has a generation meter.
+    pub has_solar: bool,
+    /// Whether the tenant has a battery meter.
+    pub has_battery: bool,
+    /// Whether automatic trading is off at one of the tenant's points.
+    pub can_enroll: bool,
+}
+
+/// Renders the page.
+pub fn home(page: &Home) -> Content {
+    let (customer, links) = (&page.customer, Links(page.customer.id));
+    let legal_name = Some(&*customer.party.legal_name).filter(|name| *name != customer.name);
+    let alerts = page.alerts.iter().filter(|it| it.kind() != Kind::Arrears);
+    let body = html! {
+        (heading(&customer.name, legal_name.unwrap_or_default(), html! {}))
+        @if page.is_pending { (pending()) }
+        @if page.can_enroll { section.prompt id="enroll" {
+            (icon(Icon::Trade))
+            div {
+                h2 { (tr!("Save with automatic trading")) }
+                p { (tr!("Trade with your neighbors whenever their price beats the grid's.")) }
+            }
+            a.button href=(links.page("trade")) { (tr!("Set up")) }
+        } }
+        div.cards.home {
+            (account(page, links))
+            (latest(page))
+            (cost(page, links))
+        }
+        (crate::alerts::tenant(&alerts.cloned().collect::<Vec<_>>()))
+        @if page.day.total.intervals > 0 {
+            section.main-chart {
+                (card_head(&page.day.period.name(), &links.energy(page.day.period), &tr!("Energy")))
+                (charts::energy(&page.day, links))
+            }
+            h2 { (page.month.period.name()) }
+            (charts::stats(&page.month))
+            (page.stage.remark())
+        }
+    };
+    content(tr!("Home"), &body)
+}
+
+fn account(page: &Home, links: Links) -> Markup {
+    let (credit, is_tenant) = (&page.credit, !page.customer.is_landlord);
+    let is_low = page.alerts.iter().any(|it| it.kind() == Kind::LowBalance);
+    let days = credit
+        .days_left()
+        .filter(|_| is_tenant && !page.is_pending && shortfall(credit) == 0);
+    let days = days.map(|days| match days {
+        0 => tr!("Less than a day of credit left"),
+        1 => tr!("About 1 day of credit left"),
+        2..=365 => tr!("About {} days of credit left", days),
+        _ => tr!("More than a year of credit left"),
+    });
+    html! { section id="account" {
+        (card_head(&tr!("Account balance"), &links.page("bills"), &tr!("Bills")))
+        (amount(credit.position.0.into()))
+        p.soft { @match page.stage {
+            Stage::Initial if !page.has_bill => (tr!("Before this month's demand charge and fees")),
+            _ => (tr!("After all usage so far")),
+        } }
+        @if let Some(days) = days {
+            p id="days-left" { (badge(if is_low { Tone::Warn } else { Tone::Good }, &days)) }
+        }
+        @if is_tenant { (payment::request(&page.dues, shortfall(credit))) }
+        dl.facts {
+            @if credit.daily_cost.0 > 0 && !page.is_pending {
+                dt { (tr!("Average daily cost")) } dd { (shown::amount(credit.daily_cost)) }
+            }
+            @if credit.limit.0 > 0 {
+                dt { (tr!("Credit limit")) } dd { (shown::amount(credit.limit)) }
+            }
+        }
+        (payment::instructions(&page.customer, &page.dues, false))
+    } }
+}
+
+fn latest(page: &Home) -> Markup {
+    let watts = |energy: i64| Some(energy.saturating_mul(4));
+    let flows = |load, solar, battery, grid| Flows {
+        load_w: watts(load),
+        solar_w: watts(solar).filter(|_| page.has_solar || solar != 0),
+        battery_w: watts(battery).filter(|_| page.has_battery || battery != 0),
+        grid_w: watts(grid),
+        park_w: None,
+    };
+    let measured = page.measured.map(|it| {
+        let flows = flows(it.load.0, it.generation.0, -it.stored.0, it.net_import().0);
+        let period = Period::of(
+            Span::Interval,
+            it.interval,
+            page.day.period.utc_offset_minutes,
+        );
+        (period, flow::unsettled(&flows), false)
+    });
+    let settled = || {
+        let (period, it) = page.day.settled().next_back()?;
+        let flows = Flows {
+            park_w: watts(it.net_park()),
+            ..flows(it.day.used.0, it.generated, it.discharged, it.net_grid())
+        };
+        Some((period, flow::diagram(&flows), it.estimated > 0))
+    };
+    let latest = measured.or_else(settled);
+    html! { section id="flow" {
+        div.card-head {
+            h2 { (tr!("Energy flow")) }
+            @if let Some((.., true)) = latest { (badge(Tone::Warn, &tr!("Estimated"))) }
+        }
+        @if let Some((period, diagram, _)) = latest {
+            (diagram)
+            p.soft {
+                (tr!("Average power, {0} {1}", period.within(Span::Day).short_name(), period.name()))
+            }
+        } @else {
+            (empty(Icon::Meter, &tr!("Your energy appears here after the first meter readings.")))
+        }
+    } }
+}
+
+fn cost(page: &Home, links: Links) -> Markup {
+    let (cost, period) = (&page.cost, page.month.period);
+    let title = tr!("Cost in {}", period.name());
+    let address = if page.has_bill {
+        links.bill(period.month())
+    } else {
+        links.energy(period)
+    };
+    html! { section id="cost" {
+        (card_head(&title, &address, &tr!("Details")))
+        (amount(cost.total))
+        p.soft {
+            @if cost.total < 0 { (tr!("Your sales exceed your charges")) }
+            @else { (tr!("So far, including VAT")) }
+        }
+        dl.facts {
+            dt { (Measure::Charges.label()) } dd { (shown::money(cost.energy)) }
+            @if cost.demand != Some(0) {
+                dt { (tr!("Demand charge")) }
+                dd { (cost.demand.map_or_else(|| tr!("Not yet known"), shown::money)) }
+            }
+            @if cost.other != 0 {
+                dt { (tr!("Fees and adjustments")) } dd { (shown::money(cost.other)) }
+            }
+        }
+        dl.facts.savings {
+            dt { (Measure::Savings.label()) }
+            dd { (shown::money(Measure::Savings.value(&page.month.total.day))) }
+            @if let Some(battery) = page.month.battery {
+                dt { (tr!("Battery savings")) } dd { (shown::amount(battery.money)) }
+            }
+        }
+    } }
+}

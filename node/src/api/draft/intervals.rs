@@ -1,0 +1,106 @@
+//! What a draft changes in each interval, packed by participant and day.
+//!
+//! Readings that arrive after initial settlement reach the ledger's results only when the month
+//! closes. Until then, pages apply these facts on top of the ledger's.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use wattle_formats::codec;
+use wattle_formats::derived::{BillingFact, Fact};
+use wattle_formats::registration::ParticipantId;
+use wattle_market::interval::DeliveryInterval;
+use wattle_reports::usage::{Period, Span};
+use wattle_state::State;
+use wattle_state::billing::Draft;
+
+use crate::api::failure::Failure;
+
+/// Intervals are kept for this many participants, recent visitors first. Others see initial
+/// settlements until the next draft.
+pub(super) const PARTICIPANTS_MAX: usize = 250;
+/// The limit for decoding one participant's day.
+const DAY_BYTES_MAX: usize = 1 << 30;
+
+/// The facts of a participant, or under `None` those of the park.
+type Owner = Option<ParticipantId>;
+
+pub(in crate::api) struct Intervals {
+    participants: BTreeSet<ParticipantId>,
+    days: BTreeMap<(Owner, DeliveryInterval), Box<[u8]>>,
+}
+
+impl Intervals {
+    /// Drafts the unclosed months.
+    pub(super) fn draft(state: &State, visitors: &[ParticipantId]) -> (Draft, Intervals) {
+        let others = state.registry.participants().iter().map(|(id, _)| id);
+        let ids = visitors
+            .iter()
+            .chain(others.filter(|id| !visitors.contains(id)));
+        let mut all = Intervals {
+            participants: ids.copied().take(PARTICIPANTS_MAX).collect(),
+            days: BTreeMap::new(),
+        };
+        let day_of = |at| Period::of(Span::Day, at, state.registry.utc_offset_minutes());
+        let (mut day, mut open) = (
+            day_of(state.clock().next_settlement),
+            BTreeMap::<_, Vec<_>>::new(),
+        );
+        let draft = state.clone().into_draft_with(&mut |at, facts| {
+            if !day.contains(at) {
+                all.pack(day.first, std::mem::take(&mut open));
+                day = day_of(at);
+            }
+            for (owner, fact) in facts {
+                if owner.is_none_or(|id| all.participants.contains(&id))
+                    && let Some(fact) = needed(fact)
+                {
+                    open.entry(*owner).or_default().push(fact);
+                }
+            }
+        });
+        all.pack(day.first, open);
+        (draft, all)
+    }
+
+    fn pack(&mut self, day: DeliveryInterval, facts: BTreeMap<Owner, Vec<Fact>>) {
+        for (owner, facts) in facts {
+            let packed = zstd::bulk::compress(&codec::encode(&facts), 1);
+            self.days.insert(
+                (owner, day),
+                packed.expect("compression in memory cannot fail").into(),
+            );
+        }
+    }
+
+    pub(super) fn covers(&self, id: ParticipantId) -> bool {
+        self.participants.contains(&id)
+    }
+
+    /// The participant's and the park's packed facts for the day that starts with an interval.
+    pub(in crate::api) fn packed(&self, id: ParticipantId, day: DeliveryInterval) -> Vec<&[u8]> {
+        let owners = [Some(id), None].into_iter();
+        owners
+            .filter_map(|owner| Some(&**self.days.get(&(owner, day))?))
+            .collect()
+    }
+
+    pub(in crate::api) fn unpack(packed: &[u8]) -> Result<Vec<Fact>, Failure> {
+        let bytes = zstd::decode_all(packed)
+            .map_err(|error| Failure::internal("unpack a draft", &error))?;
+        codec::decode_within::<_, DAY_BYTES_MAX>(&bytes)
+            .map_err(|error| Failure::internal("decode a draft", &error))
+    }
+}
+
+fn needed(fact: &Fact) -> Option<Fact> {
+    let mut fact = match fact {
+        Fact::PointAdjusted { .. }
+        | Fact::IntervalAdjusted { .. }
+        | Fact::Billing(BillingFact::Supplied { .. }) => fact.clone(),
+        _ => return None,
+    };
+    if let Fact::PointAdjusted { before, .. } = &mut fact {
+        *before = None;
+    }
+    Some(fact)
+}

@@ -1,0 +1,177 @@
+//! The data that a tenant's Home, Energy and Bills pages share.
+
+use wattle_client::api::{Draft, Invoice, RegisteredPoint, Registry};
+use wattle_formats::registration::ParticipantId;
+use wattle_market::interval::DeliveryInterval;
+use wattle_pages::tenant::Stage;
+use wattle_reports::account::Customer;
+use wattle_reports::invoice::{Bill, Provisional};
+use wattle_reports::payment::Date;
+use wattle_reports::usage::{Period, Span, Usage};
+
+use super::usage::{Range, Source};
+use crate::api::Api;
+use crate::api::draft::{OwnDraft, own_draft};
+use crate::api::failure::Failure;
+use crate::api::months::invoices_of;
+use crate::api::registry::registry_of;
+
+pub(super) struct Account {
+    pub(super) source: Source,
+    pub(super) registry: Registry,
+    pub(super) customer: Customer,
+    pub(super) draft: Option<Draft>,
+    /// Whether the draft is still being calculated.
+    pub(super) is_pending: bool,
+    pub(super) today: Date,
+    /// The last settled interval.
+    pub(super) settled: DeliveryInterval,
+    /// The first interval that awaits final settlement.
+    open: Option<DeliveryInterval>,
+}
+
+impl Account {
+    /// Loads the account. A page about a closed `period` needs no draft.
+    pub(super) async fn load(
+        api: &Api,
+        id: ParticipantId,
+        period: Option<Period>,
+    ) -> Result<Account, Failure> {
+        let (node, offset) = (api.clone(), api.genesis.body().utc_offset_minutes);
+        let asked = api.ask(move |view| {
+            let state = view.ledger().state();
+            let open = state.runs.course().map(|course| course.month);
+            (
+                registry_of(&node, view),
+                state.clock().time,
+                state.clock().next_settlement,
+                open,
+            )
+        });
+        let (registry, time, unsettled, open) = asked.await?;
+        let own = match period.is_none_or(|period| open <= Some(period.last)) {
+            true => own_draft(api, id).await?,
+            false => OwnDraft::default(),
+        };
+        let today = Date::of(time, offset);
+        Ok(Account {
+            source: Source {
+                api: api.clone(),
+                participant: id,
+                draft: own.intervals,
+            },
+            customer: Customer::new(invoices_of(api, id).await?, &registry, (today, offset)),
+            registry,
+            draft: own.draft,
+            is_pending: own.is_pending,
+            today,
+            settled: unsettled.minus(1),
+            open,
+        })
+    }
+
+    /// The tenant's past, present and future points.
+    pub(super) fn points(&self) -> impl Iterator<Item = &RegisteredPoint> {
+        self.registry
+            .points
+            .iter()
+            .filter(|it| it.point.participant == self.customer.id)
+    }
+
+    /// The settled part of the tenancy. It ends before it starts if there is none.
+    pub(super) fn tenancy(&self) -> Range {
+        let first = self.points().map(|it| it.point.from).min();
+        let ends = self
+            .points()
+            .map(|it| it.until.map_or(self.settled, |until| until.minus(1)));
+        (
+            first.unwrap_or(self.settled.next()),
+            ends.max().unwrap_or(self.settled).min(self.settled),
+        )
+    }
+
+    /// The latest period that can have data.
+    pub(super) fn latest(&self, span: Span) -> Period {
+        self.source.period(span, self.tenancy().1)
+    }
+
+    pub(super) fn stage(&self, period: Period) -> Stage {
+        match (self.open, &self.source.draft) {
+            (Some(open), Some(_)) if open <= period.last => Stage::Draft,
+            (Some(open), None) if open <= period.last => Stage::Initial,
+            _ => Stage::Final,
+        }
+    }
+
+    /// All invoices, followed by the drafts.
+    pub(super) fn invoices(&self) -> Vec<Invoice> {
+        let drafts = self
+            .draft
+            .iter()
+            .flat_map(|it| &it.months)
+            .flat_map(|it| &it.bills);
+        let drafts = drafts.filter_map(|it| it.invoice.as_ref());
+        self.customer
+            .invoices
+            .invoices
+            .iter()
+            .chain(drafts)
+            .cloned()
+            .collect()
+    }
+
+    /// A period compared with the one before it. `None` if its totals are not ready.
+    pub(super) async fn usage(&self, period: Period) -> Result<Option<Usage>, Failure> {
+        let range = (
+            period.previous().first.max(self.tenancy().0),
+            period.last.min(self.settled),
+        );
+        Ok(self
+            .source
+            .totals(period.span, range)
+            .await?
+            .map(|mut totals| {
+                // A backdated move-out leaves empty settlements behind.
+                let (_, end) = self.tenancy();
+                totals.retain(|it| it.day.first <= end || !it.charges.is_empty());
+                Usage::new(period, &totals)
+                    .with_bands(&self.registry, self.customer.id)
+                    .with_billed_demand(&self.invoices())
+            }))
+    }
+
+    /// A month's bill, or else its draft.
+    pub(super) async fn bill(&self, month: Period) -> Result<Option<Bill>, Failure> {
+        let (customer, registry) = (&self.customer, &self.registry);
+        let closed = customer
+            .invoices
+            .invoices
+            .iter()
+            .find(|it| it.month == month.month());
+        let drafted = || {
+            let park = (registry, month.utc_offset_minutes);
+            let (invoice, draft) =
+                Provisional::of(self.draft.as_ref()?, customer, month.month(), park)?;
+            Some((invoice, Some(draft)))
+        };
+        let Some(invoice) = closed.map(|it| (it.clone(), None)).or_else(drafted) else {
+            return Ok(None);
+        };
+        // Before the billing rules, an invoice has no quantities.
+        let mut lines = invoice.0.billing.is_none().then(Vec::new);
+        if let Some(lines) = &mut lines {
+            for day in month.parts() {
+                let settled = self.source.settled((day.first, day.last)).await?;
+                lines.extend(settled.into_iter().map(|it| it.line));
+            }
+        }
+        let bill = Bill::new(
+            (self.source.api.genesis.body(), registry),
+            customer,
+            invoice,
+            lines,
+        );
+        bill.map(Some)
+            .ok_or_else(|| Failure::not_found("the bill's line items do not sum to its total"))
+    }
+}

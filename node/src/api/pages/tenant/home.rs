@@ -1,0 +1,116 @@
+//! A tenant's Home page.
+
+use axum::extract::{Path, Query, State};
+use axum::response::{IntoResponse, Redirect, Response};
+use wattle_client::api::MeasuredInterval;
+use wattle_formats::registration::{MeterKind, Point};
+use wattle_pages::frame::Part;
+use wattle_pages::tenant::Links;
+use wattle_pages::tenant::home::{Home, home};
+use wattle_reports::overview::{Dues, MonthCost};
+use wattle_reports::usage::Span;
+use wattle_state::State as LedgerState;
+
+use super::account::Account;
+use super::{Options, participant, period, preparing};
+use crate::api::Api;
+use crate::api::access::Reader;
+use crate::api::alerts::{credit_of, of_tenant};
+use crate::api::failure::Failure;
+use crate::api::pages::{Asked, framed};
+use crate::api::profile::recorded;
+
+/// With more points, the flow shows the last settled interval, which spares the event loop.
+const LIVE_POINTS_MAX: usize = 20;
+
+/// `GET /participants/{participant}`. With `?month=`, it redirects to that month's energy.
+pub(in crate::api::pages) async fn page(
+    State(api): State<Api>,
+    reader: Reader,
+    asked: Asked,
+    Path(id): Path<String>,
+    Query(options): Query<Options>,
+) -> Result<Response, Failure> {
+    let (id, _) = participant(&api, reader, &id).await?;
+    if let Some(month) = options.month.filter(|text| !text.is_empty()) {
+        let month = period(&api, &month)?;
+        let target = match options.bill {
+            Some(_) => format!("{}?format=print", Links(id).bill(month.month())),
+            None => Links(id).energy(month),
+        };
+        return Ok(Redirect::to(&target).into_response());
+    }
+    let (account, credit, alerts) = tokio::try_join!(
+        Account::load(&api, id, None),
+        credit_of(&api, id),
+        of_tenant(&api, id)
+    )?;
+    let day = account.usage(account.latest(Span::Day)).await?;
+    let Some((day, month)) = day.zip(account.usage(account.latest(Span::Month)).await?) else {
+        return Ok(preparing(&api, &asked));
+    };
+    let bill = account.bill(month.period).await?;
+    let active = account
+        .points()
+        .filter(|it| it.until.is_none_or(|end| end > account.settled.next()));
+    let active: Vec<_> = active.collect();
+    let points: Vec<Point> = active.iter().map(|it| it.point.clone()).collect();
+    let meters = api.ask(move |view| {
+        let state = view.ledger().state();
+        (meter_kinds(state, &points), measured(state, &points))
+    });
+    let (kinds, measured) = meters.await?;
+    let page = Home {
+        dues: Dues::of(&account.customer, account.today),
+        credit,
+        is_pending: account.is_pending,
+        stage: account.stage(month.period),
+        alerts,
+        cost: bill.as_ref().map_or_else(
+            || MonthCost::accrued(&month, &account.registry),
+            MonthCost::billed,
+        ),
+        has_bill: bill.is_some(),
+        day,
+        month,
+        measured,
+        has_solar: kinds.contains(&MeterKind::Generation),
+        has_battery: kinds.contains(&MeterKind::Discharge),
+        can_enroll: active
+            .iter()
+            .any(|it| !it.enrolled && it.scheduled.is_none()),
+        customer: account.customer,
+    };
+    Ok(framed(&api, &asked, Part::Mine, || home(&page)))
+}
+
+fn meter_kinds(state: &LedgerState, points: &[Point]) -> Vec<MeterKind> {
+    let meters = state.registry.meters().iter().filter(|(_, meter)| {
+        let point = state
+            .registry
+            .tenancy()
+            .point_of(meter, state.clock().next_gate);
+        points.iter().any(|own| own.id == point)
+    });
+    meters.map(|(_, meter)| meter.kind).collect()
+}
+
+/// The latest unsettled interval that the meters of all points have reported.
+fn measured(state: &LedgerState, points: &[Point]) -> Option<MeasuredInterval> {
+    let last = state.clock().next_gate;
+    let range = (state.clock().next_settlement.max(last.minus(8)), last);
+    let reported = points
+        .iter()
+        .take(LIVE_POINTS_MAX)
+        .flat_map(|it| recorded(state, it, range));
+    let mut reported: Vec<_> = reported.map(|(energy, _)| energy).collect();
+    reported.sort_by_key(|it| it.interval);
+    let mut intervals = reported.chunk_by(|left, right| left.interval == right.interval);
+    let latest = intervals.rfind(|interval| interval.len() == points.len())?;
+    latest.iter().copied().reduce(|mut sum, point| {
+        sum.load.0 += point.load.0;
+        sum.generation.0 += point.generation.0;
+        sum.stored.0 += point.stored.0;
+        sum
+    })
+}
