@@ -2,6 +2,7 @@
 
 mod agent;
 pub(crate) mod billing;
+pub(crate) mod browser_keys;
 mod bundle;
 mod capacity;
 mod certificate;
@@ -10,6 +11,7 @@ mod efficiency;
 mod evidence;
 mod exports;
 pub(crate) mod help;
+pub(crate) mod identifiers;
 #[cfg(test)]
 mod manual;
 pub(crate) mod metering;
@@ -231,6 +233,9 @@ pub(crate) enum Command {
     /// Authorize another key to trade on your behalf, within limits
     #[command(subcommand)]
     Delegate(DelegateCommand),
+    /// List and revoke the keys of phones and office browsers
+    #[command(subcommand)]
+    BrowserKey(browser_keys::BrowserKeyCommand),
     /// Backtest, plan and run battery dispatch
     #[command(subcommand)]
     Agent(AgentCommand),

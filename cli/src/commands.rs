@@ -5,17 +5,20 @@ mod backup;
 mod balance;
 mod billing;
 mod book;
+mod browser_keys;
 mod bundle;
 mod carbon;
 mod certificate;
 mod checkpoint;
 mod days;
 mod delegate;
+mod deposits;
 mod doctor;
 mod documents;
 mod efficiency;
 mod evidence;
 mod green;
+mod identifiers;
 mod invoice;
 mod key;
 mod log_compare;
@@ -98,6 +101,7 @@ pub(crate) fn run(
         Command::Key(command) => key::run(command, settings, output),
         Command::Order(command) => order::run(command, settings, output),
         Command::Bundle(command) => bundle::run(command, settings, output),
+        Command::BrowserKey(command) => browser_keys::run(command, settings, output),
         Command::Delegate(command) => delegate::run(command, settings, output),
         Command::Agent(command) => agent::run(command, settings, output),
         Command::Efficiency(command) => efficiency::run(command, settings, output),

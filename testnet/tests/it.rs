@@ -12,6 +12,7 @@ mod agent;
 mod agent_year;
 mod bad_input;
 mod bench;
+mod browser_keys;
 mod certificates;
 mod data_sets;
 mod demo;

@@ -303,6 +303,9 @@ pub(crate) enum RegistrarCertificateCommand {
         /// External registry number, 1 to 64 bytes
         #[arg(long)]
         number: String,
+        /// Last serial number, if the units are numbered consecutively from --number
+        #[arg(long, value_name = "NUMBER")]
+        last_number: Option<String>,
         /// Self-consumption units, which are non-tradable in the external registry
         #[arg(long)]
         self_use: bool,

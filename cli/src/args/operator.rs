@@ -156,6 +156,9 @@ pub(crate) enum RegistrarCommand {
     Point(PointArgs),
     /// Register a meter at a metering point, with its signing key
     Meter(MeterArgs),
+    /// Bind meters and plants to externally issued identifiers
+    #[command(subcommand)]
+    Identifier(super::identifiers::IdentifierCommand),
     /// Add, revoke and unfreeze keys
     #[command(subcommand)]
     Key(KeyRegistryCommand),

@@ -12,6 +12,9 @@ use crate::amount;
 pub(crate) enum TreasurerCommand {
     /// Record a participant's deposit
     Deposit(TransferArgs),
+    /// Confirm or reverse deposits that were entered in a browser
+    #[command(subcommand)]
+    Deposits(super::browser_keys::DepositsCommand),
     /// Record a payout to a participant
     Withdraw {
         #[command(flatten)]

@@ -43,9 +43,18 @@ pub(super) fn run(
 
 /// Keys that trade for the participant, ended ones included.
 fn list(park: &Park<'_>, output: &mut Output<'_>) -> Result<(), Failure> {
-    let own = park.holder(&park.key(TENANT_KEY)?.public())?;
+    let tenant = park.key(TENANT_KEY)?;
+    let own = park.holder(&tenant.public())?;
     let mut keys = park.client.keys()?;
     keys.keys.retain(|key| key.role == Role::Delegate(own));
+    // Browser keys share the role, and `wattle browser-key list` shows their terms.
+    let client = park.private_client(tenant)?;
+    let browsers = client
+        .browser_keys()
+        .map(|found| found.keys)
+        .unwrap_or_default();
+    keys.keys
+        .retain(|key| browsers.iter().all(|browser| browser.key != key.key));
     let mut table = Table::new(&[&tr!("key"), &tr!("state")]);
     for key in &keys.keys {
         let until = key.until.map(|until| park.interval_text(until));
@@ -53,6 +62,7 @@ fn list(park: &Park<'_>, output: &mut Output<'_>) -> Result<(), Failure> {
             (Some(entry), _) => tr!("revoked in entry {}", entry),
             (None, Some(until)) if key.expired => tr!("expired at {}", until),
             (None, Some(until)) => tr!("authorized until {}", until),
+            (None, None) if key.expired => tr!("expired"),
             (None, None) => tr!("not revoked; this node does not report expiry"),
         };
         table.row(vec![key.key.to_string(), state]);

@@ -46,6 +46,9 @@ pub(super) fn run(
         RegistrarCommand::Import(args) => {
             return registrar_import::run(args, settings, &park, &registry, output);
         }
+        RegistrarCommand::Identifier(command) => {
+            return super::identifiers::run(command, &park, &registry, output);
+        }
         RegistrarCommand::Spot(command) => {
             return registrar_spot::run(command, &park, &registry, output);
         }

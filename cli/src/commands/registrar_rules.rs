@@ -275,6 +275,7 @@ fn certificate(
             month,
             units,
             number,
+            last_number,
             self_use,
         } => {
             let (first, _) = month.intervals(park.offset())?;
@@ -283,7 +284,11 @@ fn certificate(
                 month: LocalMonth::of(first, park.offset()),
                 units: *units,
                 tradable: !self_use,
-                number: number.clone(),
+                number: super::identifiers::certificate_number(
+                    number,
+                    last_number.as_deref(),
+                    *units,
+                )?,
             })
         }
     })

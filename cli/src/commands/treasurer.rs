@@ -36,6 +36,9 @@ pub(super) fn run(
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
     let registry = park.client.registry()?;
+    if let TreasurerCommand::Deposits(command) = command {
+        return super::deposits::run(command, settings, (&park, &registry), output);
+    }
     let action = action(command, &registry)?;
     if let TreasurerCommand::Month(command) = command {
         super::billing::utility_bill::prepare(command, &action, (&park, &registry))?;
@@ -103,6 +106,7 @@ fn action(command: &TreasurerCommand, registry: &Registry) -> Result<Action, Fai
             amount: args.amount,
             reference: payment::reference(&args.reference, args.date),
         },
+        TreasurerCommand::Deposits(_) => unreachable!("these commands build their own actions"),
         TreasurerCommand::Credit { participant, limit } => Action::SetCreditLimit {
             participant: whose(participant)?,
             limit: *limit,

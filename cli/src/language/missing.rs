@@ -100,6 +100,7 @@ fn reasons() -> Vec<String> {
         "walk",
         "replay",
         "authors",
+        "authors/browsers",
         "witnessed",
     ];
     let mut reasons = Vec::new();

@@ -28,6 +28,8 @@ pub struct Closing<'a> {
     flags: Vec<&'a Flag>,
     position: Position,
     refundable: Money,
+    /// Unconfirmed deposits, which are not refundable.
+    withheld: Money,
     log: Extent,
     #[serde(skip)]
     offset: i16,
@@ -58,9 +60,21 @@ impl<'a> Closing<'a> {
             flags: draft.months.iter().flat_map(|month| &month.flags).collect(),
             position,
             refundable: position.refundable(),
+            withheld: Money::ZERO,
             log: draft.log,
             offset,
         })
+    }
+
+    /// Excludes unconfirmed deposits from the refund.
+    #[must_use]
+    pub fn withholding(self, withheld: Money) -> Self {
+        let confirmed = Money(self.position.balance.0.saturating_sub(withheld.0));
+        Closing {
+            withheld,
+            refundable: self.position.with_balance(confirmed).refundable(),
+            ..self
+        }
     }
 
     /// Lays out the draft bills, followed by the refund.
@@ -77,6 +91,12 @@ impl<'a> Closing<'a> {
         });
         let mut figures = vec![(tr!("Posted balance"), shown::amount(self.position.balance))];
         figures.extend(position_figures(&self.position));
+        if self.withheld > Money::ZERO {
+            figures.push((
+                tr!("Held until deposits are confirmed"),
+                shown::amount(self.withheld),
+            ));
+        }
         figures.push(match self.position.position.0 {
             owed @ ..0 => (tr!("Amount to pay"), shown::money(-i128::from(owed))),
             _ => (tr!("Refundable now"), shown::amount(self.refundable)),

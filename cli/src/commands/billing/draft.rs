@@ -149,8 +149,9 @@ pub(super) fn closing(
     output.check_format(format != PageFormat::Text)?;
     let (client, participant) = park.private_with(park.reader_key()?, who)?;
     let draft = client.draft(Some(participant))?.ok_or_else(no_draft)?;
-    let closing =
-        Closing::new(&draft, participant, registry, park.offset()).ok_or_else(no_draft)?;
+    let closing = Closing::new(&draft, participant, registry, park.offset())
+        .ok_or_else(no_draft)?
+        .withholding(crate::commands::deposits::withheld(&client, participant)?);
     let customer = Customer::new(
         client.invoices(participant)?,
         registry,

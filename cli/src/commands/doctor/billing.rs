@@ -1,13 +1,16 @@
-//! Missing billing rules, months awaiting approval, and arrears. All are warnings.
+//! Missing billing rules, months awaiting approval, arrears and browser keys. All are warnings.
 
 use tr::tr;
 use wattle_checks::billing::{inactive, tasks};
 use wattle_checks::node::Problem;
 use wattle_client::api::Registry;
-use wattle_client::keyfile;
+use wattle_client::{Client, keyfile};
+use wattle_formats::browser::days_after;
+use wattle_market::interval::Timestamp;
 use wattle_reports::receivables::Receivables;
 
 use super::{Check, Seen};
+use crate::commands::deposits;
 use crate::commands::documents::{customers, today};
 use crate::failure::Failure;
 use crate::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
@@ -39,26 +42,32 @@ fn office_work(registry: &Registry, settings: &Settings) -> Result<Option<Vec<Pr
         settings.key_path(TREASURER_KEY)?,
         settings.key_path(REGISTRAR_KEY)?,
     ];
-    let (Some(path), Some(first)) = (
-        paths.iter().find(|path| path.is_file()),
-        registry.month_close_from,
-    ) else {
+    let Some(path) = paths.iter().find(|path| path.is_file()) else {
         return Ok(Some(Vec::new()));
     };
     let park = Park::open(settings)?;
-    if park.status.park_time_ms < first.last_of_month(park.offset()).end() {
-        return Ok(Some(Vec::new()));
-    }
+    let has_ended_month = registry
+        .month_close_from
+        .is_some_and(|first| park.status.park_time_ms >= first.last_of_month(park.offset()).end());
     if settings.passphrase_file.is_none() && keyfile::is_encrypted(path)? {
-        return Ok(None);
+        return Ok((!has_ended_month).then(Vec::new));
     }
-    let key = park.reader_key()?;
+    let key = match park.reader_key() {
+        Err(_) if !has_ended_month => return Ok(Some(Vec::new())),
+        key => key?,
+    };
     if park.holder(&key.public()).is_ok() {
         return Ok(Some(Vec::new()));
     }
     let client = park.private_client(key)?;
-    let Some(status) = client.billing(None)? else {
-        return Ok(Some(Vec::new()));
+    let browsers = browser_work(&client, park.status.park_time_ms);
+    let status = if has_ended_month {
+        client.billing(None)?
+    } else {
+        None
+    };
+    let Some(status) = status else {
+        return Ok(Some(browsers));
     };
     let all = Receivables::of(
         &customers(&client, registry, (today(&park), park.offset()))?,
@@ -82,6 +91,36 @@ fn office_work(registry: &Registry, settings: &Settings) -> Result<Option<Vec<Pr
         tasks(&status, park.offset())
             .into_iter()
             .chain(arrears)
+            .chain(browsers)
             .collect(),
     ))
+}
+
+/// Unconfirmed deposits, and office browsers that are about to expire.
+fn browser_work(client: &Client, now: Timestamp) -> Vec<Problem> {
+    let mut problems = Vec::new();
+    let unconfirmed = deposits::unconfirmed(client).unwrap_or_default();
+    if !unconfirmed.is_empty() {
+        let total = shown::amount(deposits::total(&unconfirmed));
+        problems.push(Problem::new(
+            tr!(
+                "deposits of {} were entered in a browser and await confirmation",
+                total
+            ),
+            "wattle treasurer deposits confirm --all",
+        ));
+    }
+    for key in client
+        .browser_keys()
+        .into_iter()
+        .flat_map(|found| found.keys)
+    {
+        if key.participant.is_none() && key.expires() < days_after(now, 14) {
+            problems.push(Problem::new(
+                tr!("the office browser {} expires within 14 days", key.label),
+                "wattle invite --office",
+            ));
+        }
+    }
+    problems
 }

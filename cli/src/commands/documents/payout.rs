@@ -9,6 +9,7 @@ use wattle_reports::receivables::Receivables;
 use wattle_words::shown;
 
 use super::{Books, today};
+use crate::commands::deposits;
 use crate::failure::Failure;
 use crate::park::Park;
 
@@ -18,12 +19,14 @@ pub(crate) fn check_unbilled(
     key: &SigningKey,
     (payee, amount): (ParticipantId, Money),
 ) -> Result<(), Failure> {
-    let position = match park.private_client(key.clone())?.position(payee) {
+    let client = park.private_client(key.clone())?;
+    let position = match client.position(payee) {
         // The ledger rejects both a wrong key and an amount above the balance.
         Err(ClientError::Problem(problem)) if problem.status == 403 => return Ok(()),
         other => other?,
     };
-    match position {
+    let withheld = deposits::withheld(&client, payee)?;
+    match position.map(|it| it.with_balance(Money(it.balance.0.saturating_sub(withheld.0)))) {
         Some(it) if it.position < amount && amount <= it.balance => Err(Failure::usage(
             tr!(
                 "only {0} is refundable, because charges of {1} are not yet posted",

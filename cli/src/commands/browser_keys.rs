@@ -1,0 +1,166 @@
+//! `wattle browser-key …`: lists and revokes the keys of phones and office browsers.
+
+use tr::tr;
+use wattle_client::ClientError;
+use wattle_client::api::{BrowserKeys, Registry};
+use wattle_formats::browser::{Authority, BrowserKey};
+use wattle_formats::event::Action;
+use wattle_formats::keys::PublicKey;
+use wattle_formats::registration::Role;
+use wattle_words::{moment, shown};
+
+use crate::args::browser_keys::{BrowserKeyCommand, RevokeArgs};
+use crate::failure::{Exit, Failure};
+use crate::output::{Output, Table, printable};
+use crate::park::{Park, REGISTRAR_KEY, TENANT_KEY, TREASURER_KEY};
+use crate::participant::{self, Whose};
+use crate::settings::Settings;
+use crate::stage::extent_text;
+
+const SHORT_DIGITS: usize = 8;
+
+pub(super) fn run(
+    command: &BrowserKeyCommand,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let park = Park::open(settings)?;
+    let registry = park.client.registry()?;
+    let (signer, name) = match command {
+        BrowserKeyCommand::List { participant } => (park.reader_key()?, participant),
+        BrowserKeyCommand::Revoke(args) => (
+            park.first_key(&[REGISTRAR_KEY, TREASURER_KEY, TENANT_KEY])?,
+            &args.participant,
+        ),
+    };
+    let mut found = served(park.private_client(signer.clone())?.browser_keys())?;
+    if let Some(name) = name {
+        let tenant = participant::find(&registry, name)?;
+        found.keys.retain(|key| key.participant == Some(tenant));
+    }
+    let BrowserKeyCommand::Revoke(args) = command else {
+        return list(&found, &park, &registry, output);
+    };
+    let (mut outcomes, mut lines) = (Vec::new(), Vec::new());
+    for key in select(args, &found.keys)? {
+        let recorded = park.submit(&signer, Action::RevokeDelegate { key: key.key })?;
+        recorded.check()?;
+        lines.push(printable(&tr!(
+            "{0}: revoked {1} ({2}) of {3}",
+            recorded.staged_text(),
+            short(&key.key),
+            key.label,
+            holder(key, &registry)
+        )));
+        outcomes.push(recorded.outcome);
+    }
+    output.print(&outcomes, |writer| writeln!(writer, "{}", lines.join("\n")))
+}
+
+/// Explains a route that the node does not have yet.
+pub(super) fn served<T>(response: Result<T, ClientError>) -> Result<T, Failure> {
+    match response {
+        Err(ClientError::Problem(problem)) if problem.status == 404 => Err(Failure::new(
+            Exit::Failure,
+            tr!("the node is too old for this command"),
+            tr!("ask the operator to upgrade wattled"),
+        )),
+        other => Ok(other?),
+    }
+}
+
+/// The digits by which lists show a key.
+pub(super) fn short(key: &PublicKey) -> String {
+    key.to_string()[..SHORT_DIGITS].to_owned()
+}
+
+/// An office browser comes first, so that it cannot replace the keys that follow.
+fn select<'a>(args: &RevokeArgs, keys: &'a [BrowserKey]) -> Result<Vec<&'a BrowserKey>, Failure> {
+    let is_named = |key: PublicKey| {
+        args.public.as_ref().is_none_or(|digits| {
+            digits.len() >= SHORT_DIGITS && key.to_string().starts_with(&digits.to_lowercase())
+        })
+    };
+    let mut found: Vec<_> = keys.iter().filter(|it| is_named(it.key)).collect();
+    if args.public.is_some() && found.len() > 1 {
+        return Err(Failure::usage(
+            tr!("several browser keys start with these digits"),
+            "wattle browser-key list --json",
+        ));
+    }
+    if args.with_invited {
+        found.extend(keys.iter().filter(|key| {
+            key.authorities
+                .iter()
+                .any(|it| it.via.is_some_and(is_named))
+        }));
+    }
+    if found.is_empty() {
+        return Err(Failure::usage(
+            tr!("no active browser key matches"),
+            "wattle browser-key list",
+        ));
+    }
+    Ok(found)
+}
+
+fn holder(key: &BrowserKey, registry: &Registry) -> String {
+    key.participant.map_or_else(
+        || tr!("the office"),
+        |id| Whose::of(registry, id).to_string(),
+    )
+}
+
+fn list(
+    found: &BrowserKeys,
+    park: &Park<'_>,
+    registry: &Registry,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let mut table = Table::of([
+        tr!("Key"),
+        tr!("Holder"),
+        tr!("Device"),
+        tr!("Valid until"),
+        tr!("Granted by"),
+        tr!(">CNY at once"),
+        tr!(">CNY per day"),
+        tr!("Price range"),
+        tr!("Permissions"),
+    ]);
+    for key in &found.keys {
+        for Authority {
+            role,
+            by,
+            via,
+            terms,
+            ..
+        } in &key.authorities
+        {
+            let limits = &terms.limits;
+            let unless =
+                |unused: Role, text: String| if *role == unused { String::new() } else { text };
+            table.row([
+                short(&key.key),
+                holder(key, registry),
+                key.label.clone(),
+                moment::time_text(terms.expires, park.offset())
+                    .chars()
+                    .take(10)
+                    .collect(),
+                short(&via.unwrap_or(*by)),
+                unless(Role::Registrar, shown::yuan(limits.event_amount.0.into())),
+                unless(Role::Registrar, shown::yuan(limits.day_amount.0.into())),
+                unless(
+                    Role::Treasurer,
+                    format!("{} – {}", limits.min_price, limits.max_price),
+                ),
+                Vec::from_iter(limits.permissions.iter().map(|it| it.name())).join(","),
+            ]);
+        }
+    }
+    output.print(found, |writer| {
+        table.write(writer, &tr!("There are no active browser keys."))?;
+        writeln!(writer, "{}", extent_text(&found.log))
+    })
+}
