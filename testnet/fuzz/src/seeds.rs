@@ -3,6 +3,7 @@
 
 mod actions;
 mod billing;
+mod browsers;
 mod life;
 
 use crate::park::{AUTHORS, founding, genesis, key, step};
@@ -301,12 +302,12 @@ fn steps() -> Vec<Vec<u8>> {
         let hour = [127 + 60];
         seeds.push(chunk.join(&hour[..]));
     }
-    let billing = billing::life()
-        .into_iter()
-        .flat_map(|(minutes, seed, action)| {
+    for life in [billing::life()].into_iter().chain(browsers::lives()) {
+        let steps = life.into_iter().flat_map(|(minutes, seed, action)| {
             [vec![127 + 60; minutes as usize / 60], step(seed, &action)].concat()
         });
-    seeds.push(billing.collect());
+        seeds.push(steps.collect());
+    }
     assert!(AUTHORS.len() < 128, "an author's place is no time");
     seeds
 }
@@ -337,6 +338,7 @@ pub fn lived() -> Vec<Vec<crate::rows::Row>> {
     lives.push(at_once(&actions));
     lives.push(life::life());
     lives.push(billing::life());
+    lives.extend(browsers::lives());
     let ledgers = lives.iter().flat_map(|life| crate::park::lived(life));
     ledgers
         .map(|ledger| crate::rows::rows_of(&ledger))

@@ -1,6 +1,7 @@
 """What the authors' bytes show by themselves, without replay: signatures, sequences, and whether each key was in force."""
 
 from . import formats as f
+from .browsers import covers
 from .codec import Malformed, UnknownRule, decode, decode_start
 from .ed25519 import signature_holds
 from .recovery import new_key
@@ -34,6 +35,8 @@ class Keys:
         self.recovery = None
         self.by_meter = {}
         self.answers = {}
+        self.grants = {}  # browser key -> {granted by the treasurer: [responsible key, terms]}
+        self.time = 0
         self.unknown = None
         self.nodes = {node.id: node.batch for node in genesis.nodes}
         self.voters = set(self.nodes)
@@ -45,8 +48,12 @@ class Keys:
             self.in_force[key] = row.revoked is None
             self.last[key] = row.sequence
             self.offices[key] = row.role[0]
+            if ledger.has_expired(key, row.role):
+                self.grants[key] = {}
             if row.role[0] == f.METER_ROLE and row.revoked is None:
                 self.by_meter.setdefault(row.role[1], []).append(key)
+        for row in ledger.browsers():
+            self.grants[row.key] = {it.role[0] == f.TREASURER: [it.by, it.terms] for it in row.grants}
         for (key,), row in rows[f.T_DELEGATIONS].items():
             self.answers.setdefault(row.by, []).append(key)
         self.nodes.update({number: row.node.batch for (number,), row in rows[f.T_NODES].items()})
@@ -90,6 +97,12 @@ class Keys:
                 if author in keys:
                     keys.append(new)
             self.answers[new] = self.answers.pop(author, [])
+            for grant in [it for grants in self.grants.values() for it in grants.values() if it[0] == author]:
+                grant[0] = new
+        elif number == f.GRANT_BROWSER_KEY:
+            self.add(action[0])
+            by = self.grants.get(author, {}).get(False, [author])[0]
+            self.grants.setdefault(action[0], {})[self.offices.get(author) == f.TREASURER] = [by, action[3]]
         elif number == f.REVOKE_KEY:
             self.end(action)
         elif number == f.REPLACE_METER:
@@ -116,6 +129,9 @@ class Keys:
         self.in_force[key] = False
         for delegate in self.answers.pop(key, ()):
             self.in_force[delegate] = False
+        for browser, grants in self.grants.items():
+            if any(by == key for by, _ in grants.values()):
+                self.in_force[browser] = False
 
 
 def _check_header(at, signed, keys, fail):
@@ -126,6 +142,7 @@ def _check_header(at, signed, keys, fail):
     except Malformed as error:
         fail("form", at, "not a batch's header: %s" % error)
         return
+    keys.time = header.time
     key = keys.nodes.get(header.node)
     if key is None:
         if keys.unknown is None:
@@ -162,5 +179,9 @@ def _check_event(at, fields, park, keys, fail):
         fail("key validity", at, "key %s is not registered" % event.author.hex())
     elif not keys.in_force[event.author]:
         fail("key validity", at, "key %s was revoked before" % event.author.hex())
+    elif event.author in keys.grants:
+        current = [terms for _, terms in keys.grants[event.author].values() if keys.time < terms.expires]
+        if not any(0 not in outcome or covers(terms, event.author, action) for terms in current):
+            fail("key validity", at, "browser key %s had expired or lacked permission" % event.author.hex())
     for done in f.accepted(action, outcome):
         keys.apply(event.author, *done)

@@ -199,6 +199,7 @@ class Billing(LedgerPart):
         for at, row in breaks.items():
             self.state.put(f.T_BREAKS, (number, at), row)
         self.state.put(f.T_BOUNDARY if None in points else f.T_METERS, (number,), meter)
+        self.amend_identifiers(number, start, setup)
         for at, _ in self.rows_of(f.T_SETUPS, number, start):
             self.state.drop(f.T_SETUPS, number, at)
         self.state.put(f.T_SETUPS, (number, start), setup)

@@ -92,8 +92,8 @@ STEP = Struct("Step", ("node", NODE_ID), ("standing", NODE_STANDING))
 # Section 5, events.
 GENERATION, LOAD, CHARGE, DISCHARGE, IMPORT, EXPORT = range(6)  # MeterKind
 METER_KIND = Choice(6, grows="MeterKind")
-REGISTRAR, TREASURER, REGULATOR, METER_ROLE, TENANT, DELEGATE_ROLE, NODE_ROLE = range(7)  # Role
-ROLE = Enum(None, None, None, METER_ID, PARTICIPANT_ID, PARTICIPANT_ID, NODE_ID, grows="Role")
+REGISTRAR, TREASURER, REGULATOR, METER_ROLE, TENANT, DELEGATE_ROLE, NODE_ROLE, CLERK = range(8)  # Role
+ROLE = Enum(None, None, None, METER_ID, PARTICIPANT_ID, PARTICIPANT_ID, NODE_ID, None, grows="Role")
 CALL_AUCTION, CONTINUOUS = range(2)  # MarketMode
 MARKET_MODE = Choice(2, grows="MarketMode")
 MAKER, TAKER = range(2)  # TradeRole
@@ -292,7 +292,11 @@ RESTART = Struct(
     RECORD_PARTY,
     RECOVERY,
     SET_EDITION,
-) = range(88)
+    GRANT_BROWSER_KEY,
+    ENTER_READINGS,
+    CONFIRM_DEPOSITS,
+    SET_IDENTIFIERS,
+) = range(92)
 PROFILE = Struct("LoadProfile", ("name", STRING), ("workday", Array(24, U8)), ("rest_day", Array(24, U8)))
 SETUP = Struct(
     "MeterSetup",
@@ -347,6 +351,18 @@ OPERATION = Enum(Option(KEY), Tuple(ROLE, KEY), RESTORE_POINT, None, grows="Oper
 REQUEST = Struct(
     "Request", ("park", HASH), ("previous", HASH), ("operation", OPERATION), ("approvals", List(Tuple(KEY, SIG)))
 )
+BROWSER_LIMITS = Struct(
+    "BrowserLimits",
+    ("permissions", List(Choice(11, grows="Permission"))),
+    ("event_amount", MONEY),
+    ("day_amount", MONEY),
+    ("min_price", PRICE),
+    ("max_price", PRICE),
+)
+BROWSER_TERMS = Struct(
+    "BrowserTerms", ("expires", TIME), ("limits", BROWSER_LIMITS), ("ceiling", Option(Tuple(BROWSER_LIMITS, U16)))
+)
+IDENTIFIER_PERIODS = List(Tuple(STRING, INTERVAL, Option(INTERVAL)))
 ACTION = Enum(
     PARTICIPANT,
     POINT,
@@ -436,6 +452,10 @@ ACTION = Enum(
     Tuple(PARTICIPANT_ID, PARTY),
     REQUEST,
     U32,
+    Tuple(KEY, Option(PARTICIPANT_ID), STRING, BROWSER_TERMS, SIG),
+    Tuple(METER_ID, Enum(List(READING), BILLING_READS, ENERGIES)),
+    List(Tuple(U64, PARTICIPANT_ID, MONEY)),
+    Tuple(METER_ID, Choice(2), IDENTIFIER_PERIODS, STRING),
     grows="Action",
 )
 

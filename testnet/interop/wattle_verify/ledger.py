@@ -11,6 +11,7 @@ from .billing import Billing
 from .billing_month import BillingMonth
 from .billing_series import BillingSeries
 from .bills import Bills
+from .browsers import GRANTABLE, Browsers
 from .capacity import Capacity
 from .certificates import Certificates, expiry_due
 from .continuous import Continuous
@@ -19,6 +20,7 @@ from .evidence import Convictions
 from .fairness import Fairness
 from .foreign import Foreign
 from .grid import Grid
+from .identifiers import Identifiers
 from .joint import Joint, joint_due
 from .members import Members
 from .metering import Contradiction, Metering
@@ -150,6 +152,10 @@ ACTIONS = {
     f.END_SUPPLY: ((f.TENANT,), "end_supply"),
     f.REVERSE_PAYMENT: ((f.TREASURER,), "reverse_payment"),
     f.RECORD_PARTY: ((f.REGISTRAR,), "record_party"),
+    f.GRANT_BROWSER_KEY: (GRANTABLE, "grant_browser_key"),
+    f.ENTER_READINGS: ((f.REGISTRAR,), None),
+    f.CONFIRM_DEPOSITS: ((f.TREASURER,), None),
+    f.SET_IDENTIFIERS: ((f.REGISTRAR,), "set_identifiers"),
 }
 
 
@@ -181,6 +187,8 @@ class Ledger(
     Recovery,
     Foreign,
     Convictions,
+    Browsers,
+    Identifiers,
 ):
     """A park's state, changed batch by batch. `leaves` is the size of the log so far."""
 
@@ -276,6 +284,7 @@ class Ledger(
                 self.pin(interval)
                 facts += self.close_gate(interval)
                 self.pin_traders(interval)
+                self.forget_expired()
             elif what == 1:
                 interval, self.next_settlement = self.next_settlement, self.next_settlement + 1
                 run = None
@@ -373,6 +382,7 @@ class Ledger(
         if event.sequence <= record.sequence:
             raise Refused(7 if self.state.get(f.T_OUTCOMES, event.author, event.sequence) else 9)
         require(record.revoked is None, 5)
+        require(not self.has_expired(event.author, record.role), 11)
         require(event.sequence == record.sequence + 1, 6)
         full = record.hour == self.time // HOUR and record.hour_events >= QUOTA
         require(not full or self.urgent(record.role, event.action), 8)
@@ -395,20 +405,33 @@ class Ledger(
         index, self.leaves, self.unsealed = self.leaves, self.leaves + 1, True
         number, fields = event.action
         roles, method = ACTIONS[number]
-        facts = []
+        if number == f.REVOKE_DELEGATE and self.state.get(f.T_BROWSERS, fields):
+            roles, method = GRANTABLE, "revoke_browser_key"
+        facts, values = [], []
         try:
+            if self.state.get(f.T_BROWSERS, event.author):
+                role, values = self.permit(event)
+                record = record._replace(role=role)
             require(not self.is_frozen(event.author), 307)
             require(record.role[0] in roles, 100)
             self.check_recovery_hold(event)
+            owner = record.role[1]
+            if number == f.ENTER_READINGS:
+                owner, (kind, fields) = fields
+                require(self.meter(owner) is not None, 109)
+                number = (f.SUBMIT_READINGS, f.SUBMIT_BILLING_READS, f.SUBMIT_ENERGY)[kind]
             if method is None:
                 require(len(fields) > 0, 101)
                 require(len(fields) <= LIST_LIMIT, 102)
-                outcome, facts = self.judge_items(event, record.role[1], index, number, fields)
+                outcome, facts = self.judge_items(event, owner, index, number, fields)
             else:
                 outcome = [0]
                 facts = getattr(self, method)(event, record, index, fields) or []
         except Refused as refused:
             outcome = [refused.code]
+        if 0 in outcome:
+            value = sum(value for value, code in zip(values, outcome) if code == 0)
+            self.follow_browsers(event, record.role, index, value)
         row = f.OUTCOME(sha256(signed).digest(), index, tuple(outcome))
         self.state.put(f.T_OUTCOMES, (event.author, event.sequence), row)
         if event.sequence >= KEPT_OUTCOMES + OUTCOMES_TOGETHER:
@@ -433,6 +456,8 @@ class Ledger(
                     self.record_read(owner, *item)
                 elif number == f.SUBMIT_ENERGY:
                     self.record_energy(owner, *item)
+                elif number == f.CONFIRM_DEPOSITS:
+                    self.confirm_deposit(*item)
                 elif number == f.COUNTERSIGN_NOTES:
                     facts += self.countersign_note(item)
                 elif number == f.PLACE_ORDERS:
@@ -453,7 +478,8 @@ class Ledger(
                 codes.append(refused.code)
             except Contradiction as contradiction:
                 codes.append(305)
-                facts.append(self.freeze(author, contradiction))
+                if event.action[0] != f.ENTER_READINGS:
+                    facts.append(self.freeze(author, contradiction))
         if number in (f.SUBMIT_READINGS, f.SUBMIT_BILLING_READS) and 0 in codes and self.is_billed():
             self.update_rates(owner)
         return codes, facts

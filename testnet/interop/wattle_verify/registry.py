@@ -72,7 +72,7 @@ class Registry:
         key, role = fields
         require(key_accepted(key), 111)
         require(self.key_unused(key), 112)
-        require(role[0] != f.DELEGATE_ROLE, 100)
+        require(role[0] not in (f.DELEGATE_ROLE, f.CLERK), 100)
         if role[0] == f.METER_ROLE:
             require(self.meter(role[1]) is not None, 109)
         if role[0] == f.TENANT:
@@ -162,6 +162,7 @@ class Registry:
         require(0 < amount <= MAX_AMOUNT, 400)
         require(change > 0 or amount % FEN == 0 or not self.whole_fen_only(), 407)
         require(change > 0 or row.balance - row.reserved >= amount, 401)
+        require(change > 0 or row.balance - row.reserved - amount >= self.withheld(participant), 707)
         cash = self.state.get(f.T_ACCOUNTS, (f.A_CASH, None))
         require(fits(row.balance + change) and fits(cash.balance - change), 402)
         self.move((f.A_CASH, None), -change)
@@ -306,10 +307,11 @@ class Registry:
         if row.revoked is None:
             self.state.put(f.T_KEYS, (key,), row._replace(revoked=index))
         self.state.drop(f.T_DELEGATIONS, key)
+        self.state.drop(f.T_BROWSERS, key)
 
     def is_delegate(self, key):
-        """Whether a key is a delegated one, in force or not."""
-        return self.state.get(f.T_KEYS, key).role[0] == f.DELEGATE_ROLE
+        """Whether a key has a delegation."""
+        return self.state.get(f.T_DELEGATIONS, key) is not None
 
     def answered_for_by(self, key):
         """The delegated keys that a tenant's key answers for."""

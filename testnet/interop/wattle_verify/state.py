@@ -105,6 +105,8 @@ def group_of(table, key):
 
 def order_of(table, key):
     """What records are sorted by. A bill line without a price precedes those with one."""
+    if table == f.T_BROWSER_TOTALS:
+        return table, (key[0] is not None, key[0] or 0)
     return table, (*key[:2], key[2] is not None, key[2] or 0) if table == f.T_LINES else key
 
 

@@ -14,6 +14,19 @@ MAX_CONTRACTS = 4
 STEP_ONE = ("net", "load", "surplus", "need", "g1", "g2", "g", "loss")
 
 
+def offer_valid(offer: Any) -> Any:
+    buyers, (is_rate, price) = [point for point, _ in offer.buyers], offer.price
+    return (
+        1 <= len(buyers) <= 64
+        and buyers == sorted(set(buyers) - {offer.plant})
+        and all(key for _, key in offer.buyers)
+        and offer.start < offer.until
+        and offer.notice_days <= 3_660
+        and 0 <= price <= (WHOLE if is_rate else MAX_PRICE)
+        and 0 <= (offer.wheeling or 0) <= MAX_PRICE
+    )
+
+
 def shares_of(contract: Any) -> Any:
     """Start and end by buyer."""
     return {point: contract.shares[i] for i, (point, _) in enumerate(contract.offer.buyers)}
@@ -129,13 +142,8 @@ class Supply(LedgerPart):
     def offer_supply(self, event: Any, record: Any, index: int, offer: Any) -> Any:
         require(self.is_billed(offer.start), 310)
         require(self.gate_open(offer.start), 117)
-        buyers, (is_rate, price) = [point for point, _ in offer.buyers], offer.price
-        require(1 <= len(buyers) <= 64 and buyers == sorted(set(buyers) - {offer.plant}), 323)
-        require(all(key for _, key in offer.buyers), 323)
-        require(offer.start < offer.until and offer.notice_days <= 3_660, 323)
-        require(0 <= price <= (WHOLE if is_rate else MAX_PRICE), 323)
-        require(0 <= (offer.wheeling or 0) <= MAX_PRICE, 323)
-        for point in (offer.plant, *buyers):
+        require(offer_valid(offer), 323)
+        for point in (offer.plant, *dict(offer.buyers)):
             require(self.state.get(f.T_POINTS, point) is not None, 108)
             require(not self.ended(point, offer.start), 219)
         require(self.owner(offer.plant) == record.role[1], 203)
@@ -145,7 +153,8 @@ class Supply(LedgerPart):
             term = other.offer.start, max(until for _, until in other.shares)
             require(not overlap(term, (offer.start, offer.until)), 324)
         start = offer.start if offer.wheeling is None else None
-        contract = f.SUPPLY_CONTRACT(index, offer, start, ((None, offer.until),) * len(buyers))
+        shares = ((None, offer.until),) * len(offer.buyers)
+        contract = f.SUPPLY_CONTRACT(index, offer, start, shares)
         return self.change_contract(contract, shares_of(contract))
 
     def accept_supply(self, event: Any, record: Any, index: int, number: int) -> Any:

@@ -1,11 +1,12 @@
 """The tables of formats.md, section 8."""
 
 from .codec import BOOL, I128, STRING, U8, U16, U32, U64
-from .codec import Array, Enum, List, Option, Struct, Tuple
+from .codec import Array, Choice, Enum, List, Option, Struct, Tuple
 from .events import (
     BILL,
     BILLING_TERMS,
     BOUNDARY_METER,
+    BROWSER_TERMS,
     CALENDAR,
     CALENDAR_TARIFF,
     CAPACITY_PRICES,
@@ -14,6 +15,7 @@ from .events import (
     GRID_LINES,
     GRID_TERMS,
     HASH,
+    IDENTIFIER_PERIODS,
     INTERVAL,
     KEY,
     LEG,
@@ -261,6 +263,23 @@ ADVANCE = Struct(
 )
 FROZEN_BY_EVIDENCE = Struct("FrozenByEvidence", ("meter", METER_ID), ("sequence", U64))
 T_EDITION, T_RECOVERY, T_KEPT_SEQUENCES = range(130, 133)
+T_BROWSERS, T_BROWSER_TOTALS, T_UNCONFIRMED, T_IDENTIFIERS = range(133, 137)
+AUTHORITY = Struct(
+    "Authority", ("role", ROLE), ("by", KEY), ("via", Option(KEY)), ("granted", U64), ("terms", BROWSER_TERMS)
+)
+BROWSER = Struct(
+    "Browser", ("key", KEY), ("holder", Option(PARTICIPANT_ID)), ("label", STRING), ("grants", List(AUTHORITY))
+)
+UNCONFIRMED = Struct(
+    "Unconfirmed",
+    ("entry", U64),
+    ("participant", PARTICIPANT_ID),
+    ("amount", MONEY),
+    ("reference", STRING),
+    ("key", KEY),
+    ("time", U64),
+    ("traded", BOOL),
+)
 RECOVERY_RECORD = Struct(
     "RecoveryRecord",
     ("entry", U64),
@@ -337,6 +356,10 @@ TABLES = {
     T_CONVICTED_KEYS: (Tuple(KEY, U64), RECORDED),
     T_CONVICTED_NODES: (Tuple(NODE_ID), CONVICTED_NODE),
     T_FROZEN_BY_EVIDENCE: (Tuple(KEY), FROZEN_BY_EVIDENCE),
+    T_BROWSERS: (Tuple(KEY), BROWSER),
+    T_BROWSER_TOTALS: (Tuple(Option(PARTICIPANT_ID)), Tuple(INTERVAL, MONEY, U16)),
+    T_UNCONFIRMED: (Tuple(PARTICIPANT_ID, U64), UNCONFIRMED),
+    T_IDENTIFIERS: (Tuple(METER_ID, Choice(2)), IDENTIFIER_PERIODS),
     T_EDITION: (Tuple(), U32),
     T_RECOVERY: (Tuple(U64), RECOVERY_RECORD),
     T_KEPT_SEQUENCES: (Tuple(U64, KEY), U64),

@@ -304,7 +304,7 @@ class Trading:
 
     def revoke_delegate(self, event, record, index, key):
         row = self.state.get(f.T_KEYS, key)
-        require(row is not None and row.role[0] == f.DELEGATE_ROLE and row.revoked is None, 113)
+        require(self.is_delegate(key), 113)
         require(record.role[0] == f.REGISTRAR or row.role[1] == record.role[1], 113)
         self.end_key(key, index)
 
@@ -325,9 +325,9 @@ class Trading:
 
     def change_use(self, order_id, order, energy, money):
         """Adds to the use of the key that placed an order, if it is a delegated one."""
-        if not self.is_delegate(order_id.key):
-            return
         day = self.first_of_day(order.interval)
+        if not self.is_delegate(order_id.key) and self.state.get(f.T_USES, day, order_id.key) is None:
+            return
         use = self.state.get(f.T_USES, day, order_id.key) or f.USE(0, 0)
         self.state.put(f.T_USES, (day, order_id.key), f.USE(use.energy + energy, use.money + money))
 

@@ -1,6 +1,7 @@
 """One participant's view of a log (formats.md, section 14): whose each leaf is, and how a view's files are divided."""
 
 from . import formats as f
+from .browsers import registered_role
 from .codec import BYTES, U64, Malformed, decode
 from .evidence import MAX_RECORDED, Nothing
 from .recovery import new_key
@@ -8,7 +9,7 @@ from .evidence import read as read_evidence
 from .recovery import new_key
 
 PART_LIMIT = 4_194_304
-OFFICES = (f.REGISTRAR, f.TREASURER, f.REGULATOR)
+OFFICES = (f.REGISTRAR, f.TREASURER, f.REGULATOR, f.CLERK)
 EVERYONE, NOBODY = "everyone", frozenset()
 PUBLIC = (
     f.REGISTER,
@@ -22,6 +23,7 @@ PUBLIC = (
     f.SET_NODE_STANDING,
     f.RECOVERY,
     f.SET_EDITION,
+    f.SET_IDENTIFIERS,
     f.ADD_KEY,
     f.REVOKE_KEY,
     f.REVOKE_DELEGATE,
@@ -96,6 +98,8 @@ class Owners:
             self.roles[action[0]] = self.roles[author]
         elif number == f.DELEGATE:
             self.roles[action[0]] = (f.DELEGATE_ROLE, self.roles[author][1])
+        elif number == f.GRANT_BROWSER_KEY:
+            self.roles[action[0]] = registered_role(action[1])
         elif number == f.REGISTER_POINT:
             self.owners[action.id] = action.participant
         elif number == f.ASSIGN_METER:
@@ -167,6 +171,10 @@ class Owners:
             return frozenset((action,))
         if number in (f.CORRECT_READING, f.EXCUSE_GAP, f.RESET_REGISTER, f.REPLACE_METER, f.SET_RATIO):
             return self.of_meter(action[0])
+        if number == f.GRANT_BROWSER_KEY:
+            return EVERYONE if action[1] is None else frozenset((action[1],))
+        if number == f.ENTER_READINGS:
+            return self.of_meter(action[0], [item[0] for item in action[1][1]])
         if number == f.REVISE_READINGS:
             return self.of_meter(action[0], [item[0] for items in action[3:6] for item in items])
         if number == f.SET_DEMAND and action[0] in self.owners:

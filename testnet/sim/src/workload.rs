@@ -2,6 +2,7 @@
 //! have an outcome.
 
 mod billing;
+mod browsers;
 mod certificates;
 mod closing;
 mod context;
@@ -71,6 +72,8 @@ enum Job {
     Pricing,
     Treasurer,
     Tenant(ParticipantId),
+    /// A tenant's phone, or the office browser.
+    Browser(Option<ParticipantId>),
     Meter {
         id: MeterId,
         last_signed: (DeliveryInterval, WattHours),
@@ -269,6 +272,10 @@ impl Workload {
             Response::Refused(Rejection::SequenceUsed) if open.has_rival => {
                 author.open.remove(&hash);
             }
+            // A clock step can outlast a browser key.
+            Response::Refused(Rejection::KeyExpired) if matches!(author.job, Job::Browser(_)) => {
+                author.open.remove(&hash);
+            }
             Response::Refused(
                 Rejection::UnknownKey | Rejection::WrongSequence | Rejection::QuotaExceeded,
             )
@@ -362,6 +369,20 @@ impl Workload {
                 start,
                 ..
             } => (*meter, *key, *interval, *start),
+            Action::GrantBrowserKey(grant) => {
+                if self
+                    .authors
+                    .iter()
+                    .all(|author| author.key.public() != grant.key)
+                {
+                    let (key, job) = (
+                        browsers::key(grant.participant),
+                        Job::Browser(grant.participant),
+                    );
+                    self.authors.push(Author::new(&key, job, Script::new(), 1));
+                }
+                return;
+            }
             Action::AddKey { key, .. } => {
                 self.has_pricing_key |= *key == self.park.pricing.public();
                 return;

@@ -37,7 +37,9 @@ impl Acknowledgements {
                     return fail(format!("event {event} was {before:?} and is now {told:?}"));
                 }
             }
-            Response::Refused(Rejection::SequenceUsed | Rejection::KeyRevoked) => {
+            Response::Refused(
+                Rejection::SequenceUsed | Rejection::KeyRevoked | Rejection::KeyExpired,
+            ) => {
                 self.refused.insert(event);
             }
             _ => {}

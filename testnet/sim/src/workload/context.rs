@@ -3,6 +3,7 @@
 use crate::park::PARTICIPANTS;
 use crate::random::Stream;
 use wattle_formats::event::Action;
+use wattle_formats::hash::Hash;
 use wattle_formats::keys::{PublicKey, SigningKey};
 use wattle_formats::registration::{MeterId, ParticipantId};
 use wattle_market::interval::DeliveryInterval;
@@ -17,6 +18,7 @@ pub(super) struct Context<'a> {
     pub(super) stream: &'a mut Stream,
     /// A node's state. It may be stale, in which case the ledger may reject the action.
     pub(super) state: &'a State,
+    pub(super) park: Hash,
     pub(super) now: DeliveryInterval,
     /// The tenant who signs, or a random one if an administrator does.
     pub(super) participant: ParticipantId,

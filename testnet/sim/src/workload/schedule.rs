@@ -3,7 +3,7 @@
 use super::context::Context;
 use super::setup::Step;
 use super::{Job, PRICING, REGISTRAR, TREASURER, Workload};
-use super::{billing, certificates, closing, metering, pricing, trading, treasury};
+use super::{billing, browsers, certificates, closing, metering, pricing, trading, treasury};
 use crate::park::PARTICIPANTS;
 use wattle_formats::event::Action;
 use wattle_formats::registration::{MeterId, ParticipantId};
@@ -106,7 +106,7 @@ impl Workload {
             Job::Treasurer if is_billing => 40,
             Job::Registrar if is_billing => 12,
             Job::Treasurer | Job::Meter { .. } => 2,
-            Job::Registrar | Job::Pricing => 3,
+            Job::Registrar | Job::Pricing | Job::Browser(_) => 3,
             Job::Tenant(_) => 7,
         });
         let place = self.stream.weighted(weights);
@@ -134,7 +134,7 @@ impl Workload {
     fn may_sign(&self, place: usize) -> bool {
         let author = &self.authors[place];
         let is_ready = match author.job {
-            Job::Registrar => true,
+            Job::Registrar | Job::Browser(_) => true,
             Job::Pricing => self.has_pricing_key,
             Job::Treasurer | Job::Tenant(_) => self.is_registered,
             Job::Meter { id, .. } => !self.is_being_replaced(id),
@@ -154,6 +154,7 @@ impl Workload {
         Context {
             participant: ParticipantId(self.stream.between(1, u64::from(PARTICIPANTS)) as u32),
             idle_meters: idle.filter_map(|author| author.meter()).collect(),
+            park: self.park.genesis.park(),
             stream: &mut self.stream,
             meter_keys: &mut self.meter_keys,
             state,
@@ -174,9 +175,19 @@ fn generate(job: &mut Job, cx: &mut Context) -> Option<Action> {
         Job::Pricing => cx.generate(&[
             pricing::REGISTRAR,
             trading::REGISTRAR,
+            browsers::REGISTRAR,
             &[(1, metering::battery)],
         ]),
-        Job::Treasurer => cx.generate(&[treasury::TREASURER, closing::TREASURER]),
+        Job::Treasurer => {
+            cx.generate(&[treasury::TREASURER, closing::TREASURER, browsers::TREASURER])
+        }
+        Job::Browser(holder) => {
+            cx.state.browsers.get(&browsers::key(*holder).public())?;
+            match holder {
+                Some(tenant) => generate(&mut Job::Tenant(*tenant), cx),
+                None => cx.generate(&[browsers::CLERK]),
+            }
+        }
         Job::Tenant(participant) => {
             cx.participant = *participant;
             cx.generate(&[trading::TENANT, certificates::TENANT, closing::TENANT])

@@ -23,7 +23,7 @@ pub(super) const TREASURER: &[Generator] = &[
     (15, clear_default),
 ];
 
-fn deposit(cx: &mut Context) -> Option<Action> {
+pub(super) fn deposit(cx: &mut Context) -> Option<Action> {
     Some(Action::Deposit {
         participant: cx.participant,
         amount: cx.money(5_000),
