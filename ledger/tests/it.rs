@@ -9,6 +9,9 @@ mod it {
     mod billing_close;
     mod billing_properties;
     mod billing_supply;
+    mod browser_deposits;
+    mod browser_keys;
+    mod browser_limits;
     mod capacity;
     pub(crate) mod certificates;
     pub(crate) mod continuous;
@@ -29,6 +32,7 @@ mod it {
     mod green_trace;
     mod grid_bill;
     mod holders;
+    mod identifiers;
     mod index;
     pub(crate) mod joint;
     mod joint_properties;

@@ -1,9 +1,11 @@
 //! Each role signs every action, and may do what the table of actions says.
 
+use crate::it::browser_keys::{ALICES, terms};
 use crate::it::delegation::{AGENT, delegated};
 use crate::it::park::{ALICE, METERS, Park, REGISTRAR, REGULATOR, TREASURER, key};
 use crate::it::runs::{self, LAST_HOUR};
 use std::collections::BTreeMap;
+use wattle_formats::browser::Permission;
 use wattle_formats::codec;
 use wattle_formats::event::Action;
 use wattle_formats::registration::{NodeId, Role};
@@ -72,6 +74,28 @@ fn every_action_has_its_roles() {
         format!("{name}: {}\n", signers.join(", "))
     });
     assert_eq!(table.collect::<String>(), SIGNERS);
+}
+
+#[test]
+fn each_browser_permission_allows_only_its_own_actions() {
+    let (mut park, actions) = (Park::peopled(), all_actions());
+    let (mut seeds, mut table) = (100.., String::new());
+    for (signer, holder, permissions) in [
+        (REGISTRAR, ALICES, Permission::TENANT),
+        (REGISTRAR, None, Permission::REGISTRAR),
+        (TREASURER, None, Permission::TREASURER),
+    ] {
+        for granted in permissions.chunks(1).chain([&[][..]]) {
+            let seed = seeds.next().unwrap();
+            park.accept(signer, park.grant(seed, holder, terms(&park, granted)));
+            for (action, codes) in actions.iter().zip(codes(&mut park, seed, &actions)) {
+                if codes != [Rejection::NotAllowed.code()] {
+                    table += &format!("{granted:?} {}\n", action.name());
+                }
+            }
+        }
+    }
+    assert_eq!(table, BROWSERS);
 }
 
 #[test]
@@ -176,4 +200,42 @@ reverse_payment: treasurer
 record_party: registrar
 recovery: registrar, treasurer, regulator
 set_edition: registrar
+grant_browser_key: registrar, treasurer
+enter_readings: registrar
+confirm_deposits: treasurer
+set_identifiers: registrar
+";
+
+/// Everything that a browser key can sign.
+const BROWSERS: &str = "\
+[Orders] place_orders
+[Orders] cancel_orders
+[Orders] place_orders_with
+[Orders] change_orders
+[Orders] cancel_all
+[Orders] place_immediate
+[Orders] place_bundle
+[Orders] cancel_bundle
+[Pool] set_standing_instruction
+[Pool] set_schedule
+[Contracts] offer_supply
+[Contracts] accept_supply
+[Contracts] end_supply
+[Disputes] dispute
+[Devices] revoke_delegate
+[Readings] correct_reading
+[Readings] revise_readings
+[Readings] set_demand
+[Readings] enter_readings
+[Tariffs] set_tariff
+[Tariffs] set_calendar_tariff
+[Invitations] revoke_delegate
+[Invitations] grant_browser_key
+[Deposits] deposit
+[Deposits] reverse_payment
+[UtilityBills] record_utility_bill
+[UtilityBills] reverse_utility_bill
+[UtilityBills] set_grid_lines
+[Approval] approve_month
+[Approval] withdraw_approval
 ";

@@ -17,7 +17,7 @@ use wattle_market::settlement::supply::{Sharing, SupplyPrice};
 use wattle_market::units::{Money, Price, WattHours};
 use wattle_verify::directory::Directory;
 
-fn offer() -> SupplyOffer {
+pub(crate) fn offer() -> SupplyOffer {
     SupplyOffer {
         plant: PointId(1),
         buyers: vec![(PointId(2), 1)],

@@ -46,12 +46,12 @@ fn submit(park: &mut Park, seed: u8, action: Action) -> u16 {
         .map_or_else(Rejection::code, |recorded| recorded.outcome[0])
 }
 
-fn propose(park: &mut Park, operation: Operation, signers: &[u8]) -> u16 {
+pub(crate) fn propose(park: &mut Park, operation: Operation, signers: &[u8]) -> u16 {
     let request = request(park, operation, signers);
     submit(park, signers[0], Action::Recovery(Box::new(request)))
 }
 
-fn set_key(seed: u8) -> Operation {
+pub(crate) fn set_key(seed: u8) -> Operation {
     Operation::SetKey {
         key: Some(key(seed).public()),
     }
@@ -70,7 +70,7 @@ fn revoke(seed: u8) -> Action {
     }
 }
 
-fn rotate(park: &mut Park, old: u8, seed: u8) -> u16 {
+pub(crate) fn rotate(park: &mut Park, old: u8, seed: u8) -> u16 {
     let new = key(seed).public();
     let proof = key(seed).sign(&rotation_message(
         &park.ledger.genesis().park(),

@@ -191,7 +191,7 @@ route("/v1/identifiers", get(registry::identifiers), Operation::get("List extern
         route(
             "/v1/keys",
             get(registry::keys),
-            Operation::get("List current and former signing keys", "Ordered by key.")
+            Operation::get("List current and former signing keys", "Ordered by key. Office browsers are listed only in `/v1/browser-keys`.")
                 .json::<RegisteredKeys>(),
         ),
         route("/v1/keys/{key}", get(registry::key), key),

@@ -8,6 +8,7 @@ use std::io::{BufRead as _, BufReader};
 use ureq::http::{Request, Response};
 use wattle_client::api::MeterNotice;
 use wattle_client::keyfile;
+use wattle_formats::browser::{BrowserGrant, BrowserLimits, BrowserTerms, browser_key_message};
 use wattle_formats::event::{Action, delegation_message, rotation_message};
 use wattle_formats::keys::SigningKey;
 use wattle_formats::nodes::NodeStanding;
@@ -151,6 +152,34 @@ impl Fixture {
         delegate
     }
 
+    /// A browser key of the office, or else of the owner.
+    fn browser(&self, seed: u8, class: Class, until: DeliveryInterval) -> SigningKey {
+        let (public, participant) = (key(seed).public(), (class != Office).then_some(SELLER));
+        let limits = BrowserLimits {
+            permissions: Vec::new(),
+            event_amount: Money(0),
+            day_amount: Money(0),
+            min_price: Default::default(),
+            max_price: Default::default(),
+        };
+        let grant = BrowserGrant {
+            key: public,
+            participant,
+            label: "browser".into(),
+            terms: BrowserTerms {
+                expires: until.start(),
+                limits,
+                ceiling: None,
+            },
+            proof: key(seed).sign(&browser_key_message(&self.park.id(), &public, participant)),
+        };
+        self.submit(
+            &self.park.registrar,
+            Action::GrantBrowserKey(Box::new(grant)),
+        );
+        key(seed)
+    }
+
     fn call(&self, method: &str, target: &str, headers: &[(&str, String)]) -> Response<ureq::Body> {
         let mut request = Request::builder()
             .method(method)
@@ -197,6 +226,19 @@ impl Fixture {
             ),
             ("tenant", Owner, owner.clone()),
             ("delegate", Owner, self.delegate(11, &owner, later)),
+            ("phone", Owner, self.browser(40, Owner, later)),
+            ("office browser", Office, self.browser(41, Office, later)),
+            ("expired phone", Ended, self.browser(42, Owner, EXPIRY)),
+            (
+                "expired office browser",
+                Ended,
+                self.browser(43, Office, EXPIRY),
+            ),
+            (
+                "revoked office browser",
+                Ended,
+                self.browser(44, Office, later),
+            ),
             ("neighbor", Neighbor, tenant(BUYER)),
             ("meter", Meter, meter_key(1)),
             ("other meter", OtherMeter, meter_key(3)),
@@ -227,7 +269,7 @@ impl Fixture {
     }
 
     fn end_keys(&self) {
-        for key in [key(20), key(21), meter_key(2)] {
+        for key in [key(20), key(21), key(44), meter_key(2)] {
             self.revoke(&key);
         }
         let new = key(30).public();
@@ -251,6 +293,29 @@ impl Fixture {
             (self.node.status().park_time_ms == time).then_some(())
         });
     }
+}
+
+#[test]
+fn a_tenant_lists_only_their_own_browser_keys() {
+    let fixture = Fixture::new();
+    let office = fixture.browser(40, Office, EXPIRY);
+    let phone = fixture.browser(41, Owner, EXPIRY);
+    let both = [office.public(), phone.public()];
+    for (reader, expected) in [
+        (office, &both[..]),
+        (phone, &both[1..]),
+        (tenant(BUYER), &[]),
+    ] {
+        let client = fixture
+            .node
+            .client()
+            .with_credentials(fixture.park.credentials(&reader));
+        let keys = client.browser_keys().unwrap().keys;
+        assert_eq!(Vec::from_iter(keys.iter().map(|it| it.key)), expected);
+    }
+    // Released clients cannot parse the role.
+    let public = fixture.node.client().keys().unwrap().keys;
+    assert!(public.iter().all(|it| it.role != Role::Clerk));
 }
 
 #[test]
