@@ -132,6 +132,24 @@ groups:
           summary: The TLS certificate of {{ $labels.instance }} expires within 30 days.
           command: wattle node certificate node.json
 
+      - alert: WattlePublicCertificateExpires
+        expr: wattle_tls_public_certificate_expiry_timestamp_seconds - time() < 10 * 86400
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: The certificate for browsers at {{ $labels.instance }} expires within 10 days.
+          command: acme.sh --cron; journalctl -u wattled --grep certificate
+
+      - alert: WattleWebhookFailing
+        expr: max by (job, webhook) (wattle_webhook_pending_alerts) > 0
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} alerts have not reached the webhook {{ $labels.webhook }}."
+          command: journalctl -u wattled --grep 'cannot deliver'
+
       - alert: WattleHistoryDamaged
         expr: wattle_history_damaged_files > 0
         labels:

@@ -185,3 +185,21 @@ tests:
               summary: >-
                 The node at a has 512MiB of disk space left. Free up space, or it will exit.
               command: sudo du -xh --max-depth 2 /var | sort -h | tail
+
+  - name: a webhook fails, another recovers, and a public certificate was not renewed
+    interval: 1m
+    input_series:
+      - series: 'wattle_webhook_pending_alerts{job="wattle", instance="a", webhook="dead"}'
+        values: 3x40
+      - series: 'wattle_webhook_pending_alerts{job="wattle", instance="a", webhook="busy"}'
+        values: 900x10 0x30
+      - series: 'wattle_tls_public_certificate_expiry_timestamp_seconds{instance="a"}'
+        values: 800000x40
+    promql_expr_test:
+      - expr: count by (alertname, webhook) (ALERTS{alertstate="firing"})
+        eval_time: 35m
+        exp_samples:
+          - labels: '{alertname="WattleWebhookFailing", webhook="dead"}'
+            value: 1
+          - labels: '{alertname="WattlePublicCertificateExpires"}'
+            value: 1

@@ -54,7 +54,7 @@ test("everybody sees the park, live and in both languages", async () => {
 test("pages can be read without a script, and say who may not", async () => {
   const page = await open({ javaScriptEnabled: false });
   await page.goto(`${url}/`);
-  assert.ok(await page.isVisible("ul.tiles li"));
+  assert.ok(await page.isVisible(".stats .stat"));
   const answer = await page.goto(`${url}/mine`);
   assert.equal(answer.status(), 401);
   assert.match(await page.textContent("main"), /wattle --url http:\/\/127\.0\.0\.1:\d+ open/);

@@ -55,6 +55,20 @@ pub const SCRIPT: Asset = Asset {
     text: include_str!("../assets/page.js"),
 };
 
+/// The layout of the park page.
+pub const PARK_STYLE: Asset = Asset {
+    name: "park.css",
+    media: STYLE.media,
+    text: include_str!("../assets/park.css"),
+};
+
+/// Refreshes the park page of a signed-in user.
+pub const PARK_SCRIPT: Asset = Asset {
+    name: "park.js",
+    media: SCRIPT.media,
+    text: include_str!("../assets/park.js"),
+};
+
 /// The mark in a browser's tab.
 pub const ICON: Asset = Asset {
     name: "icon.svg",
@@ -63,10 +77,12 @@ pub const ICON: Asset = Asset {
 };
 
 /// All of them.
-pub const ALL: [Asset; 7] = [
+pub const ALL: [Asset; 9] = [
     STYLE,
     CONTROL_STYLE,
     CHART_STYLE,
+    PARK_STYLE,
+    PARK_SCRIPT,
     TENANT_STYLE,
     UI_SCRIPT,
     SCRIPT,

@@ -1,4 +1,6 @@
-//! The park as everybody may see it: power now, buildings, auctions, the log, and what is wrong.
+//! The park page: the day's results, the market and the ledger's health.
+
+mod energy;
 
 use std::sync::Arc;
 
@@ -9,13 +11,15 @@ use wattle_client::api::{Registry, Status};
 use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_market::point::BuildingId;
 use wattle_market::units::WattHours;
+use wattle_reports::park::{ParkDay, Ratio};
 use wattle_words::text::one_line;
 use wattle_words::{moment, shown};
 
-use crate::chart::{Part, bar};
+use crate::assets::{PARK_SCRIPT, PARK_STYLE};
 use crate::frame::Content;
 use crate::market::{Auction, DayPrices, auctions, prices};
 use crate::notice::dated;
+use crate::ui::{Tone, badge, heading};
 
 /// Buildings that are shown; those with silent meters come first.
 const BUILDINGS_MAX: usize = 60;
@@ -71,6 +75,8 @@ pub struct Park {
     pub status: Status,
     /// The latest interval that most meters reported; none: none yet, or too few participants.
     pub flow: Option<Flow>,
+    /// The day's public totals.
+    pub day: ParkDay,
     /// Buildings with meters.
     pub buildings: Vec<Building>,
     /// Auctions whose gates close next.
@@ -87,37 +93,51 @@ pub struct Park {
     pub seals: Vec<(u64, Timestamp)>,
 }
 
-/// The page. `address` sends its changing part again after each change.
+/// The public page. `address` streams its content after each change.
 pub fn watched(park: &Park, address: &str) -> Content {
+    page(&html! { div id="overview" data-live=(address) { (self::park(park)) } })
+}
+
+/// The page with the totals and annual ratios that a signed-in user may see.
+pub fn signed_in(park: &Park, day: &ParkDay, year: Option<[Ratio; 3]>) -> Content {
+    page(&html! {
+        script src=(PARK_SCRIPT.address()) defer {}
+        div id="overview" { (content(park, day, year)) }
+    })
+}
+
+/// The content of the public page.
+pub fn park(park: &Park) -> Markup {
+    content(park, &park.day, None)
+}
+
+fn page(content: &Markup) -> Content {
     Content {
         title: tr!("Park overview"),
         body: html! {
+            link rel="stylesheet" href=(PARK_STYLE.address());
             p.verdict id="silent" hidden {
                 (tr!("The node is not responding. Live updates have stopped."))
             }
-            div data-live=(address) { (self::park(park)) }
+            (content)
         },
     }
 }
 
-/// What is live of it.
-pub fn park(park: &Park) -> Markup {
-    let status = &park.status;
-    let offset = status.utc_offset_minutes;
+fn content(park: &Park, day: &ParkDay, year: Option<[Ratio; 3]>) -> Markup {
+    let (status, offset) = (&park.status, park.status.utc_offset_minutes);
+    let clock = html! { span.soft {
+        (tr!("Park time: {}", moment::minute_text(status.park_time_ms, offset)))
+        @if status.speed() > 1 { " " (tr!("(running at {}× speed)", status.speed())) }
+    } };
     let body = html! {
-        div.title {
-            h1 { (tr!("Park overview")) }
-            p.soft {
-                (tr!("Park time: {}", moment::minute_text(status.park_time_ms, offset)))
-                @if status.speed() > 1 { " " (tr!("(running at {}× speed)", status.speed())) }
-            }
-        }
-        (alarms(&node::all(status, &park.registry, park.now)))
-        (flow(park.flow.as_ref(), offset))
-        (auctions(&park.auctions, offset))
+        (heading(&tr!("Park overview"), &energy::period(day, park.prices.first, offset), clock))
+        (energy::figures(day))
+        div.cards.park-energy { (energy::flow(park.flow, day, offset)) (energy::chart(day, offset)) }
+        @if let Some(ratios) = year { (energy::targets(ratios)) }
         (prices(&park.prices))
-        (buildings(&park.buildings, offset))
-        (log(park))
+        (auctions(&park.auctions, offset))
+        (health(park))
     };
     dated(body, park.stale_since, status.park_time_ms, offset)
 }
@@ -135,58 +155,11 @@ pub fn power(energy: WattHours) -> String {
     }
 }
 
-fn flow(flow: Option<&Flow>, offset: i16) -> Markup {
-    let Some(flow) = flow else {
-        return html! {
-            section {
-                h2 { (tr!("Now")) }
-                p.soft { (tr!("No readings are available yet, or there are too few participants \
-                     to show totals without revealing individual usage.")) }
-            }
-        };
-    };
-    let part = |class, name, energy: WattHours| Part {
-        class,
-        name,
-        text: power(energy),
-        value: energy.0,
-    };
-    let from = [
-        part("sun", tr!("solar"), flow.sun),
-        part("storage", tr!("battery discharge"), flow.discharged),
-        part("grid", tr!("grid import"), flow.bought),
-    ];
-    let to = [
-        part("use", tr!("building load"), flow.used),
-        part("storage", tr!("battery charging"), flow.charged),
-        part("grid", tr!("grid export"), flow.fed),
-    ];
-    let (_, begin) = moment::day_and_time(flow.interval, offset);
-    let (_, end) = moment::day_and_time(flow.interval.next(), offset);
-    html! {
-        section {
-            h2 { (tr!("{0} to {1}", begin, end)) }
-            @for (label, parts) in [(tr!("Supply"), from), (tr!("Demand"), to)] {
-                @if parts.iter().any(|part| part.value > 0) { (bar(&label, &parts)) }
-            }
-            p {
-                @if flow.shared.0 > 0 || !flow.is_partial {
-                    (tr!("Shared within the park: {}.", power(flow.shared))) " "
-                }
-                @if flow.is_partial {
-                    (tr!("Some totals are withheld because they would reveal a tenant's meter."))
-                }
-                " " span.soft { (tr!("{0} of {1} meters reported.", flow.reported, flow.meters)) }
-            }
-        }
-    }
-}
-
 fn alarms(all: &[Problem]) -> Markup {
     let more = all.len().saturating_sub(ALARMS_MAX);
     html! {
         @if !all.is_empty() {
-            section.alarms {
+            div {
                 h2 { (tr!("Alerts")) }
                 ul {
                     @for problem in all.iter().take(ALARMS_MAX) {
@@ -204,13 +177,13 @@ fn buildings(all: &[Building], offset: i16) -> Markup {
     order.sort_by_key(|one| (one.reporting == one.meters, one.building));
     let more = order.len().saturating_sub(BUILDINGS_MAX);
     html! {
-        section {
+        @if !all.is_empty() {
             h2 { (tr!("Buildings")) }
-            ul.tiles {
+            ul.buildings {
                 @for one in order.iter().take(BUILDINGS_MAX) {
-                    li.silent[one.reporting < one.meters] {
+                    li.text-warn[one.reporting < one.meters] {
                         b { (tr!("Building {}", one.building.0)) }
-                        span.who { @for (place, name) in one.names.iter().enumerate() {
+                        span { @for (place, name) in one.names.iter().enumerate() {
                             @if place > 0 { ", " }
                             bdi { (one_line(name)) }
                         } }
@@ -228,43 +201,40 @@ fn buildings(all: &[Building], offset: i16) -> Markup {
     }
 }
 
-/// Sealed blocks that stay, and the one that grows.
-fn log(park: &Park) -> Markup {
-    let status = &park.status;
-    let sealed = status.sealed.as_ref().map_or(0, |sealed| sealed.size);
-    let count = |entries: u64| shown::grouped(u128::from(entries));
-    let time = |time| {
-        let text = moment::minute_text(time, status.utc_offset_minutes);
-        text.split(' ').next_back().unwrap_or_default().to_owned()
+/// One line that opens to the seal, the operator's warnings and the meters.
+fn health(park: &Park) -> Markup {
+    let (status, offset) = (&park.status, park.status.utc_offset_minutes);
+    let problems = node::all(status, &park.registry, park.now);
+    let faults = [
+        node::leader(status),
+        node::sealing(status),
+        node::contradiction(status),
+    ];
+    let state = match park.stale_since.is_none() && faults.iter().all(Option::is_none) {
+        true => badge(Tone::Good, &tr!("Ledger healthy")),
+        false => badge(Tone::Bad, &tr!("Ledger needs attention")),
     };
-    let befores = park.seals.iter().skip(1).map(|(size, _)| *size).chain([0]);
-    html! {
-        section {
-            h2 { (tr!("Ledger")) }
-            ol.strip {
-                li.open {
-                    b { (count(status.tree_size.saturating_sub(sealed))) }
-                    span { (tr!("entries awaiting the next seal")) }
-                }
-                @for ((size, at), before) in park.seals.iter().zip(befores) {
-                    li {
-                        b { (count(size.saturating_sub(before))) }
-                        span { (tr!("sealed {}", time(*at))) }
-                    }
-                }
+    html! { details.card.health {
+        summary {
+            (state) " "
+            @if let Some((_, time)) = park.seals.first() {
+                (tr!("sealed {}", moment::minute_text(*time, offset))) " "
             }
-            p.soft {
-                (tr!(
-                    "{0} entries. The last seal was signed by {1} of {2} nodes ({3} required).",
-                    count(status.tree_size),
-                    status.sealing.cosigners.len(),
-                    status.sealing.voters,
-                    status.sealing.needed
-                ))
-                " " a href="/verify" { (tr!("How to verify the ledger")) }
-            }
+            @if !problems.is_empty() { (badge(Tone::Warn, &tr!("Warnings: {}", problems.len()))) }
         }
-    }
+        p {
+            (tr!(
+                "{0} entries. The last seal was signed by {1} of {2} nodes ({3} required).",
+                shown::grouped(status.tree_size.into()),
+                status.sealing.cosigners.len(),
+                status.sealing.voters,
+                status.sealing.needed
+            ))
+            " " a href="/verify" { (tr!("How to verify the ledger")) }
+        }
+        (alarms(&problems))
+        (buildings(&park.buildings, offset))
+    } }
 }
 
 #[cfg(test)]

@@ -240,10 +240,11 @@ impl Recipient {
     }
 
     /// The correction of an open month that a fact records. Routine entries, such as a meter
-    /// replacement or a calendar, have no reason and are not corrections.
+    /// replacement, an asset number or a calendar, are not corrections.
     pub fn correction(&self, entry: u64, fact: Fact) -> Option<Alert> {
         let (event, correction) = match fact {
             Fact::MeteringCorrected(it) => match it.change {
+                MeteringChange::Meter { before, after, .. } if before == after => return None,
                 MeteringChange::Readings { meter, .. } | MeteringChange::Meter { meter, .. } => (
                     it.event,
                     Correction::Meter {

@@ -21,6 +21,7 @@ pub mod invoice;
 pub mod labels;
 pub mod markup;
 pub mod notes;
+pub mod park;
 pub mod payment;
 pub mod receivables;
 pub mod savings;

@@ -18,6 +18,7 @@ use axum::Json;
 use axum::extract::{RawQuery, State};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{Mutex, watch};
 use wattle_client::api::{Extent, GreenMonth, GreenPark, GreenPoint, GreenSettings};
@@ -31,15 +32,28 @@ use wattle_market::point::PointId;
 use wattle_market::points::Points;
 use wattle_market::trace::Stock;
 use wattle_market::units::WattHours;
+use wattle_reports::park::Ratio;
 
 /// After so long an answer says how far the node has come.
 const PATIENCE: Duration = Duration::from_secs(5);
+/// A page waits this long for the annual ratios, and then omits them.
+const PAGE_WAIT: Duration = Duration::from_millis(750);
 /// How often the background task catches up with settlement.
 const REFRESH: Duration = Duration::from_secs(300);
 
 /// The open months by their first interval. The lock admits one calculation at a time.
 #[derive(Default)]
-pub struct GreenCache(Mutex<BTreeMap<DeliveryInterval, Progress>>);
+pub struct GreenCache {
+    open: Mutex<BTreeMap<DeliveryInterval, Progress>>,
+    year: Arc<Mutex<Year>>,
+}
+
+/// The annual ratios, valid until initial or final settlement advances.
+#[derive(Default)]
+struct Year {
+    version: (DeliveryInterval, DeliveryInterval),
+    ratios: Option<[Ratio; 3]>,
+}
 
 /// A month that is traced up to `next`. It is valid until final settlement passes `revised`.
 #[derive(Clone)]
@@ -110,6 +124,40 @@ pub(super) async fn green(
     }
 }
 
+/// The ratios for the year of the latest settlement. A slow calculation finishes in the background.
+pub(super) async fn annual_ratios(api: &Api) -> Option<[Ratio; 3]> {
+    let ratios = async {
+        let (mut cached, api) = (Arc::clone(&api.green.year).lock_owned().await, api.clone());
+        tokio::spawn(async move {
+            let known = known(&api).await.ok()?;
+            let version = (known.settled, known.changing);
+            if cached.version != version {
+                *cached = Year {
+                    version,
+                    ratios: year_to_date(&api, &known).await.ok()?,
+                };
+            }
+            cached.ratios
+        })
+        .await
+        .ok()?
+    };
+    tokio::time::timeout(PAGE_WAIT, ratios).await.ok()?
+}
+
+async fn year_to_date(api: &Api, known: &Known) -> Result<Option<[Ratio; 3]>, Failure> {
+    let year_of = |at| LocalMonth::of(at, known.offset).0 / 12;
+    let (reached, _) = watch::channel(known.month_before_first());
+    let mut at = known.settled.minus(1);
+    let (year, mut months) = (year_of(at), Vec::new());
+    while at >= known.first && year_of(at) == year {
+        let (month, (first, _)) = month_of(api, known, at, &reached).await?;
+        months.push(month.park);
+        at = first.minus(1);
+    }
+    Ok(Ratio::of_year(year, &months))
+}
+
 /// Traces newly settled intervals until the node stops.
 pub(crate) async fn refresh_green(api: Api) {
     loop {
@@ -135,7 +183,7 @@ async fn month_of(
     wanted: DeliveryInterval,
     reached: &watch::Sender<LocalMonth>,
 ) -> Result<(Month, (DeliveryInterval, DeliveryInterval)), Failure> {
-    let mut open = api.green.0.lock().await;
+    let mut open = api.green.open.lock().await;
     let (mut first, mut before) = (known.first, Month::default());
     loop {
         let (name, last) = (

@@ -5,7 +5,6 @@
 //! `wattle-pages`.
 
 mod asked;
-mod disclosure;
 mod efficiency;
 mod flow;
 mod live;
@@ -14,6 +13,7 @@ mod saved;
 mod session;
 mod signing;
 mod tenant;
+mod today;
 
 pub use live::Live;
 pub(super) use session::ticket;
@@ -35,7 +35,7 @@ use wattle_client::request;
 use wattle_formats::hex;
 use wattle_pages::frame::{Content, Frame, Part, page_for};
 use wattle_pages::notice::{self, Request as SignIn};
-use wattle_pages::{assets, park, regulator};
+use wattle_pages::{assets, regulator};
 use wattle_words::language::within;
 
 /// What a page may do: load its own files, speak with its own node, and nothing else.
@@ -49,7 +49,7 @@ pub(super) fn routes() -> Vec<(&'static str, String, MethodRouter<Api>)> {
     let page = |path: &str, handler| ("get", path.to_owned(), handler);
     let own = |path, handler| page(&format!("/participants/{{participant}}{path}"), handler);
     vec![
-        page("/", get(everybody)),
+        page("/", get(live::page)),
         page("/verify", get(verify)),
         page("/mine", get(tenant::mine)),
         own("", get(tenant::month)),
@@ -180,14 +180,6 @@ pub(super) fn over_tls(request: &Request) -> Option<String> {
     let path = request.uri().path_and_query()?;
     let goes = asked::wants_page(request.headers()) && request.method() == Method::GET && is_host;
     goes.then(|| format!("https://{host}{path}"))
-}
-
-/// `GET /`: the park.
-async fn everybody(State(api): State<Api>, asked: Asked) -> Result<Response, Failure> {
-    let shown = api.live.look(&api).await?;
-    let address = format!("/live?lang={}", asked.language.code());
-    let content = || park::watched(&shown.park, &address);
-    Ok(framed(&api, &asked, Part::Park, content))
 }
 
 /// `GET /verify`: how to verify the log, without this node.

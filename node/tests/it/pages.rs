@@ -161,4 +161,10 @@ fn a_late_reading_does_not_change_a_published_total() {
     report(4);
     let page = page_at(32);
     assert!(page.contains("12.0 kW") && !page.contains("16.0 kW"));
+    park.advance_to(FIRST.settlement_due());
+    let is_settled = |page: &String| page.contains("kg/kWh");
+    let page = wait_for("settlement", || {
+        Some(look(&node, "/", "").text).filter(is_settled)
+    });
+    assert!(page.contains("12.0 kW") && !page.contains("16.0"), "{page}");
 }

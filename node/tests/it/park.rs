@@ -61,10 +61,14 @@ impl Park {
     /// One node whose clock stands half an hour before the first interval until it is advanced.
     /// The test activates the rule sets that it is about.
     pub fn stepped(first: DeliveryInterval) -> Park {
+        Park::stepped_cluster(1, first, &[])
+    }
+
+    pub fn stepped_cluster(nodes: u64, first: DeliveryInterval, rules: &[RuleSet]) -> Park {
         let start = first.minus(2).start();
         let clock =
             |folder: &Path| ClockSettings::stepped(&folder.join("clock"), start, 240).unwrap();
-        Park::create(1, clock, first, &[])
+        Park::create(nodes, clock, first, rules)
     }
 
     pub fn advance_to(&self, time: Timestamp) {

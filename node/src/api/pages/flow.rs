@@ -1,6 +1,5 @@
 //! The park's power in the latest quarter of an hour, and which buildings report it.
 
-use super::disclosure::{CONTRIBUTORS_MIN, publishable};
 use std::collections::BTreeSet;
 use wattle_formats::registration::{Meter, MeterId, MeterKind, ParticipantId};
 use wattle_market::interval::{DeliveryInterval, Timestamp};
@@ -8,6 +7,7 @@ use wattle_market::point::{BuildingId, PointId};
 use wattle_market::units::WattHours;
 use wattle_ordered::{Map, Set};
 use wattle_pages::park::{Building, Flow};
+use wattle_reports::park::disclosure::{CONTRIBUTORS_MIN, publishable};
 use wattle_state::State;
 
 /// How many intervals back the latest metered one is looked for.

@@ -5,14 +5,15 @@ use super::super::failure::Failure;
 use super::super::market::{book_of, read};
 use super::super::park::status_of;
 use super::super::registry::registry_of;
-use super::super::{Api, health};
-use super::flow;
+use super::super::{Api, green, health};
+use super::today::Today;
+use super::{Asked, flow, framed};
 use crate::clock::wall_ms;
 use crate::event_loop::{self, View};
 use axum::extract::State;
 use axum::http::StatusCode;
-use axum::response::IntoResponse;
 use axum::response::sse::{Event, KeepAlive, Sse};
+use axum::response::{IntoResponse, Response};
 use futures::stream;
 use std::convert::Infallible;
 use std::sync::{Arc, OnceLock};
@@ -24,8 +25,10 @@ use wattle_formats::registration::TariffId;
 use wattle_market::interval::{DeliveryInterval, LocalQuarter, Timestamp};
 use wattle_market::units::Price;
 use wattle_ordered::Map;
+use wattle_pages::frame::{Part, Viewer};
 use wattle_pages::market::{Auction, DayPrices};
 use wattle_pages::{Language, park};
+use wattle_reports::park::{Audience, ParkDay};
 use wattle_state::State as LedgerState;
 use wattle_words::language::within;
 
@@ -38,8 +41,6 @@ const REGISTRY_EVERY: Duration = Duration::from_secs(15);
 const WATCHERS_MAX: usize = 256;
 /// Auctions that are shown.
 const AUCTIONS: u64 = 6;
-/// Seals that are remembered.
-const SEALS: usize = 6;
 
 /// The park as it was a moment ago.
 pub(super) struct Shown {
@@ -64,7 +65,7 @@ impl Shown {
 struct Kept {
     shown: Option<(Instant, Arc<Shown>)>,
     registry: Option<(Instant, Arc<Registry>)>,
-    seals: Vec<(u64, Timestamp)>,
+    today: Today,
 }
 
 /// What is kept between two looks.
@@ -83,6 +84,11 @@ impl Default for Live {
 }
 
 impl Live {
+    /// The day's totals as of the latest look.
+    pub(super) async fn day(&self, audience: Audience) -> ParkDay {
+        self.kept.lock().await.today.day(audience)
+    }
+
     /// The park now, give or take a second. Who comes while it is looked at waits for that.
     pub(super) async fn look(&self, api: &Api) -> Result<Arc<Shown>, Failure> {
         let mut kept = self.kept.lock().await;
@@ -101,7 +107,7 @@ impl Live {
             }
         };
         let published = kept.shown.as_ref().and_then(|(_, shown)| shown.park.flow);
-        let park = gathered(api, &registry.1, published, &mut kept.seals).await?;
+        let park = gathered(api, &registry.1, published, &mut kept.today).await?;
         let shown = Arc::new(Shown {
             park,
             english: OnceLock::new(),
@@ -117,7 +123,7 @@ async fn gathered(
     api: &Api,
     registry: &Arc<Registry>,
     published: Option<park::Flow>,
-    seals: &mut Vec<(u64, Timestamp)>,
+    today: &mut Today,
 ) -> Result<park::Park, Failure> {
     let (shared, speed) = (api.clone(), event_loop::speed(&api.clock));
     let asked = api.ask(move |view| {
@@ -135,12 +141,7 @@ async fn gathered(
     let (mut status, mut prices, cleared, (flow, buildings, auctions)) = asked.await?;
     status.disk_free_bytes = health::free_bytes(api);
     prices.cleared = read(cleared.intervals())?;
-    if let Some(sealed) = &status.sealed
-        && seals.first().is_none_or(|(size, _)| *size < sealed.size)
-    {
-        seals.insert(0, (sealed.size, sealed.time_ms));
-        seals.truncate(SEALS);
-    }
+    today.update(api, status.next_settlement, flow).await?;
     Ok(park::Park {
         flow,
         buildings,
@@ -149,7 +150,8 @@ async fn gathered(
         registry: Arc::clone(registry),
         stale_since: api.handle.stale_since(),
         now: Timestamp(wall_ms()),
-        seals: seals.clone(),
+        seals: Vec::from_iter(status.sealed.as_ref().map(|it| (it.size, it.time_ms))),
+        day: today.day(Audience::Public),
         status,
     })
 }
@@ -194,6 +196,28 @@ fn auctions(view: &View) -> Vec<Auction> {
     .collect()
 }
 
+/// `GET /`: the park.
+pub(super) async fn page(State(api): State<Api>, asked: Asked) -> Result<Response, Failure> {
+    let shown = api.live.look(&api).await?;
+    let audience = match asked.viewer {
+        Viewer::Tenant(_) => Audience::Tenants,
+        Viewer::Office => Audience::Office,
+        Viewer::Visitor => {
+            let address = format!("/live?lang={}", asked.language.code());
+            return Ok(framed(&api, &asked, Part::Park, || {
+                park::watched(&shown.park, &address)
+            }));
+        }
+    };
+    let (day, year) = (
+        api.live.day(audience).await,
+        green::annual_ratios(&api).await,
+    );
+    Ok(framed(&api, &asked, Part::Park, || {
+        park::signed_in(&shown.park, &day, year)
+    }))
+}
+
 /// One who keeps looking.
 struct Watcher {
     api: Api,
@@ -208,7 +232,7 @@ struct Watcher {
 /// A stream can outlive the key that opened it, so it must carry public data only.
 pub(super) async fn stream(
     State(api): State<Api>,
-    asked: super::Asked,
+    asked: Asked,
 ) -> Result<impl IntoResponse, Failure> {
     let place = Arc::clone(&api.live.watchers).try_acquire_owned();
     let place = place.map_err(|_| {

@@ -1,13 +1,13 @@
 //! Decides which park totals can be published together without revealing a tenant's meter.
 
 /// With fewer contributors, one of them could subtract their own share and learn the other's.
-pub(super) const CONTRIBUTORS_MIN: usize = 3;
+pub const CONTRIBUTORS_MIN: usize = 3;
 
 /// Selects the publishable columns of a table with one row per tenant; earlier columns come first.
 ///
 /// Readers can add and subtract totals, so every such combination of the selected columns must have
 /// either no contributor or at least [`CONTRIBUTORS_MIN`].
-pub(super) fn publishable<const N: usize>(tenants: &[[i64; N]]) -> [bool; N] {
+pub fn publishable<const N: usize>(tenants: &[[i64; N]]) -> [bool; N] {
     let mut derivable = vec![[0; N]];
     std::array::from_fn(|column| {
         if tenants.iter().all(|row| row[column] == 0) {

@@ -1,0 +1,213 @@
+//! The park's key figures, energy flow, day chart and annual targets.
+
+use maud::{Markup, html};
+use tr::tr;
+use wattle_market::interval::DeliveryInterval;
+use wattle_reports::daily::Measure;
+use wattle_reports::park::{Audience, ParkDay, Ratio, Sum, Totals};
+use wattle_words::{moment, shown};
+
+use super::{Flow, power};
+use crate::flow::{Flows, diagram};
+use crate::plot::{Plot, Series, Slot, Unit};
+use crate::ui::{Icon, Tone, badge, empty, stat};
+
+const NANO: i128 = 1_000_000_000;
+
+/// What the figures cover. Settlement follows delivery by an hour, so after midnight it is yesterday.
+pub(super) fn period(day: &ParkDay, today: DeliveryInterval, offset: i16) -> String {
+    let Some(last) = day.intervals.keys().next_back() else {
+        return tr!("Results appear an hour after delivery.");
+    };
+    let end = time(last.next(), offset).replace("00:00", "24:00");
+    match day.first == today {
+        true => tr!("Today, settled up to {}", end),
+        false => tr!(
+            "{0}, settled up to {1}",
+            moment::day_and_time(day.first, offset).0,
+            end
+        ),
+    }
+}
+
+pub(super) fn figures(day: &ParkDay) -> Markup {
+    let sums @ [solar, traded, savings, avoided] =
+        [day.solar(), day.traded(), day.savings(), day.avoided_ug()];
+    let figure = |(icon, color), label: String, sum: Sum, (scale, unit): (i128, &str), note| {
+        let Some(value) = sum.value else {
+            return stat(icon, color, &label, "–", "", &tr!("Withheld for privacy"));
+        };
+        let value = shown::decimal(value, scale, if value.abs() < 100 * scale { 2 } else { 0 });
+        let note = if sum.is_partial {
+            tr!("Partial total")
+        } else {
+            note
+        };
+        stat(icon, color, &label, &value, unit, &note)
+    };
+    let (kwh, latest) = ((1_000, "kWh"), day.intervals.values().next_back());
+    let factor = latest.map(|it| shown::decimal(it.milligrams_per_kwh.into(), 1_000_000, 4));
+    let factor = factor.map(|it| tr!("At {} kg/kWh", it)).unwrap_or_default();
+    let cards = [
+        figure(
+            (Icon::Sun, "sun"),
+            tr!("Solar generation"),
+            solar,
+            kwh,
+            tr!("All plants in the park"),
+        ),
+        figure(
+            (Icon::Trade, "sold"),
+            tr!("Local trades"),
+            traded,
+            kwh,
+            tr!("Between neighbors"),
+        ),
+        figure(
+            (Icon::Wallet, "grid"),
+            Measure::Savings.label(),
+            savings,
+            (NANO, &tr!("CNY")),
+            tr!("Against grid prices"),
+        ),
+        figure(
+            (Icon::Leaf, "park"),
+            tr!("CO₂ avoided"),
+            avoided,
+            (NANO, "kg"),
+            factor,
+        ),
+    ];
+    html! {
+        div.stats { @for card in cards { (card) } }
+        @if sums.iter().any(|sum| sum.is_partial) {
+            p.soft.disclosure {
+                (tr!("Some totals are withheld because they would reveal a tenant's meter."))
+                @if day.audience == Audience::Public {
+                    " " a href="/mine" { (tr!("Sign in to see more")) }
+                }
+            }
+        }
+    }
+}
+
+/// The live flow, or the latest settled one if that shows more.
+pub(super) fn flow(live: Option<Flow>, day: &ParkDay, offset: i16) -> Markup {
+    let settled = day
+        .intervals
+        .iter()
+        .next_back()
+        .filter(|(_, it)| it.load.is_some());
+    let is_best =
+        |it: &Flow| !it.is_partial || day.audience == Audience::Public || settled.is_none();
+    let live = live.filter(is_best);
+    let values = live.map(|it| {
+        let (battery, grid) = (it.discharged.0 - it.charged.0, it.bought.0 - it.fed.0);
+        let known = |energy: i64| (energy != 0 || !it.is_partial).then_some(energy);
+        (it.interval, [it.sun.0, battery, grid, it.used.0].map(known))
+    });
+    let values =
+        values.or(settled.map(|(at, it)| (*at, [it.solar, it.battery(), it.grid, it.load])));
+    html! { section.park-flow {
+        div.card-head {
+            h2 { (tr!("Energy flow")) }
+            @if let Some((at, _)) = values {
+                span.soft { (tr!("{0} to {1}", time(at, offset), time(at.next(), offset))) }
+            }
+        }
+        @if let Some((_, energies)) = values {
+            @let [solar_w, battery_w, grid_w, load_w] = energies.map(watts);
+            @let battery_w = battery_w.filter(|watts| *watts != 0);
+            (diagram(&Flows { solar_w, battery_w, grid_w, park_w: None, load_w }))
+            p.soft {
+                @if grid_w.is_none() { (tr!("Some sources are withheld for privacy.")) " " }
+                @if let Some(it) = live {
+                    @if it.shared.0 > 0 {
+                        (tr!("Shared within the park: {}.", power(it.shared))) " "
+                    }
+                    (tr!("{0} of {1} meters reported.", it.reported, it.meters))
+                }
+            }
+        } @else {
+            (nothing(Icon::Bolt))
+        }
+    } }
+}
+
+pub(super) fn chart(day: &ParkDay, offset: i16) -> Markup {
+    let title = tr!("Generation and load");
+    let slots = Slot::intervals(day.first, DeliveryInterval::PER_DAY as usize, offset);
+    let values = |of: fn(&Totals) -> Option<i64>| {
+        let value = |index| watts(of(day.intervals.get(&day.first.plus(index))?));
+        Vec::from_iter((0..DeliveryInterval::PER_DAY).map(value))
+    };
+    let mut plot = Plot::new(title.clone(), Unit::Power, slots);
+    if day.solar().value.is_some() {
+        plot = plot.with(Series::area("sun", tr!("Solar"), values(|it| it.solar)));
+    }
+    let plot = plot
+        .with(Series::area(
+            "sold",
+            tr!("Local trades"),
+            values(|it| Some(it.market + it.contracts?)),
+        ))
+        .with(Series::line("use", tr!("Load"), values(|it| it.load)));
+    html! { section {
+        div.card-head {
+            h2 { (title) }
+            @if day.intervals.values().any(|it| it.is_estimate) {
+                (badge(Tone::Neutral, &tr!("Includes estimates")))
+            }
+        }
+        @if day.intervals.is_empty() { (nothing(Icon::Chart)) } @else { (plot.draw()) }
+    } }
+}
+
+pub(super) fn targets(ratios: [Ratio; 3]) -> Markup {
+    let labels = [
+        tr!("Self-consumption rate"),
+        tr!("Self-sufficiency rate"),
+        tr!("Export rate"),
+    ];
+    html! { section {
+        h2 { (tr!("Green energy, year to date")) }
+        div.targets { @for (label, ratio) in labels.iter().zip(ratios) { (target(label, ratio)) } }
+        p.soft { (tr!("Provisional and without curtailment. The green energy report is final.")) }
+    } }
+}
+
+fn target(label: &str, ratio: Ratio) -> Markup {
+    let [width, mark] = [ratio.value, ratio.target].map(|it| format!("{}%", shown::fixed(it, 2)));
+    let (color, verdict) = match ratio.is_met() {
+        true => ("park", badge(Tone::Good, &tr!("On target"))),
+        false => ("sun", badge(Tone::Warn, &tr!("Off target"))),
+    };
+    let relation = if ratio.is_ceiling { "≤" } else { "≥" };
+    html! { div {
+        p { (label) " " b { (shown::percent(ratio.value)) } }
+        svg aria-hidden="true" {
+            rect y="3" width="100%" height="8" rx="4" {}
+            rect.(color) y="3" width=(width) height="8" rx="4" {}
+            line x1=(mark) x2=(mark) y2="14" {}
+        }
+        p.soft { (tr!("Target {0} {1} %", relation, ratio.target / 100)) " " (verdict) }
+    } }
+}
+
+fn nothing(icon: Icon) -> Markup {
+    empty(
+        icon,
+        &tr!(
+            "No readings are available yet, or there are too few participants \
+             to show totals without revealing individual usage."
+        ),
+    )
+}
+
+fn watts(energy: Option<i64>) -> Option<i64> {
+    energy?.checked_mul(4)
+}
+
+fn time(at: DeliveryInterval, offset: i16) -> String {
+    moment::day_and_time(at, offset).1
+}

@@ -1,0 +1,311 @@
+//! The park's totals for a day and its ratios for a year, as far as each audience may see them.
+
+pub mod disclosure;
+
+use wattle_client::api::{ClearedInterval, GreenPark};
+use wattle_formats::derived::{BillingFact, Fact};
+use wattle_formats::registration::ParticipantId;
+use wattle_market::interval::DeliveryInterval;
+use wattle_market::point::PointId;
+use wattle_market::settlement::PointSettlement;
+use wattle_ordered::Map;
+use wattle_words::shown::share;
+
+use disclosure::publishable;
+
+/// Who reads the totals.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum Audience {
+    /// Anyone. Every metered total needs three contributors.
+    #[default]
+    Public,
+    /// Tenants, who can also read the park's green energy totals.
+    Tenants,
+    /// Administrative roles, who can read every meter.
+    Office,
+}
+
+/// The totals of one settled interval. Energy is in Wh, and a withheld value is `None`.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Totals {
+    /// Consumption, excluding battery charging.
+    pub load: Option<i64>,
+    /// Solar generation.
+    pub solar: Option<i64>,
+    /// Grid import less export.
+    pub grid: Option<i64>,
+    /// Solar energy consumed in the park, which avoids emissions (rules.md, section 10).
+    pub green: Option<i64>,
+    /// The volume of the auctions and the surplus pool, which is public.
+    pub market: i64,
+    /// Deliveries under solar contracts.
+    pub contracts: Option<i64>,
+    /// The participants' trading savings in nano-yuan.
+    pub savings: Option<i64>,
+    /// The emission factor recorded at settlement.
+    pub milligrams_per_kwh: u32,
+    /// Whether some readings were estimated.
+    pub is_estimate: bool,
+}
+
+/// One participant's part of the totals.
+#[derive(Default)]
+struct Part {
+    /// The columns of the live flow, followed by green energy, since readers can combine them.
+    energy: [i64; 7],
+    savings: i64,
+    sold: i64,
+    bought: i64,
+}
+
+impl Part {
+    fn add(&mut self, line: &PointSettlement) {
+        let (split, load, net) = (&line.green, line.load.0, line.net.0);
+        let solar = split.self_used.0 + split.stored.0 + split.surplus.0 + split.lost.0;
+        let (battery, green) = (
+            net + load - solar,
+            line.certified().self_used.0 + line.sent.0,
+        );
+        let values = [
+            load,
+            solar,
+            -net,
+            battery.max(0),
+            battery.min(0),
+            net.max(0),
+            green,
+        ];
+        self.energy
+            .iter_mut()
+            .zip(values)
+            .for_each(|(sum, value)| *sum += value);
+        self.savings = self
+            .savings
+            .saturating_add(line.credit.0.saturating_sub(line.grid_alone.0));
+    }
+}
+
+impl Totals {
+    /// Sums an interval's settlement for each [`Audience`], in order. Other facts are ignored.
+    pub fn of(
+        cleared: &ClearedInterval,
+        facts: &[(u64, Fact)],
+        holders: &Map<PointId, ParticipantId>,
+    ) -> [Totals; 3] {
+        let joint = cleared.joint.as_ref().map_or(0, |joint| joint.volume.0);
+        let mut office = Totals {
+            market: cleared.volume.0 + joint + cleared.pool_volume.0,
+            ..Totals::default()
+        };
+        let mut parts: Map<_, Part> = Map::new();
+        for (_, fact) in facts
+            .iter()
+            .filter(|(_, it)| it.place().interval == Some(cleared.interval))
+        {
+            match fact {
+                Fact::PointSettled { point, line, .. } => {
+                    parts.entry(holders.get(point)).or_default().add(line);
+                    office.is_estimate |= !line.actual;
+                }
+                Fact::Billing(BillingFact::Supplied {
+                    point, deliveries, ..
+                }) => {
+                    for it in deliveries.iter().filter(|it| it.buyer == *point) {
+                        parts.entry(holders.get(&it.plant)).or_default().sold += it.energy.0;
+                        parts.entry(holders.get(point)).or_default().bought += it.energy.0;
+                    }
+                }
+                Fact::IntervalSettled { factor, .. } => {
+                    office.milligrams_per_kwh = factor.milligrams_per_kwh
+                }
+                _ => {}
+            }
+        }
+        office.disclose(&parts.into_values().collect::<Vec<_>>())
+    }
+
+    fn disclose(mut self, parts: &[Part]) -> [Totals; 3] {
+        let sum =
+            |of: &dyn Fn(&Part) -> i64| Some(parts.iter().map(of).fold(0, i64::saturating_add));
+        [self.load, self.solar, self.grid, _, _, _, self.green] =
+            std::array::from_fn(|column| sum(&|it| it.energy[column]));
+        (self.contracts, self.savings) = (sum(&|it| it.sold), sum(&|it| it.savings));
+
+        let is_safe =
+            |of: fn(&Part) -> i64| publishable(&Vec::from_iter(parts.iter().map(|it| [of(it)])))[0];
+        let energy = Vec::from_iter(parts.iter().map(|it| it.energy));
+        let [load, solar, grid, .., green] = publishable(&energy);
+        // Contracts deliver a share of generation, and savings are that energy times a price.
+        let restrict = |totals: Totals, contracts: bool| Totals {
+            contracts: totals.contracts.filter(|_| contracts),
+            savings: totals
+                .savings
+                .filter(|_| contracts && is_safe(|it| it.savings)),
+            ..totals
+        };
+        let tenants = Totals {
+            grid: self
+                .grid
+                .filter(|_| is_safe(|it| it.energy[3] + it.energy[4])),
+            ..restrict(self, is_safe(|it| it.bought))
+        };
+        let public = Totals {
+            load: self.load.filter(|_| load),
+            solar: self.solar.filter(|_| solar),
+            grid: self.grid.filter(|_| grid),
+            green: self.green.filter(|_| green),
+            ..restrict(tenants, is_safe(|it| it.sold))
+        };
+        [public, tenants, self]
+    }
+
+    /// Keeps the load and generation that were published before all meters had reported, because
+    /// the difference would be a late meter's reading.
+    pub fn keep_published(&mut self, load: i64, solar: i64) {
+        let published = |now: Option<i64>, then| (then != 0 || now == Some(0)).then_some(then);
+        self.green = self
+            .green
+            .filter(|it| *it == 0 || (self.load, self.solar) == (Some(load), Some(solar)));
+        (self.load, self.solar, self.grid) = (
+            published(self.load, load),
+            published(self.solar, solar),
+            None,
+        );
+    }
+
+    /// Battery discharge less charging.
+    pub fn battery(&self) -> Option<i64> {
+        Some(self.load? - self.solar? - self.grid?)
+    }
+}
+
+/// A day's total of the values that may be shown.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Sum {
+    /// `None` if all that contributes to it is withheld.
+    pub value: Option<i128>,
+    /// Whether some values are withheld.
+    pub is_partial: bool,
+}
+
+impl Sum {
+    fn of<T: Into<i128>>(values: impl Iterator<Item = Option<T>> + Clone) -> Sum {
+        let is_partial = values.clone().any(|value| value.is_none());
+        let total = values.flatten().map(Into::into).sum();
+        Sum {
+            value: (total != 0 || !is_partial).then_some(total),
+            is_partial,
+        }
+    }
+}
+
+/// The latest day that has settled intervals.
+#[derive(Debug, Clone, Default)]
+pub struct ParkDay {
+    /// Whom it is for.
+    pub audience: Audience,
+    /// The day's first interval.
+    pub first: DeliveryInterval,
+    /// Its settled intervals.
+    pub intervals: Map<DeliveryInterval, Totals>,
+}
+
+impl ParkDay {
+    /// Solar generation in Wh.
+    pub fn solar(&self) -> Sum {
+        Sum::of(self.intervals.values().map(|it| it.solar))
+    }
+
+    /// Energy traded within the park in Wh.
+    pub fn traded(&self) -> Sum {
+        Sum::of(
+            self.intervals
+                .values()
+                .flat_map(|it| [Some(it.market), it.contracts]),
+        )
+    }
+
+    /// Trading savings in nano-yuan.
+    pub fn savings(&self) -> Sum {
+        Sum::of(self.intervals.values().map(|it| it.savings))
+    }
+
+    /// Avoided emissions in micrograms of CO2.
+    pub fn avoided_ug(&self) -> Sum {
+        let avoided = |it: &Totals| Some(i128::from(it.green?) * i128::from(it.milligrams_per_kwh));
+        Sum::of(self.intervals.values().map(avoided))
+    }
+}
+
+/// An annual indicator of the green energy report, in basis points.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Ratio {
+    /// The year to date. Curtailment is not in the ledger and is left out.
+    pub value: i128,
+    /// The regulatory threshold.
+    pub target: i128,
+    /// Whether the threshold is a maximum.
+    pub is_ceiling: bool,
+}
+
+impl Ratio {
+    /// The self-consumption, self-sufficiency and export rates. `None` without generation or load.
+    pub fn of_year(year: u32, months: &[GreenPark]) -> Option<[Ratio; 3]> {
+        let sum = |of: fn(&GreenPark) -> i64| months.iter().map(|it| i128::from(of(it))).sum();
+        let (green, generated) = (sum(|it| it.green.0), sum(|it| it.generated.0));
+        let ratio = |part, whole, target, is_ceiling| {
+            Some(Ratio {
+                value: share(part, whole)?,
+                target,
+                is_ceiling,
+            })
+        };
+        Some([
+            ratio(green, generated, 6_000, false)?,
+            ratio(
+                green,
+                sum(|it| it.used.0),
+                if year < 2030 { 3_000 } else { 3_500 },
+                false,
+            )?,
+            ratio(sum(|it| it.exported.0), generated, 2_000, true)?,
+        ])
+    }
+
+    /// Whether the year to date meets the threshold.
+    pub fn is_met(&self) -> bool {
+        if self.is_ceiling {
+            self.value <= self.target
+        } else {
+            self.value >= self.target
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn contract_deliveries_and_their_savings_reveal_no_single_plant_or_buyer() {
+        let visible = |sellers: i64, buyers: i64| {
+            let part = |sold, bought| Part {
+                sold,
+                bought,
+                savings: 1,
+                ..Part::default()
+            };
+            let sales = (0..sellers).map(|_| part(60 / sellers, 0));
+            let parts: Vec<_> = sales
+                .chain((0..buyers).map(|_| part(0, 60 / buyers)))
+                .collect();
+            Totals::default()
+                .disclose(&parts)
+                .map(|it| (it.contracts, it.savings))
+        };
+        let (none, all) = ((None, None), |savings| (Some(60), Some(savings)));
+        assert_eq!(visible(3, 3), [all(6); 3]);
+        assert_eq!(visible(1, 3), [none, all(4), all(4)]);
+        assert_eq!(visible(3, 2), [none, none, all(5)]);
+    }
+}
