@@ -1,17 +1,17 @@
 //! `wattle log policy` and `next-policy`: the policy that trusts a genesis' founding nodes, or
 //! those who vote later.
 
-use std::fmt::Write as _;
 use std::path::Path;
 
 use serde::Serialize;
 use tr::tr;
 use wattle_formats::hash::Hash;
 use wattle_formats::log::note::VerifierKey;
-use wattle_formats::log::policy::{PARK_GROUP, Policy};
+use wattle_formats::log::policy::Policy;
 use wattle_verify::claim::{Report, Status};
 use wattle_verify::directory::Directory;
 use wattle_verify::verify;
+use wattle_verify::voters::{self, witnesses_of};
 
 use crate::args::NextPolicyArgs;
 use crate::failure::{Exit, Failure};
@@ -112,14 +112,6 @@ pub(super) fn successor(
     })
 }
 
-/// Whom a policy trusts beside the park's own nodes.
-fn witnesses_of(policy: &Policy, origin: &str) -> Vec<VerifierKey> {
-    let of_park = format!("{origin}/node/");
-    let keys = policy.witnesses().iter().map(|witness| &witness.key);
-    let foreign = keys.filter(|key| !key.name().starts_with(&of_park));
-    foreign.cloned().collect()
-}
-
 /// Whether nothing is wrong but that the policy does not know who signed.
 fn is_but_for_its_quorum(report: &Report) -> bool {
     let is_of_keys = |claim: &str| matches!(claim, "log signatures" | "quorum");
@@ -127,28 +119,12 @@ fn is_but_for_its_quorum(report: &Report) -> bool {
     claims.all(|claim| claim.status == Status::Ok || is_of_keys(claim.claim))
 }
 
-/// The park's policy, which asks for one of these witnesses too.
 fn with_witnesses(text: &str, witnesses: &[VerifierKey]) -> Result<String, Failure> {
-    let park = text.strip_suffix(&format!("quorum {PARK_GROUP}\n"));
-    let (Some(park), false) = (park, witnesses.is_empty()) else {
-        return Ok(text.to_owned());
-    };
-    let mut text = park.to_owned();
-    let mut names = String::new();
-    for (place, key) in witnesses.iter().enumerate() {
-        let _ = writeln!(text, "witness witness-{} {key}", place + 1);
-        let _ = write!(names, " witness-{}", place + 1);
-    }
-    let _ = write!(
-        text,
-        "group witnesses any{names}\ngroup witnessed all {PARK_GROUP} witnesses\nquorum witnessed\n"
-    );
-    match Policy::parse(&text) {
-        Ok(_) => Ok(text),
-        Err(error) => Err(Failure::of(
+    voters::with_witnesses(text, witnesses).map_err(|error| {
+        Failure::of(
             Exit::Usage,
             &error,
             tr!("check the keys that you specified"),
-        )),
-    }
+        )
+    })
 }

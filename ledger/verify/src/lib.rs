@@ -28,6 +28,7 @@ mod joint;
 mod matching;
 mod months;
 mod parallel;
+pub mod prefix;
 pub mod promise;
 pub mod reason;
 pub mod recovery;

@@ -385,7 +385,10 @@ pub fn files_from(size: u64, checkpoint: &Checkpoint) -> impl Iterator<Item = Ti
 }
 
 /// The file at a place in a log of a size, partial or full.
-pub(super) fn path_in_log(kind: TileKind, index: u64, size: u64) -> Result<TilePath, String> {
+///
+/// # Errors
+/// If the log has no file there.
+pub fn path_in_log(kind: TileKind, index: u64, size: u64) -> Result<TilePath, String> {
     let shift = match kind {
         TileKind::Entries => 0,
         TileKind::Hashes(level) => 8 * u32::from(level),

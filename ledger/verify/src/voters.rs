@@ -5,11 +5,12 @@
 //! older checkpoint in the export that its quorum cosigned and that is of this log.
 
 use serde::Serialize;
+use std::fmt::Write as _;
 use wattle_formats::export::{CHECKPOINT_BYTES_MAX, Source, tile_bytes};
 use wattle_formats::genesis::{self, Genesis};
 use wattle_formats::log::checkpoint::Checkpoint;
-use wattle_formats::log::note::Note;
-use wattle_formats::log::policy::Policy;
+use wattle_formats::log::note::{Note, VerifierKey};
+use wattle_formats::log::policy::{PARK_GROUP, Policy, PolicyError};
 use wattle_formats::log::proof;
 use wattle_formats::log::tiles::TileHashes;
 use wattle_formats::nodes::{MemberChange, seal_quorum};
@@ -73,6 +74,36 @@ pub struct VoterReport {
     pub vouched: Option<u64>,
     /// The policy that trusts these voters, to be pinned once the above is to one's satisfaction.
     pub policy: String,
+}
+
+/// Whom a policy trusts beside the park's own nodes.
+pub fn witnesses_of(policy: &Policy, origin: &str) -> Vec<VerifierKey> {
+    let of_park = format!("{origin}/node/");
+    let keys = policy.witnesses().iter().map(|witness| &witness.key);
+    let foreign = keys.filter(|key| !key.name().starts_with(&of_park));
+    foreign.cloned().collect()
+}
+
+/// The park's policy, which asks for one of these witnesses too.
+///
+/// # Errors
+/// If the result is no valid policy, for example because a key is repeated.
+pub fn with_witnesses(text: &str, witnesses: &[VerifierKey]) -> Result<String, PolicyError> {
+    let park = text.strip_suffix(&format!("quorum {PARK_GROUP}\n"));
+    let (Some(park), false) = (park, witnesses.is_empty()) else {
+        return Ok(text.to_owned());
+    };
+    let mut text = park.to_owned();
+    let mut names = String::new();
+    for (place, key) in witnesses.iter().enumerate() {
+        let _ = writeln!(text, "witness witness-{} {key}", place + 1);
+        let _ = write!(names, " witness-{}", place + 1);
+    }
+    let _ = write!(
+        text,
+        "group witnesses any{names}\ngroup witnessed all {PARK_GROUP} witnesses\nquorum witnessed\n"
+    );
+    Policy::parse(&text).map(|_| text)
 }
 
 /// Tells both quorums; none where the voters never changed.

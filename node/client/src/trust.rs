@@ -133,7 +133,8 @@ impl Trust {
         matches!(self.0, Kind::System)
     }
 
-    pub(crate) fn config(&self, url: &str) -> TlsConfig {
+    /// The TLS settings for a connection to `url`.
+    pub fn config(&self, url: &str) -> TlsConfig {
         let roots = match &self.0 {
             Kind::System => RootCerts::Specific(system()),
             Kind::Park(_) => {
