@@ -1,2 +1,16 @@
 //! Verifies a district of parks and publishes its totals.
 #![cfg_attr(test, allow(clippy::unwrap_used))]
+
+mod error;
+mod limits;
+pub mod manifest;
+pub mod roster;
+pub mod status;
+pub mod store;
+
+pub use error::Error;
+
+/// Translates this package's messages into the process's language.
+pub fn speaks_here() {
+    tr::set_translator!(wattle_words::language::Spoken);
+}

@@ -1,0 +1,18 @@
+//! Resource limits of the monitor.
+
+/// A longer roster is rejected.
+pub(crate) const ROSTER_BYTES_MAX: u64 = 64 << 20;
+/// A step ends at the first seal after this many bytes of entries, and is then stored.
+pub(crate) const STEP_BYTES_MAX: u64 = 64 << 20;
+/// Steps shrink after a job was stopped at a limit, but not below this size.
+pub(crate) const STEP_BYTES_MIN: u64 = 64 << 10;
+/// Signed checkpoints kept until their entries arrive. Beyond this, the largest are dropped.
+pub(crate) const UNVERIFIED_HEADS_MAX: usize = 16;
+/// Checkpoints with unknown signers that one run replays. The others count as unsigned.
+pub(crate) const PROBES_MAX: usize = 3;
+/// Delivered exports that are open at once. Beyond this, they are reopened on demand.
+pub(crate) const OPEN_DELIVERIES_MAX: usize = 16;
+/// A request that fails this often is given up.
+pub(crate) const ATTEMPTS_MAX: u32 = 3;
+/// Error text from a source is truncated to this many columns.
+pub(crate) const DETAIL_COLUMNS_MAX: usize = 400;

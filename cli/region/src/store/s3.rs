@@ -1,0 +1,299 @@
+//! A store in an S3-compatible bucket. It contacts only the endpoint that the environment names.
+
+use super::Version;
+use crate::Error;
+use crate::limits::ATTEMPTS_MAX;
+use rusty_s3::{Bucket, Credentials, S3Action, UrlStyle};
+use std::time::Duration;
+use tr::tr;
+use wattle_client::Trust;
+
+/// How long one transfer may take, and its signature stays valid.
+const TRANSFER_TIMEOUT: Duration = Duration::from_secs(900);
+
+#[derive(Debug)]
+pub(super) struct S3 {
+    bucket: Bucket,
+    credentials: Credentials,
+    /// Empty, or ends with `/`.
+    prefix: String,
+    agent: ureq::Agent,
+}
+
+struct Response {
+    status: u16,
+    version: Version,
+    body: Vec<u8>,
+}
+
+impl Response {
+    fn code(&self) -> String {
+        elements(&self.body, "Code").pop().unwrap_or_default()
+    }
+
+    fn is_missing_key(&self) -> bool {
+        self.status == 404 && self.code() == "NoSuchKey"
+    }
+}
+
+impl S3 {
+    pub(super) fn new(path: &str, env: &dyn Fn(&str) -> Option<String>) -> Result<S3, Error> {
+        let invalid = |name: &str| {
+            Error::Input(tr!(
+                "{0} is missing or invalid; set this environment variable to use S3 storage",
+                name
+            ))
+        };
+        let required = |name| env(name).ok_or_else(|| invalid(name));
+        let endpoint =
+            env("AWS_ENDPOINT_URL_S3").map_or_else(|| required("AWS_ENDPOINT_URL"), Ok)?;
+        let region = env("AWS_REGION")
+            .or_else(|| env("AWS_DEFAULT_REGION"))
+            .unwrap_or("us-east-1".into());
+        let path = format!("{}/", path.trim_end_matches('/'));
+        let (name, prefix) = path.split_once('/').expect("a slash was appended");
+        let bucket = endpoint
+            .parse()
+            .ok()
+            .and_then(|url| Bucket::new(url, UrlStyle::Path, name.to_owned(), region).ok());
+        let bucket = bucket.ok_or_else(|| invalid("AWS_ENDPOINT_URL"))?;
+        let (key, secret) = (
+            required("AWS_ACCESS_KEY_ID")?,
+            required("AWS_SECRET_ACCESS_KEY")?,
+        );
+        let credentials = match env("AWS_SESSION_TOKEN") {
+            Some(token) => Credentials::new_with_token(key, secret, token),
+            None => Credentials::new(key, secret),
+        };
+        let mut config = ureq::Agent::config_builder()
+            .http_status_as_error(false)
+            .max_redirects(0)
+            .proxy(None)
+            .timeout_connect(Some(Duration::from_secs(10)))
+            .timeout_global(Some(TRANSFER_TIMEOUT));
+        if bucket.base_url().scheme() == "https" {
+            let trust = env("AWS_CA_BUNDLE")
+                .map(|path| Trust::only(path.as_ref()))
+                .transpose();
+            let trust = trust
+                .map_err(|_| invalid("AWS_CA_BUNDLE"))?
+                .unwrap_or_default();
+            config = config.tls_config(trust.config(&endpoint));
+        }
+        Ok(S3 {
+            bucket,
+            credentials,
+            prefix: prefix.to_owned(),
+            agent: config.build().new_agent(),
+        })
+    }
+
+    /// Some servers ignore `If-Match`, which would let two jobs overwrite each other's manifests.
+    pub(super) fn check_conditions(&self) -> Result<(), Error> {
+        const KEY: &str = "conditional-write-test";
+        match self.put(
+            KEY,
+            b"test",
+            Some(("if-match", "\"00000000000000000000000000000000\"")),
+        ) {
+            Err(Error::Conflict) => Ok(()),
+            Err(error) => Err(error),
+            Ok(_) => {
+                self.delete(KEY)?;
+                Err(Error::Input(tr!(
+                    "the S3 server ignores conditional writes; use one that supports If-Match, or a directory"
+                )))
+            }
+        }
+    }
+
+    pub(super) fn get(&self, key: &str) -> Result<Option<(Vec<u8>, Version)>, Error> {
+        let object = self.prefix.clone() + key;
+        let url = self
+            .bucket
+            .get_object(Some(&self.credentials), &object)
+            .sign(TRANSFER_TIMEOUT);
+        let response = self.send(key, || self.agent.get(url.as_str()).call())?;
+        if response.is_missing_key() {
+            return Ok(None);
+        }
+        self.success(key, response)
+            .map(|it| Some((it.body, it.version)))
+    }
+
+    pub(super) fn put(
+        &self,
+        key: &str,
+        bytes: &[u8],
+        condition: Option<(&str, &str)>,
+    ) -> Result<Version, Error> {
+        let object = self.prefix.clone() + key;
+        let headers = || {
+            condition
+                .into_iter()
+                .chain([("content-type", content_type(key))])
+        };
+        let mut action = self.bucket.put_object(Some(&self.credentials), &object);
+        for (name, value) in headers() {
+            action.headers_mut().insert(name, value);
+        }
+        let url = action.sign(TRANSFER_TIMEOUT);
+        let response = self.send(key, || {
+            let request = self.agent.put(url.as_str());
+            headers()
+                .fold(request, |request, (name, value)| {
+                    request.header(name, value)
+                })
+                .send(bytes)
+        })?;
+        if condition.is_some()
+            && (matches!(response.status, 409 | 412) || response.is_missing_key())
+        {
+            return Err(Error::Conflict);
+        }
+        Ok(self.success(key, response)?.version)
+    }
+
+    pub(super) fn delete(&self, key: &str) -> Result<(), Error> {
+        let object = self.prefix.clone() + key;
+        let url = self
+            .bucket
+            .delete_object(Some(&self.credentials), &object)
+            .sign(TRANSFER_TIMEOUT);
+        let response = self.send(key, || self.agent.delete(url.as_str()).call())?;
+        match response.is_missing_key() {
+            true => Ok(()),
+            false => self.success(key, response).map(drop),
+        }
+    }
+
+    pub(super) fn list(&self, prefix: &str) -> Result<Vec<String>, Error> {
+        let (mut keys, mut token) = (Vec::new(), None::<String>);
+        loop {
+            // ListObjectsV2 is a GET of the bucket. rusty-s3's own action needs an XML library.
+            let mut action = self.bucket.get_object(Some(&self.credentials), "");
+            action.query_mut().insert("list-type", "2");
+            action
+                .query_mut()
+                .insert("prefix", self.prefix.clone() + prefix);
+            if let Some(token) = token {
+                action.query_mut().insert("continuation-token", token);
+            }
+            let url = action.sign(TRANSFER_TIMEOUT);
+            let response = self.send(prefix, || self.agent.get(url.as_str()).call())?;
+            let body = self.success(prefix, response)?.body;
+            let page = elements(&body, "Key");
+            let objects = page.iter().filter(|key| !key.ends_with('/'));
+            keys.extend(
+                objects
+                    .filter_map(|key| key.strip_prefix(&self.prefix))
+                    .map(str::to_owned),
+            );
+            token = elements(&body, "NextContinuationToken")
+                .pop()
+                .filter(|token| !token.is_empty());
+            if token.is_none() {
+                return Ok(keys);
+            }
+        }
+    }
+
+    /// Retries transient failures. A conditional write whose response was lost becomes a conflict.
+    fn send(
+        &self,
+        key: &str,
+        request: impl Fn() -> Result<ureq::http::Response<ureq::Body>, ureq::Error>,
+    ) -> Result<Response, Error> {
+        let attempt = || -> Result<Response, ureq::Error> {
+            let (head, body) = request()?.into_parts();
+            let tag = head.headers.get("etag").and_then(|tag| tag.to_str().ok());
+            Ok(Response {
+                status: head.status.as_u16(),
+                version: Version(tag.unwrap_or_default().to_owned()),
+                body: body.into_with_config().limit(u64::MAX).read_to_vec()?,
+            })
+        };
+        for number in 1..ATTEMPTS_MAX {
+            match attempt() {
+                Ok(response) if response.status < 500 && response.status != 429 => {
+                    return Ok(response);
+                }
+                _ => std::thread::sleep(Duration::from_millis(500) * number),
+            }
+        }
+        attempt().map_err(|error| Error::access(self.place(key), error))
+    }
+
+    fn success(&self, key: &str, response: Response) -> Result<Response, Error> {
+        match response.status {
+            200..300 => Ok(response),
+            status => Err(Error::access(
+                self.place(key),
+                format!("HTTP {status} {}", response.code()),
+            )),
+        }
+    }
+
+    fn place(&self, key: &str) -> String {
+        format!("{}{}{key}", self.bucket.base_url(), self.prefix)
+    }
+}
+
+fn content_type(key: &str) -> &'static str {
+    match key.rsplit('.').next() {
+        Some("html") => "text/html; charset=utf-8",
+        Some("json") => "application/json",
+        Some("checkpoint") => "text/plain; charset=utf-8",
+        _ => "application/octet-stream",
+    }
+}
+
+/// The text of each element with this name in an S3 response.
+fn elements(xml: &[u8], name: &str) -> Vec<String> {
+    const ENTITIES: [(&str, &str); 7] = [
+        ("&lt;", "<"),
+        ("&gt;", ">"),
+        ("&quot;", "\""),
+        ("&#34;", "\""),
+        ("&apos;", "'"),
+        ("&#39;", "'"),
+        ("&amp;", "&"),
+    ];
+    let unescape = |text: &str| {
+        ENTITIES
+            .iter()
+            .fold(text.to_owned(), |text, (from, to)| text.replace(from, to))
+    };
+    String::from_utf8_lossy(xml)
+        .split(&format!("<{name}>"))
+        .skip(1)
+        .filter_map(|rest| rest.split('<').next())
+        .map(unescape)
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn endpoint_and_credentials_have_no_default() {
+        let names = [
+            "AWS_ENDPOINT_URL",
+            "AWS_ACCESS_KEY_ID",
+            "AWS_SECRET_ACCESS_KEY",
+        ];
+        let without = |missing: &str| {
+            S3::new("bucket/a/", &|name| {
+                (names.contains(&name) && name != missing).then(|| "http://127.0.0.1".to_owned())
+            })
+        };
+        assert_eq!(
+            without("").unwrap().place("b"),
+            "http://127.0.0.1/bucket/a/b"
+        );
+        for name in names {
+            assert!(without(name).unwrap_err().to_string().contains(name));
+        }
+    }
+}
