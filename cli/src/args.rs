@@ -23,6 +23,7 @@ pub(crate) mod recovery;
 // The reference lists the formats of a build with all features.
 #[cfg(all(test, feature = "parquet"))]
 mod reference;
+pub(crate) mod region;
 mod regulator;
 mod rules;
 mod spot;
@@ -283,6 +284,9 @@ pub(crate) enum Command {
     /// Export, compare and inspect the ledger
     #[command(subcommand)]
     Log(LogCommand),
+    /// Verify many parks, and publish their totals
+    #[command(subcommand)]
+    Region(region::RegionCommand),
     /// Simulate the settlement of an export under different prices or rules
     ///
     /// The ledger is not modified, and readings and trades are held constant. The simulation does

@@ -50,6 +50,7 @@ mod prices;
 mod reading;
 mod receipt;
 mod recovery;
+mod region;
 mod registrar;
 mod registrar_capacity;
 mod registrar_import;
@@ -90,6 +91,7 @@ pub(crate) fn run(
         Command::Doctor => doctor::run(settings, output),
         Command::Backup(args) => backup::run(&args.out, settings, output),
         Command::Recovery(command) => recovery::run(command, settings, output),
+        Command::Region(command) => region::run(command, settings, output),
         Command::Open { print } => open::run(*print, settings, output),
         Command::Node(command) => node(command, settings, output),
         Command::Park(ParkCommand::List(args)) => park_list::run(args, settings, output),

@@ -109,6 +109,7 @@ fn speak(language: Language) {
     wattle_agent::set_translator(language::Spoken);
     wattle_client::set_translator(language::Spoken);
     wattle_files::set_translator(language::Spoken);
+    wattle_region::speaks_here();
     wattle_reports::speaks_here();
     wattle_efficiency::speaks_here();
     wattle_checks::speaks_here();

@@ -7,6 +7,7 @@ pub mod manifest;
 pub mod roster;
 pub mod status;
 pub mod store;
+pub mod sync;
 
 pub use error::Error;
 

@@ -42,8 +42,8 @@ pub struct Manifest {
     pub sources: Vec<SourceReport>,
     /// The park's progress after the verified entries.
     pub health: Option<Health>,
-    /// The restores in the verified entries: their size, and when the regulator first saw them.
-    pub restores: BTreeMap<u64, Timestamp>,
+    /// The restores in the verified entries by ID: their size, and when they were first seen.
+    pub restores: BTreeMap<Hash, (u64, Timestamp)>,
     /// The hash of the roster's policy at the last sync.
     pub pinned: Option<Hash>,
     /// The policies that were pinned or approved. The last one is active.

@@ -65,6 +65,10 @@ pub(crate) struct ParkInitArgs {
     #[arg(long, value_name = "NAME")]
     pub(crate) display_name: Option<String>,
 
+    /// Public key that the regulator generated; regulator.pem is then not created
+    #[arg(long, value_name = "PUBLIC_KEY")]
+    pub(crate) regulator_key: Option<PublicKey>,
+
     /// Park time zone, in minutes ahead of UTC [default: 480, Shanghai]
     #[arg(long, value_name = "MINUTES", allow_hyphen_values = true)]
     pub(crate) utc_offset_minutes: Option<i16>,

@@ -89,7 +89,8 @@ pub(super) fn run(
     let (name, display_name) = names(args, &file)?;
     let rules = founding_rules(args, &file)?;
     let draft = draft(args, &file, (name, nodes, &rules))?;
-    check_draft(&draft, &rules)?;
+    let regulator = args.regulator_key.or(file.regulator_key);
+    check_draft(&draft, &rules, regulator)?;
     let passphrase = secret::new_passphrase(settings, args.no_passphrase)?;
     folder::create(folder)?;
     let keys = [REGISTRAR_KEY, TREASURER_KEY, REGULATOR_KEY];
@@ -105,7 +106,10 @@ pub(super) fn run(
     let body = GenesisBody {
         registrar: registrar.public(),
         treasurer: make(TREASURER_KEY)?.public(),
-        regulator: make(REGULATOR_KEY)?.public(),
+        regulator: match regulator {
+            Some(key) => key,
+            None => make(REGULATOR_KEY)?.public(),
+        },
         ..draft
     };
     let genesis = sign(&body, &rules, &registrar)?;
@@ -217,10 +221,7 @@ fn next_steps(founded: &Founded) -> String {
             files.join(", ")
         ),
         tr!("3. Give the file `policy` to the regulator before the park starts."),
-        tr!(
-            "4. Back up the four *.pem files. Nobody can be registered without \
-             registrar.pem."
-        ),
+        tr!("4. Back up the *.pem files. Nobody can be registered without registrar.pem."),
         tr!("5. Start the nodes, then run: wattle registrar start"),
         tr!("6. Register the main meter and the tenants: wattle registrar import FILE"),
     ]
@@ -383,12 +384,16 @@ fn first_interval() -> Result<DeliveryInterval, Failure> {
 }
 
 /// Signs the draft with keys that are thrown away, since that checks everything else in it.
-fn check_draft(draft: &GenesisBody, rules: &[RuleSet]) -> Result<(), Failure> {
+fn check_draft(
+    draft: &GenesisBody,
+    rules: &[RuleSet],
+    regulator: Option<PublicKey>,
+) -> Result<(), Failure> {
     let key = |seed: u8| SigningKey::from_seed(&[seed; 32]);
     let body = GenesisBody {
         registrar: key(1).public(),
         treasurer: key(2).public(),
-        regulator: key(3).public(),
+        regulator: regulator.unwrap_or(key(3).public()),
         ..draft.clone()
     };
     sign(&body, rules, &key(1)).map(|_| ())

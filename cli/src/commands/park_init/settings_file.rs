@@ -6,6 +6,7 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Deserializer};
 use tr::tr;
+use wattle_formats::keys::PublicKey;
 use wattle_formats::registration::RuleSet;
 use wattle_market::units::Price;
 
@@ -22,6 +23,7 @@ use crate::moment::Moment;
 pub(super) struct SettingsFile {
     pub(super) name: Option<String>,
     pub(super) display_name: Option<String>,
+    pub(super) regulator_key: Option<PublicKey>,
     pub(super) utc_offset_minutes: Option<i16>,
     #[serde(deserialize_with = "moment")]
     pub(super) first_interval: Option<Moment>,

@@ -1,0 +1,217 @@
+//! Derives a park's conditions from its sources, its verified state and the regulator's clock.
+
+use super::job::Job;
+use super::sources::{Kind, Place};
+use crate::collect::Estimated;
+use crate::manifest::Health;
+use crate::status::{Condition, SourceState};
+use wattle_formats::limits::{APPROVAL_MS, LOCK_MS};
+use wattle_market::interval::Timestamp;
+use wattle_state::ledger::Ledger;
+
+const HOUR_MS: u64 = 3_600_000;
+/// The defaults of the roster's thresholds.
+const STALL_HOURS: u32 = 48;
+const ESTIMATED_PERCENT: u8 = 50;
+/// Nodes that are polled one after another always differ a little.
+const LAG_SECONDS: u64 = 15 * 60;
+/// How long a restore stays in the status.
+const RECOVERED_MS: u64 = 30 * 24 * HOUR_MS;
+
+pub(super) fn health(ledger: &Ledger, recent: Estimated) -> Health {
+    let (state, offset) = (ledger.state(), ledger.genesis().body().utc_offset_minutes);
+    // The ledger's own deadline pauses while the nodes are down. The regulator's does not.
+    let close_due = state
+        .runs
+        .course()
+        .map(|course| match state.billing.covers(course.next) {
+            true => course
+                .next
+                .last_of_month(offset)
+                .end()
+                .plus_millis(APPROVAL_MS + LOCK_MS),
+            false => state
+                .month_close_at()
+                .unwrap_or(state.final_due(course.next)),
+        });
+    Health {
+        time: state.clock().time,
+        utc_offset_minutes: offset,
+        next_settlement: state.clock().next_settlement,
+        close_due,
+        estimated_percent: recent.estimated_lines * 100 / recent.lines.max(1),
+    }
+}
+
+impl Job<'_> {
+    /// `before` is the verified size at the start, and `blocked` kept the job from a checkpoint.
+    pub(super) fn assess(&mut self, before: u64, blocked: Option<Condition>) {
+        let has_lagging = self.mark_lagging(before);
+        if self.found.is_empty() && self.manifest().pending.is_empty() {
+            let problem = self.source_problem(blocked);
+            self.found
+                .extend(problem.map_or_else(|| self.freshness(has_lagging), |it| vec![it]));
+        }
+        let manifest = &self.transaction.manifest;
+        let percent = manifest.health.map_or(0, |health| health.estimated_percent);
+        if percent
+            >= self
+                .park
+                .estimated_percent
+                .unwrap_or(ESTIMATED_PERCENT)
+                .into()
+        {
+            self.found.push(Condition::Estimated { percent });
+        }
+        for &(size, seen) in manifest
+            .restores
+            .values()
+            .filter(|_| manifest.pending.is_empty())
+        {
+            if self.options.now < seen.plus_millis(RECOVERED_MS) {
+                self.found.push(Condition::Restored { size });
+            }
+        }
+    }
+
+    pub(super) fn has_current_server(&self) -> bool {
+        self.copies()
+            .any(|it| matches!(it.kind, Kind::Server(_)) && self.is_current(it))
+    }
+
+    fn copies(&self) -> impl Iterator<Item = &Place> {
+        self.tiles.places.iter().filter(|place| place.has_entries())
+    }
+
+    fn is_current(&self, place: &Place) -> bool {
+        place.tip().is_some() && place.tip() == self.verified()
+    }
+
+    /// Old deliveries and slow witnesses are normal, so only servers can lag.
+    fn mark_lagging(&mut self, before: u64) -> bool {
+        let signed_at = |place: &Place| {
+            self.policy
+                .evaluate(&place.head.as_ref()?.note)
+                .cosigned
+                .into_values()
+                .min()
+        };
+        let newest = self
+            .copies()
+            .filter(|it| self.is_current(it))
+            .filter_map(signed_at)
+            .min();
+        let (size, mut has_lagging) = (self.manifest().size, false);
+        for place in &mut self.tiles.places {
+            let is_behind = matches!(place.kind, Kind::Server(_))
+                && place.state == SourceState::Consistent
+                && place.size() < size;
+            if is_behind
+                && (place.size() < before
+                    || signed_at(place).map(|at| at.saturating_add(LAG_SECONDS)) < newest)
+            {
+                (place.state, has_lagging) = (SourceState::Lagging, true);
+            }
+        }
+        has_lagging
+    }
+
+    /// A faulty source counts against the park only if no good one has equally recent data.
+    fn source_problem(&self, blocked: Option<Condition>) -> Option<Condition> {
+        if self.has_current_server() {
+            return None;
+        }
+        let is_good = |it: &Place| {
+            self.is_current(it)
+                || matches!(it.state, SourceState::Consistent | SourceState::Lagging)
+        };
+        let is_latest = |it: &&Place| {
+            !matches!(
+                it.kind,
+                Kind::Delivery {
+                    is_latest: false,
+                    ..
+                }
+            )
+        };
+        let is_unsigned =
+            |it: &Place| it.state == SourceState::Unsigned && it.size() > self.manifest().size;
+        let newer = blocked.or(self
+            .copies()
+            .any(is_unsigned)
+            .then_some(Condition::Unsigned));
+        if newer.is_some() || self.copies().filter(is_latest).any(is_good) {
+            return newer;
+        }
+        let problems =
+            self.copies()
+                .filter(is_latest)
+                .filter_map(|it| match (it.state, &it.kind) {
+                    (SourceState::Unsigned, _) => Some(Condition::Unsigned),
+                    (SourceState::OtherLedger, _) => Some(Condition::OtherLedger),
+                    (SourceState::Unreachable, Kind::Delivery { .. }) if it.head.is_none() => {
+                        Some(Condition::Incomplete {
+                            file: it.name.clone(),
+                        })
+                    }
+                    (SourceState::Unreachable, _) => Some(Condition::NoSource),
+                    _ => None,
+                });
+        problems
+            .min_by_key(Condition::status)
+            .or((!self.copies().any(is_good)).then_some(Condition::NoSource))
+    }
+
+    fn freshness(&self, has_lagging: bool) -> Vec<Condition> {
+        let manifest = self.manifest();
+        let grace = self.park.stall_hours.unwrap_or(STALL_HOURS);
+        let overdue = manifest
+            .health
+            .and_then(|health| overdue(&health, self.options.now, grace));
+        let has_newest =
+            manifest.unverified.is_empty() && self.copies().any(|it| self.is_current(it));
+        let overdue = overdue.map(|condition| {
+            if has_newest {
+                condition
+            } else {
+                Condition::Outdated
+            }
+        });
+        overdue
+            .into_iter()
+            .chain((has_lagging || !has_newest).then_some(Condition::Behind))
+            .collect()
+    }
+}
+
+fn overdue(health: &Health, now: Timestamp, grace_hours: u32) -> Option<Condition> {
+    let late = |due: Timestamp| {
+        let late_ms = now.0.saturating_sub(due.0);
+        (late_ms > u64::from(grace_hours) * HOUR_MS).then_some(late_ms / HOUR_MS)
+    };
+    let settlement = late(health.next_settlement.settlement_due())
+        .map(|hours| Condition::SettlementOverdue { hours });
+    settlement.or_else(|| {
+        Some(Condition::CloseOverdue {
+            hours: late(health.close_due?)?,
+        })
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use wattle_market::interval::DeliveryInterval;
+
+    #[test]
+    fn a_park_that_settles_but_does_not_close_its_month_is_stalled() {
+        let health = Health {
+            next_settlement: DeliveryInterval(400),
+            close_due: Some(Timestamp(50 * HOUR_MS)),
+            ..Health::default()
+        };
+        let at = |hours| overdue(&health, Timestamp(hours * HOUR_MS), 48);
+        assert_eq!(at(98), None);
+        assert_eq!(at(99), Some(Condition::CloseOverdue { hours: 49 }));
+    }
+}

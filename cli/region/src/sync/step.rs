@@ -1,0 +1,143 @@
+//! One step of a replay: authenticated entries up to a seal, held in memory as an increment.
+
+use super::Head;
+use super::tiles::{TileMap, Tiles, Unavailable, WIDTH};
+use crate::collect::Collector;
+use crate::status::Condition;
+use std::io;
+use std::time::Instant;
+use wattle_formats::entry::Entry;
+use wattle_formats::export::{Progress, Source};
+use wattle_formats::log::Checkpoint;
+use wattle_formats::log::tiles::{TileKind, beginning, parse_bundle};
+use wattle_state::ledger::Ledger;
+use wattle_verify::claim::Status;
+use wattle_verify::prefix::verify_prefix;
+use wattle_verify::start::files_from;
+
+pub(super) struct Step {
+    pub(super) from: u64,
+    pub(super) end: Checkpoint,
+    /// The checkpoint that the entries lead to. It is `end` only in the last step.
+    note: String,
+    is_last: bool,
+    files: TileMap,
+}
+
+impl Step {
+    /// Reads up to `head`, or to the first seal after the budget or the deadline.
+    pub(super) fn fetch(
+        tiles: &mut Tiles<'_>,
+        head: &Head,
+        from: u64,
+        (budget, deadline): (u64, Instant),
+    ) -> Result<Step, Unavailable> {
+        let (tip, mut to) = (head.tip(), head.size());
+        let (mut bundles, mut bytes) = (Vec::new(), 0);
+        for index in from / WIDTH..tip.0.div_ceil(WIDTH) {
+            let (path, bundle) = tiles.bundle(tip, index)?;
+            bytes += bundle.len() as u64;
+            if bytes >= budget || Instant::now() >= deadline {
+                let leaves = parse_bundle(&bundle, path.width()).unwrap_or_default();
+                let last = leaves
+                    .iter()
+                    .rposition(|leaf| matches!(Entry::decode(leaf), Ok(Entry::Seal { .. })));
+                let sealed = last.map(|last| index * WIDTH + last as u64 + 1);
+                to = sealed
+                    .filter(|size| *size > from && path.leaves().end < tip.0)
+                    .unwrap_or(to);
+            }
+            bundles.push(bundle);
+            if to < tip.0 {
+                break;
+            }
+        }
+        let end = Checkpoint::new(head.checkpoint.origin(), to, tiles.root_at(tip, to)?);
+        let end = end.expect("a prefix of a checkpoint is a checkpoint");
+        let (mut bundles, mut files) = (bundles.into_iter(), TileMap::new());
+        for path in files_from(from, &end) {
+            let bytes = match path.kind() {
+                TileKind::Entries => bundles
+                    .next()
+                    .and_then(|bundle| beginning(bundle, &path))
+                    .expect("every bundle was read"),
+                TileKind::Hashes(_) => tiles.hashes(tip, path)?,
+            };
+            files.insert(path, bytes);
+        }
+        tiles.release(tip, to);
+        Ok(Step {
+            from,
+            end,
+            note: head.note.to_string(),
+            is_last: to == tip.0,
+            files,
+        })
+    }
+
+    pub(super) fn verify(
+        &self,
+        opening: Option<Ledger>,
+        progress: &mut dyn FnMut(Progress),
+    ) -> Result<Ledger, Condition> {
+        verify_prefix(self, opening, &self.end, progress).map_err(|finding| match finding.status {
+            Status::Failed => Condition::Rejected {
+                check: finding.claim.to_owned(),
+                entry: finding.entry,
+                reason: finding.reason,
+            },
+            // All files are present, so only an entry of a newer format stops a check.
+            _ => Condition::NewerFormat,
+        })
+    }
+
+    /// Passes the verified entries on.
+    pub(super) fn feed(&self, collector: &mut Collector) {
+        for (path, bundle) in self
+            .files
+            .iter()
+            .filter(|(path, _)| path.kind() == TileKind::Entries)
+        {
+            let leaves = parse_bundle(bundle, path.width()).expect("the bundle was verified");
+            for (index, leaf) in path
+                .leaves()
+                .zip(leaves)
+                .filter(|(index, _)| *index >= self.from)
+            {
+                collector.entry(
+                    index,
+                    leaf,
+                    &Entry::decode(leaf).expect("the entry was verified"),
+                );
+            }
+        }
+    }
+
+    /// Packs the step. Nobody signed the end of an intermediate one, so it has no `checkpoint`.
+    pub(super) fn pack(&self) -> io::Result<Vec<u8>> {
+        if self.is_last {
+            return crate::archive::pack(self, self.from, Vec::new());
+        }
+        let mut writer = wattle_archive::Writer::new(Vec::new());
+        for (path, bytes) in &self.files {
+            writer.file(&path.to_string(), bytes)?;
+        }
+        writer.finish()
+    }
+}
+
+impl Source for Step {
+    fn read(&self, path: &str, _: usize) -> io::Result<Option<Vec<u8>>> {
+        Ok(match path {
+            "checkpoint" => self.is_last.then(|| self.note.clone().into_bytes()),
+            _ => path
+                .parse()
+                .ok()
+                .and_then(|path| self.files.get(&path).cloned()),
+        })
+    }
+
+    fn list(&self) -> io::Result<Vec<String>> {
+        Ok(self.files.keys().map(ToString::to_string).collect())
+    }
+}

@@ -1,0 +1,210 @@
+//! The result of a run, as JSON and as text. It is private to the regulator.
+
+use crate::manifest::{Choice, Manifest};
+use crate::roster::Park;
+use crate::status::{Condition, SourceReport, Status};
+use crate::store::Store;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::io::{self, Write};
+use tr::tr;
+use wattle_formats::hash::Hash;
+use wattle_market::interval::Timestamp;
+use wattle_words::language::translated;
+use wattle_words::moment::minute_text;
+use wattle_words::table::Table;
+use wattle_words::terminal::paragraph;
+use wattle_words::text::printable;
+
+/// What one job did and cost.
+#[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
+pub struct Usage {
+    /// Entries that this job verified and committed.
+    pub new_entries: u64,
+    /// Uncompressed tiles read from the park's sources.
+    pub bytes_fetched: u64,
+    /// Objects written to the store, including the new state.
+    pub bytes_stored: u64,
+    /// CPU time of the job's process.
+    pub cpu_ms: u64,
+    /// Its peak resident memory.
+    pub peak_memory_bytes: u64,
+    /// Its wall time.
+    pub elapsed_ms: u64,
+}
+
+/// One park's result.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct ParkReport {
+    /// The roster ID.
+    pub id: String,
+    name: String,
+    district: String,
+    /// The most serious status.
+    pub status: Status,
+    conditions: Vec<Condition>,
+    size: u64,
+    root: Option<Hash>,
+    checked_at: Option<Timestamp>,
+    data_until: Option<Timestamp>,
+    utc_offset_minutes: Option<i16>,
+    /// What the job cost.
+    #[serde(flatten)]
+    pub usage: Usage,
+    sources: Vec<SourceReport>,
+    pending: Vec<Choice>,
+    evidence: Vec<String>,
+    error: Option<String>,
+}
+
+/// The results of all selected parks.
+#[derive(Debug, Serialize)]
+pub struct Summary {
+    parks: Vec<ParkReport>,
+    /// The number of parks with each status.
+    pub counts: BTreeMap<Status, usize>,
+}
+
+impl ParkReport {
+    /// The result of a park's last sync.
+    pub fn stored(store: &Store, park: &Park) -> ParkReport {
+        let manifest = Manifest::load(store, &park.id).map_err(|error| error.to_string());
+        ParkReport::new(
+            park,
+            manifest.map(|it| it.unwrap_or_else(Manifest::unsynced)),
+            Usage::default(),
+        )
+    }
+
+    pub(super) fn new(park: &Park, result: Result<Manifest, String>, usage: Usage) -> ParkReport {
+        let (status, error) = (
+            result.as_ref().map_or(Status::Failed, Manifest::status),
+            result.as_ref().err().cloned(),
+        );
+        let manifest = result.unwrap_or_default();
+        ParkReport {
+            id: park.id.clone(),
+            name: park.name.clone(),
+            district: park.district.clone(),
+            status,
+            conditions: manifest.conditions,
+            size: manifest.size,
+            root: manifest.root,
+            checked_at: Some(manifest.checked_at).filter(|time| time.0 > 0),
+            data_until: manifest.health.map(|health| health.time),
+            utc_offset_minutes: manifest.health.map(|health| health.utc_offset_minutes),
+            usage,
+            sources: manifest.sources,
+            pending: manifest.pending,
+            evidence: manifest
+                .evidence
+                .into_iter()
+                .map(|object| object.key)
+                .collect(),
+            error,
+        }
+    }
+
+    /// Whether the regulator has to follow up or decide something.
+    pub fn needs_attention(&self) -> bool {
+        self.status.is_finding() || !self.pending.is_empty()
+    }
+
+    fn write_details(&self, writer: &mut dyn Write) -> io::Result<()> {
+        let mut lines: Vec<String> = self.conditions.iter().map(Condition::describe).collect();
+        lines.extend(self.error.as_deref().map(translated));
+        lines.extend(
+            self.sources
+                .iter()
+                .filter_map(|it| Some(format!("{}: {}", it.place, it.problem()?))),
+        );
+        if !lines.is_empty() {
+            writeln!(writer, "\n{}: {}", self.id, self.status.label())?;
+        }
+        for line in lines {
+            paragraph(writer, &format!("  {}", printable(&line)))?;
+        }
+        for choice in &self.pending {
+            let source = choice
+                .sources
+                .first()
+                .map_or_else(|| tr!("an earlier sync"), |it| printable(it));
+            let text = match choice.keeps_verified {
+                true => tr!("To follow the {0} entries from {1}:", choice.size, source),
+                false => tr!(
+                    "To follow the {0} entries from {1}, which replace entries that you verified:",
+                    choice.size,
+                    source
+                ),
+            };
+            paragraph(writer, &format!("  {text}"))?;
+            writeln!(
+                writer,
+                "    wattle region resolve --park {} --reason TEXT \\\n      --accept {}",
+                self.id, choice.id
+            )?;
+        }
+        Ok(())
+    }
+}
+
+impl Summary {
+    /// Counts the results.
+    pub fn new(parks: Vec<ParkReport>) -> Summary {
+        let mut counts = BTreeMap::new();
+        for park in &parks {
+            *counts.entry(park.status).or_default() += 1;
+        }
+        Summary { parks, counts }
+    }
+
+    /// The number of parks that meet a condition.
+    pub fn count(&self, filter: impl Fn(&ParkReport) -> bool) -> usize {
+        self.parks.iter().filter(|park| filter(park)).count()
+    }
+
+    /// Writes a table, then the details with the most serious last, then the counts.
+    ///
+    /// # Errors
+    /// Those of the writer.
+    pub fn write(&self, writer: &mut dyn Write) -> io::Result<()> {
+        let mut table = Table::of([
+            tr!("park"),
+            tr!("name"),
+            tr!("status"),
+            tr!(">entries"),
+            tr!(">new"),
+            tr!("data until"),
+        ]);
+        table.limit(1, 20);
+        for park in &self.parks {
+            let until = park
+                .data_until
+                .zip(park.utc_offset_minutes)
+                .map(|(time, offset)| minute_text(time, offset));
+            let size = park.root.map_or("-".to_owned(), |_| park.size.to_string());
+            table.row([
+                park.id.clone(),
+                park.name.clone(),
+                park.status.label(),
+                size,
+                park.usage.new_entries.to_string(),
+                until.unwrap_or("-".to_owned()),
+            ]);
+        }
+        table.write(writer, &tr!("This shard has no parks."))?;
+        let mut counts = Table::of([tr!("status"), tr!(">parks")]);
+        for (status, count) in self.counts.iter().rev() {
+            self.parks
+                .iter()
+                .filter(|park| park.status == *status)
+                .try_for_each(|park| park.write_details(writer))?;
+            counts.row([status.label(), count.to_string()]);
+        }
+        if self.parks.len() > 1 {
+            writeln!(writer)?;
+            counts.write(writer, "")?;
+        }
+        Ok(())
+    }
+}
