@@ -1,6 +1,7 @@
 //! Verifies a district of parks and publishes its totals.
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
+pub mod archive;
 mod error;
 mod limits;
 pub mod manifest;
@@ -8,6 +9,7 @@ pub mod roster;
 pub mod status;
 pub mod store;
 pub mod sync;
+pub mod tables;
 
 pub use error::Error;
 

@@ -133,7 +133,7 @@ impl Trust {
         matches!(self.0, Kind::System)
     }
 
-    /// The TLS settings for a connection to `url`.
+    /// The TLS settings of a `ureq` agent for this URL.
     pub fn config(&self, url: &str) -> TlsConfig {
         let roots = match &self.0 {
             Kind::System => RootCerts::Specific(system()),

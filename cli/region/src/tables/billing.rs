@@ -5,6 +5,7 @@ use wattle_formats::derived::{BillingFact, Fact};
 use wattle_formats::entry::Entry;
 use wattle_formats::event::Action;
 use wattle_formats::export::IndexedEntry;
+use wattle_formats::metering::MeterValues;
 use wattle_formats::registration::Role;
 
 use super::{
@@ -74,13 +75,20 @@ fn interval_energy(reader: &Reader, entry: &IndexedEntry) -> Vec<Row> {
     };
     let (meter, values, reason) = match (&body.action, reader.registry.role(&body.author)) {
         (Action::SubmitEnergy(values), Some(Role::Meter(meter))) => (meter, values, None),
+        (
+            Action::EnterReadings {
+                meter,
+                values: MeterValues::Energy(values),
+            },
+            _,
+        ) => (*meter, values, None),
         (Action::ReviseReadings(revision), _) => {
             (revision.meter, &revision.energies, Some(&revision.reason))
         }
         _ => return Vec::new(),
     };
     let rows = values.iter().enumerate().map(|(item, value)| {
-        let point = reader.registry.point(meter, value.interval);
+        let point = reader.point(meter, value.interval);
         let mut row = vec![number(entry.index), reader.recorded()];
         row.extend(reader.interval(value.interval));
         row.extend([number(meter.0), point.and_then(|point| number(point.0))]);
