@@ -41,6 +41,9 @@ pub(crate) const REGISTRAR_KEY: &str = "registrar.pem";
 pub(crate) const TREASURER_KEY: &str = "treasurer.pem";
 /// The key of the regulator.
 pub(crate) const REGULATOR_KEY: &str = "regulator.pem";
+/// Keys that can read the whole ledger. An office has no regulator key if the regulator made it.
+pub(crate) const EXPORT_KEYS: [&str; 4] =
+    [REGULATOR_KEY, REGISTRAR_KEY, TREASURER_KEY, REGULATOR_KEY];
 
 /// A park that answered, and is the one of the data folder.
 #[derive(Debug)]

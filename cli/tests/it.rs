@@ -20,6 +20,7 @@ mod it {
     mod partial;
     mod program;
     mod proxy;
+    mod region;
     mod rules;
     mod settled;
     mod statement;

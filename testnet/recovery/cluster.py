@@ -157,8 +157,8 @@ class Park:
 
         return until("a seal", sealed)
 
-    def found(self, nodes: list[int]) -> None:
-        records = self.init(nodes, "")
+    def found(self, nodes: list[int], flags: str = "") -> None:
+        records = f"{self.init(nodes, '')} {flags}"
         self.run(f"park init {records} --first-interval {FROM.split()[1]} --no-passphrase")
         for node in nodes:
             self.deliver(node)

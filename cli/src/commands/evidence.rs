@@ -20,7 +20,7 @@ use crate::failure::{Exit, Failure};
 use crate::folder;
 use crate::leaves;
 use crate::output::{Output, Table, line};
-use crate::park::{Park, REGULATOR_KEY, TENANT_KEY};
+use crate::park::{Park, REGISTRAR_KEY, REGULATOR_KEY, TENANT_KEY};
 use crate::settings::Settings;
 use crate::stage::extent_text;
 use crate::verified::read_policy;
@@ -39,20 +39,14 @@ pub(super) fn run(
     }
 }
 
-/// Signs requests as a regulator where there is such a key, and as a tenant otherwise.
-fn reader(park: &Park<'_>, settings: &Settings) -> Result<wattle_client::Client, Failure> {
-    let has_office = settings.data_dir()?.join(REGULATOR_KEY).exists();
-    let name = if has_office {
-        REGULATOR_KEY
-    } else {
-        TENANT_KEY
-    };
-    park.private_client(park.key(name)?)
+/// Signs requests with the regulator's key, or else the tenant's or an administrative one.
+fn reader(park: &Park<'_>) -> Result<wattle_client::Client, Failure> {
+    park.private_client(park.first_key(&[REGULATOR_KEY, TENANT_KEY, REGISTRAR_KEY, TENANT_KEY])?)
 }
 
 fn list(settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
     let park = Park::open(settings)?;
-    let list = reader(&park, settings)?.evidence_list()?;
+    let list = reader(&park)?.evidence_list()?;
     let mut table = Table::new(&[
         &tr!("evidence"),
         &tr!("subject"),
@@ -118,7 +112,7 @@ fn fetch(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
-    let bytes = reader(&park, settings)?.evidence(id)?;
+    let bytes = reader(&park)?.evidence(id)?;
     let evidence = parse(&bytes)?;
     if evidence.id() != *id {
         return Err(Failure::new(
@@ -201,7 +195,7 @@ fn write_copied(
 fn give(file: &Path, settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
     let evidence = parse(&folder::read(file)?)?;
     let park = Park::open(settings)?;
-    let given = reader(&park, settings)?.give_evidence(evidence.bytes())?;
+    let given = reader(&park)?.give_evidence(evidence.bytes())?;
     let id = given.id;
     output.print(&given, |writer| match given.outcome {
         GivenOutcome::Kept => line(writer, &tr!("the node stored evidence {id}", id)),

@@ -13,7 +13,7 @@ use crate::destination::{Destination, is_zip};
 use crate::failure::Failure;
 use crate::increment::{Since, check_follows};
 use crate::output::{Output, line};
-use crate::park::{Park, REGULATOR_KEY};
+use crate::park::{EXPORT_KEYS, Park};
 use crate::settings::Settings;
 use crate::verified;
 
@@ -68,7 +68,7 @@ pub(super) fn run(
         }
         None => {
             let park = Park::open(settings)?;
-            client = park.private_client(park.key(REGULATOR_KEY)?)?;
+            client = park.private_client(park.first_key(&EXPORT_KEYS)?)?;
             Origin::Node(&client)
         }
     };

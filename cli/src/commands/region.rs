@@ -23,7 +23,7 @@ use crate::failure::{Exit, Failure};
 use crate::output::{Output, line};
 use crate::park::REGULATOR_KEY;
 use crate::settings::Settings;
-use crate::{secret, shown};
+use crate::{secret, shown, verified};
 
 /// Marks a child process, which has its parent's arguments and runs one park's job.
 const JOB_VARIABLE: &str = "WATTLE_REGION_JOB";
@@ -113,6 +113,7 @@ fn run_sync(args: &SyncArgs, settings: &Settings, output: &mut Output<'_>) -> Re
     let needs_key =
         !args.offline && !args.checkpoints_only && parks.iter().any(|park| !park.nodes.is_empty());
     let seed = needs_key.then(|| read_seed(settings)).transpose()?;
+    // A park can write to its delivery directory, so nothing trusted may be inside it.
     for park in &parks {
         let trusted = [
             park.policy.clone(),
@@ -121,7 +122,7 @@ fn run_sync(args: &SyncArgs, settings: &Settings, output: &mut Output<'_>) -> Re
         park.exports
             .iter()
             .filter(|path| path.read_dir().is_ok())
-            .try_for_each(|path| GUARD)?;
+            .try_for_each(|path| verified::open_any(path, &trusted).map(drop))?;
     }
     store.prepare()?;
     let program = std::env::current_exe()

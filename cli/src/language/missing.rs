@@ -145,6 +145,7 @@ fn every_text_is_there_in_chinese_with_the_same_figures() {
         "../node/efficiency/src",
         "verdict/src",
         "verifier/src",
+        "region/src",
         "../node/pages/src",
         "../node/reports/src",
         "../node/client/src",
