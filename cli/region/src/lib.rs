@@ -2,4 +2,17 @@
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 pub mod archive;
+mod error;
+mod limits;
+pub mod manifest;
+pub mod roster;
+pub mod status;
+pub mod store;
 pub mod tables;
+
+pub use error::Error;
+
+/// Translates this package's messages into the process's language.
+pub fn speaks_here() {
+    tr::set_translator!(wattle_words::language::Spoken);
+}
