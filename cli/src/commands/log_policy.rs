@@ -7,19 +7,12 @@ use serde::Serialize;
 use tr::tr;
 use wattle_formats::hash::Hash;
 use wattle_formats::log::note::VerifierKey;
-<<<<<<< HEAD
-use wattle_formats::log::policy::{PARK_GROUP, Policy};
+use wattle_formats::log::policy::Policy;
 use wattle_region::archive::Files;
 use wattle_verify::claim::{Report, Status};
 use wattle_verify::resume::Resumed;
-use wattle_verify::{Options, verify_with};
-=======
-use wattle_formats::log::policy::Policy;
-use wattle_verify::claim::{Report, Status};
-use wattle_verify::directory::Directory;
-use wattle_verify::verify;
 use wattle_verify::voters::{self, witnesses_of};
->>>>>>> 390a7a62
+use wattle_verify::{Options, verify_with};
 
 use crate::args::NextPolicyArgs;
 use crate::failure::{Exit, Failure};

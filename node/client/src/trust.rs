@@ -133,11 +133,7 @@ impl Trust {
         matches!(self.0, Kind::System)
     }
 
-<<<<<<< HEAD
     /// The TLS settings of a `ureq` agent for this URL.
-=======
-    /// The TLS settings for a connection to `url`.
->>>>>>> 390a7a62
     pub fn config(&self, url: &str) -> TlsConfig {
         let roots = match &self.0 {
             Kind::System => RootCerts::Specific(system()),
