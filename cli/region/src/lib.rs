@@ -2,12 +2,16 @@
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 pub mod archive;
+pub mod claims;
+pub mod collect;
 mod error;
 mod limits;
 pub mod manifest;
+pub mod publish;
 pub mod roster;
 pub mod status;
 pub mod store;
+mod survey;
 pub mod tables;
 
 pub use error::Error;

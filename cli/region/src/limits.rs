@@ -1,5 +1,18 @@
 //! Resource limits of the monitor.
 
+/// Sums over fewer participants are withheld.
+pub(crate) const PARTICIPANTS_MIN: usize = 3;
+/// Older generation curves are no longer compared.
+pub(crate) const CURVE_DAYS: u64 = 45;
+/// An older status or settlement is not published as current.
+pub(crate) const CURRENT_MS_MAX: u64 = 48 * 3_600_000;
+/// A larger district's intervals continue in another file.
+pub(crate) const PARKS_PER_FILE_MAX: usize = 100;
+/// Parks times periods in the page and summary. Older periods have only their totals there.
+pub(crate) const PARK_PERIODS_MAX: usize = 90_000;
+/// Objects that a publication reads or writes at once.
+pub(crate) const TRANSFERS_MAX: usize = 8;
+
 /// A longer roster is rejected.
 pub(crate) const ROSTER_BYTES_MAX: u64 = 64 << 20;
 /// A step ends at the first seal after this many bytes of entries, and is then stored.

@@ -112,6 +112,19 @@ impl Store {
         }
     }
 
+    /// Deletes an object and the directories that this leaves empty. Nothing else may be writing.
+    pub(crate) fn prune(&self, key: &str) -> Result<(), Error> {
+        self.delete(key)?;
+        if let Backend::Directory(Directory(root)) = &self.0 {
+            for (end, _) in key.rmatch_indices('/') {
+                if std::fs::remove_dir(root.join(&key[..end])).is_err() {
+                    break;
+                }
+            }
+        }
+        Ok(())
+    }
+
     /// The sorted keys below a prefix that is empty or ends with `/`.
     pub fn list(&self, prefix: &str) -> Result<Vec<String>, Error> {
         let mut keys = match &self.0 {

@@ -1,0 +1,348 @@
+//! Reduces a park's entries to the figures and assets that a region publishes.
+//!
+//! The result depends only on the log, never on where it was split. Point-level data is kept until
+//! its month is final, because final settlement changes the green allocation of every later
+//! interval through the batteries.
+
+mod assets;
+pub(crate) mod figures;
+mod month;
+
+use std::collections::BTreeMap;
+use std::io;
+
+use bincode::{Decode, Encode};
+use serde::{Deserialize, Serialize};
+use wattle_analysis::green_use::Use;
+use wattle_analysis::over_issued::OverIssued;
+use wattle_formats::certificate::{CancelPurpose, CertificateFact};
+use wattle_formats::derived::{BillingFact, Fact};
+use wattle_formats::entry::Entry;
+use wattle_formats::event::{Action, SignedEvent};
+use wattle_formats::genesis::Genesis;
+use wattle_formats::keys::PublicKey;
+use wattle_formats::log::tree::{Tree, leaf_hash};
+use wattle_formats::metering::MeteringChange;
+use wattle_formats::registration::{ParticipantId, Role, RuleSet};
+use wattle_formats::yearly::YearlyInput;
+use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_market::points::Points;
+use wattle_market::trace::Stock;
+use wattle_ordered::Set;
+use wattle_state::State;
+use wattle_state::ledger::Ledger;
+
+use assets::Assets;
+use figures::{Head, Month, SUMMARY, Summary, Sums, pack, unpack};
+use month::{Line, OpenMonth, Rules};
+
+/// The state that is carried from one verification of a park to the next.
+#[derive(Debug, Default, Encode, Decode)]
+pub struct Collector {
+    tree: Tree,
+    rules: Rules,
+    /// The interval after the last initial settlement.
+    settled_until: DeliveryInterval,
+    open: BTreeMap<LocalMonth, OpenMonth>,
+    /// Battery stocks at the start of the first open month.
+    stocks: Points<Stock>,
+    closed: Vec<Month>,
+    /// Corrections, notes and certificate claims, which can follow a month's close.
+    amendments: BTreeMap<LocalMonth, Sums>,
+    over_issued: OverIssued,
+    last_event: u64,
+    last_correction: u64,
+    /// The entry and quantity of each key's latest declarations.
+    declared: BTreeMap<(u16, YearlyInput, PublicKey), (u64, i64)>,
+    assets: Assets,
+    /// The last day of the last closed month.
+    last_day: OpenMonth,
+    parts: Vec<(String, Vec<u8>)>,
+}
+
+/// What a range of entries produced. All bytes are compressed.
+#[derive(Debug)]
+pub struct Increment {
+    /// The input of [`Collector::resume`].
+    pub carry: Vec<u8>,
+    /// The parts that changed. Each replaces the earlier part with its name.
+    pub parts: Vec<(String, Vec<u8>)>,
+    /// The last settled day, excluding points whose meters are read monthly.
+    pub recent: Estimated,
+}
+
+/// How much of a period was settled on estimates.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Estimated {
+    /// Settled point-intervals.
+    pub lines: u64,
+    /// Those with an estimated reading.
+    pub estimated_lines: u64,
+}
+
+impl Collector {
+    /// Starts at entry 0.
+    pub fn new() -> Collector {
+        Collector::default()
+    }
+
+    /// Continues after an [`Increment`].
+    ///
+    /// # Errors
+    /// If `carry` is damaged or has another format version.
+    pub fn resume(carry: &[u8]) -> io::Result<Collector> {
+        unpack(carry)
+    }
+
+    /// Applies the next verified entry and its encoding. Any other index is ignored.
+    pub fn entry(&mut self, index: u64, bytes: &[u8], entry: &Entry) {
+        if index != self.tree.size() {
+            return;
+        }
+        self.tree.push(leaf_hash(bytes));
+        match entry {
+            Entry::Genesis(signed) => {
+                if let Ok(genesis) = Genesis::parse(signed) {
+                    self.rules = Rules::of(&genesis);
+                }
+            }
+            Entry::Event { signed, outcome } if outcome.contains(&0) => {
+                self.last_event = index;
+                if let Ok(event) = SignedEvent::parse(signed) {
+                    self.assets.event(event.body(), outcome);
+                    self.action(event.body().author, &event.body().action);
+                }
+            }
+            Entry::Derived {
+                participant, fact, ..
+            } => {
+                self.over_issued.gather(*participant, fact);
+                self.assets.fact(fact, self.rules.offset);
+                self.settlement(participant.unwrap_or_default(), fact);
+                self.amendment(fact);
+            }
+            Entry::Seal { .. } => self.close_months(),
+            _ => {}
+        }
+    }
+
+    /// Totals everything up to the verified `ledger`.
+    ///
+    /// # Errors
+    /// If the collected entries are not exactly those of `ledger`.
+    pub fn finish(mut self, ledger: &Ledger) -> io::Result<Increment> {
+        let (head, state) = (self.head(), ledger.state());
+        if head.root != ledger.root() {
+            return Err(io::Error::other(
+                "the collected entries differ from the verified log",
+            ));
+        }
+        let mut parts = std::mem::take(&mut self.parts);
+        let (mut months, mut stocks) = (self.closed.clone(), self.stocks.clone());
+        let mut assets = self.assets.clone();
+        for (name, open) in &self.open {
+            let (month, rows) = open.total(*name, head, &self.rules, &mut stocks);
+            assets.add_curves(open, self.rules.offset);
+            parts.push((name.to_string(), pack(&rows)));
+            months.push(month);
+        }
+        months.retain(|month| month.sums.lines > 0);
+        for Month { name, sums, .. } in &mut months {
+            *sums += self.amendments.get(name).copied().unwrap_or_default();
+            sums.reversed_wh = self.over_issued.within(*name..=*name);
+        }
+        let (assets, inventory) = assets.list(state);
+        let summary = Summary {
+            ledger: ledger.genesis().park(),
+            head,
+            offset: self.rules.offset,
+            settled_until: self.settled_until,
+            months,
+            declared: self.park_declarations(state),
+            assets,
+            inventory,
+        };
+        parts.push((SUMMARY.to_owned(), pack(&summary)));
+        Ok(Increment {
+            carry: pack(&self),
+            parts,
+            recent: self.recent(state),
+        })
+    }
+
+    fn head(&self) -> Head {
+        Head {
+            tree_size: self.tree.size(),
+            root: self.tree.root(),
+        }
+    }
+
+    fn action(&mut self, author: PublicKey, action: &Action) {
+        match action {
+            Action::ActivateRules {
+                rules: RuleSet::FinalRuns,
+                from,
+            } => self.rules.provisional_from = Some(*from),
+            Action::SetTrace { from, terms } => {
+                self.rules.traces.insert(*from, terms.clone());
+            }
+            Action::SetFactor { from, factor } => {
+                self.rules.factors.insert(*from, factor.milligrams_per_kwh);
+            }
+            Action::DeclareYearly {
+                year,
+                input,
+                quantity,
+                ..
+            } => {
+                self.declared
+                    .insert((*year, *input, author), (self.last_event, *quantity));
+            }
+            _ => {}
+        }
+    }
+
+    fn open_month(&mut self, interval: DeliveryInterval) -> &mut OpenMonth {
+        self.settled_until = self.settled_until.max(interval.next());
+        self.open
+            .entry(LocalMonth::of(interval, self.rules.offset))
+            .or_default()
+    }
+
+    fn settlement(&mut self, participant: ParticipantId, fact: &Fact) {
+        match fact {
+            Fact::PointSettled {
+                interval,
+                point,
+                line,
+                ..
+            }
+            | Fact::PointAdjusted {
+                interval,
+                point,
+                line,
+                ..
+            } => {
+                let lines = self
+                    .open_month(*interval)
+                    .lines
+                    .entry(*interval)
+                    .or_default();
+                lines.insert(*point, Line::of(participant, line));
+            }
+            Fact::IntervalAdjusted { interval, .. } => {
+                self.open_month(*interval).held.remove(interval);
+            }
+            Fact::SettlementHeld { interval, .. } | Fact::RunHeld { interval, .. } => {
+                self.open_month(*interval).held.insert(*interval);
+            }
+            Fact::MonthClosed { last, .. } => {
+                self.rules.provisional_from = Some(last.next());
+                self.settled_until = self.settled_until.max(last.next());
+            }
+            _ => {}
+        }
+    }
+
+    fn amended(&mut self, interval: DeliveryInterval) -> &mut Sums {
+        self.amendments
+            .entry(LocalMonth::of(interval, self.rules.offset))
+            .or_default()
+    }
+
+    fn amendment(&mut self, fact: &Fact) {
+        match fact {
+            Fact::ReadingCorrected { interval, .. } => self.correction(self.last_event, *interval),
+            Fact::MeteringCorrected(it) => {
+                // Setting up a main meter ahead of its readings corrects nothing.
+                let is_setup = it.point.is_none()
+                    && it.first == it.last
+                    && matches!(it.change, MeteringChange::Meter { .. });
+                if !is_setup {
+                    self.correction(it.event, it.first);
+                }
+            }
+            Fact::Billing(BillingFact::Backdated(it)) => self.correction(it.event, it.first),
+            Fact::Billing(BillingFact::NoteIssued(issued)) => {
+                self.amendments.entry(issued.note.month).or_default().notes += 1;
+            }
+            Fact::Certificate(CertificateFact::Cancelled {
+                certificate,
+                quantity,
+                purpose: CancelPurpose::Use(_),
+            }) => {
+                let factor = self.rules.factor(certificate.interval);
+                *self.amended(certificate.interval) +=
+                    Use::purchased(0, 0, quantity.0.into(), factor).into();
+            }
+            _ => {}
+        }
+    }
+
+    /// An event counts once, in the first month that it affects.
+    fn correction(&mut self, event: u64, first: DeliveryInterval) {
+        if std::mem::replace(&mut self.last_correction, event) != event {
+            self.amended(first).corrections += 1;
+        }
+    }
+
+    /// Drops the point-level data of months that can no longer be settled again.
+    fn close_months(&mut self) {
+        let mutable = self
+            .rules
+            .provisional_from
+            .unwrap_or(self.settled_until)
+            .min(self.settled_until);
+        let first_open = LocalMonth::of(mutable, self.rules.offset);
+        while let Some(entry) = self.open.first_entry().filter(|it| *it.key() < first_open) {
+            let (name, mut open) = entry.remove_entry();
+            let (mut month, rows) = open.total(name, self.head(), &self.rules, &mut self.stocks);
+            month.is_final = open.held.is_empty();
+            self.assets.add_curves(&open, self.rules.offset);
+            self.parts.push((name.to_string(), pack(&rows)));
+            self.closed.push(month);
+            self.last_day.lines = open.lines.split_off(&self.recent_from());
+        }
+    }
+
+    fn recent_from(&self) -> DeliveryInterval {
+        self.settled_until.minus(DeliveryInterval::PER_DAY)
+    }
+
+    fn recent(&self, state: &State) -> Estimated {
+        let (registry, last) = (&state.registry, self.settled_until.minus(1));
+        let periodic = registry
+            .meters()
+            .iter()
+            .filter(|(id, _)| state.billing.is_periodic(**id, last));
+        // A sub-meter's estimate also makes its parent's energy an estimate.
+        let periodic: Set<_> = periodic
+            .flat_map(|(_, meter)| [Some(meter), state.parent_meter(meter, last)])
+            .flatten()
+            .map(|meter| registry.tenancy().point_of(meter, last))
+            .collect();
+        let months = self.open.values().chain([&self.last_day]);
+        let mut recent = Estimated::default();
+        for (_, lines) in months.flat_map(|month| month.lines.range(self.recent_from()..)) {
+            for (_, line) in lines.iter().filter(|(point, _)| !periodic.contains(*point)) {
+                recent.lines += 1;
+                recent.estimated_lines += u64::from(!line.energy.actual);
+            }
+        }
+        recent
+    }
+
+    /// Drops tenants' declarations, which are private, and returns the registrar's latest.
+    fn park_declarations(&mut self, state: &State) -> BTreeMap<(u16, YearlyInput), i64> {
+        let keys = state.registry.keys();
+        self.declared
+            .retain(|(_, _, key), _| keys.get(key).is_some_and(|key| key.role == Role::Registrar));
+        let mut in_order: Vec<_> = self.declared.iter().collect();
+        in_order.sort_by_key(|(_, (entry, _))| *entry);
+        let mut latest = BTreeMap::new();
+        for ((year, input, _), (_, quantity)) in in_order {
+            latest.insert((*year, *input), *quantity);
+        }
+        latest
+    }
+}

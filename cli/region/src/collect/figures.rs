@@ -1,0 +1,125 @@
+//! What the collector stores for each park. It is private until `publish` has filtered it.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::ops::AddAssign;
+
+use bincode::{Decode, Encode};
+use serde::Serialize;
+use wattle_analysis::green_use::Use;
+use wattle_formats::codec;
+use wattle_formats::hash::Hash;
+use wattle_formats::yearly::YearlyInput;
+use wattle_market::interval::{DeliveryInterval, LocalMonth};
+
+use crate::claims::{Asset, Inventory};
+
+/// The name of the part that holds a [`Summary`]. Each month's [`Interval`]s are another part.
+pub(crate) const SUMMARY: &str = "summary";
+
+/// Change the version with any stored type, including the collector.
+const FORMAT: &[u8] = b"wattle/region-figures/v0\n";
+
+/// The log that a figure was computed from.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode, Serialize)]
+pub(crate) struct Head {
+    pub(crate) tree_size: u64,
+    pub(crate) root: Hash,
+}
+
+/// A park's whole history by month.
+#[derive(Debug, Clone, Default, Encode, Decode)]
+pub(crate) struct Summary {
+    /// The hash of the genesis.
+    pub(crate) ledger: Hash,
+    pub(crate) head: Head,
+    pub(crate) offset: i16,
+    pub(crate) settled_until: DeliveryInterval,
+    /// In calendar order.
+    pub(crate) months: Vec<Month>,
+    pub(crate) declared: BTreeMap<(u16, YearlyInput), i64>,
+    pub(crate) assets: Vec<Asset>,
+    pub(crate) inventory: Inventory,
+}
+
+#[derive(Debug, Clone, Encode, Decode)]
+pub(crate) struct Month {
+    pub(crate) name: LocalMonth,
+    /// The source of its intervals. For a closed month, this is the first seal after the close.
+    pub(crate) head: Head,
+    pub(crate) is_final: bool,
+    pub(crate) contributors: Contributors,
+    pub(crate) sums: Sums,
+}
+
+#[derive(Debug, Clone, Default, Encode, Decode)]
+pub(crate) struct Interval {
+    pub(crate) interval: DeliveryInterval,
+    pub(crate) is_final: bool,
+    pub(crate) contributors: Contributors,
+    pub(crate) sums: Sums,
+}
+
+/// The numbers of participants with nonzero consumption, purchases and generation.
+#[derive(Debug, Clone, Copy, Default, Encode, Decode)]
+pub(crate) struct Contributors {
+    pub(crate) consumers: usize,
+    pub(crate) buyers: usize,
+    pub(crate) producers: usize,
+}
+
+macro_rules! sums {
+    ($($name:ident),*) => {
+        /// Additive figures, defined in docs/reference/region-tables.md.
+        #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode, Serialize)]
+        pub(crate) struct Sums {
+            $(pub(crate) $name: i128),*
+        }
+
+        impl Sums {
+            pub(crate) const NAMES: &[&str] = &[$(stringify!($name)),*];
+
+            pub(crate) fn values(&self) -> [i128; Sums::NAMES.len()] {
+                [$(self.$name),*]
+            }
+        }
+
+        impl AddAssign for Sums {
+            fn add_assign(&mut self, other: Sums) {
+                $(self.$name += other.$name;)*
+            }
+        }
+    };
+}
+
+sums! {
+    generated_wh, consumed_wh, green_wh, exported_wh, reversed_wh, purchased_wh, uncovered_wh,
+    purchased_co2_ug, uncovered_co2_ug, intervals, lines, estimated_lines, corrections, notes
+}
+
+impl From<Use> for Sums {
+    fn from(of: Use) -> Sums {
+        Sums {
+            purchased_wh: of.taken,
+            uncovered_wh: of.rest,
+            purchased_co2_ug: of.taken_ug,
+            uncovered_co2_ug: of.rest_ug,
+            ..Sums::default()
+        }
+    }
+}
+
+pub(crate) fn pack(value: &impl Encode) -> Vec<u8> {
+    let mut bytes = FORMAT.to_vec();
+    codec::encode_onto(value, &mut bytes);
+    zstd::bulk::compress(&bytes, 1).expect("compression into memory cannot fail")
+}
+
+/// Only the regulator writes these bytes, so their size is not limited.
+pub(crate) fn unpack<T: Decode<()>>(bytes: &[u8]) -> io::Result<T> {
+    let bytes = zstd::decode_all(bytes)?;
+    let value = bytes
+        .strip_prefix(FORMAT)
+        .ok_or_else(|| io::Error::other("unknown format version"))?;
+    codec::decode_within::<T, { usize::MAX / 2 }>(value).map_err(io::Error::other)
+}

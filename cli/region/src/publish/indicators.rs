@@ -1,0 +1,241 @@
+//! The energy indicators of a zero-carbon park (发改环资〔2025〕910号, annexes 3 and 4).
+
+use std::ops::AddAssign;
+use std::sync::LazyLock;
+
+use serde::Serialize;
+use wattle_formats::yearly::YearlyInput;
+use wattle_verdict::reports::factors::FactorSet;
+
+use crate::collect::figures::Sums;
+
+/// The registrar's declarations that the indicators need.
+pub(super) const DECLARED: [YearlyInput; 4] = [
+    YearlyInput::OtherEnergy,
+    YearlyInput::OtherEmissions,
+    YearlyInput::GreenTrade,
+    YearlyInput::Certificates,
+];
+/// The names of electricity and of those declarations.
+pub(super) const INPUTS: [&str; 5] = [
+    "electricity",
+    "other_energy",
+    "other_emissions",
+    "green_trade",
+    "certificates",
+];
+
+/// Grams of coal equivalent per 10 kWh, as in `carbon green`.
+const COAL_EQUIVALENT: i128 = 2_856;
+/// From an annual energy use in tce: the limit in tenths of a tonne of CO2 per tce.
+const LIMITS: [(i128, i128); 2] = [(1_000_000, 3), (200_000, 2)];
+const CLEAN_PERCENT_MIN: i128 = 90;
+/// The default of `carbon green --max-estimated`.
+const ESTIMATED_PERCENT_MAX: i128 = 50;
+
+static FOSSIL: LazyLock<FactorSet> =
+    LazyLock::new(|| FactorSet::named("zero-carbon-park").expect("the set is built in"));
+
+/// The numerators and the denominator, in grams of CO2 and of coal equivalent.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
+pub(super) struct Terms {
+    pub(super) co2_g: i128,
+    pub(super) clean_gce: i128,
+    pub(super) energy_gce: i128,
+}
+
+impl Terms {
+    /// Electricity alone, with all grid power counted as fossil.
+    pub(super) fn of_electricity(sums: &Sums) -> Terms {
+        Terms::new(sums, [0; 4])
+    }
+
+    fn new(sums: &Sums, [energy, emissions, trade, certificates]: [i128; 4]) -> Terms {
+        let direct = (sums.green_wh - sums.reversed_wh).max(0);
+        let clean = (direct + trade + certificates).min(sums.consumed_wh);
+        Terms {
+            co2_g: (sums.consumed_wh - clean) * i128::from(FOSSIL.market_mg) / 1_000_000
+                + emissions,
+            clean_gce: clean * COAL_EQUIVALENT / 10_000,
+            energy_gce: sums.consumed_wh * COAL_EQUIVALENT / 10_000 + energy,
+        }
+    }
+
+    pub(super) fn values(self) -> [i128; 3] {
+        [self.co2_g, self.clean_gce, self.energy_gce]
+    }
+}
+
+impl AddAssign for Terms {
+    fn add_assign(&mut self, other: Terms) {
+        self.co2_g += other.co2_g;
+        self.clean_gce += other.clean_gce;
+        self.energy_gce += other.energy_gce;
+    }
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Source {
+    Metered,
+    Declared,
+    Missing,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Outcome {
+    Met,
+    NotMet,
+    MissingInput,
+    DoubleClaim,
+    Incomplete,
+    Estimated,
+    BelowScale,
+    Undetermined,
+}
+
+/// A park's indicators for one year.
+#[derive(Debug, Clone, Copy, Serialize)]
+pub(super) struct Indicators {
+    #[serde(serialize_with = "by_name")]
+    pub(super) inputs: [Source; 5],
+    /// `None` while an input is missing.
+    pub(super) terms: Option<Terms>,
+    pub(super) carbon_per_energy: Outcome,
+    pub(super) clean_share: Outcome,
+}
+
+fn by_name<S: serde::Serializer>(inputs: &[Source; 5], serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.collect_map(INPUTS.iter().zip(inputs))
+}
+
+impl Indicators {
+    /// `obstacle` is why the year cannot be judged even with all inputs.
+    pub(super) fn new(
+        sums: &Sums,
+        declared: [Option<i64>; 4],
+        obstacle: Option<Outcome>,
+    ) -> Indicators {
+        let inputs = std::array::from_fn(|at| match at {
+            0 if sums.estimated_lines < sums.lines => Source::Metered,
+            1.. if declared[at - 1].is_some() => Source::Declared,
+            _ => Source::Missing,
+        });
+        let declared = declared.map(|value| i128::from(value.unwrap_or(0)));
+        let terms = (!inputs.contains(&Source::Missing)).then(|| Terms::new(sums, declared));
+        let is_estimated = sums.estimated_lines * 100 > sums.lines * ESTIMATED_PERCENT_MAX;
+        let [carbon_per_energy, clean_share] = match (terms, obstacle) {
+            (None, _) => [Outcome::MissingInput; 2],
+            (_, Some(obstacle)) => [obstacle; 2],
+            _ if is_estimated => [Outcome::Estimated; 2],
+            (Some(terms), None) => judge(terms, declared[0]),
+        };
+        Indicators {
+            inputs,
+            terms,
+            carbon_per_energy,
+            clean_share,
+        }
+    }
+}
+
+/// Compares exact products, so rounding cannot turn a miss into a pass.
+fn judge(terms: Terms, other_gce: i128) -> [Outcome; 2] {
+    let carbon = match LIMITS
+        .iter()
+        .find(|(tce, _)| terms.energy_gce >= tce * 1_000_000)
+    {
+        Some((_, tenths)) if terms.co2_g * 10 <= terms.energy_gce * tenths => Outcome::Met,
+        Some(_) => Outcome::NotMet,
+        None => Outcome::BelowScale,
+    };
+    let suffices = |clean: i128| clean * 100 >= terms.energy_gce * CLEAN_PERCENT_MIN;
+    // A declaration does not say how much of the fuel and heat is clean.
+    let clean = match (
+        suffices(terms.clean_gce),
+        suffices(terms.clean_gce + other_gce),
+    ) {
+        (true, _) => Outcome::Met,
+        (_, true) => Outcome::Undetermined,
+        _ => Outcome::NotMet,
+    };
+    [carbon, clean]
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Outcome::*;
+    use super::*;
+
+    const GWH: i64 = 1_000_000_000;
+    const TONNE: i64 = 1_000_000;
+
+    fn year(consumed: i64, green: i64) -> Sums {
+        Sums {
+            consumed_wh: (consumed * GWH).into(),
+            green_wh: (green * GWH).into(),
+            lines: 100,
+            ..Sums::default()
+        }
+    }
+
+    fn outcomes(sums: Sums, declared: [Option<i64>; 4]) -> [Outcome; 2] {
+        let found = Indicators::new(&sums, declared, None);
+        [found.carbon_per_energy, found.clean_share]
+    }
+
+    #[test]
+    fn limits_are_exact_and_depend_on_energy_use() {
+        // 285,600 + 14,400 tce. 50 GWh of fossil power emit 41,625 t, and the limit is 60,000 t.
+        let declared = |grams| [14_400 * TONNE, grams, 300 * GWH, 50 * GWH].map(Some);
+        assert_eq!(
+            outcomes(year(1_000, 600), declared(18_375 * TONNE)),
+            [Met, Met]
+        );
+        assert_eq!(
+            outcomes(year(1_000, 600), declared(18_375 * TONNE + 1)),
+            [NotMet, Met]
+        );
+        assert_eq!(outcomes(year(1_000, 580), declared(0)), [Met, Undetermined]);
+        // 0.2915 t/tce in three sizes.
+        assert_eq!(outcomes(year(4_000, 3_600), [Some(0); 4]), [Met, Met]);
+        assert_eq!(outcomes(year(1_000, 900), [Some(0); 4]), [NotMet, Met]);
+        assert_eq!(outcomes(year(100, 90), [Some(0); 4]), [BelowScale, Met]);
+    }
+
+    #[test]
+    fn missing_estimated_or_reversed_inputs_prevent_a_pass() {
+        let green = year(1_000, 1_000);
+        for missing in 0..4 {
+            let declared = std::array::from_fn(|at| (at != missing).then_some(0));
+            assert_eq!(outcomes(green, declared), [MissingInput; 2]);
+        }
+        for (sums, expected) in [
+            (green, Met),
+            (
+                Sums {
+                    estimated_lines: 51,
+                    ..green
+                },
+                Estimated,
+            ),
+            (
+                Sums {
+                    estimated_lines: 100,
+                    ..green
+                },
+                MissingInput,
+            ),
+            (
+                Sums {
+                    reversed_wh: (200 * GWH).into(),
+                    ..green
+                },
+                NotMet,
+            ),
+        ] {
+            assert_eq!(outcomes(sums, [Some(0); 4]), [expected; 2]);
+        }
+    }
+}
