@@ -22,6 +22,7 @@ mod receipt;
 pub(crate) mod recovery;
 #[cfg(test)]
 mod reference;
+pub(crate) mod region;
 mod regulator;
 mod rules;
 mod spot;
@@ -282,6 +283,9 @@ pub(crate) enum Command {
     /// Export, compare and inspect the ledger
     #[command(subcommand)]
     Log(LogCommand),
+    /// Verify many parks, and publish their totals
+    #[command(subcommand)]
+    Region(region::RegionCommand),
     /// Simulate the settlement of an export under different prices or rules
     ///
     /// The ledger is not modified, and readings and trades are held constant. The simulation does
