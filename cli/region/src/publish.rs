@@ -17,7 +17,7 @@ use serde::Serialize;
 use tr::tr;
 use wattle_formats::hash::sha256;
 use wattle_market::interval::Timestamp;
-use wattle_words::language::{Language, within};
+use wattle_words::language::{Language, spoken, within};
 
 use crate::Error;
 use crate::roster::Roster;
@@ -99,6 +99,11 @@ pub fn publish(
 }
 
 impl Published {
+    /// The file name of the page in the current language.
+    pub fn page(&self) -> &'static str {
+        page::name(spoken())
+    }
+
     /// A few translated lines.
     pub fn lines(&self) -> Vec<String> {
         let mut lines = vec![tr!("Parks published: {0}", self.parks)];

@@ -37,6 +37,7 @@ pub(super) const EXAMPLES: &[&str] = &[
     "wattle verify export --policy policy --month 2026-11 --report report.html",
     "wattle carbon green --export export --policy policy --year 2026",
     "wattle region sync --roster roster.toml --store store --key regulator.pem",
+    "wattle region publish --roster roster.toml --store store --out site",
     "wattle node init --id 1 --building 1 --data-dir node-1",
     "wattle park init --name 临港园区 --node node-1/node.json",
     "wattle park list points",

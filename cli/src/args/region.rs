@@ -20,6 +20,15 @@ pub(crate) enum RegionCommand {
     Sync(SyncArgs),
     /// Show the result of each park's last sync
     Status(SelectionArgs),
+    /// List meters, plants and national certificates that several parks claim
+    ///
+    /// The report contains private identifiers. Exits with 5 if there is a double claim.
+    Claims(RegionArgs),
+    /// Write public Parquet tables and a page in English and Chinese
+    ///
+    /// Uses the results of the last sync, and contacts no park. Figures of fewer than three
+    /// participants are withheld.
+    Publish(PublishArgs),
     /// Accept a new policy, a restore, or one side of a split view
     Resolve {
         #[command(flatten)]
@@ -47,6 +56,24 @@ pub(crate) enum RegionCommand {
         #[arg(long, value_name = "DIR")]
         out: PathBuf,
     },
+}
+
+/// `wattle region publish`.
+#[derive(Debug, ClapArgs)]
+pub(crate) struct PublishArgs {
+    #[command(flatten)]
+    pub(crate) region: RegionArgs,
+    /// Directory or s3://BUCKET/PREFIX that is empty or holds an earlier publication
+    #[arg(long, value_name = "LOCATION")]
+    pub(crate) out: String,
+    /// Heading of the page
+    #[arg(long, value_name = "TEXT")]
+    pub(crate) title: Option<String>,
+    /// Also withhold months in which only one or two participants generate
+    #[arg(long)]
+    pub(crate) protect_producers: bool,
+    #[command(flatten)]
+    pub(crate) clock: ClockArgs,
 }
 
 /// The roster and the store.

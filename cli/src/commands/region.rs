@@ -1,5 +1,7 @@
 //! `wattle region`: monitors the parks of a roster.
 
+mod publish;
+
 use std::io::{self, Write as _};
 use std::path::Path;
 use std::process::Command;
@@ -47,6 +49,8 @@ pub(super) fn run(
                 output,
             )
         }
+        RegionCommand::Claims(args) => publish::claims(args, settings, output),
+        RegionCommand::Publish(args) => publish::run(args, settings, output),
         RegionCommand::Resolve {
             region,
             park,

@@ -218,6 +218,8 @@ const TABLE: &[(&str, Told)] = &[
     ("surveillance", Export("surveillance")),
     ("region sync", Not(JUDGES)),
     ("region status", Not(JUDGES)),
+    ("region claims", Not(JUDGES)),
+    ("region publish", Not(JUDGES)),
     ("region resolve", Not(JUDGES)),
     ("region extract", Not(JUDGES)),
     ("witness init", Not(NO_LEDGER)),

@@ -1,0 +1,266 @@
+//! Published figures against known energy, the carbon reports and a full replay.
+
+use std::collections::BTreeMap;
+
+use serde_json::json;
+use wattle_analysis::green_trace::GreenTrace;
+use wattle_analysis::green_use::{GreenUse, Use};
+use wattle_formats::bill::{LineKind, Note, NoteLine};
+use wattle_formats::certificate::{CancelItem, CancelPurpose, CertificateId, TransferItem};
+use wattle_formats::event::{Action, Reading};
+use wattle_formats::hash::Hash;
+use wattle_formats::log::tiles::TileBuilder;
+use wattle_formats::metering::Revision;
+use wattle_formats::registration::{MeterId, MeterKind, ParticipantId};
+use wattle_formats::trace::TraceTerms;
+use wattle_formats::yearly::YearlyInput;
+use wattle_market::point::PointId;
+use wattle_market::units::{Money, WattHours};
+use wattle_region::collect::Collector;
+use wattle_verify::directory::Directory;
+use wattle_words::moment;
+
+use super::district::{District, assert_has};
+use super::park::{FINAL_RULES, JULY, PLANT, Park, START, TENANT, TREASURER, factor, key};
+
+/// Four tenants use 1 kWh per interval. The plant generates 6 kWh in each of July's intervals, and
+/// tenant 2 stores 2 kWh each time, to discharge them in August. The last generation reading is
+/// 2 kWh too low until the registrar corrects it, which changes August's green energy too.
+fn corrected(is_billing: bool) -> Park {
+    let mut park = Park::new(1, &FINAL_RULES, &[1, 2, 3, 4]);
+    park.meter(11, 2, MeterKind::Charge);
+    park.meter(12, 2, MeterKind::Discharge);
+    park.office(Action::SetFactor {
+        from: START.plus(2),
+        factor: factor(600_000),
+    });
+    park.office(Action::SetTrace {
+        from: START.plus(5),
+        terms: TraceTerms {
+            is_hourly: true,
+            ..TraceTerms::default()
+        },
+    });
+    if is_billing {
+        park.activate_billing();
+    }
+    for step in 0..8 {
+        let (charge, discharge) = if step < 4 { (2_000, 0) } else { (0, 2_000) };
+        park.read(
+            step,
+            (1..=4)
+                .map(|meter| (meter, 1_000))
+                .chain([(11, charge), (12, discharge)]),
+        );
+        park.read(
+            step,
+            [6_000, 6_000, 6_000, 4_000]
+                .get(step as usize)
+                .map(|wh| (PLANT, *wh)),
+        );
+    }
+    park.settle(8);
+    let (meter, interval, register, reason) = (
+        MeterId(PLANT),
+        START.plus(3),
+        WattHours(24_000),
+        "SECRET".into(),
+    );
+    if is_billing {
+        let registers = vec![Reading { interval, register }];
+        park.office(Action::ReviseReadings(Revision {
+            meter,
+            first: interval,
+            last: interval,
+            registers,
+            reads: vec![],
+            energies: vec![],
+            reason,
+        }));
+        park.sign(TREASURER, Action::ApproveMonth { month: JULY });
+    } else {
+        park.office(Action::CorrectReading {
+            meter,
+            interval,
+            register,
+            reason,
+        });
+    }
+    let days = if is_billing { 3 } else { 7 };
+    park.settle(days * 96 + 16);
+    let (certificate, quantity) = (CertificateId::direct(START, PointId(1)), WattHours(400));
+    park.sign(
+        TENANT + 1,
+        Action::TransferCertificates(vec![TransferItem {
+            certificate,
+            to: ParticipantId(3),
+            quantity,
+        }]),
+    );
+    park.sign(
+        TENANT + 3,
+        Action::CancelCertificates(vec![CancelItem {
+            certificate,
+            quantity,
+            purpose: CancelPurpose::Use(PointId(3)),
+        }]),
+    );
+    if is_billing {
+        let lines = vec![NoteLine {
+            kind: LineKind::FeedIn,
+            energy: WattHours(-1_000),
+            amount: Money(400_000_000),
+            vat_bp: 0,
+        }];
+        let note = Note {
+            participant: ParticipantId(1),
+            month: JULY,
+            lines,
+            reason: "SECRET".into(),
+            evidence: Hash([1; 32]),
+        };
+        let event = park.sign(TREASURER, Action::IssueNote(note));
+        park.office(Action::CountersignNotes(vec![event]));
+    }
+    park.settle(days * 96 + 17);
+    park
+}
+
+fn assert_equals_carbon_reports(park: &Park, district: &District) {
+    let mut tiles = TileBuilder::new();
+    park.leaves.iter().for_each(|leaf| {
+        tiles.push(leaf);
+    });
+    let mut note = park.ledger.checkpoint().to_note();
+    note.add(park.ledger.checkpoint().sign(&key(1, 104)))
+        .unwrap();
+    let copy = District::of(&[]);
+    copy.out
+        .put("checkpoint", note.to_string().as_bytes())
+        .unwrap();
+    for file in tiles.take_full().into_iter().chain(tiles.partials()) {
+        copy.out.put(&file.path.to_string(), &file.bytes).unwrap();
+    }
+    let export = Directory::new(copy.path(""));
+    for month in ["2026-07", "2026-08"] {
+        let (first, last) = moment::of_month(month.parse().unwrap(), 480).unwrap();
+        let (trace, mut used) = (
+            GreenTrace::read(&export, (first, last)).unwrap(),
+            Use::default(),
+        );
+        GreenUse::read(&export, first, last)
+            .unwrap()
+            .rows()
+            .for_each(|row| used += row.2);
+        let expected = json!({
+            "generated_wh": trace.park.generated, "consumed_wh": trace.park.used,
+            "green_wh": trace.park.green, "exported_wh": trace.park.exported,
+            "reversed_wh": trace.over_issued_wh, "intervals": trace.intervals,
+            "purchased_wh": used.taken, "purchased_co2_ug": used.taken_ug,
+            "uncovered_wh": used.rest, "uncovered_co2_ug": used.rest_ug,
+            "estimated_lines": used.substituted,
+        });
+        assert_has(
+            &district.rows(&format!("months/month={month}/"))[0],
+            expected,
+        );
+    }
+}
+
+#[test]
+fn a_split_at_every_seal_equals_a_full_replay_and_the_known_energy() {
+    for is_billing in [false, true] {
+        let park = corrected(is_billing);
+        let (full, mut stepped) = (District::of(&[&park]), District::of(&[]));
+        let (id, mut generated) = (stepped.list(), BTreeMap::new());
+        for ledger in park.seals.iter().chain([&park.ledger]) {
+            stepped.sync(&id, &park, ledger);
+            if ledger.size() % 4 == 0 || ledger.state().clock().next_settlement == START.plus(8) {
+                let july = &stepped.summary()["parks"][0]["months"]["2026-07"];
+                generated
+                    .entry(july["sums"]["generated_wh"].as_i64())
+                    .or_insert(july["settlement"].clone());
+            }
+        }
+        assert_eq!(generated[&Some(22_000)], "provisional");
+        assert_eq!(stepped.summary(), full.summary());
+        assert!(stepped.files() == full.files());
+        // Three tenants and the battery purchase 5 kWh per interval, half at 0.5 and half at
+        // 0.6 kg/kWh. The certificate covers 0.4 kWh at 0.5.
+        let july = json!({
+            "settlement": "final", "generated_wh": 24_000, "consumed_wh": 16_000,
+            "green_wh": 16_000, "exported_wh": 0, "purchased_wh": 20_000, "uncovered_wh": 19_600,
+            "purchased_co2_ug": 11_000_000_000_i64, "uncovered_co2_ug": 10_800_000_000_i64,
+            "lines": 16, "corrections": 1, "notes": i32::from(is_billing),
+            "reversed_wh": 1_000 * i32::from(is_billing), "root": park.ledger.root(),
+        });
+        let months = full.rows("months/");
+        assert_has(&months[0], july);
+        assert_has(
+            &months[1],
+            json!({"settlement": "provisional", "green_wh": 8_000}),
+        );
+        assert_equals_carbon_reports(&park, &full);
+        let closed = &full.rows("intervals/")[0];
+        let seal = park
+            .seals
+            .iter()
+            .find(|it| it.state().runs.is_final(START.plus(3)))
+            .unwrap();
+        assert_has(
+            closed,
+            json!({"tree_size": seal.size(), "root": seal.root()}),
+        );
+    }
+}
+
+#[test]
+fn missing_entries_and_damaged_state_are_errors() {
+    assert!(
+        Collector::new()
+            .finish(&Park::new(1, &[], &[1]).ledger)
+            .is_err()
+    );
+    assert!(Collector::resume(b"damaged").is_err());
+}
+
+#[test]
+fn indicators_use_only_the_latest_declarations_of_the_registrar() {
+    use YearlyInput::{Certificates, GreenTrade, OtherEmissions, OtherEnergy};
+    let declare = |input, quantity| Action::DeclareYearly {
+        year: 2026,
+        input,
+        quantity,
+        source: "SECRET".into(),
+    };
+    let mut park = Park::steady(1, &[1, 2, 3, 4], 5_000);
+    for (input, quantity) in [
+        (OtherEnergy, 1),
+        (OtherEnergy, 4_304),
+        (GreenTrade, 50_000),
+        (Certificates, 2_000),
+    ] {
+        park.office(declare(input, quantity));
+    }
+    park.sign(TENANT + 1, declare(OtherEmissions, 7));
+    let district = District::of(&[&park, &Park::steady(2, &[1, 2, 3], 2_000)]);
+    assert_eq!(
+        district.summary()["totals"]["2026"].get("zero_carbon"),
+        None
+    );
+    let missing = json!({
+        "electricity": "metered", "other_energy": "declared", "other_emissions": "missing",
+        "carbon_per_energy": "missing_input", "co2_g": null,
+    });
+    assert_has(&district.rows("indicators/")[0], missing);
+
+    park.office(declare(OtherEmissions, 750));
+    district.sync("p0", &park, &park.ledger);
+    // Of 160 kWh, 8 + 50 + 2 are clean. The other 100 emit 83.25 kg.
+    let terms = json!({"co2_g": 84_000, "clean_gce": 17_136, "energy_gce": 50_000});
+    assert_has(
+        &district.summary()["totals"]["2026"]["zero_carbon"],
+        json!({"parks": 1, "terms": terms}),
+    );
+    assert_eq!(district.rows("indicators/")[0]["clean_share"], "incomplete");
+}
