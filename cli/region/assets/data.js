@@ -47,7 +47,13 @@ export const parks = parkRows.map((row, index) => {
 /** @param {Park} park @param {string} period */
 export function figuresOf(park, period) {
   /** @type {[Amounts, number, number, string | null, Indicators | null]} */
-  const row = embedded(`parks-${period}`)[park.index] ?? [null, 0, 0, park.excluded ?? "no_data", null];
+  const row = embedded(`parks-${period}`)[park.index] ?? [
+    null,
+    0,
+    0,
+    park.excluded ?? "no_data",
+    null,
+  ];
   const [amounts, counted, final, excluded, indicators] = row;
   return { amounts, counted, final, excluded, indicators };
 }
@@ -69,7 +75,7 @@ function decimal(value, digits = 0, unit = 1, suffix = "") {
   return typeof value === "number" ? (value / unit).toLocaleString("en", options) + suffix : "–";
 }
 
-/** Formats in the unit that suits `scale`, so that a column can share one. @param {string[]} units */
+/** Formats in the unit that suits `scale`, which a column can share. @param {string[]} units */
 function scaled(units) {
   return (/** @type {Value} */ value, scale = value) => {
     const step = Math.min(units.length, Math.max(1, Math.floor(Math.log10((scale || 1) / 10) / 3)));

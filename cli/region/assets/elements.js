@@ -4,7 +4,7 @@ import { fill, text } from "./data.js";
 
 /** @typedef {Node | string | null | undefined | false} Child */
 
-/** @param {string} selector a tag and classes, as in `p.note` @param {(Child | Child[])[]} children */
+/** @param {string} selector such as `p.note` @param {(Child | Child[])[]} children */
 export function tag(selector, ...children) {
   const [name, ...classes] = selector.split(".");
   const element = document.createElement(name);
@@ -43,7 +43,8 @@ export function segment(tone, size) {
 /** @param {string} label @param {string} value @param {Child[]} notes */
 export function metric(label, value, ...notes) {
   const [number, unit] = value.split("\u00a0");
-  const shown = value === "–" ? tag("small", text.unknown) : [number, unit && tag("small", ` ${unit}`)];
+  const shown =
+    value === "–" ? tag("small", text.unknown) : [number, unit && tag("small", ` ${unit}`)];
   return tag("div.metric", tag("p.label", label), tag("p.value", shown), notes);
 }
 
@@ -59,8 +60,18 @@ export function table(selector, heads, rows) {
     element.classList.toggle("none", content === "–");
     return element;
   };
-  const head = tag("tr", heads.map((label) => tag("th", label)));
-  return tag(selector, tag("thead", head), tag("tbody", rows.map((row) => tag("tr", row.map(cell)))));
+  const head = tag(
+    "tr",
+    heads.map((label) => tag("th", label)),
+  );
+  return tag(
+    selector,
+    tag("thead", head),
+    tag(
+      "tbody",
+      rows.map((row) => tag("tr", row.map(cell))),
+    ),
+  );
 }
 
 /**

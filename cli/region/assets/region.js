@@ -22,7 +22,8 @@ const phone = matchMedia("(max-width: 40rem)");
 /** @type {Record<string, string>} */
 const view = {};
 const year = () => view.period.slice(0, 4);
-const isInDistrict = (/** @type {Park} */ park) => !view.district || park.district === view.district;
+const isInDistrict = (/** @type {Park} */ park) =>
+  !view.district || park.district === view.district;
 const control = (/** @type {string} */ id) => /** @type {HTMLInputElement} */ (byId(id));
 const parkLink = (/** @type {Park} */ park) => action(park.name, () => select({ park: park.id }));
 
@@ -44,7 +45,11 @@ function listParks(changes) {
 /** @param {number} counted @param {number} of @param {Value} estimated */
 function coverage(counted, of, estimated, changes = {}) {
   const link = action(fill(text.covered, counted, of), () => listParks(changes));
-  return tag("p.coverage", link, counted > 0 && tag("span", fill(text.isEstimated, format.percent(estimated))));
+  return tag(
+    "p.coverage",
+    link,
+    counted > 0 && tag("span", fill(text.isEstimated, format.percent(estimated))),
+  );
 }
 
 /** @param {Amounts} amounts @param {() => Node | null} footer */
@@ -59,7 +64,10 @@ function headline(amounts, footer) {
   const cards = details.map((detail, at) =>
     metric(HEADS[at], FORMATS[at](amounts?.[at]), amounts && tag("p.note", detail), footer()),
   );
-  return [tag("div.headline", cards), reversed > 0 && tag("p.note", fill(text.reversed, format.energy(reversed)))];
+  return [
+    tag("div.headline", cards),
+    reversed > 0 && tag("p.note", fill(text.reversed, format.energy(reversed))),
+  ];
 }
 
 /** Formats rows, each column in the unit of its smallest nonzero value. @param {Amounts[]} rows */
@@ -72,32 +80,56 @@ function cellsOf(rows) {
 }
 
 function renderTotals() {
-  const { amounts, counted, of, excluded, provisional, partial } = totalOf(view.district, view.period);
-  const reasons = Object.entries(excluded).map(([code, count]) => `${region.reasons[code]} (${format.count(count)})`);
+  const { amounts, counted, of, excluded, provisional, partial } = totalOf(
+    view.district,
+    view.period,
+  );
+  const reasons = Object.entries(excluded).map(
+    ([code, count]) => `${region.reasons[code]} (${format.count(count)})`,
+  );
   put(
     "totals",
     headline(amounts, () => coverage(counted, of, amounts?.[4])),
     tag(
       "p.caveats",
-      counted > 0 && tag("span", provisional ? fill(text.provisionalParks, provisional) : text.final),
+      counted > 0 &&
+        tag("span", provisional ? fill(text.provisionalParks, provisional) : text.final),
       partial > 0 && tag("span", fill(text.partialParks, partial)),
-      counted < of && action(fill(text.leftOut, reasons.join(", ")), () => listParks({ show: "excluded" })),
+      counted < of &&
+        action(fill(text.leftOut, reasons.join(", ")), () => listParks({ show: "excluded" })),
     ),
   );
   const partition = view.period === year() ? "indicators/year" : "months/month";
-  put("download", download(`${view.period} (Parquet)`, `${partition}=${view.period}/part-0.parquet`));
+  put(
+    "download",
+    download(`${view.period} (Parquet)`, `${partition}=${view.period}/part-0.parquet`),
+  );
 }
 
 /** @param {Park[]} members */
 function renderStatuses(members) {
   const present = region.statuses
-    .map((status) => ({ ...status, count: members.filter((park) => park.status === status).length }))
+    .map((status) => ({
+      ...status,
+      count: members.filter((park) => park.status === status).length,
+    }))
     .filter(({ count }) => count > 0)
     .reverse();
   const rows = present.map(({ code, label, tone, count }) =>
-    action([tag(`i.${tone}`), tag("span", label), tag("b", format.count(count))], () => listParks({ show: code }), "button"),
+    action(
+      [tag(`i.${tone}`), tag("span", label), tag("b", format.count(count))],
+      () => listParks({ show: code }),
+      "button",
+    ),
   );
-  put("statuses", tag("div.bar", present.map(({ tone, count }) => segment(tone, count))), tag("div.legend", rows));
+  put(
+    "statuses",
+    tag(
+      "div.bar",
+      present.map(({ tone, count }) => segment(tone, count)),
+    ),
+    tag("div.legend", rows),
+  );
 }
 
 function renderTrend() {
@@ -106,15 +138,30 @@ function renderTrend() {
   const peak = Math.max(1, ...months.map((month) => consumed(month) ?? 0));
   const row = (/** @type {string} */ period) => {
     const { amounts, counted, of } = totalOf(view.district, period);
-    const bar = tag("div.bar", amounts && [segment("good", amounts[1]), segment("other", 10_000 - amounts[1])]);
+    const bar = tag(
+      "div.bar",
+      amounts && [segment("good", amounts[1]), segment("other", 10_000 - amounts[1])],
+    );
     bar.style.width = `${(100 * (consumed(period) ?? 0)) / peak}%`;
     const basis = coverage(counted, of, amounts?.[4], { period });
     if (!region.detailed.includes(period)) {
-      basis.firstChild?.replaceWith(download(fill(text.covered, counted, of), `months/month=${period}/part-0.parquet`));
+      basis.firstChild?.replaceWith(
+        download(fill(text.covered, counted, of), `months/month=${period}/part-0.parquet`),
+      );
     }
-    return tag("li", tag("span", period), bar, tag("b", format.percent(amounts?.[1])), basis, tag("span.note", format.energy(consumed(period), peak)));
+    return tag(
+      "li",
+      tag("span", period),
+      bar,
+      tag("b", format.percent(amounts?.[1])),
+      basis,
+      tag("span.note", format.energy(consumed(period), peak)),
+    );
   };
-  put("trend", paged(months, 6, (page) => tag("ul.trend", page.map(row))));
+  put(
+    "trend",
+    paged(months, 6, (page) => tag("ul.trend", page.map(row))),
+  );
 }
 
 /** @param {string} outcome */
@@ -126,17 +173,26 @@ function outcomeBadge(outcome, suffix = "") {
 /** @param {Park[]} members */
 function renderIndicators(members) {
   const { amounts, counted, of, electricity, complete } = totalOf(view.district, year());
-  const known = members.map((park) => figuresOf(park, year()).indicators).filter((it) => it !== null);
+  const known = members
+    .map((park) => figuresOf(park, year()).indicators)
+    .filter((it) => it !== null);
   const cards = INDICATORS.map(({ label, target, shown }, at) => {
     const results = Object.keys(region.outcomes).map((outcome) => {
       const count = known.filter(([, , outcomes]) => outcomes[at] === outcome).length;
       return count > 0 && outcomeBadge(outcome, ` · ${format.count(count)}`);
     });
-    return metric(label, shown(complete?.[0]?.[at]), tag("p.note", target), tag("p.badges", results));
+    return metric(
+      label,
+      shown(complete?.[0]?.[at]),
+      tag("p.note", target),
+      tag("p.badges", results),
+    );
   });
   const rows = region.inputs.map((input, at) => [
     input,
-    ...SOURCES.map((_, source) => format.count(known.filter(([, , , sources]) => sources[at] === source).length)),
+    ...SOURCES.map((_, source) =>
+      format.count(known.filter(([, , , sources]) => sources[at] === source).length),
+    ),
   ]);
   const alone = INDICATORS.map(({ shown }, at) => shown(electricity?.[at])).join(" · ");
   const basis = coverage(counted, of, amounts?.[4], { period: year() });
@@ -158,7 +214,15 @@ function findingList(listed) {
       "li",
       tag(`span.badge.${isLead ? "unknown" : "bad"}`, label),
       tag("span.note", [...new Set(days)].join(" – ")),
-      tag("div", paged(members, 6, (page) => tag("p.names", page.map((index) => parkLink(parks[index]))))),
+      tag(
+        "div",
+        paged(members, 6, (page) =>
+          tag(
+            "p.names",
+            page.map((index) => parkLink(parks[index])),
+          ),
+        ),
+      ),
     );
   return paged(listed, 4, (page) => tag("ul.findings", page.map(item)));
 }
@@ -178,16 +242,27 @@ function renderDistricts() {
         select({ district });
         control("district").focus();
       };
-      return [action(district, open), action(fill(text.covered, counted, of), () => listParks({ district })), ...cells];
+      return [
+        action(district, open),
+        action(fill(text.covered, counted, of), () => listParks({ district })),
+        ...cells,
+      ];
     });
     return table("table.cards", [text.district, text.coverage, ...HEADS], rows);
   };
-  put("districts", paged([...region.districts].sort(collator.compare), phone.matches ? 4 : 10, list));
+  put(
+    "districts",
+    paged([...region.districts].sort(collator.compare), phone.matches ? 4 : 10, list),
+  );
 }
 
 /** @param {Park} park */
 function badges({ status, claims }) {
-  return tag("span.badges", tag(`span.badge.${status.tone}`, status.label), claims > 0 && outcomeBadge("double_claim"));
+  return tag(
+    "span.badges",
+    tag(`span.badge.${status.tone}`, status.label),
+    claims > 0 && outcomeBadge("double_claim"),
+  );
 }
 
 /** Why a park is not fully counted. @param {Park} park @param {string} period */
@@ -198,28 +273,51 @@ function exclusionOf(park, period) {
 
 /** @param {Park} park */
 function matchesFilter(park) {
-  const { counted, excluded, indicators } = figuresOf(park, view.show === "indicators" ? year() : view.period);
-  const groups = { "": true, counted, excluded, claims: park.claims, indicators: indicators?.[0] && !excluded };
+  const { counted, excluded, indicators } = figuresOf(
+    park,
+    view.show === "indicators" ? year() : view.period,
+  );
+  const groups = {
+    "": true,
+    counted,
+    excluded,
+    claims: park.claims,
+    indicators: indicators?.[0] && !excluded,
+  };
   return { ...groups, [park.status.code]: true }[view.show];
 }
 
 function renderParks() {
   const search = view.search.trim().toLowerCase();
-  const listed = parks.filter((park) => isInDistrict(park) && matchesFilter(park) && `${park.name} ${park.id}`.toLowerCase().includes(search));
+  const listed = parks.filter(
+    (park) =>
+      isInDistrict(park) &&
+      matchesFilter(park) &&
+      `${park.name} ${park.id}`.toLowerCase().includes(search),
+  );
   const amountsOf = (/** @type {Park} */ park) => figuresOf(park, view.period).amounts;
-  const severity = (/** @type {Park} */ park) => (park.claims && park.status.tone !== "bad" ? 1.5 : park.rank);
-  const keys = parks.map((park) => (view.sort ? -(amountsOf(park)?.[Number(view.sort)] ?? -1) : severity(park)));
-  listed.sort((a, b) => (view.sort === "name" ? collator.compare(a.name, b.name) : keys[a.index] - keys[b.index]));
+  const severity = (/** @type {Park} */ park) =>
+    park.claims && park.status.tone !== "bad" ? 1.5 : park.rank;
+  const keys = parks.map((park) =>
+    view.sort ? -(amountsOf(park)?.[Number(view.sort)] ?? -1) : severity(park),
+  );
+  listed.sort((a, b) =>
+    view.sort === "name" ? collator.compare(a.name, b.name) : keys[a.index] - keys[b.index],
+  );
   const list = (/** @type {Park[]} */ page) => {
     const rows = cellsOf(page.map(amountsOf)).map((cells, at) => {
       const park = page[at];
       const note = [park.district, exclusionOf(park, view.period)].filter(Boolean).join(" · ");
-      const root = park.root && action(tag("code", park.root.slice(0, 8)), () => select({ park: park.id }));
+      const root =
+        park.root && action(tag("code", park.root.slice(0, 8)), () => select({ park: park.id }));
       return [[parkLink(park), tag("p.note", note)], badges(park), ...cells, root ?? "–"];
     });
     return table("table.cards", [text.park, text.status, ...HEADS, text.root], rows);
   };
-  put("parks", listed.length ? paged(listed, phone.matches ? 8 : 15, list) : tag("p.empty", text.noMatch));
+  put(
+    "parks",
+    listed.length ? paged(listed, phone.matches ? 8 : 15, list) : tag("p.empty", text.noMatch),
+  );
 }
 
 /** @param {Park} park */
@@ -228,7 +326,13 @@ function parkIndicators(park) {
   if (!indicators) return null;
   const [all, electricity, outcomes, sources] = indicators;
   const cards = INDICATORS.map(({ label, target, shown }, at) =>
-    metric(label, shown(all?.[at]), tag("p.badges", outcomeBadge(outcomes[at])), tag("p.note", fill(text.electricityOnly, shown(electricity?.[at]))), tag("p.note", target)),
+    metric(
+      label,
+      shown(all?.[at]),
+      tag("p.badges", outcomeBadge(outcomes[at])),
+      tag("p.note", fill(text.electricityOnly, shown(electricity?.[at]))),
+      tag("p.note", target),
+    ),
   );
   const inputs = sources.flatMap((source, at) => [
     tag("dt", region.inputs[at]),
@@ -240,14 +344,27 @@ function parkIndicators(park) {
 function renderDetail() {
   const park = parks.find(({ id }) => id === view.park);
   if (!park) return dialog.close();
-  const stage = (/** @type {string} */ period) => (figuresOf(park, period).final ? text.final : text.provisional);
+  const stage = (/** @type {string} */ period) =>
+    figuresOf(park, period).final ? text.final : text.provisional;
   const { amounts } = figuresOf(park, view.period);
-  const months = region.detailed.filter((period) => period.startsWith(`${year()}-`) && figuresOf(park, period).excluded !== "no_data");
+  const months = region.detailed.filter(
+    (period) => period.startsWith(`${year()}-`) && figuresOf(park, period).excluded !== "no_data",
+  );
   const rows = cellsOf(months.map((month) => figuresOf(park, month).amounts)).map((cells, at) => [
-    months[at], tag("span.note", exclusionOf(park, months[at]) ?? stage(months[at])), ...cells,
+    months[at],
+    tag("span.note", exclusionOf(park, months[at]) ?? stage(months[at])),
+    ...cells,
   ]);
-  const facts = [[text.until, park.until ?? "–"], [text.size, format.count(park.size)], [text.root, tag("code", park.root ?? "–")]];
-  const caveats = [amounts && stage(view.period), amounts && fill(text.isEstimated, format.percent(amounts[4])), exclusionOf(park, view.period)];
+  const facts = [
+    [text.until, park.until ?? "–"],
+    [text.size, format.count(park.size)],
+    [text.root, tag("code", park.root ?? "–")],
+  ];
+  const caveats = [
+    amounts && stage(view.period),
+    amounts && fill(text.isEstimated, format.percent(amounts[4])),
+    exclusionOf(park, view.period),
+  ];
   put("detail-name", park.name, tag("span.note", `${park.district} · ${park.id}`));
   put(
     "detail-body",
@@ -256,10 +373,15 @@ function renderDetail() {
     tag("h3", view.period),
     tag("p.note", caveats.filter(Boolean).join(" · ")),
     amounts && headline(amounts, () => null),
-    tag("dl", facts.flatMap(([name, value]) => [tag("dt", name), tag("dd", value)])),
+    tag(
+      "dl",
+      facts.flatMap(([name, value]) => [tag("dt", name), tag("dd", value)]),
+    ),
     park.isSigned && download(text.checkpoint, `heads/${park.id}.checkpoint`),
     parkIndicators(park),
-    !park.excluded && rows.length > 0 && table("table.cards", [text.period, text.status, ...HEADS], rows),
+    !park.excluded &&
+      rows.length > 0 &&
+      table("table.cards", [text.period, text.status, ...HEADS], rows),
   );
   if (!dialog.open) dialog.showModal();
 }
@@ -270,7 +392,8 @@ function render() {
   for (const id of CONTROLS) {
     const [element, value] = [control(id), address.get(id) ?? ""];
     if (element.value !== value) element.value = value;
-    if (element instanceof HTMLSelectElement && element.selectedIndex < 0) element.selectedIndex = 0;
+    if (element instanceof HTMLSelectElement && element.selectedIndex < 0)
+      element.selectedIndex = 0;
     view[id] = element.value;
   }
   view.park = address.get("park") ?? "";
