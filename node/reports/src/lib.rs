@@ -22,6 +22,7 @@ pub mod labels;
 pub mod markup;
 pub mod notes;
 pub mod overview;
+pub mod park;
 pub mod payment;
 pub mod receivables;
 pub mod savings;
