@@ -63,31 +63,30 @@ test("pages can be read without a script, and say who may not", async () => {
   assert.ok(await page.isVisible("main h1"));
 });
 
-test("a tenant goes from his month down to his meter, and sees nobody else's", async () => {
+test("a tenant goes from a month down to the meter, and sees nobody else's", async () => {
   const page = await open();
   await signIn(page, "offices");
   await page.goto(`${url}/mine?lang=en`);
   await page.goto(`${page.url()}?month=2016-07`);
   const days = wattle("offices", "days", "--month", "2016-07", "--format", "html");
-  const labels = [...days.matchAll(/CNY<\/b><span>([^<]+)/g)].map(([, label]) => label);
-  const shown = await page.textContent(".figures");
-  assert.ok(
-    labels.length >= 2 && labels.every((label) => shown.includes(label)),
-    `${labels}: ${shown}`,
-  );
+  const figures = [...days.matchAll(/([^>]+CNY)<\/b><span>([^<]+)/g)];
+  const shown = await page.textContent("#cost .figures");
+  assert.equal(figures.length, 3);
+  for (const [, value, label] of figures) assert.ok(shown.includes(value + label), shown);
   await check(page, "month-en");
-  await page.click(".columns a");
-  assert.match(await page.textContent("h1"), /2016-07-08/);
+  await page.click("#table summary");
+  await page.click("#table a");
+  await page.waitForURL(/2016-07-08/);
+  await page.click("#table summary");
   await check(page, "day-en");
   const row = page.locator("tbody tr").nth(48);
-  const credit = await row.locator("td").last().textContent();
+  const cost = await row.locator("td").last().textContent();
   await row.locator("a").click();
-  const sum = await page.textContent("tr.sum td.number");
-  assert.equal(Number(sum).toFixed(2), Number(credit).toFixed(2), "the parts are the amount");
-  assert.ok(
-    await page.isVisible("th.number:has-text('kWh') + th.number:has-text('kWh')"),
-    "register readings",
-  );
+  await page.waitForURL(/intervals/);
+  const parts = await page.locator(".charges li .number").allTextContents();
+  const sum = parts.reduce((sum, part) => sum + Number(part), 0);
+  assert.ok(Math.abs(sum - Number(cost)) < 0.0053, `${parts} add up to ${cost}`);
+  assert.match(await page.textContent(".meters li"), /\d → \d/, "register readings");
   await check(page, "explained-en");
 
   const own = new URL(page.url()).pathname.split("/")[2];

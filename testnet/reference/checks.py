@@ -1,6 +1,7 @@
 """Compares Wattle's documents with the correct bills."""
 
 import csv
+import json
 import re
 from collections import Counter
 from decimal import Decimal
@@ -80,3 +81,17 @@ def check_exact(office: Office, month: str, documents: Any) -> None:
         found = [sum(int(row[column]) for row in rows) for column in columns]
         expected = [correct[name].issued, correct[name].retired]
         assert found == expected, f"{month} {name}: certificates {found}, correct {expected}"
+
+
+def write_correct(office: Office, months: tuple[str, ...]) -> None:
+    """Saves each tenant's true net import and correct bill lines, for the browser tests."""
+    park, rows = office.park, []
+    for month in months:
+        for name, bill in park.bills(month).items():
+            lease = park.leases[name]
+            lines = [[*line, bill.energies[line], it] for line, it in bill.amounts.items() if it]
+            net = [lease.net_import[at] for at in park.months[month] if at in lease.term]
+            rows.append(
+                {"month": month, "name": name, "id": office.ids[name], "lines": lines, "net": net}
+            )
+    office.write("correct-bills.json", [json.dumps([row for row in rows if row["net"]])])
