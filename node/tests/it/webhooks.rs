@@ -5,7 +5,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::process::Command;
 
 use serde_json::{Value, json};
-use wattle_client::Client;
+use wattle_client::{Client, ClientError, Outcome};
 use wattle_defaults::park::{MONTH_TERMS, founding_rules};
 use wattle_formats::bill::{LineKind, Note, NoteLine};
 use wattle_formats::event::{Action, Reading};
@@ -19,7 +19,7 @@ use wattle_market::tariff::Tariff;
 use wattle_market::units::{Money, Price, WattHours};
 
 use crate::market::{meter, meter_key, point};
-use crate::park::{Node, Park, participant, submit, wait_for, wattled};
+use crate::park::{Node, PATIENCE, Park, participant, wait_for, wattled};
 use crate::watching::metrics;
 use crate::webhook_services::{Fault, KEYWORD, SECRET, Service, TOKEN};
 
@@ -66,7 +66,16 @@ impl Site {
 
     pub fn sign(&self, key: &SigningKey, action: Action) -> u64 {
         let client = self.client();
-        submit(&client, &mut self.park.author(&client, key), action).leaf
+        let event = self.park.author(&client, key).sign(action, Timestamp(0));
+        let outcome = wait_for("a new node's version to be known", || {
+            match client.submit(&event, PATIENCE) {
+                Ok(Outcome::Committed(outcome)) => Some(outcome),
+                Err(ClientError::Refused(it)) if it.name == "nodes_too_old" => None,
+                other => panic!("{other:?}"),
+            }
+        });
+        assert_eq!(outcome.first_refusal(), None);
+        outcome.leaf
     }
 
     pub fn registrar(&self, action: Action) -> u64 {
