@@ -126,7 +126,7 @@ fn page(content: &Markup) -> Content {
 
 fn content(park: &Park, day: &ParkDay, year: Option<[Ratio; 3]>) -> Markup {
     let (status, offset) = (&park.status, park.status.utc_offset_minutes);
-    let clock = html! { span.soft {
+    let clock = html! { span.soft.desktop {
         (tr!("Park time: {}", moment::minute_text(status.park_time_ms, offset)))
         @if status.speed() > 1 { " " (tr!("(running at {}× speed)", status.speed())) }
     } };
@@ -214,11 +214,13 @@ fn health(park: &Park) -> Markup {
         true => badge(Tone::Good, &tr!("Ledger healthy")),
         false => badge(Tone::Bad, &tr!("Ledger needs attention")),
     };
+    let (today, _) = moment::day_and_time(park.prices.first, offset);
     html! { details.card.health {
         summary {
             (state) " "
             @if let Some((_, time)) = park.seals.first() {
-                (tr!("sealed {}", moment::minute_text(*time, offset))) " "
+                @let time = moment::minute_text(*time, offset);
+                (tr!("sealed {}", time.trim_start_matches(&today).trim())) " "
             }
             @if !problems.is_empty() { (badge(Tone::Warn, &tr!("Warnings: {}", problems.len()))) }
         }

@@ -35,7 +35,9 @@ pub struct Totals {
     /// Grid import less export.
     pub grid: Option<i64>,
     /// Solar energy consumed in the park, which avoids emissions (rules.md, section 10).
-    pub green: Option<i64>,
+    green: Option<i64>,
+    /// Whether its exact difference from another total would reveal a meter, such as a battery's.
+    is_green_sensitive: bool,
     /// The volume of the auctions and the surplus pool, which is public.
     pub market: i64,
     /// Deliveries under solar contracts.
@@ -153,7 +155,10 @@ impl Totals {
             load: self.load.filter(|_| load),
             solar: self.solar.filter(|_| solar),
             grid: self.grid.filter(|_| grid),
-            green: self.green.filter(|_| green),
+            green: self
+                .green
+                .filter(|it| *it == 0 || solar && is_safe(|it| it.energy[6])),
+            is_green_sensitive: !green,
             ..restrict(tenants, is_safe(|it| it.sold))
         };
         [public, tenants, self]
@@ -163,9 +168,8 @@ impl Totals {
     /// the difference would be a late meter's reading.
     pub fn keep_published(&mut self, load: i64, solar: i64) {
         let published = |now: Option<i64>, then| (then != 0 || now == Some(0)).then_some(then);
-        self.green = self
-            .green
-            .filter(|it| *it == 0 || (self.load, self.solar) == (Some(load), Some(solar)));
+        self.is_green_sensitive |=
+            self.green != Some(0) && (self.load, self.solar) != (Some(load), Some(solar));
         (self.load, self.solar, self.grid) = (
             published(self.load, load),
             published(self.solar, solar),
@@ -186,6 +190,8 @@ pub struct Sum {
     pub value: Option<i128>,
     /// Whether some values are withheld.
     pub is_partial: bool,
+    /// Whether it is rounded to one significant digit, because the exact value is withheld.
+    pub is_rounded: bool,
 }
 
 impl Sum {
@@ -195,6 +201,7 @@ impl Sum {
         Sum {
             value: (total != 0 || !is_partial).then_some(total),
             is_partial,
+            is_rounded: false,
         }
     }
 }
@@ -233,7 +240,23 @@ impl ParkDay {
     /// Avoided emissions in micrograms of CO2.
     pub fn avoided_ug(&self) -> Sum {
         let avoided = |it: &Totals| Some(i128::from(it.green?) * i128::from(it.milligrams_per_kwh));
-        Sum::of(self.intervals.values().map(avoided))
+        let exact = Sum::of(self.intervals.values().map(avoided));
+        if !self
+            .intervals
+            .values()
+            .any(|it| it.is_green_sensitive && it.green.is_some())
+        {
+            return exact;
+        }
+        let value = exact.value.map(|value| {
+            let step = 10_i128.pow(value.checked_ilog10().unwrap_or(0));
+            (value + step / 2) / step * step
+        });
+        Sum {
+            value,
+            is_rounded: true,
+            ..exact
+        }
     }
 }
 
@@ -285,6 +308,30 @@ impl Ratio {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn avoided_emissions_are_rounded_if_they_would_reveal_the_only_battery() {
+        let part = |stored: i64| Part {
+            energy: [500 - stored, 300, 200, 0, -stored, 0, 300 - stored],
+            ..Part::default()
+        };
+        let totals = Totals {
+            milligrams_per_kwh: 1,
+            ..Totals::default()
+        };
+        let avoided = totals
+            .disclose(&[part(0), part(0), part(77)])
+            .map(|totals| {
+                let intervals = Map::from_iter([(DeliveryInterval(0), totals)]);
+                ParkDay {
+                    intervals,
+                    ..ParkDay::default()
+                }
+                .avoided_ug()
+                .value
+            });
+        assert_eq!(avoided, [800, 823, 823].map(Some));
+    }
 
     #[test]
     fn contract_deliveries_and_their_savings_reveal_no_single_plant_or_buyer() {

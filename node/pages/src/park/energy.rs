@@ -14,7 +14,7 @@ use crate::ui::{Icon, Tone, badge, empty, stat};
 
 const NANO: i128 = 1_000_000_000;
 
-/// What the figures cover. Settlement follows delivery by an hour, so after midnight it is yesterday.
+/// What the figures cover. Settlement follows delivery by an hour, so this can be yesterday.
 pub(super) fn period(day: &ParkDay, today: DeliveryInterval, offset: i16) -> String {
     let Some(last) = day.intervals.keys().next_back() else {
         return tr!("Results appear an hour after delivery.");
@@ -37,11 +37,13 @@ pub(super) fn figures(day: &ParkDay) -> Markup {
         let Some(value) = sum.value else {
             return stat(icon, color, &label, "–", "", &tr!("Withheld for privacy"));
         };
-        let value = shown::decimal(value, scale, if value.abs() < 100 * scale { 2 } else { 0 });
-        let note = if sum.is_partial {
-            tr!("Partial total")
-        } else {
-            note
+        let is_small = value.abs() < scale * if sum.is_rounded { 1 } else { 100 };
+        let value = shown::decimal(value, scale, if is_small { 2 } else { 0 });
+        let (value, note) = match (sum.is_rounded, sum.is_partial) {
+            (true, true) => (format!("≈ {value}"), tr!("Partial total")),
+            (true, false) => (format!("≈ {value}"), tr!("Rounded for privacy")),
+            (false, true) => (value, tr!("Partial total")),
+            (false, false) => (value, note),
         };
         stat(icon, color, &label, &value, unit, &note)
     };
@@ -146,7 +148,7 @@ pub(super) fn chart(day: &ParkDay, offset: i16) -> Markup {
         plot = plot.with(Series::area("sun", tr!("Solar"), values(|it| it.solar)));
     }
     let plot = plot
-        .with(Series::area(
+        .with(Series::line(
             "sold",
             tr!("Local trades"),
             values(|it| Some(it.market + it.contracts?)),
@@ -172,7 +174,7 @@ pub(super) fn targets(ratios: [Ratio; 3]) -> Markup {
     html! { section {
         h2 { (tr!("Green energy, year to date")) }
         div.targets { @for (label, ratio) in labels.iter().zip(ratios) { (target(label, ratio)) } }
-        p.soft { (tr!("Provisional and without curtailment. The green energy report is final.")) }
+        p.soft { (tr!("Provisional figures, which leave out curtailment.")) }
     } }
 }
 
