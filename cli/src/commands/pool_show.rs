@@ -6,6 +6,7 @@ use wattle_client::api::{Extent, RegisteredPoint};
 use wattle_formats::event::ScheduleEntry;
 use wattle_market::point::PointId;
 use wattle_market::units::Price;
+use wattle_reports::schedule::period_text;
 
 use crate::args::PoolShowArgs;
 use crate::failure::Failure;
@@ -104,7 +105,7 @@ fn table(all: &Instructions) -> Table {
         };
         for entry in &one.schedule {
             row(
-                times(entry),
+                period_text(entry),
                 entry.enrolled,
                 entry.ask_limit,
                 entry.bid_limit,
@@ -117,29 +118,4 @@ fn table(all: &Instructions) -> Table {
         row(rest, one.enrolled, one.ask_limit, one.bid_limit);
     }
     table
-}
-
-/// The days and hours of an entry, such as `Mon-Wed,Sat 08:00-18:00`.
-fn times(entry: &ScheduleEntry) -> String {
-    let names = [
-        tr!("Mon"),
-        tr!("Tue"),
-        tr!("Wed"),
-        tr!("Thu"),
-        tr!("Fri"),
-        tr!("Sat"),
-        tr!("Sun"),
-    ];
-    let days: Vec<usize> = (0..7)
-        .filter(|day| entry.weekdays & (1 << day) != 0)
-        .collect();
-    let runs = days
-        .chunk_by(|day, next| day + 1 == *next)
-        .map(|run| match *run {
-            [first, .., last] => format!("{}-{}", names[first], names[last]),
-            _ => names[run[0]].clone(),
-        });
-    let [from, until] = [entry.from_quarter, entry.until_quarter]
-        .map(|quarter| format!("{:02}:{:02}", quarter / 4, quarter % 4 * 15));
-    format!("{} {from}-{until}", runs.collect::<Vec<_>>().join(","))
 }

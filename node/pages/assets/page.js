@@ -73,7 +73,9 @@ function stored(work) {
 /**
  * The header of a key's next event is null unless the key is active.
  * @param {BrowserKey} key
- * @returns {Promise<{ time_ms: number, request: string, event: string, header: string | null }>}
+ * @returns {Promise<{
+ *   time_ms: number, request: string, event: string, header: string | null, revoke: string
+ * }>}
  */
 function signingContext(key) {
   return fetchJson(`/signing?key=${key.name}`);
@@ -86,6 +88,11 @@ function signingContext(key) {
 async function browserKey() {
   const invited = await stored((store) => store.get("invited"));
   if (invited && (await signingContext(invited)).header) {
+    const old = await stored((store) => store.get("own"));
+    if (old && old.name !== invited.name) {
+      // Nobody can use the old key again, so a failure only leaves it listed until it expires.
+      await submitActions(old, [(await signingContext(old)).revoke], () => {}).catch(() => {});
+    }
     await stored((store) => {
       store.delete("invited");
       return store.put(invited, "own");
@@ -173,10 +180,16 @@ async function jobFor(key, actions) {
 
 /**
  * Submits actions in order, and returns the results of the first that is not fully accepted.
- * @param {string[]} actions @param {(done: number) => void} report
+ * All tabs take turns.
+ * @param {BrowserKey} key @param {string[]} actions @param {(done: number) => void} report
+ * @returns {Promise<Item[]>}
  */
-async function submitActions(actions, report) {
-  const key = await browserKey();
+function submitActions(key, actions, report) {
+  return navigator.locks.request("signing", () => runJob(key, actions, report));
+}
+
+/** @type {typeof submitActions} */
+async function runJob(key, actions, report) {
   const job = await jobFor(key, actions);
   const save = () => stored((store) => store.put({ ...job, time: Date.now() }, "job"));
   while (job.done < actions.length) {
@@ -208,7 +221,6 @@ function isAccepted(item) {
 async function signForm(form, source = form) {
   const { sign = "", then = "/", names = "", question } = source.dataset;
   if (question && !confirm(question)) return;
-  if (!navigator.locks) throw new Problem({ name: "no_key" });
   const actions = sign.split(" ").filter(Boolean);
   const count = (/** @type {number} */ part, /** @type {number} */ all, text = "") =>
     part ? `${text.replace("{0}", `${part}`).replace("{1}", `${all}`)} ` : "";
@@ -219,7 +231,7 @@ async function signForm(form, source = form) {
   };
   let item = "";
   try {
-    const items = await navigator.locks.request("signing", () => submitActions(actions, report));
+    const items = await submitActions(await browserKey(), actions, report);
     const rejected = items.find((item) => !isAccepted(item));
     if (!rejected) return leave(form, then);
     const name = names.split("\n")[done];

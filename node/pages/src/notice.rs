@@ -7,6 +7,9 @@ use wattle_words::language::{Language, catalog, spoken, translated};
 use wattle_words::moment;
 
 use crate::frame::Content;
+use crate::join::{centered, head};
+use crate::sign;
+use crate::ui::{Icon, icon};
 
 /// What a browser with a key signs to be let in.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -34,20 +37,28 @@ pub fn dated(
     html! { p.verdict id="stale" { (warning) } (body) }
 }
 
-/// For who is not signed in.
-pub fn sign_in(request: &Request, url: &str) -> Content {
-    let body = html! {
-        h1 { (tr!("Sign in required")) }
-        p { (tr!("Only you, the park's administrators and the regulator can see your usage, \
-             balance and orders. To sign in, run this command on the computer that has your \
-             key:")) }
-        p { code { "wattle --url " (url) " open" } }
-        form data-sign-in=(request.message) data-time=(request.time_ms) hidden {
-            button { (tr!("Sign in with this browser's key")) }
-            " " output role="status" {}
+/// The sign-in page. The script now requests the message to sign itself.
+#[deprecated(since = "0.2.0", note = "use `signed_out`")]
+pub fn sign_in(_: &Request, url: &str) -> Content {
+    signed_out(url)
+}
+
+/// The page for a visitor without a session. A browser that has a key signs in by itself.
+pub fn signed_out(url: &str) -> Content {
+    let body = centered(html! { section {
+        (head(Icon::User, &tr!("Sign in required")))
+        form.form data-sign-in hidden {
+            button.block { (tr!("Sign in with this device")) }
+            (sign::status())
         }
-        p.soft { (tr!("The session is read-only and lasts one hour.")) }
-    };
+        p { (tr!("New here? Ask the park office for an invitation and scan it with this device.")) }
+        p.soft { (tr!("If you have joined before, use the same browser and address.")) }
+        details {
+            summary { (tr!("Sign in with a key file")) }
+            p { code { "wattle --url " (url) " open" } }
+            p.soft { (tr!("The session is read-only and lasts one hour.")) }
+        }
+    } });
     Content {
         title: tr!("Sign in required"),
         body,
@@ -69,11 +80,12 @@ pub fn failed(status: u16, detail: &str) -> Content {
         404 if !is_readable => tr!("Check the address."),
         _ => translated(detail),
     };
-    let body = html! {
+    let body = centered(html! { section {
+        (icon(Icon::Info))
         h1 { (title) }
-        p { (detail) }
-        p { a href="/" { (tr!("Back to park overview")) } }
-    };
+        p data-problem { (detail) }
+        a.button.secondary.block href="/" { (tr!("Back to park overview")) }
+    } });
     Content { title, body }
 }
 

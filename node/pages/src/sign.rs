@@ -8,6 +8,8 @@ use wattle_formats::{codec, hex};
 use wattle_words::language::translated;
 use wattle_words::text::one_line;
 
+use crate::ui::{Tone, notice};
+
 /// A button that submits one event per action, in order, and stops at the first rejection.
 #[derive(Debug, Clone, Default)]
 #[must_use]
@@ -93,7 +95,7 @@ pub fn status() -> Markup {
 
 /// An input error. A `data-direct` form shows its text without leaving the page.
 pub fn problem(text: &str) -> Markup {
-    html! { p.verdict data-problem { (text) } }
+    notice(Tone::Bad, html! { p data-problem { (text) } })
 }
 
 /// Explains a rejection code, or a problem by its name, to the user of a browser.
@@ -104,10 +106,13 @@ pub fn reason(name: &str, code: u16) -> Option<String> {
             "The park office has not confirmed this device yet. Open your invitation again to see \
              the code."
         ),
-        "key_ended" | "key_revoked" => tr!(
+        "key_ended" | "key_revoked" | "key_expired" => tr!(
             "This device's access has expired or was revoked. Ask the park office for a new \
              invitation."
         ),
+        "invalid_label" => tr!("Enter a short device name without special characters."),
+        "too_many_invitations" => tr!("Too many invitations are open. Use or cancel one first."),
+        "invitation_unavailable" => tr!("This invitation is already confirmed, cancelled or expired."),
         "unconfirmed" | "busy" | "stopping" | "too_slow" => unconfirmed(),
         "no_leader" | "full" | "time_held" => {
             tr!("The park is not accepting submissions at the moment. Try again later.")

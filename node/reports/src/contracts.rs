@@ -22,6 +22,15 @@ pub fn offer(offer: &SupplyOffer, registry: &Registry, offset: i16) -> Document 
 pub fn list(contracts: &[SupplyContract], registry: &Registry, offset: i16) -> Document {
     let mut document = Document::new(tr!("Solar contracts: {}", contracts.len()));
     for contract in contracts {
+        document.heading(tr!("Contract {}", contract.id));
+        document.push(Block::Fields(fields(contract, registry, offset)));
+    }
+    document.notes(contracts.first().map(|_| price_rule()));
+    document
+}
+
+/// A contract's terms, followed by each buyer's status.
+pub fn fields(contract: &SupplyContract, registry: &Registry, offset: i16) -> Vec<(String, String)> {
         let mut fields = terms(&contract.offer, registry, offset);
         for ((point, _), share) in contract.offer.buyers.iter().zip(&contract.shares) {
             let parties = [*point, contract.offer.plant];
@@ -44,11 +53,7 @@ pub fn list(contracts: &[SupplyContract], registry: &Registry, offset: i16) -> D
             };
             fields.push((tr!("Supply to point {}", point.0), status));
         }
-        document.heading(tr!("Contract {}", contract.id));
-        document.push(Block::Fields(fields));
-    }
-    document.notes(contracts.first().map(|_| price_rule()));
-    document
+fields
 }
 
 fn terms(offer: &SupplyOffer, registry: &Registry, offset: i16) -> Vec<(String, String)> {
@@ -95,7 +100,8 @@ fn terms(offer: &SupplyOffer, registry: &Registry, offset: i16) -> Vec<(String, 
     fields
 }
 
-fn price_rule() -> String {
+/// How the grid's prices bound the contract price.
+pub fn price_rule() -> String {
     tr!(
         "In each interval, the price is at least the feed-in price and at most the buyer's retail \
          price less wheeling. If no such price exists, the contract delivers nothing."

@@ -4,7 +4,7 @@ use axum::Json;
 use axum::extract::{RawQuery, State};
 use serde::Serialize;
 use wattle_client::request::REQUEST_DOMAIN;
-use wattle_formats::event::{EVENT_DOMAIN, EVENT_VERSION};
+use wattle_formats::event::{Action, EVENT_DOMAIN, EVENT_VERSION};
 use wattle_formats::keys::PublicKey;
 use wattle_formats::{codec, hex};
 use wattle_pages::sign;
@@ -27,6 +27,8 @@ pub(super) struct Context {
     event: String,
     /// The body of the key's next event up to its action, if the key is active.
     header: Option<String>,
+    /// The action with which the key revokes itself when a new one replaces it.
+    revoke: String,
 }
 
 /// `GET /signing?key=…`.
@@ -43,6 +45,7 @@ pub(super) async fn context(
         time_ms: now.0,
         request: prefix(REQUEST_DOMAIN),
         event: prefix(EVENT_DOMAIN),
+        revoke: hex::encode(&codec::encode(&Action::RevokeDelegate { key })),
         header: sequence.map(|next| hex::encode(&codec::encode(&(EVENT_VERSION, key, next, now)))),
     }))
 }

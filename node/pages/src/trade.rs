@@ -1,0 +1,189 @@
+//! The Trade page: automatic trading, orders, fills and solar contracts.
+//!
+//! Each form leads to a [`review`], which checks the input and embeds the actions to sign.
+
+mod automatic;
+mod contracts;
+mod fields;
+mod open;
+pub(crate) mod order;
+
+pub use fields::Fields;
+
+use maud::{Markup, html};
+use tr::tr;
+use wattle_checks::order::Now;
+use wattle_checks::price::grid_price;
+use wattle_client::api::{OpenOrder, PoolSchedule, RegisteredPoint, Registry, Trade};
+use wattle_formats::browser::BrowserLimits;
+use wattle_formats::genesis::Genesis;
+use wattle_formats::registration::ParticipantId;
+use wattle_formats::supply::SupplyContract;
+use wattle_market::interval::DeliveryInterval;
+use wattle_market::point::PointId;
+use wattle_market::settlement::ParkTerms;
+use wattle_market::units::{Money, Price};
+use wattle_words::shown;
+
+use crate::assets::FORMS;
+use crate::frame::Content;
+use crate::month::Ahead;
+use crate::ui::{Icon, Tone, empty, heading, notice};
+use crate::{market, sign};
+
+/// A tenant's trading position.
+#[derive(Debug)]
+pub struct Account {
+    /// The tenant.
+    pub participant: ParticipantId,
+    /// The tenant's name.
+    pub name: String,
+    /// Whether the viewer has an administrative role, and so cannot trade.
+    pub is_office: bool,
+    /// The limits of the session's key, if it is a browser key.
+    pub limits: Option<BrowserLimits>,
+    /// The funds available as collateral.
+    pub available: Money,
+    /// The tenant's current and future points.
+    pub points: Vec<RegisteredPoint>,
+    /// Their weekly schedules.
+    pub schedules: Vec<PoolSchedule>,
+    /// Their open orders.
+    pub orders: Vec<OpenOrder>,
+    /// The intervals whose orders can no longer be cancelled.
+    pub firm: Vec<DeliveryInterval>,
+    /// Their solar contracts.
+    pub contracts: Vec<SupplyContract>,
+    /// Park time.
+    pub now: Now,
+    /// The park's registry.
+    pub registry: Registry,
+    /// The park's genesis.
+    pub genesis: Genesis,
+}
+
+/// Turns a form's input into a page that signs it, or says why the input is invalid.
+pub type Review = fn(&Account, &Fields) -> Result<Content, String>;
+
+/// The page. `fields` select the point and fill in the order form.
+pub fn page(account: &Account, fields: &Fields, fills: &[Trade], mut ahead: Ahead) -> Content {
+    let title = tr!("Trade");
+    let Some(point) = account.point(fields).ok().or(account.points.first()) else {
+        let text = tr!("You have no metering point yet. Ask the park's registrar to register one.");
+        let body = html! { (heading(&title, "", html! {})) section { (empty(Icon::Meter, &text)) } };
+        return Content { title, body };
+    };
+    let id = point.point.id;
+    for (later, price) in (0..).zip(&mut ahead.grid) {
+        *price = account.retail(id, ahead.first.plus(later));
+    }
+    let funds = tr!("Available for orders: {}", shown::amount(account.available.max(Money::ZERO)));
+    let halted = html! { p { (tr!("The park office has suspended orders.")) } };
+    let read_only = html! { p { (tr!("Only {} can trade for this account.", account.name)) } };
+    let body = html! {
+        link rel="stylesheet" href=(FORMS.address());
+        (heading(&title, &funds, html! {}))
+        @if account.is_office { (notice(Tone::Neutral, read_only)) }
+        @if account.registry.halted { (notice(Tone::Warn, halted)) }
+        @if account.points.len() > 1 {
+            nav.segments.points aria-label=(tr!("point")) { @for other in &account.points {
+                @let current = (other.point.id == id).then_some("true");
+                a href={ "?point=" (other.point.id.0) } aria-current=[current] {
+                    (tr!("Point {}", other.point.id.0))
+                }
+            } }
+        }
+        fieldset.trade disabled[account.is_office] {
+            (automatic::card(account, point))
+            div.cards {
+                (order::card(account, point, fields))
+                div.stack {
+                    (open::orders(account, id, fields.text("done")))
+                    (open::fills(account, id, fills))
+                }
+            }
+            (market::outlook(&ahead, account.offset()))
+            (contracts::card(account, point))
+        }
+    };
+    Content { title, body }
+}
+
+/// The review for the form of this name.
+pub fn review(form: &str) -> Option<Review> {
+    Some(match form {
+        "limits" => automatic::review_limits,
+        "schedule" => automatic::review_schedule,
+        "order" => order::review,
+        "amend" => open::review,
+        "contract" => contracts::review,
+        _ => return None,
+    })
+}
+
+/// The page for input that cannot be signed.
+pub fn invalid(account: &Account, problem: &str) -> Content {
+    // The checks are shared with the CLI, whose messages start in lower case.
+    let mut problem = problem.to_owned();
+    if let Some(first) = problem.get_mut(..1) {
+        first.make_ascii_uppercase();
+    }
+    review_page(tr!("Check your input"), &account.path(""), sign::problem(&problem))
+}
+
+impl Account {
+    fn offset(&self) -> i16 {
+        self.now.utc_offset_minutes
+    }
+
+    fn path(&self, rest: &str) -> String {
+        format!("/participants/{}/trade{rest}", self.participant)
+    }
+
+    /// The Trade page of a point, followed by more parameters or a fragment.
+    fn address(&self, point: PointId, rest: &str) -> String {
+        self.path(&format!("?point={}{rest}", point.0))
+    }
+
+    fn point(&self, fields: &Fields) -> Result<&RegisteredPoint, String> {
+        let id = fields.text("point");
+        let found = self.points.iter().find(|it| id.parse() == Ok(it.point.id.0));
+        found.ok_or_else(|| tr!("metering point {} does not belong to this account", id))
+    }
+
+    fn retail(&self, point: PointId, at: DeliveryInterval) -> Option<Price> {
+        grid_price(point, at, (&self.registry, &self.genesis))
+    }
+
+    fn terms(&self, at: DeliveryInterval) -> ParkTerms {
+        self.registry.price_schedule(&self.genesis).terms(at)
+    }
+
+    /// A form that leads to the [`review`] of this name.
+    fn form(&self, name: &str, point: PointId, button: String, inputs: Markup) -> Markup {
+        html! { form.form data-direct action=(self.path(&format!("/{name}"))) {
+            input type="hidden" name="point" value=(point.0);
+            (inputs)
+            button { (button) }
+            (sign::status())
+        } }
+    }
+}
+
+fn review_page(title: String, back: &str, content: Markup) -> Content {
+    let body = html! {
+        link rel="stylesheet" href=(FORMS.address());
+        div.narrow.review {
+            (heading(&title, "", html! {}))
+            section { (content) a.button.secondary.block href=(back) { (tr!("Back")) } }
+        }
+    };
+    Content { title, body }
+}
+
+fn price_warning(text: &str) -> Markup {
+    notice(Tone::Warn, html! {
+        p data-warning { (text) }
+        p { (tr!("Prices are in CNY/kWh: enter 0.55 for 55 fen.")) }
+    })
+}

@@ -1,0 +1,189 @@
+//! Solar contracts: viewing, proposing, accepting and ending them.
+
+use maud::{Markup, html};
+use tr::tr;
+use wattle_checks::advice::is_usual_contract_price;
+use wattle_checks::participant::Whose;
+use wattle_client::api::RegisteredPoint;
+use wattle_formats::event::Action;
+use wattle_formats::limits::BROWSER_NOTICE_DAYS_MAX;
+use wattle_formats::supply::{SupplyContract, SupplyOffer, SupplyShare};
+use wattle_market::interval::DeliveryInterval;
+use wattle_market::point::PointId;
+use wattle_market::settlement::supply::{Sharing, SupplyPrice};
+use wattle_reports::contracts;
+use wattle_words::document::Block;
+use wattle_words::moment::{day_and_time, plain_text};
+use wattle_words::text::one_line;
+use wattle_words::amount;
+
+use super::fields::{self, Fields};
+use super::{Account, review_page};
+use crate::frame::Content;
+use crate::sign::Sign;
+use crate::ui::{Tone, badge, notice};
+
+const DAY: u64 = DeliveryInterval::PER_DAY;
+
+pub(super) fn card(account: &Account, point: &RegisteredPoint) -> Markup {
+    let id = point.point.id;
+    let own: Vec<_> = account.contracts.iter().filter_map(|it| contract(account, it, id)).collect();
+    html! { @if account.registry.billing.is_some() { section id="contracts" {
+        h2 { (tr!("Solar contracts")) }
+        @if own.is_empty() {
+            p.soft { (tr!("A contract sells a solar plant's output to neighbors at an agreed price. \
+                 Proposals appear here.")) }
+        }
+        @for contract in own { (contract) }
+        @if point.point.generation_w > 0 { details.setting id="propose" {
+            summary { (tr!("Propose a contract")) }
+            (account.form("contract", id, tr!("Review contract"), inputs(account, id)))
+        } }
+    } } }
+}
+
+pub(super) fn review(account: &Account, fields: &Fields) -> Result<Content, String> {
+    let (plant, offset) = (account.point(fields)?.point.id, account.offset());
+    let (sharing, buyers) = buyers(fields)?;
+    let price = match fields.text("pricing") {
+        "fixed" => SupplyPrice::Fixed(fields.price("price")?),
+        _ => SupplyPrice::TariffShare(basis_points(fields.text("percent")).ok_or_else(|| tr!("Enter a percentage from 0 to 100."))?),
+    };
+    let from = fields.day("first", offset)?.max(earliest(account));
+    let until = fields.day("last", offset)?.plus(DAY);
+    if until <= from {
+        return Err(fields::ends_too_early());
+    }
+    let offer = SupplyOffer { plant, buyers, from, until, notice_days: fields.number("notice")?, sharing, price, wheeling: None };
+    let (terms, back) = (contracts::offer(&offer, &account.registry, offset), account.address(plant, "#contracts"));
+    let sign = Sign::new(&[Action::OfferSupply(offer)], tr!("Send proposal"), &back);
+    let typo = html! { p data-warning { (tr!("This price is unusual. Check it before you sign.")) } };
+    Ok(review_page(tr!("Review contract"), &back, html! {
+        (terms.body())
+        @if is_usual_contract_price(price) { (sign.class("block").form()) } @else {
+            (notice(Tone::Warn, typo))
+            (sign.class("block danger").confirm(tr!("Is this price correct?")).form())
+        }
+    }))
+}
+
+/// A contract as the owner of `point` sees it, if that point is a party.
+fn contract(account: &Account, contract: &SupplyContract, point: PointId) -> Option<Markup> {
+    let (offer, now) = (&contract.offer, account.now.next_open);
+    let is_seller = offer.plant == point;
+    let shares = offer.buyers.iter().zip(&contract.shares);
+    let shares = shares.filter(|((buyer, _), _)| is_seller || *buyer == point);
+    let mut shares: Vec<&SupplyShare> = shares.map(|(_, share)| share).collect();
+    let until = shares.iter().map(|it| it.until).max()?;
+    shares.retain(|it| it.until > now.max(offer.from));
+    let is_accepted = shares.iter().any(|it| it.from.is_some());
+    let is_binding = is_accepted && contract.from.is_some();
+    let can_accept = !is_seller && !is_accepted && !shares.is_empty();
+    let notice_ends = now.plus(u64::from(offer.notice_days) * DAY);
+    let status = if shares.is_empty() {
+        badge(Tone::Neutral, &tr!("Ended"))
+    } else if !is_binding {
+        badge(Tone::Warn, &tr!("Awaiting acceptance"))
+    } else if until < offer.until {
+        badge(Tone::Warn, &tr!("Ends {}", day_and_time(until, account.offset()).0))
+    } else {
+        badge(Tone::Good, &tr!("Signed"))
+    };
+    let (label, question) = match (is_binding, can_accept) {
+        (true, _) => (tr!("Give notice"), tr!("Supply will end at {}. Give notice?", plain_text(notice_ends, account.offset()))),
+        (false, true) => (tr!("Decline"), tr!("Decline this proposal?")),
+        (false, false) => (tr!("Withdraw proposal"), tr!("Withdraw from this proposal?")),
+    };
+    let here = account.address(point, "#contracts");
+    let end = Sign::new(&[Action::EndSupply { contract: contract.id, point }], label, &here);
+    let accept = Sign::new(&[Action::AcceptSupply { contract: contract.id }], tr!("Accept contract"), &here);
+    let terms = Block::Fields(contracts::fields(contract, &account.registry, account.offset()));
+    Some(html! { details.setting data-contract=(contract.id) open[can_accept] {
+        summary {
+            @if is_seller { (tr!("Contract {}", contract.id)) }
+            @else { bdi { (tr!("Solar from {}", owner(account, offer.plant))) } }
+            (status)
+        }
+        (terms.html())
+        p.soft { (contracts::price_rule()) }
+        div.actions {
+            @if can_accept { (accept.confirm(tr!("Sign this contract?")).form()) }
+            @if !shares.is_empty() && (!is_binding || notice_ends < until) {
+                (end.class("secondary").confirm(question).form())
+            }
+        }
+    } })
+}
+
+fn inputs(account: &Account, plant: PointId) -> Markup {
+    let first = earliest(account);
+    let date = |days| day_and_time(first.plus(days * DAY), account.offset()).0;
+    let is_eligible = |it: &&RegisteredPoint| it.point.id != plant && it.until.is_none_or(|until| first < until);
+    let buyers = account.registry.points.iter().filter(is_eligible).map(|it| it.point.id);
+    let pricing = [("share", tr!("Share of grid price")), ("fixed", tr!("Fixed price"))];
+    html! {
+        fieldset.buyers {
+            legend { (tr!("Buyers")) }
+            @for buyer in buyers { div {
+                label.check {
+                    input type="checkbox" name="buyer" value=(buyer.0);
+                    bdi { (owner(account, buyer)) } span.soft { (tr!("Point {}", buyer.0)) }
+                }
+                input name={ "weight-" (buyer.0) } inputmode="numeric" placeholder=(tr!("Weight"))
+                    aria-label=(tr!("Weight"));
+            } }
+        }
+        p.soft { (tr!("Without weights, buyers share the output in proportion to their use.")) }
+        (fields::choice("pricing", &tr!("Contract price"), pricing, "share"))
+        label.if-share {
+            (tr!("Percent of the buyer's retail price"))
+            input name="percent" inputmode="decimal" value="85";
+        }
+        label.if-fixed { (tr!("CNY/kWh")) input name="price" inputmode="decimal"; }
+        div.pair {
+            label { (tr!("First day")) input type="date" name="first" required value=(date(1)); }
+            label { (tr!("Last day")) input type="date" name="last" required value=(date(365)); }
+        }
+        label {
+            (tr!("Notice period, days"))
+            input type="number" name="notice" required min="0" max=(BROWSER_NOTICE_DAYS_MAX)
+                value="30";
+        }
+    }
+}
+
+fn buyers(fields: &Fields) -> Result<(Sharing, Vec<(PointId, u32)>), String> {
+    let weight = |id: &str| Some(fields.text(&format!("weight-{id}"))).filter(|it| !it.is_empty());
+    let mut buyers = Vec::new();
+    for id in fields.all("buyer") {
+        buyers.push((PointId(fields::number(id)?), weight(id).map_or(Ok(1), fields::number)?));
+    }
+    buyers.sort_unstable();
+    match fields.all("buyer").filter_map(weight).count() {
+        _ if buyers.is_empty() => Err(tr!("Select at least one buyer.")),
+        0 => Ok((Sharing::ByUse, buyers)),
+        count if count == buyers.len() && buyers.iter().all(|it| it.1 > 0) => Ok((Sharing::Static, buyers)),
+        _ => Err(tr!("Give every buyer a weight above zero, or leave all weights empty.")),
+    }
+}
+
+/// A percentage with at most two decimals.
+fn basis_points(text: &str) -> Option<u32> {
+    let text = amount::plain(text);
+    let number = text.trim_end_matches(['%', ' ']);
+    let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
+    let value = format!("{whole}{fraction:0<2}").parse().ok()?;
+    (!whole.is_empty() && fraction.len() <= 2 && value <= 10_000).then_some(value)
+}
+
+/// The first start that leaves time to read the review.
+fn earliest(account: &Account) -> DeliveryInterval {
+    let soon = account.now.next_open.next();
+    account.registry.billing.as_ref().map_or(soon, |rules| soon.max(rules.from))
+}
+
+fn owner(account: &Account, point: PointId) -> String {
+    let known = account.registry.points.iter().find(|it| it.point.id == point);
+    let name = known.and_then(|it| Whose::of(&account.registry, it.point.participant).name);
+    one_line(&name.unwrap_or_default())
+}

@@ -1,0 +1,160 @@
+//! Open orders and fills. The ledger has one order per interval; the page shows time ranges.
+
+use std::cmp::Reverse;
+
+use maud::{Markup, html};
+use tr::tr;
+use wattle_client::api::{OpenOrder, Trade};
+use wattle_formats::event::{Action, OrderChange, OrderId, OrderItem};
+use wattle_market::point::PointId;
+use wattle_market::units::WattHours;
+use wattle_words::shown;
+
+use super::fields::{self, Fields};
+use super::order::{self, headline, period, plain_kwh, quarter};
+use super::{Account, review_page};
+use crate::frame::Content;
+use crate::sign::Sign;
+use crate::ui::{Icon, Tone, badge, empty, notice};
+
+/// The rows that are visible without expanding a list.
+const ROWS_VISIBLE: usize = 5;
+/// Further rows are only counted. A battery agent can have thousands of orders.
+const ROWS_MAX: usize = 200;
+
+/// Orders of one submission with one price, for consecutive intervals of a day. Never empty.
+struct Range<'a>(Vec<&'a OpenOrder>);
+
+pub(super) fn orders(account: &Account, point: PointId, done: &str) -> Markup {
+    let ranges = ranges(account, point);
+    let done = match done {
+        "placed" => Some(tr!("Order placed.")),
+        "amended" => Some(tr!("Order amended.")),
+        "cancelled" => Some(tr!("Order cancelled.")),
+        _ => None,
+    };
+    let then = account.address(point, "&done=cancelled#orders");
+    let all = Action::CancelAll { point: Some(point), interval: None };
+    let all = Sign::new(&[all], tr!("Cancel all"), &then).class("plain").confirm(tr!("Cancel all open orders of this point?"));
+    html! { section id="orders" {
+        div.card-head { h2 { (tr!("Open orders")) } @if ranges.len() > 1 { (all.form()) } }
+        @if let Some(done) = done { (notice(Tone::Good, html! { p role="status" { (done) } })) }
+        @if ranges.is_empty() { (empty(Icon::Trade, &tr!("You have no open orders."))) }
+        (list(&ranges, |range| range.row(account, &then)))
+    } }
+}
+
+pub(super) fn fills(account: &Account, point: PointId, trades: &[Trade]) -> Markup {
+    let mut fills: Vec<_> = trades.iter().filter(|it| it.point == point && it.filled.0 > 0).collect();
+    fills.sort_by_key(|it| Reverse(it.interval));
+    let row = |fill: &&Trade| html! { li {
+        div {
+            b { (headline(fill.side, fill.filled)) }
+            span.soft { (period(fill.interval, fill.interval, account.offset())) }
+        }
+        div.number {
+            b { (shown::money(i128::from(fill.amount.0).abs())) }
+            span.soft { (shown::unit_price(fill.price)) }
+        }
+    } };
+    html! { section id="fills" {
+        h2 { (tr!("Filled orders, last 7 days")) }
+        (list(&fills, row))
+        p.soft {
+            @if fills.is_empty() { (tr!("No order was filled.")) }
+            @else { (tr!("Amounts exclude wheeling.")) }
+            " "
+            a href={ "/participants/" (account.participant) "/energy" } {
+                (tr!("See automatically traded energy"))
+            }
+        }
+    } }
+}
+
+/// The review of an amendment. It names the range by its last order, which closes last.
+pub(super) fn review(account: &Account, fields: &Fields) -> Result<Content, String> {
+    let point = account.point(fields)?.point.id;
+    let is_named = |it: &Range<'_>| it.last().order == fields.text("order") && fields.number("count") == Ok(it.0.len());
+    let range = ranges(account, point).into_iter().find(is_named);
+    let range = range.ok_or_else(|| tr!("This order has changed or closed. Reload the page."))?;
+    let (total, limit) = (fields.energy("quantity")?, fields.price("limit")?);
+    // A change of price alone keeps an uneven profile.
+    let quantities = match total == range.total() {
+        true => range.0.iter().map(|it| it.quantity).collect(),
+        false => order::split(total, range.0.len())?,
+    };
+    let item = |(old, &quantity): (&&OpenOrder, _)| OrderItem { point, interval: old.interval, side: old.side, quantity, limit };
+    let items: Vec<_> = range.0.iter().zip(&quantities).map(item).collect();
+    let changes = range.ids().zip(&items).map(|(order, item)| OrderChange { order, quantity: item.quantity, limit });
+    let then = account.address(point, "&done=amended#orders");
+    let sign = Sign::new(&[Action::ChangeOrders(changes.collect())], tr!("Amend order"), &then);
+    let content = order::checked(account, &items, &range.0, sign)?;
+    Ok(review_page(tr!("Review order"), &account.address(point, "#orders"), content))
+}
+
+impl Range<'_> {
+    fn last(&self) -> &OpenOrder {
+        self.0[self.0.len() - 1]
+    }
+
+    fn total(&self) -> WattHours {
+        WattHours(self.0.iter().map(|it| it.quantity.0).sum())
+    }
+
+    fn ids(&self) -> impl Iterator<Item = OrderId> {
+        self.0.iter().filter_map(|it| it.order.parse().ok())
+    }
+
+    fn row(&self, account: &Account, then: &str) -> Markup {
+        let (first, last) = (self.0[0], self.last());
+        let cancel = Sign::new(&[Action::CancelOrders(self.ids().collect())], tr!("Cancel order"), then);
+        let inputs = html! {
+            input type="hidden" name="order" value=(last.order);
+            input type="hidden" name="count" value=(self.0.len());
+            (fields::amounts(&plain_kwh(self.total()), &shown::price(first.limit)))
+        };
+        html! { li {
+            div {
+                b { (headline(first.side, self.total())) }
+                span.soft { (period(first.interval, last.interval, account.offset())) }
+                span.soft { (tr!("Limit price")) " " (shown::unit_price(first.limit)) }
+            }
+            @if account.firm.contains(&first.interval) {
+                (badge(Tone::Neutral, &tr!("Too late to cancel")))
+            } @else {
+                (cancel.class("secondary small").form())
+                details {
+                    summary { (tr!("Amend")) }
+                    (account.form("amend", first.point, tr!("Review order"), inputs))
+                }
+            }
+        } }
+    }
+}
+
+fn ranges(account: &Account, point: PointId) -> Vec<Range<'_>> {
+    let kind = |it: &OpenOrder| {
+        let event = it.order.rsplit_once('-').map(|(event, _)| event.to_owned());
+        (event, it.side as u8, it.limit, account.firm.contains(&it.interval))
+    };
+    let mut orders: Vec<_> = account.orders.iter().filter(|it| it.point == point).collect();
+    orders.sort_by_cached_key(|it| (kind(it), it.interval));
+    let continues = |one: &&OpenOrder, next: &&OpenOrder| {
+        kind(one) == kind(next) && one.interval.next() == next.interval && quarter(next.interval, account.offset()) != 0
+    };
+    let mut ranges: Vec<_> = orders.chunk_by(continues).map(|run| Range(run.to_vec())).collect();
+    ranges.sort_by_key(|it| it.0[0].interval);
+    ranges
+}
+
+fn list<T>(all: &[T], row: impl Fn(&T) -> Markup) -> Markup {
+    let (first, rest) = all[..all.len().min(ROWS_MAX)].split_at(all.len().min(ROWS_VISIBLE));
+    let rows = |part: &[T]| html! { ul.rows.signing { @for one in part { (row(one)) } } };
+    html! {
+        (rows(first))
+        @if !rest.is_empty() { details {
+            summary { (tr!("Show {0} of {1}", first.len() + rest.len(), all.len())) }
+            (rows(rest))
+        } }
+    }
+}

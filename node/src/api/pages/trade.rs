@@ -1,0 +1,118 @@
+//! The Trade page and its review pages. They only read; the browser signs and submits.
+
+use axum::extract::{Path, Query, State};
+use axum::http::StatusCode;
+use axum::response::Response;
+use wattle_checks::order::Now;
+use wattle_client::api::EventState;
+use wattle_formats::browser::Permission;
+use wattle_formats::limits::ORDER_HORIZON_INTERVALS;
+use wattle_formats::registration::MarketMode;
+use wattle_formats::supply::SupplyContract;
+use wattle_market::interval::DeliveryInterval;
+use wattle_pages::frame::Part;
+use wattle_pages::ticket::{self, Outcome};
+use wattle_pages::trade::{self, Account, Fields};
+use wattle_words::language::translated;
+
+use super::tenant::{ahead, participant, points};
+use super::{Asked, framed};
+use crate::api::Api;
+use crate::api::access::{Identified, Reader};
+use crate::api::event::{event_named, state_of};
+use crate::api::failure::Failure;
+use crate::api::park::status_of;
+use crate::api::private::{balance_of, orders_of, trades_of};
+use crate::api::registry::registry_of;
+
+type Pairs = Query<Vec<(String, String)>>;
+
+/// `GET /participants/{participant}/trade`.
+pub(super) async fn page(State(api): State<Api>, who: Identified, asked: Asked, Path(id): Path<String>, Query(pairs): Pairs) -> Result<Response, Failure> {
+    let account = account(&api, who, &id).await?;
+    let (participant, next) = (account.participant, account.now.next_open);
+    let period = (next.minus(DeliveryInterval::PER_WEEK), next.plus(ORDER_HORIZON_INTERVALS));
+    let fills = trades_of(&api, participant, period).await?.trades;
+    let (_, ahead) = ahead(&api, participant, next).await?;
+    Ok(framed(&api, &asked, Part::Mine, || trade::page(&account, &Fields(pairs), &fills, ahead)))
+}
+
+/// `GET /participants/{participant}/trade/{form}`: the review of a form's input.
+pub(super) async fn review(State(api): State<Api>, who: Identified, asked: Asked, Path((id, form)): Path<(String, String)>, Query(pairs): Pairs) -> Result<Response, Failure> {
+    let account = account(&api, who, &id).await?;
+    let review = trade::review(&form).ok_or_else(|| Failure::not_found(format!("{form:?} was not found")))?;
+    let mut status = StatusCode::OK;
+    let mut page = framed(&api, &asked, Part::Mine, || {
+        review(&account, &Fields(pairs)).unwrap_or_else(|problem| {
+            status = StatusCode::UNPROCESSABLE_ENTITY;
+            trade::invalid(&account, &problem)
+        })
+    });
+    *page.status_mut() = status;
+    Ok(page)
+}
+
+/// `GET /participants/{participant}/order`: the review of a new order.
+pub(super) async fn order(api: State<Api>, who: Identified, asked: Asked, Path(id): Path<String>, pairs: Pairs) -> Result<Response, Failure> {
+    review(api, who, asked, Path((id, "order".to_owned())), pairs).await
+}
+
+/// `GET /participants/{participant}/events/{event}`: what became of a signed order.
+pub(super) async fn outcome(
+    State(api): State<Api>,
+    reader: Reader,
+    asked: Asked,
+    Path((id, event)): Path<(String, String)>,
+) -> Result<Response, Failure> {
+    let (participant, _) = participant(&api, reader, &id).await?;
+    let state = state_of(&api, event_named(&event)?).await?;
+    let content = || {
+        let items = match &state {
+            EventState::Pending(_) => None,
+            EventState::Committed(outcome) => {
+                let told = outcome.items.iter();
+                let told =
+                    told.map(|item| (!item.is_accepted()).then(|| translated(&item.sentence)));
+                Some(told.collect())
+            }
+        };
+        ticket::outcome(&Outcome { participant, items })
+    };
+    Ok(framed(&api, &asked, Part::Mine, content))
+}
+
+async fn account(api: &Api, Identified(key, reader): Identified, id: &str) -> Result<Account, Failure> {
+    let (participant, name) = participant(api, reader, id).await?;
+    let open = orders_of(api, participant).await?;
+    let available = balance_of(api, participant).await?.available;
+    let shared = api.clone();
+    api.ask(move |view| {
+        let (state, genesis) = (view.ledger().state(), shared.genesis.clone());
+        let points = points(view, participant);
+        let is_own = |id| points.iter().any(|it| it.point.id == id);
+        let is_party = |it: &&SupplyContract| is_own(it.offer.plant) || it.offer.buyers.iter().any(|(id, _)| is_own(*id));
+        let is_firm = |at: &DeliveryInterval| at.firm_from() <= view.now && state.trading.modes.at(*at) == MarketMode::CallAuction;
+        let grant = state.browsers.get(&key).and_then(|it| it.authority(Permission::Orders, view.now));
+        Account {
+            participant,
+            name,
+            is_office: reader == Reader::Office,
+            limits: grant.map(|it| it.terms.limits.clone()),
+            available,
+            contracts: state.billing.contracts().filter(is_party).cloned().collect(),
+            firm: open.orders.iter().map(|it| it.interval).filter(is_firm).collect(),
+            orders: open.orders,
+            schedules: open.schedules.unwrap_or_default(),
+            points,
+            now: Now {
+                first: genesis.body().first_interval,
+                time: view.now,
+                next_open: status_of(&shared, view).next_open(),
+                utc_offset_minutes: genesis.body().utc_offset_minutes,
+            },
+            registry: registry_of(&shared, view),
+            genesis,
+        }
+    })
+    .await
+}
