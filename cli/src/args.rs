@@ -10,6 +10,7 @@ mod efficiency;
 mod evidence;
 mod exports;
 pub(crate) mod help;
+pub(crate) mod invite;
 #[cfg(test)]
 mod manual;
 pub(crate) mod metering;
@@ -207,6 +208,11 @@ pub(crate) enum Command {
         #[arg(long)]
         print: bool,
     },
+    /// Invite a phone or an office browser with a QR code
+    ///
+    /// The browser creates its own key and shows a six-digit code. Enter the code when asked, or
+    /// later with --code.
+    Invite(invite::InviteArgs),
     /// Set up, inspect, add and remove nodes
     #[command(subcommand)]
     Node(NodeCommand),

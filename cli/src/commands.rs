@@ -16,6 +16,7 @@ mod documents;
 mod efficiency;
 mod evidence;
 mod green;
+mod invite;
 mod invoice;
 mod key;
 mod log_compare;
@@ -91,6 +92,7 @@ pub(crate) fn run(
         Command::Backup(args) => backup::run(&args.out, settings, output),
         Command::Recovery(command) => recovery::run(command, settings, output),
         Command::Open { print } => open::run(*print, settings, output),
+        Command::Invite(args) => invite::run(args, settings, output),
         Command::Node(command) => node(command, settings, output),
         Command::Park(ParkCommand::List(args)) => park_list::run(args, settings, output),
         Command::Registrar(command) => registrar::run(command, settings, output),

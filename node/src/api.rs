@@ -23,6 +23,7 @@ mod failure;
 mod green;
 mod headers;
 mod health;
+mod invitations;
 mod log;
 mod market;
 mod metering;
@@ -83,6 +84,7 @@ pub struct Api {
     alerts: Arc<alerts::Cache>,
     shared: Arc<Shared>,
     drafts: Arc<draft::Drafts>,
+    invitations: invitations::Store,
 }
 
 /// What the API is made of.
@@ -148,6 +150,7 @@ impl Api {
     pub fn new(shared: Shared) -> Api {
         Api {
             alerts: Arc::default(),
+            invitations: invitations::Store::open(&shared.data_dir),
             shared: Arc::new(shared),
             drafts: Arc::default(),
         }

@@ -21,38 +21,71 @@ use crate::park::{Park, REGISTRAR_KEY, TENANT_KEY, TREASURER_KEY};
 use crate::settings::Settings;
 use crate::{participant, question, review};
 
-pub(super) fn run(args: &InviteArgs, settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
+pub(super) fn run(
+    args: &InviteArgs,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
     let park = Park::open(settings)?;
     let keys = signers(args.office, &park)?;
     let holder = match (&args.participant, keys[0].0) {
         _ if args.office => None,
         (Some(name), _) => Some(participant::find(&park.client.registry()?, name)?),
         (None, Role::Tenant(own)) => Some(own),
-        (None, _) => return Err(Failure::usage(tr!("no one to invite was named"), tr!("name a tenant, or use --office"))),
+        (None, _) => {
+            return Err(Failure::usage(
+                tr!("no one to invite was named"),
+                tr!("name a tenant, or use --office"),
+            ));
+        }
     };
     let client = park.private_client(keys[0].1.clone())?;
     if args.cancel {
         return cancel(&client, holder, output);
     }
     let request = match &args.code {
-        Some(code) => Some(find(&client, holder, code)?.ok_or_else(|| Failure::usage(no_match(), tr!("check the code, and that --url includes the node that issued the invitation")))?),
+        Some(code) => Some(find(&client, holder, code)?.ok_or_else(|| {
+            Failure::usage(
+                no_match(),
+                tr!("check the code, and that --url includes the node that issued the invitation"),
+            )
+        })?),
         None => {
             issue(&client, holder, args.hours, &park, output)?;
-            if output.is_json() { None } else { ask(&client, holder, settings)? }
+            if output.is_json() {
+                None
+            } else {
+                ask(&client, holder, settings)?
+            }
         }
     };
     let Some(request) = request else {
         let who = holder.map_or("--office".to_owned(), |id| format!("'#{id}'"));
-        eprintln!("{}", tr!("To confirm the browser, run: wattle invite {} --code CODE", who));
+        eprintln!(
+            "{}",
+            tr!(
+                "To confirm the browser, run: wattle invite {} --code CODE",
+                who
+            )
+        );
         return Ok(());
     };
     // The user may have taken a long time to enter the code.
-    grant(args, (holder, &request), &keys, &Park::open(settings)?, output)
+    grant(
+        args,
+        (holder, &request),
+        &keys,
+        &Park::open(settings)?,
+        output,
+    )
 }
 
 /// The keys that sign the grant. An office browser needs one grant from each office.
 fn signers(is_office: bool, park: &Park<'_>) -> Result<Vec<(Role, SigningKey)>, Failure> {
-    let (registrar, treasurer) = (park.settings.key_path(REGISTRAR_KEY)?, park.settings.key_path(TREASURER_KEY)?);
+    let (registrar, treasurer) = (
+        park.settings.key_path(REGISTRAR_KEY)?,
+        park.settings.key_path(TREASURER_KEY)?,
+    );
     let keys = if !is_office {
         vec![park.first_key(&[REGISTRAR_KEY, TENANT_KEY])?]
     } else if registrar != treasurer && registrar.is_file() && treasurer.is_file() {
@@ -60,18 +93,38 @@ fn signers(is_office: bool, park: &Park<'_>) -> Result<Vec<(Role, SigningKey)>, 
     } else {
         vec![park.first_key(&[TREASURER_KEY, REGISTRAR_KEY])?]
     };
-    keys.into_iter().map(|key| Ok((park.role_of(&key.public())?, key))).collect()
+    keys.into_iter()
+        .map(|key| Ok((park.role_of(&key.public())?, key)))
+        .collect()
 }
 
-fn issue(client: &Client, holder: Option<ParticipantId>, hours: Option<u16>, park: &Park<'_>, output: &mut Output<'_>) -> Result<(), Failure> {
-    let invitation = client.invite(holder, hours).map_err(|error| match error.is_not_found() {
-        true => Failure::new(Exit::Failure, tr!("this node does not support invitations"), tr!("ask the operator to upgrade wattled")),
-        false => error.into(),
-    })?;
+fn issue(
+    client: &Client,
+    holder: Option<ParticipantId>,
+    hours: Option<u16>,
+    park: &Park<'_>,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let invitation = client
+        .invite(holder, hours)
+        .map_err(|error| match error.is_not_found() {
+            true => Failure::new(
+                Exit::Failure,
+                tr!("this node does not support invitations"),
+                tr!("ask the operator to upgrade wattled"),
+            ),
+            false => error.into(),
+        })?;
     output.print(&invitation, |writer| {
         write_qr(writer, &invitation.url)?;
         line(writer, &invitation.url)?;
-        line(writer, &tr!("For one device, until {}", minute_text(invitation.expires_ms, park.offset())))?;
+        line(
+            writer,
+            &tr!(
+                "For one device, until {}",
+                minute_text(invitation.expires_ms, park.offset())
+            ),
+        )?;
         writer.flush()
     })?;
     if let Some(warning) = invitation.address_warning() {
@@ -81,7 +134,11 @@ fn issue(client: &Client, holder: Option<ParticipantId>, hours: Option<u16>, par
 }
 
 /// Prompts until the code matches or the user enters nothing.
-fn ask(client: &Client, holder: Option<ParticipantId>, settings: &Settings) -> Result<Option<JoinRequest>, Failure> {
+fn ask(
+    client: &Client,
+    holder: Option<ParticipantId>,
+    settings: &Settings,
+) -> Result<Option<JoinRequest>, Failure> {
     let prompt = tr!("Code shown in the browser (Enter to confirm later):");
     while let Some(code) = question::answer(settings, &prompt).filter(|code| !code.is_empty()) {
         match find(client, holder, &code)? {
@@ -93,7 +150,11 @@ fn ask(client: &Client, holder: Option<ParticipantId>, settings: &Settings) -> R
 }
 
 /// Searches every node. The code is checked against the key here, and is never sent.
-fn find(client: &Client, holder: Option<ParticipantId>, code: &str) -> Result<Option<JoinRequest>, Failure> {
+fn find(
+    client: &Client,
+    holder: Option<ParticipantId>,
+    code: &str,
+) -> Result<Option<JoinRequest>, Failure> {
     let mut missing = Ok(None);
     for node in client.each_node() {
         match invitations(&node, holder) {
@@ -114,20 +175,36 @@ fn invitations(node: &Client, holder: Option<ParticipantId>) -> Result<Vec<Invit
     Ok(all)
 }
 
-fn cancel(client: &Client, holder: Option<ParticipantId>, output: &mut Output<'_>) -> Result<(), Failure> {
+fn cancel(
+    client: &Client,
+    holder: Option<ParticipantId>,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
     let on_node = |node: Client| {
         let all = invitations(&node, holder)?;
-        all.iter().try_for_each(|it| node.cancel_invitation(&it.id))?;
+        all.iter()
+            .try_for_each(|it| node.cancel_invitation(&it.id))?;
         Ok(all.len())
     };
     // An unreachable node must not keep the others from cancelling theirs.
     let results: Vec<Result<usize, Failure>> = client.each_node().map(on_node).collect();
     let count = results.into_iter().sum::<Result<usize, _>>()?;
-    output.print(&serde_json::json!({ "cancelled": count }), |writer| line(writer, &tr!("Invitations cancelled: {}", count)))
+    output.print(&serde_json::json!({ "cancelled": count }), |writer| {
+        line(writer, &tr!("Invitations cancelled: {}", count))
+    })
 }
 
-fn grant(args: &InviteArgs, (holder, request): (Option<ParticipantId>, &JoinRequest), keys: &[(Role, SigningKey)], park: &Park<'_>, output: &mut Output<'_>) -> Result<(), Failure> {
-    let (prices, now) = (park.client.registry()?.price_range(), park.status.park_time_ms);
+fn grant(
+    args: &InviteArgs,
+    (holder, request): (Option<ParticipantId>, &JoinRequest),
+    keys: &[(Role, SigningKey)],
+    park: &Park<'_>,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let (prices, now) = (
+        park.client.registry()?.price_range(),
+        park.status.park_time_ms,
+    );
     let (mut lines, mut events) = (Vec::new(), Vec::new());
     for (role, key) in keys {
         let defaults = match (holder, role) {
@@ -137,24 +214,50 @@ fn grant(args: &InviteArgs, (holder, request): (Option<ParticipantId>, &JoinRequ
         };
         let terms = adjusted(defaults(prices, now), args, now);
         let until = minute_text(terms.expires, park.offset());
-        let grant = BrowserGrant { key: request.key, participant: holder, label: request.label.clone(), terms, proof: request.proof };
+        let grant = BrowserGrant {
+            key: request.key,
+            participant: holder,
+            label: request.label.clone(),
+            terms,
+            proof: request.proof,
+        };
         let recorded = park.submit(key, Action::GrantBrowserKey(Box::new(grant)))?;
         recorded.check()?;
-        lines.push(tr!("{0} is authorized by {1} until {2}: {3}", printable(&request.label), role, until, recorded.staged_text()));
+        lines.push(tr!(
+            "{0} is authorized by {1} until {2}: {3}",
+            printable(&request.label),
+            role,
+            until,
+            recorded.staged_text()
+        ));
         events.push(recorded.outcome);
     }
     if holder.is_none() && keys.len() == 1 {
-        eprintln!("{}", tr!("For all office functions, the registrar and the treasurer each confirm this code."));
+        eprintln!(
+            "{}",
+            tr!(
+                "For all office functions, the registrar and the treasurer each confirm this code."
+            )
+        );
     }
-    output.print(&serde_json::json!({ "key": request.key, "events": events }), |writer| lines.iter().try_for_each(|text| line(writer, text)))
+    output.print(
+        &serde_json::json!({ "key": request.key, "events": events }),
+        |writer| lines.iter().try_for_each(|text| line(writer, text)),
+    )
 }
 
 /// Applies the flags. If only one amount is given, the other moves as far as it has to.
 fn adjusted(mut terms: BrowserTerms, args: &InviteArgs, now: Timestamp) -> BrowserTerms {
-    terms.expires = args.days.map_or(terms.expires, |days| days_after(now, days));
+    terms.expires = args
+        .days
+        .map_or(terms.expires, |days| days_after(now, days));
     let limits = &mut terms.limits;
-    limits.day_amount = args.day_amount.unwrap_or(limits.day_amount.max(args.max_amount.unwrap_or_default()));
-    limits.event_amount = args.max_amount.unwrap_or(limits.event_amount.min(limits.day_amount));
+    limits.day_amount = args
+        .day_amount
+        .unwrap_or(limits.day_amount.max(args.max_amount.unwrap_or_default()));
+    limits.event_amount = args
+        .max_amount
+        .unwrap_or(limits.event_amount.min(limits.day_amount));
     limits.min_price = args.min_price.unwrap_or(limits.min_price);
     limits.max_price = args.max_price.unwrap_or(limits.max_price);
     terms
@@ -167,7 +270,11 @@ fn no_match() -> String {
 /// Draws two modules per character, in black on white whatever the terminal's colors.
 fn write_qr(writer: &mut dyn Write, text: &str) -> io::Result<()> {
     let code = QrCode::encode_text(text, QrCodeEcc::Low).map_err(io::Error::other)?;
-    let (on, off) = if io::stdout().is_terminal() { ("\x1b[30;107m", "\x1b[0m") } else { ("", "") };
+    let (on, off) = if io::stdout().is_terminal() {
+        ("\x1b[30;107m", "\x1b[0m")
+    } else {
+        ("", "")
+    };
     let with_margin = || -4..code.size() + 4;
     for y in with_margin().step_by(2) {
         let cell = |x| match (code.get_module(x, y), code.get_module(x, y + 1)) {
@@ -176,7 +283,11 @@ fn write_qr(writer: &mut dyn Write, text: &str) -> io::Result<()> {
             (false, true) => '▄',
             (false, false) => ' ',
         };
-        writeln!(writer, "{on}{}{off}", with_margin().map(cell).collect::<String>())?;
+        writeln!(
+            writer,
+            "{on}{}{off}",
+            with_margin().map(cell).collect::<String>()
+        )?;
     }
     Ok(())
 }

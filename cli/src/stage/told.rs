@@ -47,6 +47,7 @@ const TABLE: &[(&str, Told)] = &[
     ("efficiency report", Answer("efficiency")),
     ("efficiency record", Not("its records are outside the ledger")),
     ("open", Not("it opens pages, which say it themselves")),
+    ("invite", Outcome("invite")),
     ("doctor", Not("it looks for mistakes, of which a log that is not sealed is one")),
     ("node init", Not(NO_LEDGER)),
     ("node status", Not("entries and sealed entries are columns of it, by node")),

@@ -68,7 +68,8 @@
   };
 
   /** @param {unknown} error */
-  const isUnavailable = (error) => error instanceof Problem && error.name === "invitation_unavailable";
+  const isUnavailable = (error) =>
+    error instanceof Problem && error.name === "invitation_unavailable";
 
   /** @param {HTMLFormElement} form @param {InvitedKey} key */
   const finish = async (form, key) => {
@@ -111,7 +112,8 @@
 
   onSubmit("form[data-join]", async (form) => {
     const current = (await existingKey(form)) ? null : await browserKey().catch(() => null);
-    if (current && (await signingContext(current)).header && !confirm(form.dataset.question)) return;
+    if (current && (await signingContext(current)).header && !confirm(form.dataset.question))
+      return;
     navigator.storage?.persist?.();
     await finish(form, await navigator.locks.request("joining", () => invitedKey(form)));
   });
@@ -120,7 +122,9 @@
     const participants = form.participants.value.split(" ");
     let id = "all";
     for (const participant of participants) {
-      const response = await checked(await signedFetch(`/v1/invitations?participant=${participant}`));
+      const response = await checked(
+        await signedFetch(`/v1/invitations?participant=${participant}`),
+      );
       if (participants.length === 1) id = (await response.json()).id;
     }
     location.assign(`?id=${id}`);

@@ -41,6 +41,20 @@ pub const TENANT_STYLE: Asset = Asset {
     text: include_str!("../assets/tenant.css"),
 };
 
+/// The style of the join, invitation and Trade pages.
+pub const FORMS: Asset = Asset {
+    name: "forms.css",
+    media: STYLE.media,
+    text: include_str!("../assets/forms.css"),
+};
+
+/// Issuing and accepting invitations.
+pub const JOIN: Asset = Asset {
+    name: "join.js",
+    media: SCRIPT.media,
+    text: include_str!("../assets/join.js"),
+};
+
 /// Chart tooltips, menus and printing.
 pub const UI_SCRIPT: Asset = Asset {
     name: "ui.js",
@@ -63,11 +77,13 @@ pub const ICON: Asset = Asset {
 };
 
 /// All of them.
-pub const ALL: [Asset; 7] = [
+pub const ALL: [Asset; 9] = [
     STYLE,
     CONTROL_STYLE,
     CHART_STYLE,
     TENANT_STYLE,
+    FORMS,
+    JOIN,
     UI_SCRIPT,
     SCRIPT,
     ICON,

@@ -43,5 +43,8 @@ pub struct Browser {
 /// Explains how to add a device.
 #[deprecated(since = "0.2.0", note = "use `devices::devices`")]
 pub fn browser(_: &Browser) -> Content {
-    Content { title: tr!("Linked devices"), body: crate::devices::adding() }
+    Content {
+        title: tr!("Linked devices"),
+        body: crate::devices::adding(),
+    }
 }

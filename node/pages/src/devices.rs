@@ -35,7 +35,10 @@ pub struct Devices {
 /// A tenant's page.
 pub fn devices(page: &Devices, participant: ParticipantId) -> Content {
     let title = tr!("Linked devices");
-    let grant = page.viewer.as_ref().and_then(|it| it.authority(Permission::Orders, page.now));
+    let grant = page
+        .viewer
+        .as_ref()
+        .and_then(|it| it.authority(Permission::Orders, page.now));
     let body = html! {
         link rel="stylesheet" href=(FORMS.address());
         (heading(&title, "", html! {}))
@@ -61,7 +64,11 @@ pub fn devices(page: &Devices, participant: ParticipantId) -> Content {
 }
 
 /// The warning that every page shows when the session's browser key is about to expire.
-pub fn expiry_warning((expires, is_office): (Timestamp, bool), now: Timestamp, utc_offset_minutes: i16) -> Markup {
+pub fn expiry_warning(
+    (expires, is_office): (Timestamp, bool),
+    now: Timestamp,
+    utc_offset_minutes: i16,
+) -> Markup {
     let text = html! { p id="expiring" {
         (tr!("This device's access expires on {}.", date(expires, utc_offset_minutes))) " "
         @if is_office { (tr!("To renew it, run:")) " " code { "wattle invite --office" } }
@@ -82,7 +89,11 @@ pub(crate) fn adding() -> Markup {
 
 impl Devices {
     /// The keys, each with its holder's name if `holder` gives one. `here` is the page's address.
-    pub(crate) fn list(&self, here: &str, holder: impl Fn(&BrowserKey) -> Option<String>) -> Markup {
+    pub(crate) fn list(
+        &self,
+        here: &str,
+        holder: impl Fn(&BrowserKey) -> Option<String>,
+    ) -> Markup {
         if self.keys.is_empty() {
             return empty(Icon::Phone, &tr!("No device has joined yet."));
         }
@@ -120,7 +131,15 @@ impl Devices {
 }
 
 fn is_expiring(expires: Timestamp, is_office: bool, now: Timestamp) -> bool {
-    expires <= days_after(now, if is_office { OFFICE_WARNING_DAYS } else { TENANT_WARNING_DAYS })
+    expires
+        <= days_after(
+            now,
+            if is_office {
+                OFFICE_WARNING_DAYS
+            } else {
+                TENANT_WARNING_DAYS
+            },
+        )
 }
 
 fn date(time: Timestamp, utc_offset_minutes: i16) -> String {

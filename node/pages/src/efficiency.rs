@@ -37,10 +37,6 @@ pub struct Preview {
     pub target: String,
     /// The JSON body.
     pub body: String,
-    /// The bytes to sign, in hexadecimal.
-    pub message: String,
-    /// The park time in them.
-    pub time_ms: u64,
 }
 
 /// Renders the page.
@@ -86,13 +82,12 @@ pub fn efficiency(page: &EfficiencyPage) -> Content {
 fn save(preview: &Preview, point: PointId, base: &str) -> Markup {
     html! { section.alarms {
         h2 { (tr!("This measure is not saved yet")) }
-        form hidden data-post=(preview.target) data-body=(preview.body)
-            data-message=(preview.message) data-time=(preview.time_ms)
+        form data-post=(preview.target) data-body=(preview.body)
             data-then={ "?point=" (point.0) } {
-            button { (tr!("Save measure")) } " " output {}
+            button { (tr!("Save measure")) } " " (crate::sign::status())
         }
         p {
-            a href={ (base) "/browser" } { (tr!("Saving requires an authorized browser.")) } " "
+            a href={ (base) "/devices" } { (tr!("Saving requires an authorized browser.")) } " "
             (tr!("You can also run:")) " "
             code {
                 "wattle efficiency record --point " (point.0)

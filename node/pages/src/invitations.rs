@@ -36,31 +36,34 @@ pub struct Office {
 /// Open invitations, pending requests and devices.
 pub fn overview(page: &Office) -> Content {
     let (pending, unused): (Vec<_>, Vec<_>) = page.open.iter().partition(|it| it.request.is_some());
-    content(html! {}, html! {
-        @for invitation in pending { (request(page, invitation)) }
-        div.cards {
-            section { h2 { (tr!("Invite a tenant")) } (issue(page)) }
-            section {
-                div.card-head {
-                    h2 { (tr!("Not scanned yet")) }
-                    @if unused.len() > 1 { a href="?id=all" { (tr!("Print all")) } }
-                }
-                @if unused.is_empty() { (empty(Icon::Check, &tr!("No open invitations."))) }
-                ul.rows { @for invitation in unused { li { a href={ "?id=" (invitation.id) } {
-                    div {
-                        b { bdi { (page.name(invitation.participant)) } }
-                        span.soft { (page.validity(invitation)) }
+    content(
+        html! {},
+        html! {
+            @for invitation in pending { (request(page, invitation)) }
+            div.cards {
+                section { h2 { (tr!("Invite a tenant")) } (issue(page)) }
+                section {
+                    div.card-head {
+                        h2 { (tr!("Not scanned yet")) }
+                        @if unused.len() > 1 { a href="?id=all" { (tr!("Print all")) } }
                     }
-                    (icon(Icon::Right))
-                } } } }
-                p.soft { (tr!("Only invitations issued on node {} are listed.", page.node)) }
+                    @if unused.is_empty() { (empty(Icon::Check, &tr!("No open invitations."))) }
+                    ul.rows { @for invitation in unused { li { a href={ "?id=" (invitation.id) } {
+                        div {
+                            b { bdi { (page.name(invitation.participant)) } }
+                            span.soft { (page.validity(invitation)) }
+                        }
+                        (icon(Icon::Right))
+                    } } } }
+                    p.soft { (tr!("Only invitations issued on node {} are listed.", page.node)) }
+                }
             }
-        }
-        section id="devices" {
-            h2 { (tr!("Linked devices")) }
-            (page.devices.list(HERE, |device| Some(page.name(device.participant))))
-        }
-    })
+            section id="devices" {
+                h2 { (tr!("Linked devices")) }
+                (page.devices.list(HERE, |device| Some(page.name(device.participant))))
+            }
+        },
+    )
 }
 
 /// One invitation's QR code and confirmation form, or with the ID `all` every unused QR code.
@@ -71,31 +74,37 @@ pub fn sheets(page: &Office, id: &str) -> Content {
         (back())
         form data-print-page { button.secondary { (icon(Icon::Print)) (tr!("Print")) } }
     };
-    content(print, html! {
-        @if shown.is_empty() { (sign::problem(&closed())) }
-        @if let Some(warning) = shown.iter().find_map(|it| it.address_warning()) {
-            div.no-print id="unreachable" { (notice(Tone::Warn, html! { p { (warning) } })) }
-        }
-        div.cards.sheets { @for invitation in shown {
-            section.invitation {
-                h2 { bdi { (tr!("Electricity account of {}", page.name(invitation.participant))) } }
-                div.qr { (qr(&invitation.url).unwrap_or_default()) }
-                ol {
-                    li { (tr!("Scan the code with your phone and open it in the browser.")) }
-                    li { (tr!("Tap “{}”.", tr!("Join with this device"))) }
-                    li { (tr!("Give the six-digit code to the park office.")) }
-                }
-                p.soft { (page.validity(invitation)) }
-                p { code.link { (invitation.url) } }
+    content(
+        print,
+        html! {
+            @if shown.is_empty() { (sign::problem(&closed())) }
+            @if let Some(warning) = shown.iter().find_map(|it| it.address_warning()) {
+                div.no-print id="unreachable" { (notice(Tone::Warn, html! { p { (warning) } })) }
             }
-            @if invitation.id == id { (request(page, invitation)) }
-        } }
-    })
+            div.cards.sheets { @for invitation in shown {
+                section.invitation {
+                    h2 { bdi { (tr!("Electricity account of {}", page.name(invitation.participant))) } }
+                    div.qr { (qr(&invitation.url).unwrap_or_default()) }
+                    ol {
+                        li { (tr!("Scan the code with your phone and open it in the browser.")) }
+                        li { (tr!("Tap “{}”.", tr!("Join with this device"))) }
+                        li { (tr!("Give the six-digit code to the park office.")) }
+                    }
+                    p.soft { (page.validity(invitation)) }
+                    p { code.link { (invitation.url) } }
+                }
+                @if invitation.id == id { (request(page, invitation)) }
+            } }
+        },
+    )
 }
 
 /// The grant for the browser that shows `code`.
 pub fn confirmation(page: &Office, id: &str, code: &str) -> Content {
-    content(back(), grant(page, id, code).unwrap_or_else(|problem| sign::problem(&problem)))
+    content(
+        back(),
+        grant(page, id, code).unwrap_or_else(|problem| sign::problem(&problem)),
+    )
 }
 
 impl Office {
@@ -117,11 +126,15 @@ impl Office {
 fn grant(page: &Office, id: &str, code: &str) -> Result<Markup, String> {
     let ceiling = page.ceiling().ok_or_else(not_allowed)?;
     let invitation = page.open.iter().find(|it| it.id == id).ok_or_else(closed)?;
-    let request = invitation.confirmed_by(code).ok_or_else(|| match invitation.request {
-        None => tr!("No device has accepted this invitation yet."),
-        Some(_) => tr!("The code does not match. Check it with the tenant. If their phone shows no \
-             code, someone else used the invitation: cancel it."),
-    })?;
+    let request = invitation
+        .confirmed_by(code)
+        .ok_or_else(|| match invitation.request {
+            None => tr!("No device has accepted this invitation yet."),
+            Some(_) => tr!(
+                "The code does not match. Check it with the tenant. If their phone shows no \
+             code, someone else used the invitation: cancel it."
+            ),
+        })?;
     let action = Action::GrantBrowserKey(Box::new(BrowserGrant {
         key: request.key,
         participant: invitation.participant,
@@ -141,7 +154,10 @@ fn issue(page: &Office) -> Markup {
         return html! { p { (not_allowed()) } };
     }
     let linked = page.devices.keys.iter().map(|it| it.participant);
-    let reached: Vec<_> = linked.chain(page.open.iter().map(|it| it.participant)).flatten().collect();
+    let reached: Vec<_> = linked
+        .chain(page.open.iter().map(|it| it.participant))
+        .flatten()
+        .collect();
     let rest = page.participants.keys().filter(|id| !reached.contains(id));
     let rest: Vec<_> = rest.map(ToString::to_string).collect();
     html! {
@@ -192,7 +208,11 @@ fn qr(text: &str) -> Option<Markup> {
     let code = QrCode::encode_text(text, QrCodeEcc::Medium).ok()?;
     let (size, mut path) = (code.size(), String::new());
     for y in 0..size {
-        path.extend((0..size).filter(|x| code.get_module(*x, y)).map(|x| format!("M{x} {y}h1v1h-1z")));
+        path.extend(
+            (0..size)
+                .filter(|x| code.get_module(*x, y))
+                .map(|x| format!("M{x} {y}h1v1h-1z")),
+        );
     }
     Some(html! {
         svg viewBox={ "-4 -4 " (size + 8) " " (size + 8) } shape-rendering="crispEdges"
@@ -220,5 +240,8 @@ fn closed() -> String {
 }
 
 fn not_allowed() -> String {
-    tr!("This browser cannot invite tenants. The registrar can set it up with: {}", "wattle invite --office")
+    tr!(
+        "This browser cannot invite tenants. The registrar can set it up with: {}",
+        "wattle invite --office"
+    )
 }

@@ -72,18 +72,34 @@ pub fn join(invitation: &Invitation, tenant: Option<&str>, park: &Hash) -> Conte
             p { code.link { (invitation.url) } }
         }
     };
-    Content { title, body: centered(steps) }
+    Content {
+        title,
+        body: centered(steps),
+    }
 }
 
 /// The page for a link that no longer works, or not here.
 pub fn unavailable(why: Unavailable) -> Content {
     let (step, title, text) = match why {
-        Unavailable::Expired => ("expired", tr!("This invitation has expired"), tr!("Ask the park office for a new one.")),
-        Unavailable::OtherNode(node) => ("other-node", tr!("This invitation is for another address"),
-            tr!("It works only on node {}, which issued it. Scan the original QR code, or tell the \
-                 park office.", node)),
-        Unavailable::Unknown => ("unknown", tr!("This invitation is not valid"),
-            tr!("It was cancelled, or the link is incomplete. Ask the park office for a new one.")),
+        Unavailable::Expired => (
+            "expired",
+            tr!("This invitation has expired"),
+            tr!("Ask the park office for a new one."),
+        ),
+        Unavailable::OtherNode(node) => (
+            "other-node",
+            tr!("This invitation is for another address"),
+            tr!(
+                "It works only on node {}, which issued it. Scan the original QR code, or tell the \
+                 park office.",
+                node
+            ),
+        ),
+        Unavailable::Unknown => (
+            "unknown",
+            tr!("This invitation is not valid"),
+            tr!("It was cancelled, or the link is incomplete. Ask the park office for a new one."),
+        ),
     };
     let body = centered(html! {
         section data-step=(step) { (head(Icon::Clock, &title)) p { (text) } (account_link()) }
@@ -102,7 +118,11 @@ pub(crate) fn head(symbol: Icon, title: &str) -> Markup {
 fn form(invitation: &Invitation, park: &Hash) -> Markup {
     // The key does not exist yet, so the script inserts it.
     let placeholder = PublicKey(sha256(&[b"placeholder"]).0);
-    let message = hex::encode(&browser_key_message(park, &placeholder, invitation.participant));
+    let message = hex::encode(&browser_key_message(
+        park,
+        &placeholder,
+        invitation.participant,
+    ));
     let home = invitation.participant.map_or("/office", |_| "/mine");
     let question = tr!("This browser is already linked to an account. Replace that link?");
     html! {

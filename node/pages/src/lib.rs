@@ -8,7 +8,8 @@
 //! - `park`: what everybody may see; `market`: its auctions and prices
 //! - `month`, `day`, `explained`: a participant's power, from a month down to its meters
 //! - `saved`: battery savings; `efficiency`: findings, alerts and verified savings
-//! - `ticket`: an order before it is signed; `browser`: a key that stays in a browser
+//! - `trade`: automatic trading, orders and contracts; `sign`: forms that a browser key signs
+//! - `invitations`, `join`, `devices`: enrolling and revoking browser keys
 //! - `notice`: who may not see a page, and what he can do; `regulator`: how to verify
 //! - `assets`: style, script and icon
 //!
@@ -21,10 +22,13 @@ pub mod assets;
 pub mod browser;
 pub mod chart;
 pub mod day;
+pub mod devices;
 pub mod efficiency;
 pub mod explained;
 pub mod flow;
 pub mod frame;
+pub mod invitations;
+pub mod join;
 pub mod market;
 pub mod month;
 pub mod notice;
@@ -34,6 +38,7 @@ pub mod regulator;
 pub mod saved;
 pub mod sign;
 pub mod ticket;
+pub mod trade;
 pub mod ui;
 
 pub use maud::Markup;
@@ -45,5 +50,6 @@ pub fn speak() {
     wattle_reports::speaks_here();
     wattle_efficiency::speaks_here();
     wattle_checks::speaks_here();
+    wattle_client::set_translator(wattle_words::language::Spoken);
     tr::set_translator!(wattle_words::language::Spoken);
 }

@@ -112,7 +112,9 @@ pub fn reason(name: &str, code: u16) -> Option<String> {
         ),
         "invalid_label" => tr!("Enter a short device name without special characters."),
         "too_many_invitations" => tr!("Too many invitations are open. Use or cancel one first."),
-        "invitation_unavailable" => tr!("This invitation is already confirmed, cancelled or expired."),
+        "invitation_unavailable" => {
+            tr!("This invitation is already confirmed, cancelled or expired.")
+        }
         "unconfirmed" | "busy" | "stopping" | "too_slow" => unconfirmed(),
         "no_leader" | "full" | "time_held" => {
             tr!("The park is not accepting submissions at the moment. Try again later.")

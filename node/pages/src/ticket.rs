@@ -14,7 +14,12 @@ use crate::trade;
 
 /// The order form for the first point.
 #[deprecated(since = "0.2.0", note = "use `trade::page`")]
-pub fn form(participant: ParticipantId, points: &[RegisteredPoint], ahead: &Ahead, utc_offset_minutes: i16) -> Markup {
+pub fn form(
+    participant: ParticipantId,
+    points: &[RegisteredPoint],
+    ahead: &Ahead,
+    utc_offset_minutes: i16,
+) -> Markup {
     let (clock, fields) = ((ahead.first, utc_offset_minutes), trade::Fields(Vec::new()));
     let form = |point| trade::order::form(participant, point, clock, &fields, "");
     points.first().map(form).unwrap_or_default()
@@ -56,7 +61,10 @@ pub struct Ticket {
 /// The review of an order for one interval.
 #[deprecated(since = "0.2.0", note = "use `trade::review`")]
 pub fn ticket(ticket: &Ticket) -> Content {
-    let (items, back) = ([ticket.order], format!("/participants/{}/trade", ticket.participant));
+    let (items, back) = (
+        [ticket.order],
+        format!("/participants/{}/trade", ticket.participant),
+    );
     let body = match &ticket.worst {
         Err((what, next)) => sign::problem(&format!("{what} {next}")),
         Ok(worst) => html! {
@@ -65,7 +73,10 @@ pub fn ticket(ticket: &Ticket) -> Content {
             (Sign::new(&[Action::PlaceOrders(items.to_vec())], tr!("Place order"), &back).form())
         },
     };
-    Content { title: tr!("Review order"), body }
+    Content {
+        title: tr!("Review order"),
+        body,
+    }
 }
 
 /// What became of a signed order.

@@ -70,14 +70,18 @@ pub fn page(account: &Account, fields: &Fields, fills: &[Trade], mut ahead: Ahea
     let title = tr!("Trade");
     let Some(point) = account.point(fields).ok().or(account.points.first()) else {
         let text = tr!("You have no metering point yet. Ask the park's registrar to register one.");
-        let body = html! { (heading(&title, "", html! {})) section { (empty(Icon::Meter, &text)) } };
+        let body =
+            html! { (heading(&title, "", html! {})) section { (empty(Icon::Meter, &text)) } };
         return Content { title, body };
     };
     let id = point.point.id;
     for (later, price) in (0..).zip(&mut ahead.grid) {
         *price = account.retail(id, ahead.first.plus(later));
     }
-    let funds = tr!("Available for orders: {}", shown::amount(account.available.max(Money::ZERO)));
+    let funds = tr!(
+        "Available for orders: {}",
+        shown::amount(account.available.max(Money::ZERO))
+    );
     let halted = html! { p { (tr!("The park office has suspended orders.")) } };
     let read_only = html! { p { (tr!("Only {} can trade for this account.", account.name)) } };
     let body = html! {
@@ -128,7 +132,11 @@ pub fn invalid(account: &Account, problem: &str) -> Content {
     if let Some(first) = problem.get_mut(..1) {
         first.make_ascii_uppercase();
     }
-    review_page(tr!("Check your input"), &account.path(""), sign::problem(&problem))
+    review_page(
+        tr!("Check your input"),
+        &account.path(""),
+        sign::problem(&problem),
+    )
 }
 
 impl Account {
@@ -147,7 +155,10 @@ impl Account {
 
     fn point(&self, fields: &Fields) -> Result<&RegisteredPoint, String> {
         let id = fields.text("point");
-        let found = self.points.iter().find(|it| id.parse() == Ok(it.point.id.0));
+        let found = self
+            .points
+            .iter()
+            .find(|it| id.parse() == Ok(it.point.id.0));
         found.ok_or_else(|| tr!("metering point {} does not belong to this account", id))
     }
 
@@ -182,8 +193,11 @@ fn review_page(title: String, back: &str, content: Markup) -> Content {
 }
 
 fn price_warning(text: &str) -> Markup {
-    notice(Tone::Warn, html! {
-        p data-warning { (text) }
-        p { (tr!("Prices are in CNY/kWh: enter 0.55 for 55 fen.")) }
-    })
+    notice(
+        Tone::Warn,
+        html! {
+            p data-warning { (text) }
+            p { (tr!("Prices are in CNY/kWh: enter 0.55 for 55 fen.")) }
+        },
+    )
 }

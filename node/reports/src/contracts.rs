@@ -30,30 +30,34 @@ pub fn list(contracts: &[SupplyContract], registry: &Registry, offset: i16) -> D
 }
 
 /// A contract's terms, followed by each buyer's status.
-pub fn fields(contract: &SupplyContract, registry: &Registry, offset: i16) -> Vec<(String, String)> {
-        let mut fields = terms(&contract.offer, registry, offset);
-        for ((point, _), share) in contract.offer.buyers.iter().zip(&contract.shares) {
-            let parties = [*point, contract.offer.plant];
-            let ends = registry
-                .points
-                .iter()
-                .filter(|row| parties.contains(&row.point.id));
-            let until = ends.filter_map(|row| row.until).fold(share.until, Ord::min);
-            let status = match (share.from, contract.from) {
-                (Some(own), Some(all)) if own.max(all) < until => {
-                    tr!(
-                        "{0} to {1}",
-                        plain_text(own.max(all), offset),
-                        plain_text(until, offset)
-                    )
-                }
-                _ if until < contract.offer.until => tr!("withdrawn or declined"),
-                (None, _) => tr!("awaiting the buyer's acceptance"),
-                _ => tr!("awaiting the registrar's acceptance of the wheeling charge"),
-            };
-            fields.push((tr!("Supply to point {}", point.0), status));
-        }
-fields
+pub fn fields(
+    contract: &SupplyContract,
+    registry: &Registry,
+    offset: i16,
+) -> Vec<(String, String)> {
+    let mut fields = terms(&contract.offer, registry, offset);
+    for ((point, _), share) in contract.offer.buyers.iter().zip(&contract.shares) {
+        let parties = [*point, contract.offer.plant];
+        let ends = registry
+            .points
+            .iter()
+            .filter(|row| parties.contains(&row.point.id));
+        let until = ends.filter_map(|row| row.until).fold(share.until, Ord::min);
+        let status = match (share.from, contract.from) {
+            (Some(own), Some(all)) if own.max(all) < until => {
+                tr!(
+                    "{0} to {1}",
+                    plain_text(own.max(all), offset),
+                    plain_text(until, offset)
+                )
+            }
+            _ if until < contract.offer.until => tr!("withdrawn or declined"),
+            (None, _) => tr!("awaiting the buyer's acceptance"),
+            _ => tr!("awaiting the registrar's acceptance of the wheeling charge"),
+        };
+        fields.push((tr!("Supply to point {}", point.0), status));
+    }
+    fields
 }
 
 fn terms(offer: &SupplyOffer, registry: &Registry, offset: i16) -> Vec<(String, String)> {

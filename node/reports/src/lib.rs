@@ -22,8 +22,10 @@ pub mod labels;
 pub mod markup;
 pub mod notes;
 pub mod payment;
+pub mod quote;
 pub mod receivables;
 pub mod savings;
+pub mod schedule;
 pub mod sheet;
 pub mod statement;
 

@@ -41,15 +41,25 @@ impl Quote {
         for item in items {
             let (at, terms) = (item.interval, schedule.terms(item.interval));
             let (delivered, grid) = match item.side {
-                Side::Buy => (item.limit.checked_add(terms.wheeling)?, grid_price(item.point, at, (registry, genesis))?),
+                Side::Buy => (
+                    item.limit.checked_add(terms.wheeling)?,
+                    grid_price(item.point, at, (registry, genesis))?,
+                ),
                 Side::Sell => (item.limit, terms.feed_in),
             };
             quote.at_limit = quote.at_limit.checked_add(item.quantity.cost(delivered)?)?;
             quote.at_grid = quote.at_grid.checked_add(item.quantity.cost(grid)?)?;
-            quote.collateral = quote.collateral.checked_add(worst_case(item, registry, genesis)?)?;
+            quote.collateral = quote
+                .collateral
+                .checked_add(worst_case(item, registry, genesis)?)?;
             match quote.periods.last_mut() {
                 Some(same) if (same.delivered, same.grid) == (delivered, grid) => same.last = at,
-                _ => quote.periods.push(Period { first: at, last: at, delivered, grid }),
+                _ => quote.periods.push(Period {
+                    first: at,
+                    last: at,
+                    delivered,
+                    grid,
+                }),
             }
         }
         Some(quote)

@@ -15,13 +15,13 @@ pub fn period_text(entry: &ScheduleEntry) -> String {
             [first, .., last] => format!("{}-{}", names[first], names[last]),
             _ => names[run[0]].clone(),
         });
-    let [from, until] = [entry.from_quarter, entry.until_quarter]
-        .map(time);
+    let [from, until] = [entry.from_quarter, entry.until_quarter].map(time);
     format!("{} {from}-{until}", runs.collect::<Vec<_>>().join(","))
 }
 
 /// The short names of the weekdays, from Monday.
-pub fn day_names() -> [String; 7] {[
+pub fn day_names() -> [String; 7] {
+    [
         tr!("Mon"),
         tr!("Tue"),
         tr!("Wed"),
@@ -29,7 +29,8 @@ pub fn day_names() -> [String; 7] {[
         tr!("Fri"),
         tr!("Sat"),
         tr!("Sun"),
-    ]}
+    ]
+}
 
 /// The time of day after so many intervals, up to `24:00`.
 pub fn time(quarter: u8) -> String {

@@ -60,7 +60,9 @@ impl Issuer {
     /// The unexpired invitations that this key can confirm.
     pub(super) async fn invitations(self, api: &Api) -> Vec<Invitation> {
         let now = event_loop::now(&api.clock);
-        api.invitations.select(|it| self.covers(it.participant) && now < it.expires_ms).await
+        api.invitations
+            .select(|it| self.covers(it.participant) && now < it.expires_ms)
+            .await
     }
 }
 
@@ -74,29 +76,48 @@ impl FromRequestParts<Api> for Issuer {
 }
 
 /// `POST /v1/invitations?participant=N` or `?office=true`.
-pub(super) async fn issue(State(api): State<Api>, issuer: Issuer, asked: Asked, RawQuery(query): RawQuery) -> Result<Json<Invitation>, Failure> {
+pub(super) async fn issue(
+    State(api): State<Api>,
+    issuer: Issuer,
+    asked: Asked,
+    RawQuery(query): RawQuery,
+) -> Result<Json<Invitation>, Failure> {
     let query = Parameters::parse(query.as_deref(), &["participant", "office", "hours"])?;
     let participant = query.optional("participant")?.map(ParticipantId);
     if participant.is_some() == query.optional("office")?.unwrap_or(false) {
-        return Err(Failure::malformed("specify either participant or office=true"));
+        return Err(Failure::malformed(
+            "specify either participant or office=true",
+        ));
     }
     if !issuer.covers(participant) {
         return Err(forbidden());
     }
-    let hours = query.optional("hours")?.unwrap_or(participant.map_or(OFFICE_HOURS, |_| TENANT_HOURS));
+    let hours = query
+        .optional("hours")?
+        .unwrap_or(participant.map_or(OFFICE_HOURS, |_| TENANT_HOURS));
     if !(1..=HOURS_MAX).contains(&hours) {
-        return Err(Failure::malformed(format!("invalid hours {hours}: expected 1 to {HOURS_MAX}")));
+        return Err(Failure::malformed(format!(
+            "invalid hours {hours}: expected 1 to {HOURS_MAX}"
+        )));
     }
     if let Some(id) = participant
-        && !api.ask(move |view| view.ledger().state().registry.participants().contains(&id)).await?
+        && !api
+            .ask(move |view| view.ledger().state().registry.participants().contains(&id))
+            .await?
     {
-        return Err(Failure::not_found(format!("participant {id} was not found")));
+        return Err(Failure::not_found(format!(
+            "participant {id} was not found"
+        )));
     }
     let mut secret = [0; 16];
-    getrandom::fill(&mut secret).map_err(|error| Failure::internal("create an invitation", &error))?;
+    getrandom::fill(&mut secret)
+        .map_err(|error| Failure::internal("create an invitation", &error))?;
     let id = format!("{}-{}", api.node, hex::encode(&secret));
     let invitation = Invitation {
-        url: format!("{}/join/{id}", api.public_url.as_deref().unwrap_or(&asked.url)),
+        url: format!(
+            "{}/join/{id}",
+            api.public_url.as_deref().unwrap_or(&asked.url)
+        ),
         id,
         participant,
         expires_ms: event_loop::now(&api.clock).plus_millis(u64::from(hours) * 3_600_000),
@@ -107,7 +128,11 @@ pub(super) async fn issue(State(api): State<Api>, issuer: Issuer, asked: Asked, 
 }
 
 async fn insert(api: &Api, new: Invitation) -> Result<(), Failure> {
-    let confirmed = confirmed(api, &api.invitations.select(|it| it.request.is_some()).await).await?;
+    let confirmed = confirmed(
+        api,
+        &api.invitations.select(|it| it.request.is_some()).await,
+    )
+    .await?;
     let now = event_loop::now(&api.clock);
     let is_open = |it: &Invitation| now < it.expires_ms && !confirmed.contains(&it.id);
     let holder = new.participant;
@@ -120,7 +145,11 @@ async fn insert(api: &Api, new: Invitation) -> Result<(), Failure> {
         }
         if all.len() >= PER_NODE_MAX || count(all) >= PER_HOLDER_MAX {
             let detail = "too many invitations are open; use or cancel an existing one";
-            return Err(Failure::new(StatusCode::TOO_MANY_REQUESTS, "too_many_invitations", detail));
+            return Err(Failure::new(
+                StatusCode::TOO_MANY_REQUESTS,
+                "too_many_invitations",
+                detail,
+            ));
         }
         all.push(new);
         Ok(())
@@ -129,8 +158,13 @@ async fn insert(api: &Api, new: Invitation) -> Result<(), Failure> {
 }
 
 /// The IDs of those invitations whose keys are in the ledger.
-pub(super) async fn confirmed(api: &Api, invitations: &[Invitation]) -> Result<Vec<String>, Failure> {
-    let accepted = invitations.iter().filter_map(|it| Some((it.request.as_ref()?.key, it.id.clone())));
+pub(super) async fn confirmed(
+    api: &Api,
+    invitations: &[Invitation],
+) -> Result<Vec<String>, Failure> {
+    let accepted = invitations
+        .iter()
+        .filter_map(|it| Some((it.request.as_ref()?.key, it.id.clone())));
     let mut accepted: Vec<_> = accepted.collect();
     api.ask(move |view| {
         accepted.retain(|(key, _)| view.ledger().state().registry.keys().contains(key));
@@ -141,13 +175,21 @@ pub(super) async fn confirmed(api: &Api, invitations: &[Invitation]) -> Result<V
 
 /// `GET /v1/invitations`.
 pub(super) async fn list(State(api): State<Api>, issuer: Issuer) -> Json<Invitations> {
-    Json(Invitations { invitations: issuer.invitations(&api).await })
+    Json(Invitations {
+        invitations: issuer.invitations(&api).await,
+    })
 }
 
 /// `POST /v1/invitations/{id}/cancel`.
-pub(super) async fn cancel(State(api): State<Api>, issuer: Issuer, Named(id): Named) -> Result<StatusCode, Failure> {
+pub(super) async fn cancel(
+    State(api): State<Api>,
+    issuer: Issuer,
+    Named(id): Named,
+) -> Result<StatusCode, Failure> {
     let remove = |all: &mut Vec<Invitation>| {
-        let place = all.iter().position(|it| it.id == id && issuer.covers(it.participant));
+        let place = all
+            .iter()
+            .position(|it| it.id == id && issuer.covers(it.participant));
         all.remove(place.ok_or_else(unavailable)?);
         Ok(())
     };
@@ -163,26 +205,47 @@ pub(super) struct Accepted {
 }
 
 /// `POST /join/{id}/request`. The first key takes the invitation, and repeats the request to poll.
-pub(super) async fn accept(State(api): State<Api>, Named(id): Named, request: Request) -> Result<Json<Accepted>, Failure> {
-    let body = body::read(request, REQUEST_BYTES_MAX).await?.unwrap_or_default();
-    let request: JoinRequest = serde_json::from_slice(&body).map_err(|error| Failure::malformed(format!("invalid request: {error}")))?;
+pub(super) async fn accept(
+    State(api): State<Api>,
+    Named(id): Named,
+    request: Request,
+) -> Result<Json<Accepted>, Failure> {
+    let body = body::read(request, REQUEST_BYTES_MAX)
+        .await?
+        .unwrap_or_default();
+    let request: JoinRequest = serde_json::from_slice(&body)
+        .map_err(|error| Failure::malformed(format!("invalid request: {error}")))?;
     let mut invitation = api.invitations.get(&id).await.ok_or_else(unavailable)?;
     let (key, label) = (request.key, &request.label);
     let message = browser_key_message(&api.genesis.park(), &key, invitation.participant);
     if key.check().is_err() || key.verify(&message, &request.proof).is_err() {
-        return Err(Failure::malformed("invalid proof; reload the page and try again"));
+        return Err(Failure::malformed(
+            "invalid proof; reload the page and try again",
+        ));
     }
-    if !(1..=NAME_BYTES_MAX).contains(&label.len()) || label.trim() != label || label.chars().any(|it| it.is_control() || is_unseen(it)) {
+    if !(1..=NAME_BYTES_MAX).contains(&label.len())
+        || label.trim() != label
+        || label.chars().any(|it| it.is_control() || is_unseen(it))
+    {
         let detail = "invalid device name: expected 1 to 64 bytes of printable text";
-        return Err(Failure::new(StatusCode::BAD_REQUEST, "invalid_label", detail));
+        return Err(Failure::new(
+            StatusCode::BAD_REQUEST,
+            "invalid_label",
+            detail,
+        ));
     }
-    let confirmed = api.ask(move |view| view.ledger().state().registry.keys().contains(&key)).await?;
+    let confirmed = api
+        .ask(move |view| view.ledger().state().registry.keys().contains(&key))
+        .await?;
     if !confirmed && invitation.expires_ms <= event_loop::now(&api.clock) {
         return Err(unavailable());
     }
     if invitation.request.is_none() && !confirmed {
         let take = |all: &mut Vec<Invitation>| {
-            let stored = all.iter_mut().find(|it| it.id == id).ok_or_else(unavailable)?;
+            let stored = all
+                .iter_mut()
+                .find(|it| it.id == id)
+                .ok_or_else(unavailable)?;
             stored.request.get_or_insert(request);
             invitation = stored.clone();
             Ok(())
@@ -190,7 +253,10 @@ pub(super) async fn accept(State(api): State<Api>, Named(id): Named, request: Re
         api.invitations.change(take).await?;
     }
     match &invitation.request {
-        Some(first) if first.key == key => Ok(Json(Accepted { code: invitation.code(), confirmed })),
+        Some(first) if first.key == key => Ok(Json(Accepted {
+            code: invitation.code(),
+            confirmed,
+        })),
         _ => Err(unavailable()),
     }
 }

@@ -1,20 +1,22 @@
 //! The pages that people open in a browser.
 //!
 //! `asked` is what a browser says of its reader, `live` what everybody sees, made once for all who
-//! look; `tenant` and `order` are private, `session` lets a browser in. The pages themselves are in
+//! look; `tenant` and `trade` are private, `session` lets a browser in. The pages themselves are in
 //! `wattle-pages`.
 
 mod asked;
 mod disclosure;
 mod efficiency;
 mod flow;
+mod join;
 mod live;
-mod order;
 mod saved;
 mod session;
 mod signing;
 mod tenant;
+mod trade;
 
+pub(super) use asked::Asked;
 pub use live::Live;
 pub(super) use session::ticket;
 
@@ -23,7 +25,6 @@ use super::access::{Identified, Reader};
 use super::failure::Failure;
 use super::query::Named;
 use crate::event_loop;
-use asked::Asked;
 use axum::Router;
 use axum::extract::{FromRequestParts as _, Request, State};
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header};
@@ -31,11 +32,8 @@ use axum::middleware::{self, Next};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{MethodRouter, get, post};
 use wattle_client::api::Problem;
-use wattle_client::request;
-use wattle_formats::hex;
 use wattle_pages::frame::{Content, Frame, Part, page_for};
-use wattle_pages::notice::{self, Request as SignIn};
-use wattle_pages::{assets, park, regulator};
+use wattle_pages::{assets, devices, notice, park, regulator};
 use wattle_words::language::within;
 
 /// What a page may do: load its own files, speak with its own node, and nothing else.
@@ -56,9 +54,19 @@ pub(super) fn routes() -> Vec<(&'static str, String, MethodRouter<Api>)> {
         own("/days/{day}", get(tenant::day)),
         own("/intervals/{interval}", get(tenant::interval)),
         own("/efficiency", get(efficiency::page)),
-        own("/order", get(order::ticket)),
-        own("/events/{event}", get(order::outcome)),
-        own("/browser", get(order::browser)),
+        own("/order", get(trade::order)),
+        own("/events/{event}", get(trade::outcome)),
+        own("/browser", get(join::devices)),
+        own("/devices", get(join::devices)),
+        own("/trade", get(trade::page)),
+        own("/trade/{form}", get(trade::review)),
+        page("/office/invitations", get(join::office)),
+        page("/join/{id}", get(join::invitation)),
+        (
+            "post",
+            "/join/{id}/request".to_owned(),
+            post(super::invitations::accept),
+        ),
         page("/open", get(session::open)),
         ("post", "/close".to_owned(), post(session::close)),
         page("/signing", get(signing::context)),
@@ -72,7 +80,9 @@ pub(super) fn router(api: Api) -> Router<Api> {
     let html = middleware::from_fn_with_state(api, for_people);
     let routes = routes().into_iter();
     routes.fold(Router::new(), |router, (_, path, handler)| match &*path {
-        "/live" | "/pages/{name}" | "/signing" | "/signing/reason" => router.route(&path, handler),
+        "/live" | "/pages/{name}" | "/signing" | "/signing/reason" | "/join/{id}/request" => {
+            router.route(&path, handler)
+        }
         _ => router.route(&path, handler.layer(html.clone())),
     })
 }
@@ -95,6 +105,12 @@ fn framed(api: &Api, asked: &Asked, part: Part, content: impl FnOnce() -> Conten
     let text = within(asked.language, || {
         let mut content = content();
         let now = event_loop::now(&api.clock);
+        if let Some(expiry) = asked.key_expiry {
+            content
+                .body
+                .0
+                .insert_str(0, &devices::expiry_warning(expiry, now, offset).0);
+        }
         content.body = notice::dated(content.body, stale_since, now, offset);
         page_for(asked.viewer, &frame, &content)
     });
@@ -141,23 +157,18 @@ async fn failed(api: &Api, asked: &Asked, response: Response) -> Response {
     let problem = body
         .ok()
         .and_then(|body| serde_json::from_slice::<Problem>(&body).ok());
+    // A session whose key was revoked or has expired identifies nobody.
+    let has_ended =
+        asked.reader.is_none() && problem.as_ref().is_some_and(|it| it.name == "forbidden");
     let detail = problem.map_or_else(String::new, |problem| problem.detail);
-    let mut page = framed(api, asked, Part::Mine, || match status {
-        StatusCode::UNAUTHORIZED => notice::sign_in(&sign_in(api), &asked.url),
-        _ => notice::failed(status.as_u16(), &detail),
+    let mut page = framed(api, asked, Part::Mine, || {
+        match has_ended || status == StatusCode::UNAUTHORIZED {
+            true => notice::signed_out(&asked.url),
+            false => notice::failed(status.as_u16(), &detail),
+        }
     });
     *page.status_mut() = status;
     page
-}
-
-/// What a browser with a key signs to be let in.
-fn sign_in(api: &Api) -> SignIn {
-    let now = event_loop::now(&api.clock);
-    let message = request::message(&api.genesis.park(), "POST", "/v1/sessions", now);
-    SignIn {
-        message: hex::encode(&message),
-        time_ms: now.0,
-    }
 }
 
 /// An answer for who opened a path that is not there: a page for people, a problem for programs.

@@ -2,6 +2,7 @@
 //! API are both made from this one list.
 
 mod efficiency;
+mod invitations;
 mod own;
 mod signed;
 
@@ -72,6 +73,11 @@ pub(super) fn groups() -> Vec<Group> {
             efficiency::routes(),
         ),
         group("Browsers", "Browser sign-in.", own::sessions()),
+        group(
+            "Invitations",
+            "Enrollment of browser keys.",
+            invitations::routes(),
+        ),
         group("Offices", "Data for administrative roles.", own::offices()),
         group(
             "Log",

@@ -34,7 +34,8 @@ const PUBLIC: &str = "/ /verify /live /pages/{name} /open /close /livez /readyz 
     /tile/{level}/{index}.p/{width} /v1/events /v1/events/{hash} /v1/events/{hash}/receipts \
     /v1/registry /v1/keys \
     /v1/identifiers /v1/keys/{key} /v1/genesis /v1/book /v1/prices /v1/price-index \
-    /v1/witnesses /v1/logs /v1/status /v1/trust /signing /signing/reason";
+    /v1/witnesses /v1/logs /v1/status /v1/trust /signing /signing/reason /join/{id} \
+    /join/{id}/request";
 
 /// Who may use a route; `None` if it is public. An unlisted route must be private to its owner.
 fn allowed(path: &str) -> Option<&'static [Class]> {
@@ -46,6 +47,8 @@ fn allowed(path: &str) -> Option<&'static [Class]> {
         "/v1/efficiency/inputs" => &[Owner],
         "/v1/efficiency/temperatures" => &[Office],
         "/v1/browser-keys" | "/v1/unconfirmed-deposits" => &[Office, Owner, Neighbor],
+        "/office/invitations" => &[Office],
+        _ if path.starts_with("/v1/invitations") => &[Office, Owner, Neighbor],
         "/v1/readings" => &[Office, Owner, Meter],
         "/v1/meters/{meter}/notice" => &[Meter],
         // Evidence is filtered per reader, which the evidence tests cover.
@@ -54,6 +57,18 @@ fn allowed(path: &str) -> Option<&'static [Class]> {
         }
         _ => &[Office, Owner],
     })
+}
+
+/// Whether a key can grant browser keys to anyone. `invitations.rs` tests to whom.
+fn can_invite(name: &str) -> bool {
+    let issuers = [
+        "registrar",
+        "treasurer",
+        "tenant",
+        "neighbor",
+        "office browser",
+    ];
+    issuers.contains(&name.trim_end_matches(" (cookie)"))
 }
 
 /// A well-formed request target for a route.
@@ -295,6 +310,8 @@ fn every_route_admits_exactly_the_active_keys_of_its_audience() {
                 (Some(_), None) => &[401],
                 (Some(audience), Some(class)) if !audience.contains(&class) => &[403],
                 _ if path == "/v1/time" && !matches!(name, "registrar" | "treasurer") => &[403],
+                _ if path.starts_with("/v1/invitations") && !can_invite(name) => &[403],
+                _ if method == "POST" && path == "/v1/invitations" => &[400],
                 // The empty body is not valid evidence.
                 _ if method == "POST" && path == "/v1/evidence" => &[400],
                 _ if path.starts_with("/v1/efficiency/") => &[400],

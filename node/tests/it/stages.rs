@@ -38,6 +38,11 @@ const TABLE: &[(&str, Told)] = &[
         "/v1/sessions",
         Not("a ticket for a browser, which no log has"),
     ),
+    ("/v1/invitations", Not("stored outside the ledger")),
+    (
+        "/v1/invitations/{id}/cancel",
+        Not("stored outside the ledger"),
+    ),
     ("/v1/keys", Log("")),
     ("/v1/keys/{key}", Log("")),
     (

@@ -59,7 +59,12 @@ pub(super) fn card(account: &Account, point: &RegisteredPoint) -> Markup {
 pub(super) fn review_limits(account: &Account, fields: &Fields) -> Result<Content, String> {
     let (known, limits) = (account.point(fields)?, limits_of(fields)?);
     let (point, (ask_limit, bid_limit)) = (known.point.id, limits);
-    let action = Action::SetStandingInstruction { point, enrolled: known.enrolled, ask_limit, bid_limit };
+    let action = Action::SetStandingInstruction {
+        point,
+        enrolled: known.enrolled,
+        ask_limit,
+        bid_limit,
+    };
     Ok(review(account, point, limits, action, &limits_text(limits)))
 }
 
@@ -72,67 +77,130 @@ pub(super) fn review_schedule(account: &Account, fields: &Fields) -> Result<Cont
     }
     let (from_quarter, until_quarter) = fields.hours()?;
     let enrolled = fields.text("mode") == "trade";
-    let limits @ (ask_limit, bid_limit) = if enrolled { limits_of(fields)? } else { (Price::ZERO, None) };
-    let entry = ScheduleEntry { weekdays, from_quarter, until_quarter, enrolled, ask_limit, bid_limit };
+    let limits @ (ask_limit, bid_limit) = if enrolled {
+        limits_of(fields)?
+    } else {
+        (Price::ZERO, None)
+    };
+    let entry = ScheduleEntry {
+        weekdays,
+        from_quarter,
+        until_quarter,
+        enrolled,
+        ask_limit,
+        bid_limit,
+    };
     let mut entries = vec![entry];
     if until_quarter < from_quarter {
         let next_days = (weekdays << 1 | weekdays >> 6) & 0x7f;
         entries[0].until_quarter = 96;
-        entries.push(ScheduleEntry { weekdays: next_days, from_quarter: 0, ..entry });
+        entries.push(ScheduleEntry {
+            weekdays: next_days,
+            from_quarter: 0,
+            ..entry
+        });
     }
     // The first matching entry applies, so the new period overrides older ones.
     entries.extend(schedule(account, point));
     let summary = format!("{} · {}", period_text(&entry), mode_text(&entry));
-    Ok(review(account, point, limits, Action::SetSchedule { point, entries }, &summary))
+    Ok(review(
+        account,
+        point,
+        limits,
+        Action::SetSchedule { point, entries },
+        &summary,
+    ))
 }
 
 /// Signs at once, unless a limit is far above every grid price of the next day.
-fn review(account: &Account, point: PointId, (ask, bid): Limits, action: Action, summary: &str) -> Content {
+fn review(
+    account: &Account,
+    point: PointId,
+    (ask, bid): Limits,
+    action: Action,
+    summary: &str,
+) -> Content {
     let day = (0..DeliveryInterval::PER_DAY).map(|later| account.now.next_open.plus(later));
     let peak = day.filter_map(|at| account.retail(point, at)).max();
     let back = account.address(point, "");
     let sign = Sign::new(&[action], tr!("Save"), &back).class("block");
-    review_page(tr!("Automatic trading"), &back, html! {
-        p { (tr!("Point {}", point.0)) " · " (summary) }
-        @match too_dear(ask.max(bid.unwrap_or(ask)), peak) {
-            Some(warning) => { (price_warning(&warning)) (sign.form()) }
-            None => (sign.direct().form()),
-        }
-    })
+    review_page(
+        tr!("Automatic trading"),
+        &back,
+        html! {
+            p { (tr!("Point {}", point.0)) " · " (summary) }
+            @match too_dear(ask.max(bid.unwrap_or(ask)), peak) {
+                Some(warning) => { (price_warning(&warning)) (sign.form()) }
+                None => (sign.direct().form()),
+            }
+        },
+    )
 }
 
 /// A schedule overrides the standing instruction, so turning off also removes trading periods.
 fn switch(account: &Account, known: &RegisteredPoint) -> Sign {
     let (point, is_on) = (known.point.id, is_on(account, known));
-    let (trading, entries): (Vec<_>, _) = schedule(account, point).iter().copied().partition(|it| it.enrolled);
-    let sign = |actions: &[Action]| Sign::new(actions, tr!("Automatic trading"), &account.address(point, "")).switch(is_on);
+    let (trading, entries): (Vec<_>, _) = schedule(account, point)
+        .iter()
+        .copied()
+        .partition(|it| it.enrolled);
+    let sign = |actions: &[Action]| {
+        Sign::new(
+            actions,
+            tr!("Automatic trading"),
+            &account.address(point, ""),
+        )
+        .switch(is_on)
+    };
     match trading.is_empty() {
         true => sign(&[instruction(known, !is_on)]),
-        false => sign(&[instruction(known, false), Action::SetSchedule { point, entries }])
-            .confirm(tr!("This also removes the trading periods of your weekly schedule. Turn off?")),
+        false => sign(&[
+            instruction(known, false),
+            Action::SetSchedule { point, entries },
+        ])
+        .confirm(tr!(
+            "This also removes the trading periods of your weekly schedule. Turn off?"
+        )),
     }
 }
 
 fn is_on(account: &Account, point: &RegisteredPoint) -> bool {
-    point.enrolled || schedule(account, point.point.id).iter().any(|it| it.enrolled)
+    point.enrolled
+        || schedule(account, point.point.id)
+            .iter()
+            .any(|it| it.enrolled)
 }
 
 fn instruction(known: &RegisteredPoint, enrolled: bool) -> Action {
-    Action::SetStandingInstruction { point: known.point.id, enrolled, ask_limit: known.ask_limit, bid_limit: known.bid_limit }
+    Action::SetStandingInstruction {
+        point: known.point.id,
+        enrolled,
+        ask_limit: known.ask_limit,
+        bid_limit: known.bid_limit,
+    }
 }
 
 fn schedule(account: &Account, point: PointId) -> &[ScheduleEntry] {
-    account.schedules.iter().find(|it| it.point == point).map_or(&[], |it| &it.entries)
+    account
+        .schedules
+        .iter()
+        .find(|it| it.point == point)
+        .map_or(&[], |it| &it.entries)
 }
 
 fn limits_of(fields: &Fields) -> Result<Limits, String> {
-    Ok((fields.optional_price("ask")?.unwrap_or(Price::ZERO), fields.optional_price("bid")?))
+    Ok((
+        fields.optional_price("ask")?.unwrap_or(Price::ZERO),
+        fields.optional_price("bid")?,
+    ))
 }
 
 fn limit_inputs(point: &RegisteredPoint) -> Markup {
     let ask = Some(point.ask_limit).filter(|ask| *ask > Price::ZERO);
-    let input = |name, price: Option<Price>| html! {
-        input name=(name) value=[price.map(shown::price)] inputmode="decimal" autocomplete="off";
+    let input = |name, price: Option<Price>| {
+        html! {
+            input name=(name) value=[price.map(shown::price)] inputmode="decimal" autocomplete="off";
+        }
     };
     html! { div.limits {
         div.pair {
@@ -164,7 +232,10 @@ fn schedule_inputs(point: &RegisteredPoint) -> Markup {
 fn limits_text((ask, bid): Limits) -> String {
     let buy = bid.map(|bid| tr!("Buy up to {}", shown::price(bid)));
     let sell = (ask > Price::ZERO).then(|| tr!("Sell from {}", shown::price(ask)));
-    let both = buy.into_iter().chain(sell).reduce(|buy, sell| format!("{buy} · {sell}"));
+    let both = buy
+        .into_iter()
+        .chain(sell)
+        .reduce(|buy, sell| format!("{buy} · {sell}"));
     both.unwrap_or_else(|| tr!("Better than the grid"))
 }
 

@@ -12,10 +12,10 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::settlement::supply::{Sharing, SupplyPrice};
 use wattle_reports::contracts;
+use wattle_words::amount;
 use wattle_words::document::Block;
 use wattle_words::moment::{day_and_time, plain_text};
 use wattle_words::text::one_line;
-use wattle_words::amount;
 
 use super::fields::{self, Fields};
 use super::{Account, review_page};
@@ -27,7 +27,11 @@ const DAY: u64 = DeliveryInterval::PER_DAY;
 
 pub(super) fn card(account: &Account, point: &RegisteredPoint) -> Markup {
     let id = point.point.id;
-    let own: Vec<_> = account.contracts.iter().filter_map(|it| contract(account, it, id)).collect();
+    let own: Vec<_> = account
+        .contracts
+        .iter()
+        .filter_map(|it| contract(account, it, id))
+        .collect();
     html! { @if account.registry.billing.is_some() { section id="contracts" {
         h2 { (tr!("Solar contracts")) }
         @if own.is_empty() {
@@ -47,24 +51,44 @@ pub(super) fn review(account: &Account, fields: &Fields) -> Result<Content, Stri
     let (sharing, buyers) = buyers(fields)?;
     let price = match fields.text("pricing") {
         "fixed" => SupplyPrice::Fixed(fields.price("price")?),
-        _ => SupplyPrice::TariffShare(basis_points(fields.text("percent")).ok_or_else(|| tr!("Enter a percentage from 0 to 100."))?),
+        _ => SupplyPrice::TariffShare(
+            basis_points(fields.text("percent"))
+                .ok_or_else(|| tr!("Enter a percentage from 0 to 100."))?,
+        ),
     };
     let from = fields.day("first", offset)?.max(earliest(account));
     let until = fields.day("last", offset)?.plus(DAY);
     if until <= from {
         return Err(fields::ends_too_early());
     }
-    let offer = SupplyOffer { plant, buyers, from, until, notice_days: fields.number("notice")?, sharing, price, wheeling: None };
-    let (terms, back) = (contracts::offer(&offer, &account.registry, offset), account.address(plant, "#contracts"));
+    let offer = SupplyOffer {
+        plant,
+        buyers,
+        from,
+        until,
+        notice_days: fields.number("notice")?,
+        sharing,
+        price,
+        wheeling: None,
+    };
+    let (terms, back) = (
+        contracts::offer(&offer, &account.registry, offset),
+        account.address(plant, "#contracts"),
+    );
     let sign = Sign::new(&[Action::OfferSupply(offer)], tr!("Send proposal"), &back);
-    let typo = html! { p data-warning { (tr!("This price is unusual. Check it before you sign.")) } };
-    Ok(review_page(tr!("Review contract"), &back, html! {
-        (terms.body())
-        @if is_usual_contract_price(price) { (sign.class("block").form()) } @else {
-            (notice(Tone::Warn, typo))
-            (sign.class("block danger").confirm(tr!("Is this price correct?")).form())
-        }
-    }))
+    let typo =
+        html! { p data-warning { (tr!("This price is unusual. Check it before you sign.")) } };
+    Ok(review_page(
+        tr!("Review contract"),
+        &back,
+        html! {
+            (terms.body())
+            @if is_usual_contract_price(price) { (sign.class("block").form()) } @else {
+                (notice(Tone::Warn, typo))
+                (sign.class("block danger").confirm(tr!("Is this price correct?")).form())
+            }
+        },
+    ))
 }
 
 /// A contract as the owner of `point` sees it, if that point is a party.
@@ -85,42 +109,82 @@ fn contract(account: &Account, contract: &SupplyContract, point: PointId) -> Opt
     } else if !is_binding {
         badge(Tone::Warn, &tr!("Awaiting acceptance"))
     } else if until < offer.until {
-        badge(Tone::Warn, &tr!("Ends {}", day_and_time(until, account.offset()).0))
+        badge(
+            Tone::Warn,
+            &tr!("Ends {}", day_and_time(until, account.offset()).0),
+        )
     } else {
         badge(Tone::Good, &tr!("Signed"))
     };
     let (label, question) = match (is_binding, can_accept) {
-        (true, _) => (tr!("Give notice"), tr!("Supply will end at {}. Give notice?", plain_text(notice_ends, account.offset()))),
+        (true, _) => (
+            tr!("Give notice"),
+            tr!(
+                "Supply will end at {}. Give notice?",
+                plain_text(notice_ends, account.offset())
+            ),
+        ),
         (false, true) => (tr!("Decline"), tr!("Decline this proposal?")),
-        (false, false) => (tr!("Withdraw proposal"), tr!("Withdraw from this proposal?")),
+        (false, false) => (
+            tr!("Withdraw proposal"),
+            tr!("Withdraw from this proposal?"),
+        ),
     };
     let here = account.address(point, "#contracts");
-    let end = Sign::new(&[Action::EndSupply { contract: contract.id, point }], label, &here);
-    let accept = Sign::new(&[Action::AcceptSupply { contract: contract.id }], tr!("Accept contract"), &here);
-    let terms = Block::Fields(contracts::fields(contract, &account.registry, account.offset()));
-    Some(html! { details.setting data-contract=(contract.id) open[can_accept] {
-        summary {
-            @if is_seller { (tr!("Contract {}", contract.id)) }
-            @else { bdi { (tr!("Solar from {}", owner(account, offer.plant))) } }
-            (status)
-        }
-        (terms.html())
-        p.soft { (contracts::price_rule()) }
-        div.actions {
-            @if can_accept { (accept.confirm(tr!("Sign this contract?")).form()) }
-            @if !shares.is_empty() && (!is_binding || notice_ends < until) {
-                (end.class("secondary").confirm(question).form())
+    let end = Sign::new(
+        &[Action::EndSupply {
+            contract: contract.id,
+            point,
+        }],
+        label,
+        &here,
+    );
+    let accept = Sign::new(
+        &[Action::AcceptSupply {
+            contract: contract.id,
+        }],
+        tr!("Accept contract"),
+        &here,
+    );
+    let terms = Block::Fields(contracts::fields(
+        contract,
+        &account.registry,
+        account.offset(),
+    ));
+    Some(
+        html! { details.setting data-contract=(contract.id) open[can_accept] {
+            summary {
+                @if is_seller { (tr!("Contract {}", contract.id)) }
+                @else { bdi { (tr!("Solar from {}", owner(account, offer.plant))) } }
+                (status)
             }
-        }
-    } })
+            (terms.html())
+            p.soft { (contracts::price_rule()) }
+            div.actions {
+                @if can_accept { (accept.confirm(tr!("Sign this contract?")).form()) }
+                @if !shares.is_empty() && (!is_binding || notice_ends < until) {
+                    (end.class("secondary").confirm(question).form())
+                }
+            }
+        } },
+    )
 }
 
 fn inputs(account: &Account, plant: PointId) -> Markup {
     let first = earliest(account);
     let date = |days| day_and_time(first.plus(days * DAY), account.offset()).0;
-    let is_eligible = |it: &&RegisteredPoint| it.point.id != plant && it.until.is_none_or(|until| first < until);
-    let buyers = account.registry.points.iter().filter(is_eligible).map(|it| it.point.id);
-    let pricing = [("share", tr!("Share of grid price")), ("fixed", tr!("Fixed price"))];
+    let is_eligible =
+        |it: &&RegisteredPoint| it.point.id != plant && it.until.is_none_or(|until| first < until);
+    let buyers = account
+        .registry
+        .points
+        .iter()
+        .filter(is_eligible)
+        .map(|it| it.point.id);
+    let pricing = [
+        ("share", tr!("Share of grid price")),
+        ("fixed", tr!("Fixed price")),
+    ];
     html! {
         fieldset.buyers {
             legend { (tr!("Buyers")) }
@@ -156,14 +220,21 @@ fn buyers(fields: &Fields) -> Result<(Sharing, Vec<(PointId, u32)>), String> {
     let weight = |id: &str| Some(fields.text(&format!("weight-{id}"))).filter(|it| !it.is_empty());
     let mut buyers = Vec::new();
     for id in fields.all("buyer") {
-        buyers.push((PointId(fields::number(id)?), weight(id).map_or(Ok(1), fields::number)?));
+        buyers.push((
+            PointId(fields::number(id)?),
+            weight(id).map_or(Ok(1), fields::number)?,
+        ));
     }
     buyers.sort_unstable();
     match fields.all("buyer").filter_map(weight).count() {
         _ if buyers.is_empty() => Err(tr!("Select at least one buyer.")),
         0 => Ok((Sharing::ByUse, buyers)),
-        count if count == buyers.len() && buyers.iter().all(|it| it.1 > 0) => Ok((Sharing::Static, buyers)),
-        _ => Err(tr!("Give every buyer a weight above zero, or leave all weights empty.")),
+        count if count == buyers.len() && buyers.iter().all(|it| it.1 > 0) => {
+            Ok((Sharing::Static, buyers))
+        }
+        _ => Err(tr!(
+            "Give every buyer a weight above zero, or leave all weights empty."
+        )),
     }
 }
 
@@ -179,11 +250,19 @@ fn basis_points(text: &str) -> Option<u32> {
 /// The first start that leaves time to read the review.
 fn earliest(account: &Account) -> DeliveryInterval {
     let soon = account.now.next_open.next();
-    account.registry.billing.as_ref().map_or(soon, |rules| soon.max(rules.from))
+    account
+        .registry
+        .billing
+        .as_ref()
+        .map_or(soon, |rules| soon.max(rules.from))
 }
 
 fn owner(account: &Account, point: PointId) -> String {
-    let known = account.registry.points.iter().find(|it| it.point.id == point);
+    let known = account
+        .registry
+        .points
+        .iter()
+        .find(|it| it.point.id == point);
     let name = known.and_then(|it| Whose::of(&account.registry, it.point.participant).name);
     one_line(&name.unwrap_or_default())
 }

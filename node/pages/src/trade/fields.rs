@@ -15,7 +15,10 @@ pub struct Fields(pub Vec<(String, String)>);
 
 impl Fields {
     pub(super) fn all(&self, name: &str) -> impl Iterator<Item = &str> {
-        self.0.iter().filter(move |(key, _)| key == name).map(|(_, value)| value.trim())
+        self.0
+            .iter()
+            .filter(move |(key, _)| key == name)
+            .map(|(_, value)| value.trim())
     }
 
     /// A missing field is empty.
@@ -30,7 +33,11 @@ impl Fields {
     /// Energy, in kWh unless it has a unit.
     pub(super) fn energy(&self, name: &str) -> Result<WattHours, String> {
         let text = amount::plain(self.text(name));
-        let unit = if text.ends_with(char::is_alphabetic) { "" } else { "kWh" };
+        let unit = if text.ends_with(char::is_alphabetic) {
+            ""
+        } else {
+            "kWh"
+        };
         amount::energy(&(text + unit))
     }
 
@@ -42,7 +49,9 @@ impl Fields {
     }
 
     pub(super) fn optional_price(&self, name: &str) -> Result<Option<Price>, String> {
-        (!self.text(name).is_empty()).then(|| self.price(name)).transpose()
+        (!self.text(name).is_empty())
+            .then(|| self.price(name))
+            .transpose()
     }
 
     /// The first interval of a date.
@@ -60,7 +69,9 @@ impl Fields {
 }
 
 pub(super) fn number<T: FromStr>(text: &str) -> Result<T, String> {
-    amount::plain(text).parse().map_err(|_| tr!("“{}” is not a whole number in the allowed range.", text))
+    amount::plain(text)
+        .parse()
+        .map_err(|_| tr!("“{}” is not a whole number in the allowed range.", text))
 }
 
 pub(super) fn ends_too_early() -> String {
@@ -69,9 +80,11 @@ pub(super) fn ends_too_early() -> String {
 
 /// Selectors for a start and an end time.
 pub(super) fn hours((from, until): (u8, u8)) -> Markup {
-    let select = |name, first: u8, chosen| html! { select name=(name) {
-        @for at in first..first + 96 { option value=(at) selected[at == chosen] { (time(at)) } }
-    } };
+    let select = |name, first: u8, chosen| {
+        html! { select name=(name) {
+            @for at in first..first + 96 { option value=(at) selected[at == chosen] { (time(at)) } }
+        } }
+    };
     html! { div.pair {
         label { (tr!("Start time")) (select("from", 0, from)) }
         label { (tr!("End time")) (select("until", 1, until)) }
@@ -80,8 +93,10 @@ pub(super) fn hours((from, until): (u8, u8)) -> Markup {
 
 /// The inputs for an order's energy and price.
 pub(super) fn amounts(quantity: &str, limit: &str) -> Markup {
-    let input = |name, value| html! {
-        input name=(name) value=(value) inputmode="decimal" autocomplete="off" required;
+    let input = |name, value| {
+        html! {
+            input name=(name) value=(value) inputmode="decimal" autocomplete="off" required;
+        }
     };
     html! { div.pair {
         label { (tr!("Total energy, kWh")) (input("quantity", quantity)) }
@@ -90,7 +105,12 @@ pub(super) fn amounts(quantity: &str, limit: &str) -> Markup {
 }
 
 /// A choice between two values.
-pub(super) fn choice(name: &str, legend: &str, options: [(&str, String); 2], chosen: &str) -> Markup {
+pub(super) fn choice(
+    name: &str,
+    legend: &str,
+    options: [(&str, String); 2],
+    chosen: &str,
+) -> Markup {
     html! { fieldset.segments {
         legend.hidden { (legend) }
         @for (value, label) in options {

@@ -34,8 +34,13 @@ pub(super) fn orders(account: &Account, point: PointId, done: &str) -> Markup {
         _ => None,
     };
     let then = account.address(point, "&done=cancelled#orders");
-    let all = Action::CancelAll { point: Some(point), interval: None };
-    let all = Sign::new(&[all], tr!("Cancel all"), &then).class("plain").confirm(tr!("Cancel all open orders of this point?"));
+    let all = Action::CancelAll {
+        point: Some(point),
+        interval: None,
+    };
+    let all = Sign::new(&[all], tr!("Cancel all"), &then)
+        .class("plain")
+        .confirm(tr!("Cancel all open orders of this point?"));
     html! { section id="orders" {
         div.card-head { h2 { (tr!("Open orders")) } @if ranges.len() > 1 { (all.form()) } }
         @if let Some(done) = done { (notice(Tone::Good, html! { p role="status" { (done) } })) }
@@ -45,18 +50,23 @@ pub(super) fn orders(account: &Account, point: PointId, done: &str) -> Markup {
 }
 
 pub(super) fn fills(account: &Account, point: PointId, trades: &[Trade]) -> Markup {
-    let mut fills: Vec<_> = trades.iter().filter(|it| it.point == point && it.filled.0 > 0).collect();
+    let mut fills: Vec<_> = trades
+        .iter()
+        .filter(|it| it.point == point && it.filled.0 > 0)
+        .collect();
     fills.sort_by_key(|it| Reverse(it.interval));
-    let row = |fill: &&Trade| html! { li {
-        div {
-            b { (headline(fill.side, fill.filled)) }
-            span.soft { (period(fill.interval, fill.interval, account.offset())) }
-        }
-        div.number {
-            b { (shown::money(i128::from(fill.amount.0).abs())) }
-            span.soft { (shown::unit_price(fill.price)) }
-        }
-    } };
+    let row = |fill: &&Trade| {
+        html! { li {
+            div {
+                b { (headline(fill.side, fill.filled)) }
+                span.soft { (period(fill.interval, fill.interval, account.offset())) }
+            }
+            div.number {
+                b { (shown::money(i128::from(fill.amount.0).abs())) }
+                span.soft { (shown::unit_price(fill.price)) }
+            }
+        } }
+    };
     html! { section id="fills" {
         h2 { (tr!("Filled orders, last 7 days")) }
         (list(&fills, row))
@@ -74,7 +84,9 @@ pub(super) fn fills(account: &Account, point: PointId, trades: &[Trade]) -> Mark
 /// The review of an amendment. It names the range by its last order, which closes last.
 pub(super) fn review(account: &Account, fields: &Fields) -> Result<Content, String> {
     let point = account.point(fields)?.point.id;
-    let is_named = |it: &Range<'_>| it.last().order == fields.text("order") && fields.number("count") == Ok(it.0.len());
+    let is_named = |it: &Range<'_>| {
+        it.last().order == fields.text("order") && fields.number("count") == Ok(it.0.len())
+    };
     let range = ranges(account, point).into_iter().find(is_named);
     let range = range.ok_or_else(|| tr!("This order has changed or closed. Reload the page."))?;
     let (total, limit) = (fields.energy("quantity")?, fields.price("limit")?);
@@ -83,13 +95,31 @@ pub(super) fn review(account: &Account, fields: &Fields) -> Result<Content, Stri
         true => range.0.iter().map(|it| it.quantity).collect(),
         false => order::split(total, range.0.len())?,
     };
-    let item = |(old, &quantity): (&&OpenOrder, _)| OrderItem { point, interval: old.interval, side: old.side, quantity, limit };
+    let item = |(old, &quantity): (&&OpenOrder, _)| OrderItem {
+        point,
+        interval: old.interval,
+        side: old.side,
+        quantity,
+        limit,
+    };
     let items: Vec<_> = range.0.iter().zip(&quantities).map(item).collect();
-    let changes = range.ids().zip(&items).map(|(order, item)| OrderChange { order, quantity: item.quantity, limit });
+    let changes = range.ids().zip(&items).map(|(order, item)| OrderChange {
+        order,
+        quantity: item.quantity,
+        limit,
+    });
     let then = account.address(point, "&done=amended#orders");
-    let sign = Sign::new(&[Action::ChangeOrders(changes.collect())], tr!("Amend order"), &then);
+    let sign = Sign::new(
+        &[Action::ChangeOrders(changes.collect())],
+        tr!("Amend order"),
+        &then,
+    );
     let content = order::checked(account, &items, &range.0, sign)?;
-    Ok(review_page(tr!("Review order"), &account.address(point, "#orders"), content))
+    Ok(review_page(
+        tr!("Review order"),
+        &account.address(point, "#orders"),
+        content,
+    ))
 }
 
 impl Range<'_> {
@@ -107,7 +137,11 @@ impl Range<'_> {
 
     fn row(&self, account: &Account, then: &str) -> Markup {
         let (first, last) = (self.0[0], self.last());
-        let cancel = Sign::new(&[Action::CancelOrders(self.ids().collect())], tr!("Cancel order"), then);
+        let cancel = Sign::new(
+            &[Action::CancelOrders(self.ids().collect())],
+            tr!("Cancel order"),
+            then,
+        );
         let inputs = html! {
             input type="hidden" name="order" value=(last.order);
             input type="hidden" name="count" value=(self.0.len());
@@ -135,14 +169,28 @@ impl Range<'_> {
 fn ranges(account: &Account, point: PointId) -> Vec<Range<'_>> {
     let kind = |it: &OpenOrder| {
         let event = it.order.rsplit_once('-').map(|(event, _)| event.to_owned());
-        (event, it.side as u8, it.limit, account.firm.contains(&it.interval))
+        (
+            event,
+            it.side as u8,
+            it.limit,
+            account.firm.contains(&it.interval),
+        )
     };
-    let mut orders: Vec<_> = account.orders.iter().filter(|it| it.point == point).collect();
+    let mut orders: Vec<_> = account
+        .orders
+        .iter()
+        .filter(|it| it.point == point)
+        .collect();
     orders.sort_by_cached_key(|it| (kind(it), it.interval));
     let continues = |one: &&OpenOrder, next: &&OpenOrder| {
-        kind(one) == kind(next) && one.interval.next() == next.interval && quarter(next.interval, account.offset()) != 0
+        kind(one) == kind(next)
+            && one.interval.next() == next.interval
+            && quarter(next.interval, account.offset()) != 0
     };
-    let mut ranges: Vec<_> = orders.chunk_by(continues).map(|run| Range(run.to_vec())).collect();
+    let mut ranges: Vec<_> = orders
+        .chunk_by(continues)
+        .map(|run| Range(run.to_vec()))
+        .collect();
     ranges.sort_by_key(|it| it.0[0].interval);
     ranges
 }

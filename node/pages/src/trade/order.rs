@@ -31,18 +31,39 @@ pub(super) fn card(account: &Account, point: &RegisteredPoint, fields: &Fields) 
     let terms = account.terms(first);
     let hint = account.retail(point.point.id, first).map(|retail| {
         let [retail, wheeling, feed_in] = [retail, terms.wheeling, terms.feed_in].map(shown::price);
-        tr!("At {0} the grid charges {1} and pays {2}. Buyers in the park add {3} for wheeling.",
-            day_and_time(first, offset).1, retail, feed_in, wheeling)
+        tr!(
+            "At {0} the grid charges {1} and pays {2}. Buyers in the park add {3} for wheeling.",
+            day_and_time(first, offset).1,
+            retail,
+            feed_in,
+            wheeling
+        )
     });
-    form(account.participant, point, (first, offset), fields, &hint.unwrap_or_default())
+    form(
+        account.participant,
+        point,
+        (first, offset),
+        fields,
+        &hint.unwrap_or_default(),
+    )
 }
 
-pub(crate) fn form(participant: ParticipantId, point: &RegisteredPoint, (first, offset): (DeliveryInterval, i16), fields: &Fields, hint: &str) -> Markup {
+pub(crate) fn form(
+    participant: ParticipantId,
+    point: &RegisteredPoint,
+    (first, offset): (DeliveryInterval, i16),
+    fields: &Fields,
+    hint: &str,
+) -> Markup {
     let date = |at| day_and_time(at, offset).0;
     let day = date(fields.day("day", offset).unwrap_or(first));
     let start = quarter(first, offset);
     let can_sell = point.point.generation_w > 0;
-    let side = if fields.text("side") == "sell" { "sell" } else { "buy" };
+    let side = if fields.text("side") == "sell" {
+        "sell"
+    } else {
+        "buy"
+    };
     let sides = [("buy", tr!("Buy")), ("sell", tr!("Sell"))];
     html! { section id="order" {
         h2 { @if can_sell { (tr!("New order")) } @else { (tr!("New buy order")) } }
@@ -73,15 +94,28 @@ pub(super) fn review(account: &Account, fields: &Fields) -> Result<Content, Stri
     };
     let (first, count) = if fields.text("interval").is_empty() {
         let (from, until) = fields.hours()?;
-        (fields.day("day", offset)?.plus(from.into()), until.checked_sub(from).ok_or_else(fields::ends_too_early)?)
+        (
+            fields.day("day", offset)?.plus(from.into()),
+            until.checked_sub(from).ok_or_else(fields::ends_too_early)?,
+        )
     } else {
         (DeliveryInterval(fields.number("interval")?), 1)
     };
     let (total, limit) = (fields.energy("quantity")?, fields.price("limit")?);
-    let item = |(later, quantity)| OrderItem { point, interval: first.plus(later), side, quantity, limit };
+    let item = |(later, quantity)| OrderItem {
+        point,
+        interval: first.plus(later),
+        side,
+        quantity,
+        limit,
+    };
     let items: Vec<_> = (0..).zip(split(total, count.into())?).map(item).collect();
     let then = account.address(point, "&done=placed#orders");
-    let sign = Sign::new(&[Action::PlaceOrders(items.clone())], tr!("Place order"), &then);
+    let sign = Sign::new(
+        &[Action::PlaceOrders(items.clone())],
+        tr!("Place order"),
+        &then,
+    );
     let content = match checked(account, &items, &[], sign) {
         Ok(content) => content,
         Err(problem) => return Ok(invalid(account, &problem)),
@@ -89,9 +123,17 @@ pub(super) fn review(account: &Account, fields: &Fields) -> Result<Content, Stri
     let from = quarter(first, offset);
     let input = format!(
         "&side={}&day={}&from={from}&until={}&quantity={}&limit={}#order",
-        fields.text("side"), day_and_time(first, offset).0, from + count, plain_kwh(total), shown::price(limit)
+        fields.text("side"),
+        day_and_time(first, offset).0,
+        from + count,
+        plain_kwh(total),
+        shown::price(limit)
     );
-    Ok(review_page(tr!("Review order"), &account.address(point, &input), content))
+    Ok(review_page(
+        tr!("Review order"),
+        &account.address(point, &input),
+        content,
+    ))
 }
 
 pub(super) fn split(total: WattHours, count: usize) -> Result<Vec<WattHours>, String> {
@@ -99,27 +141,49 @@ pub(super) fn split(total: WattHours, count: usize) -> Result<Vec<WattHours>, St
 }
 
 /// Applies the same checks as the CLI to orders that take the place of `replaced`.
-pub(super) fn checked(account: &Account, items: &[OrderItem], replaced: &[&OpenOrder], sign: Sign) -> Result<Markup, String> {
+pub(super) fn checked(
+    account: &Account,
+    items: &[OrderItem],
+    replaced: &[&OpenOrder],
+    sign: Sign,
+) -> Result<Markup, String> {
     let park @ (registry, genesis) = (&account.registry, &account.genesis);
-    order::possible(items, Some(account.participant), (registry, &account.now)).map_err(explained)?;
+    order::possible(items, Some(account.participant), (registry, &account.now))
+        .map_err(explained)?;
     check_key_limits(account, &items[0])?;
-    let quote = Quote::of(items, registry, genesis).ok_or_else(|| tr!("No grid price is set for this time."))?;
-    let others: Vec<_> = account.orders.iter().filter(|it| !replaced.contains(it)).cloned().collect();
+    let quote = Quote::of(items, registry, genesis)
+        .ok_or_else(|| tr!("No grid price is set for this time."))?;
+    let others: Vec<_> = account
+        .orders
+        .iter()
+        .filter(|it| !replaced.contains(it))
+        .cloned()
+        .collect();
     let released: i64 = replaced.iter().filter_map(|it| Some(it.reserved?.0)).sum();
     // A tenant in arrears can still reduce an order.
     let free = Money(account.available.0.max(0).saturating_add(released));
     order::fits(items, &others, free, park).map_err(|refused| match refused.told {
         // The other remedies name CLI commands.
-        Some((what, _)) if refused.rule != Rejection::InsufficientCollateral => sentence((what, tr!("check your open orders"))),
+        Some((what, _)) if refused.rule != Rejection::InsufficientCollateral => {
+            sentence((what, tr!("check your open orders")))
+        }
         _ => explained(refused),
     })?;
-    let warnings = || items.chunks(1).filter_map(|item| Warning::of(item, registry, genesis));
+    let warnings = || {
+        items
+            .chunks(1)
+            .filter_map(|item| Warning::of(item, registry, genesis))
+    };
     let typo = match items[0].side {
-        Side::Buy => items.iter().find_map(|it| order::too_dear(it.limit, dearest_grid_price(it.point, it.interval, park))),
+        Side::Buy => items.iter().find_map(|it| {
+            order::too_dear(it.limit, dearest_grid_price(it.point, it.interval, park))
+        }),
         Side::Sell => warnings().find(|it| it.is_likely_typo()).map(Warning::text),
     };
     let sign = match &typo {
-        Some(typo) => sign.class("block danger").confirm(format!("{typo}\n{}", tr!("Is this price correct?"))),
+        Some(typo) => sign
+            .class("block danger")
+            .confirm(format!("{typo}\n{}", tr!("Is this price correct?"))),
         None => sign.class("block"),
     };
     let warning = typo.or_else(|| warnings().next().map(Warning::text));
@@ -133,11 +197,20 @@ pub(super) fn checked(account: &Account, items: &[OrderItem], replaced: &[&OpenO
 
 fn check_key_limits(account: &Account, item: &OrderItem) -> Result<(), String> {
     let problem = match (&account.limits, item.side) {
-        (Some(limits), Side::Buy) if item.limit > limits.max_price => tr!("This device cannot buy above {}.", shown::unit_price(limits.max_price)),
-        (Some(limits), Side::Sell) if item.limit < limits.min_price => tr!("This device cannot sell below {}.", shown::unit_price(limits.min_price)),
+        (Some(limits), Side::Buy) if item.limit > limits.max_price => tr!(
+            "This device cannot buy above {}.",
+            shown::unit_price(limits.max_price)
+        ),
+        (Some(limits), Side::Sell) if item.limit < limits.min_price => tr!(
+            "This device cannot sell below {}.",
+            shown::unit_price(limits.min_price)
+        ),
         _ => return Ok(()),
     };
-    Err(format!("{problem} {}", tr!("Prices are in CNY/kWh: enter 0.55 for 55 fen.")))
+    Err(format!(
+        "{problem} {}",
+        tr!("Prices are in CNY/kWh: enter 0.55 for 55 fen.")
+    ))
 }
 
 pub(crate) fn summary(items: &[OrderItem], collateral: Money, offset: i16) -> Markup {
@@ -156,12 +229,22 @@ pub(crate) fn summary(items: &[OrderItem], collateral: Money, offset: i16) -> Ma
 
 fn comparison(quote: &Quote, side: Side, offset: i16) -> Markup {
     let (own, grid, risk) = match side {
-        Side::Buy => (tr!("Delivered, at most"), tr!("Grid price"),
-            tr!("The delivered price includes wheeling. A filled order is binding, even if you use \
-                 less energy.")),
-        Side::Sell => (tr!("You get at least"), tr!("Feed-in price"),
-            tr!("A filled order is binding. If you deliver less, you pay for the shortfall, up to \
-                 the collateral.")),
+        Side::Buy => (
+            tr!("Delivered, at most"),
+            tr!("Grid price"),
+            tr!(
+                "The delivered price includes wheeling. A filled order is binding, even if you use \
+                 less energy."
+            ),
+        ),
+        Side::Sell => (
+            tr!("You get at least"),
+            tr!("Feed-in price"),
+            tr!(
+                "A filled order is binding. If you deliver less, you pay for the shortfall, up to \
+                 the collateral."
+            ),
+        ),
     };
     html! {
         table id="comparison" {
@@ -196,12 +279,19 @@ pub(super) fn headline(side: Side, energy: WattHours) -> String {
 
 /// `12.5`, as a person types it.
 pub(super) fn plain_kwh(energy: WattHours) -> String {
-    shown::fixed(energy.0, 3).trim_end_matches('0').trim_end_matches('.').to_owned()
+    shown::fixed(energy.0, 3)
+        .trim_end_matches('0')
+        .trim_end_matches('.')
+        .to_owned()
 }
 
 /// `2027-02-14 11:00–14:00`, for intervals of one day.
 pub(super) fn period(first: DeliveryInterval, last: DeliveryInterval, offset: i16) -> String {
-    format!("{} {}", day_and_time(first, offset).0, hours(first, last, offset))
+    format!(
+        "{} {}",
+        day_and_time(first, offset).0,
+        hours(first, last, offset)
+    )
 }
 
 pub(super) fn quarter(at: DeliveryInterval, offset: i16) -> u8 {
@@ -209,11 +299,17 @@ pub(super) fn quarter(at: DeliveryInterval, offset: i16) -> u8 {
 }
 
 fn hours(first: DeliveryInterval, last: DeliveryInterval, offset: i16) -> String {
-    format!("{}–{}", time(quarter(first, offset)), time(quarter(last, offset) + 1))
+    format!(
+        "{}–{}",
+        time(quarter(first, offset)),
+        time(quarter(last, offset) + 1)
+    )
 }
 
 fn explained(refused: Refused) -> String {
-    refused.told.map_or_else(|| translated(refused.rule.sentence()), sentence)
+    refused
+        .told
+        .map_or_else(|| translated(refused.rule.sentence()), sentence)
 }
 
 fn sentence((what, remedy): (String, String)) -> String {

@@ -27,11 +27,23 @@ impl Store {
             }
             Vec::new()
         });
-        Store { path: Arc::new(path), all: Arc::new(Mutex::new(all)) }
+        Store {
+            path: Arc::new(path),
+            all: Arc::new(Mutex::new(all)),
+        }
     }
 
-    pub(in crate::api) async fn select(&self, is_wanted: impl Fn(&Invitation) -> bool) -> Vec<Invitation> {
-        self.all.lock().await.iter().filter(|it| is_wanted(it)).cloned().collect()
+    pub(in crate::api) async fn select(
+        &self,
+        is_wanted: impl Fn(&Invitation) -> bool,
+    ) -> Vec<Invitation> {
+        self.all
+            .lock()
+            .await
+            .iter()
+            .filter(|it| is_wanted(it))
+            .cloned()
+            .collect()
     }
 
     pub(in crate::api) async fn get(&self, id: &str) -> Option<Invitation> {
@@ -39,7 +51,10 @@ impl Store {
     }
 
     /// Applies a change, which takes effect only if it succeeds and reaches the disk.
-    pub(super) async fn change(&self, change: impl FnOnce(&mut Vec<Invitation>) -> Result<(), Failure>) -> Result<(), Failure> {
+    pub(super) async fn change(
+        &self,
+        change: impl FnOnce(&mut Vec<Invitation>) -> Result<(), Failure>,
+    ) -> Result<(), Failure> {
         let mut all = Arc::clone(&self.all).lock_owned().await;
         let (mut changed, path) = (all.clone(), Arc::clone(&self.path));
         change(&mut changed)?;

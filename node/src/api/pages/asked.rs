@@ -7,6 +7,7 @@ use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderValue, header};
 use std::convert::Infallible;
+use wattle_market::interval::Timestamp;
 use wattle_pages::Language;
 use wattle_pages::frame::Viewer;
 
@@ -15,7 +16,7 @@ const LANGUAGE: &str = "wattle-lang";
 
 /// A reader.
 #[derive(Debug, Clone)]
-pub(super) struct Asked {
+pub(in crate::api) struct Asked {
     pub(super) language: Language,
     /// The same address in the other language.
     pub(super) other_language: String,
@@ -24,7 +25,9 @@ pub(super) struct Asked {
     /// The role of the signed-in user.
     pub(super) viewer: Viewer,
     /// The node's address as he has it.
-    pub(super) url: String,
+    pub(in crate::api) url: String,
+    /// When the session's browser key expires, and whether it is the office's.
+    pub(super) key_expiry: Option<(Timestamp, bool)>,
     is_chosen: bool,
 }
 
@@ -65,6 +68,10 @@ impl FromRequestParts<Api> for Asked {
             Some(Identified(_, Reader::Office)) => Viewer::Office,
             _ => Viewer::Visitor,
         };
+        let key_expiry = match identified {
+            Some(Identified(key, _)) => super::join::expiry(api, key).await,
+            None => None,
+        };
         let reader = match identified {
             Some(identified) => reader_name(api, identified).await,
             None => None,
@@ -75,6 +82,7 @@ impl FromRequestParts<Api> for Asked {
             reader,
             viewer,
             url,
+            key_expiry,
             is_chosen,
         })
     }

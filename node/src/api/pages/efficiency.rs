@@ -7,13 +7,11 @@ use super::super::failure::Failure;
 use super::super::profile::points_of;
 use super::tenant::participant;
 use super::{Asked, framed};
-use crate::event_loop;
 use axum::extract::{Path, Query, State};
 use axum::response::Response;
 use serde::Deserialize;
-use wattle_client::{Client, request};
+use wattle_client::Client;
 use wattle_efficiency::inputs::{Inputs, Measure};
-use wattle_formats::hex;
 use wattle_pages::efficiency::{EfficiencyPage, Preview, efficiency};
 use wattle_pages::frame::Part;
 use wattle_words::language::within;
@@ -52,14 +50,10 @@ pub(super) async fn page(
         let body = serde_json::json!(update).to_string();
         inputs = within(asked.language, || inputs.with(update)).map_err(Failure::malformed)?;
         let target = Client::efficiency_target(Some((participant, point.id)), body.as_bytes());
-        let now = event_loop::now(&api.clock);
-        let message = hex::encode(&request::message(&api.genesis.park(), "POST", &target, now));
         preview = Some(Preview {
             measure,
             target,
             body,
-            message,
-            time_ms: now.0,
         });
     }
     let page = EfficiencyPage {

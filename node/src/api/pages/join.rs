@@ -23,7 +23,11 @@ use crate::api::query::Named;
 use crate::event_loop;
 
 /// `GET /join/{id}`. It changes nothing, so a link preview cannot use up the invitation.
-pub(super) async fn invitation(State(api): State<Api>, asked: Asked, Named(id): Named) -> Result<Response, Failure> {
+pub(super) async fn invitation(
+    State(api): State<Api>,
+    asked: Asked,
+    Named(id): Named,
+) -> Result<Response, Failure> {
     let issuer = id.split_once('-').and_then(|(node, _)| node.parse().ok());
     let (status, why) = match (api.invitations.get(&id).await, issuer) {
         (Some(invitation), _) if event_loop::now(&api.clock) < invitation.expires_ms => {
@@ -37,7 +41,9 @@ pub(super) async fn invitation(State(api): State<Api>, asked: Asked, Named(id): 
             return Ok(framed(&api, &asked, Part::Mine, content));
         }
         (Some(_), _) => (StatusCode::GONE, Unavailable::Expired),
-        (None, Some(node)) if node != api.node.0 => (StatusCode::NOT_FOUND, Unavailable::OtherNode(node)),
+        (None, Some(node)) if node != api.node.0 => {
+            (StatusCode::NOT_FOUND, Unavailable::OtherNode(node))
+        }
         (None, _) => (StatusCode::NOT_FOUND, Unavailable::Unknown),
     };
     let mut page = framed(&api, &asked, Part::Mine, || join::unavailable(why));
@@ -53,7 +59,12 @@ pub(super) struct Selection {
 }
 
 /// `GET /office/invitations`.
-pub(super) async fn office(State(api): State<Api>, Identified(key, reader): Identified, asked: Asked, Query(selection): Query<Selection>) -> Result<Response, Failure> {
+pub(super) async fn office(
+    State(api): State<Api>,
+    Identified(key, reader): Identified,
+    asked: Asked,
+    Query(selection): Query<Selection>,
+) -> Result<Response, Failure> {
     reader.check_office()?;
     let mut open = match Issuer::of(&api, key).await? {
         Some(issuer) => issuer.invitations(&api).await,
@@ -65,29 +76,58 @@ pub(super) async fn office(State(api): State<Api>, Identified(key, reader): Iden
         let all = view.ledger().state().registry.participants().iter();
         all.map(|(id, row)| (*id, row.name.clone())).collect()
     });
-    let page = Office { participants: participants.await?, open, devices: devices_of(&api, key, None).await?, node: api.node.0 };
-    Ok(framed(&api, &asked, Part::Mine, || match (&selection.id, &selection.code) {
-        (Some(id), Some(code)) => invitations::confirmation(&page, id, code),
-        (Some(id), None) => invitations::sheets(&page, id),
-        (None, _) => invitations::overview(&page),
+    let page = Office {
+        participants: participants.await?,
+        open,
+        devices: devices_of(&api, key, None).await?,
+        node: api.node.0,
+    };
+    Ok(framed(&api, &asked, Part::Mine, || {
+        match (&selection.id, &selection.code) {
+            (Some(id), Some(code)) => invitations::confirmation(&page, id, code),
+            (Some(id), None) => invitations::sheets(&page, id),
+            (None, _) => invitations::overview(&page),
+        }
     }))
 }
 
 /// `GET /participants/{participant}/devices`, and its former address `…/browser`.
-pub(super) async fn devices(State(api): State<Api>, Identified(key, reader): Identified, asked: Asked, Path(id): Path<String>) -> Result<Response, Failure> {
+pub(super) async fn devices(
+    State(api): State<Api>,
+    Identified(key, reader): Identified,
+    asked: Asked,
+    Path(id): Path<String>,
+) -> Result<Response, Failure> {
     let (participant, _) = participant(&api, reader, &id).await?;
     let page = devices_of(&api, key, Some(participant)).await?;
-    Ok(framed(&api, &asked, Part::Mine, || devices::devices(&page, participant)))
+    Ok(framed(&api, &asked, Part::Mine, || {
+        devices::devices(&page, participant)
+    }))
 }
 
-async fn devices_of(api: &Api, viewer: PublicKey, only: Option<ParticipantId>) -> Result<Devices, Failure> {
+async fn devices_of(
+    api: &Api,
+    viewer: PublicKey,
+    only: Option<ParticipantId>,
+) -> Result<Devices, Failure> {
     let utc_offset_minutes = api.genesis.body().utc_offset_minutes;
     api.ask(move |view| {
         let browsers = &view.ledger().state().browsers;
-        let is_listed = |it: &&BrowserKey| (only.is_none() || it.participant == only) && active_role(view, &it.key).is_some();
-        let mut keys: Vec<_> = browsers.active(view.now).filter(is_listed).cloned().collect();
+        let is_listed = |it: &&BrowserKey| {
+            (only.is_none() || it.participant == only) && active_role(view, &it.key).is_some()
+        };
+        let mut keys: Vec<_> = browsers
+            .active(view.now)
+            .filter(is_listed)
+            .cloned()
+            .collect();
         keys.sort_by_key(|it| (it.participant, it.expires()));
-        Devices { keys, viewer: browsers.get(&viewer).cloned(), now: view.now, utc_offset_minutes }
+        Devices {
+            keys,
+            viewer: browsers.get(&viewer).cloned(),
+            now: view.now,
+            utc_offset_minutes,
+        }
     })
     .await
 }
@@ -96,7 +136,9 @@ async fn devices_of(api: &Api, viewer: PublicKey, only: Option<ParticipantId>) -
 pub(super) async fn expiry(api: &Api, key: PublicKey) -> Option<(Timestamp, bool)> {
     let expiry = api.ask(move |view| {
         let grants = view.ledger().state().browsers.get(&key)?.current(view.now);
-        grants.map(|it| (it.terms.expires, !matches!(it.role, Role::Tenant(_)))).min()
+        grants
+            .map(|it| (it.terms.expires, !matches!(it.role, Role::Tenant(_))))
+            .min()
     });
     expiry.await.ok()?
 }

@@ -28,19 +28,37 @@ use crate::api::registry::registry_of;
 type Pairs = Query<Vec<(String, String)>>;
 
 /// `GET /participants/{participant}/trade`.
-pub(super) async fn page(State(api): State<Api>, who: Identified, asked: Asked, Path(id): Path<String>, Query(pairs): Pairs) -> Result<Response, Failure> {
+pub(super) async fn page(
+    State(api): State<Api>,
+    who: Identified,
+    asked: Asked,
+    Path(id): Path<String>,
+    Query(pairs): Pairs,
+) -> Result<Response, Failure> {
     let account = account(&api, who, &id).await?;
     let (participant, next) = (account.participant, account.now.next_open);
-    let period = (next.minus(DeliveryInterval::PER_WEEK), next.plus(ORDER_HORIZON_INTERVALS));
+    let period = (
+        next.minus(DeliveryInterval::PER_WEEK),
+        next.plus(ORDER_HORIZON_INTERVALS),
+    );
     let fills = trades_of(&api, participant, period).await?.trades;
     let (_, ahead) = ahead(&api, participant, next).await?;
-    Ok(framed(&api, &asked, Part::Mine, || trade::page(&account, &Fields(pairs), &fills, ahead)))
+    Ok(framed(&api, &asked, Part::Mine, || {
+        trade::page(&account, &Fields(pairs), &fills, ahead)
+    }))
 }
 
 /// `GET /participants/{participant}/trade/{form}`: the review of a form's input.
-pub(super) async fn review(State(api): State<Api>, who: Identified, asked: Asked, Path((id, form)): Path<(String, String)>, Query(pairs): Pairs) -> Result<Response, Failure> {
+pub(super) async fn review(
+    State(api): State<Api>,
+    who: Identified,
+    asked: Asked,
+    Path((id, form)): Path<(String, String)>,
+    Query(pairs): Pairs,
+) -> Result<Response, Failure> {
     let account = account(&api, who, &id).await?;
-    let review = trade::review(&form).ok_or_else(|| Failure::not_found(format!("{form:?} was not found")))?;
+    let review = trade::review(&form)
+        .ok_or_else(|| Failure::not_found(format!("{form:?} was not found")))?;
     let mut status = StatusCode::OK;
     let mut page = framed(&api, &asked, Part::Mine, || {
         review(&account, &Fields(pairs)).unwrap_or_else(|problem| {
@@ -53,7 +71,13 @@ pub(super) async fn review(State(api): State<Api>, who: Identified, asked: Asked
 }
 
 /// `GET /participants/{participant}/order`: the review of a new order.
-pub(super) async fn order(api: State<Api>, who: Identified, asked: Asked, Path(id): Path<String>, pairs: Pairs) -> Result<Response, Failure> {
+pub(super) async fn order(
+    api: State<Api>,
+    who: Identified,
+    asked: Asked,
+    Path(id): Path<String>,
+    pairs: Pairs,
+) -> Result<Response, Failure> {
     review(api, who, asked, Path((id, "order".to_owned())), pairs).await
 }
 
@@ -81,7 +105,11 @@ pub(super) async fn outcome(
     Ok(framed(&api, &asked, Part::Mine, content))
 }
 
-async fn account(api: &Api, Identified(key, reader): Identified, id: &str) -> Result<Account, Failure> {
+async fn account(
+    api: &Api,
+    Identified(key, reader): Identified,
+    id: &str,
+) -> Result<Account, Failure> {
     let (participant, name) = participant(api, reader, id).await?;
     let open = orders_of(api, participant).await?;
     let available = balance_of(api, participant).await?.available;
@@ -90,17 +118,34 @@ async fn account(api: &Api, Identified(key, reader): Identified, id: &str) -> Re
         let (state, genesis) = (view.ledger().state(), shared.genesis.clone());
         let points = points(view, participant);
         let is_own = |id| points.iter().any(|it| it.point.id == id);
-        let is_party = |it: &&SupplyContract| is_own(it.offer.plant) || it.offer.buyers.iter().any(|(id, _)| is_own(*id));
-        let is_firm = |at: &DeliveryInterval| at.firm_from() <= view.now && state.trading.modes.at(*at) == MarketMode::CallAuction;
-        let grant = state.browsers.get(&key).and_then(|it| it.authority(Permission::Orders, view.now));
+        let is_party = |it: &&SupplyContract| {
+            is_own(it.offer.plant) || it.offer.buyers.iter().any(|(id, _)| is_own(*id))
+        };
+        let is_firm = |at: &DeliveryInterval| {
+            at.firm_from() <= view.now && state.trading.modes.at(*at) == MarketMode::CallAuction
+        };
+        let grant = state
+            .browsers
+            .get(&key)
+            .and_then(|it| it.authority(Permission::Orders, view.now));
         Account {
             participant,
             name,
             is_office: reader == Reader::Office,
             limits: grant.map(|it| it.terms.limits.clone()),
             available,
-            contracts: state.billing.contracts().filter(is_party).cloned().collect(),
-            firm: open.orders.iter().map(|it| it.interval).filter(is_firm).collect(),
+            contracts: state
+                .billing
+                .contracts()
+                .filter(is_party)
+                .cloned()
+                .collect(),
+            firm: open
+                .orders
+                .iter()
+                .map(|it| it.interval)
+                .filter(is_firm)
+                .collect(),
             orders: open.orders,
             schedules: open.schedules.unwrap_or_default(),
             points,

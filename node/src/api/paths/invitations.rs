@@ -18,21 +18,38 @@ pub(super) fn routes() -> Vec<Route> {
     .signed(FORBIDDEN)
     .may::<ParticipantId>("participant", "The tenant to invite.")
     .may::<bool>("office", "Invite an office browser instead.")
-    .may::<u16>("hours", "The validity, 1 to 720. Default: 168, or 24 for the office.")
+    .may::<u16>(
+        "hours",
+        "The validity, 1 to 720. Default: 168, or 24 for the office.",
+    )
     .json::<Invitation>()
     .refuses(404, "The participant does not exist.")
     .refuses(429, "The holder has 8 open invitations, or the node 4,096.");
-    let list = Operation::get("List invitations", "Each node lists only those that it issued.")
-        .signed(FORBIDDEN)
-        .json::<Invitations>();
-    let cancel = Operation::post("Cancel an invitation", "A key that is already confirmed stays active.")
-        .signed(FORBIDDEN)
-        .path::<String>("id", "The invitation.")
-        .done("The link no longer works.")
-        .refuses(404, "This node has no such invitation.");
+    let list = Operation::get(
+        "List invitations",
+        "Each node lists only those that it issued.",
+    )
+    .signed(FORBIDDEN)
+    .json::<Invitations>();
+    let cancel = Operation::post(
+        "Cancel an invitation",
+        "A key that is already confirmed stays active.",
+    )
+    .signed(FORBIDDEN)
+    .path::<String>("id", "The invitation.")
+    .done("The link no longer works.")
+    .refuses(404, "This node has no such invitation.");
     let at = "/v1/invitations";
     vec![
-        Route { at, handler: get(invitations::list).post(invitations::issue), operations: vec![(at, list), (at, issue)] },
-        route("/v1/invitations/{id}/cancel", post(invitations::cancel), cancel),
+        Route {
+            at,
+            handler: get(invitations::list).post(invitations::issue),
+            operations: vec![(at, list), (at, issue)],
+        },
+        route(
+            "/v1/invitations/{id}/cancel",
+            post(invitations::cancel),
+            cancel,
+        ),
     ]
 }
