@@ -4,8 +4,8 @@ use std::io::{self, IsTerminal as _, Write};
 
 use qrcodegen::{QrCode, QrCodeEcc};
 use tr::tr;
-use wattle_client::Client;
 use wattle_client::api::{Invitation, JoinRequest};
+use wattle_client::{Client, ClientError};
 use wattle_defaults::browser;
 use wattle_formats::browser::{BrowserGrant, BrowserTerms, days_after};
 use wattle_formats::event::Action;
@@ -105,16 +105,16 @@ fn issue(
     park: &Park<'_>,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let invitation = client
-        .invite(holder, hours)
-        .map_err(|error| match error.is_not_found() {
+    let invitation = client.invite(holder, hours).map_err(|error| {
+        match matches!(&error, ClientError::Problem(it) if it.status == 404) {
             true => Failure::new(
                 Exit::Failure,
                 tr!("this node does not support invitations"),
                 tr!("ask the operator to upgrade wattled"),
             ),
             false => error.into(),
-        })?;
+        }
+    })?;
     output.print(&invitation, |writer| {
         write_qr(writer, &invitation.url)?;
         line(writer, &invitation.url)?;

@@ -130,8 +130,6 @@
     location.assign(`?id=${id}`);
   });
 
-  onSubmit("form[data-print-page]", async () => print());
-
   const form = document.querySelector("form[data-join]");
   if (form instanceof HTMLFormElement) start(form);
 }

@@ -72,7 +72,7 @@ pub fn sheets(page: &Office, id: &str) -> Content {
     let shown: Vec<_> = page.open.iter().filter(is_shown).collect();
     let print = html! {
         (back())
-        form data-print-page { button.secondary { (icon(Icon::Print)) (tr!("Print")) } }
+        button.secondary data-print { (icon(Icon::Print)) (tr!("Print")) }
     };
     content(
         print,

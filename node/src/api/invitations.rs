@@ -146,7 +146,7 @@ async fn insert(api: &Api, new: Invitation) -> Result<(), Failure> {
         if all.len() >= PER_NODE_MAX || count(all) >= PER_HOLDER_MAX {
             let detail = "too many invitations are open; use or cancel an existing one";
             return Err(Failure::new(
-                StatusCode::TOO_MANY_REQUESTS,
+                StatusCode::CONFLICT,
                 "too_many_invitations",
                 detail,
             ));

@@ -61,13 +61,7 @@ fn allowed(path: &str) -> Option<&'static [Class]> {
 
 /// Whether a key can grant browser keys to anyone. `invitations.rs` tests to whom.
 fn can_invite(name: &str) -> bool {
-    let issuers = [
-        "registrar",
-        "treasurer",
-        "tenant",
-        "neighbor",
-        "office browser",
-    ];
+    let issuers = ["registrar", "treasurer", "tenant", "neighbor"];
     issuers.contains(&name.trim_end_matches(" (cookie)"))
 }
 

@@ -15,6 +15,7 @@ mod evidence;
 mod final_run;
 mod generated;
 mod host_faults;
+mod invitations;
 mod joint;
 mod market;
 mod membership;

@@ -24,7 +24,7 @@ pub(super) fn routes() -> Vec<Route> {
     )
     .json::<Invitation>()
     .refuses(404, "The participant does not exist.")
-    .refuses(429, "The holder has 8 open invitations, or the node 4,096.");
+    .refuses(409, "The holder has 8 open invitations, or the node 4,096.");
     let list = Operation::get(
         "List invitations",
         "Each node lists only those that it issued.",
