@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
-import { open, WATTLE } from "./browser.mjs";
+import { check, open, WATTLE } from "./browser.mjs";
 
 export const { REFERENCE: HOME, REFERENCE_URL: url } = process.env;
 export const PHONE = { viewport: { width: 390, height: 844 }, hasTouch: true };
@@ -34,11 +34,11 @@ export async function accept(page, link) {
 }
 
 /** A browser that has joined as a participant, given by ID or name, or as "office". */
-export async function enroll(holder, settings) {
+export async function enroll(holder, settings, ...limits) {
   const page = await open(settings);
   const who = holder === "office" ? "--office" : holder;
   const code = await accept(page, json("", "invite", who).url);
-  cli("", "invite", who, "--code", code);
+  cli("", "invite", who, "--code", code, ...limits);
   await page.waitForURL(/\/(participants|office)/);
   return page;
 }
@@ -73,4 +73,24 @@ export async function rejection(page, selector) {
 /** Forgets the console messages that Chromium prints for expected error responses. */
 export function ignoreStatus(page) {
   page.complaints = page.complaints.filter((text) => !text.startsWith("Failed to load resource"));
+}
+
+/** Reads the API with a browser's session. */
+export async function api(page, path) {
+  const response = await page.request.get(url + path);
+  assert.equal(response.status(), 200, path);
+  return response.json();
+}
+
+/** The active browser keys of a participant. */
+export function devices(participant) {
+  return json("registrar", "browser-key", "list").keys.filter(
+    (key) => key.participant === participant,
+  );
+}
+
+/** Checks a page after a response with an expected error status. */
+export function checkAfterError(page, name) {
+  ignoreStatus(page);
+  return check(page, name);
 }
