@@ -15,9 +15,11 @@ use crate::{folder, snapshots};
 use anyhow::{Context as _, anyhow, bail, ensure};
 use replay::Replay;
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
+use wattle_archive::Archive;
+use wattle_client::export::Origin;
 use wattle_formats::admission::Admission;
-use wattle_formats::export::unsealed;
+use wattle_formats::export::{Source as _, unsealed};
 use wattle_formats::log::{Checkpoint, Note};
 use wattle_formats::recovery::Request;
 use wattle_replica::output::{EntryId, StoredHardState, WriteBatch};
@@ -60,7 +62,8 @@ pub fn run(config: &Path, from: &Path) -> anyhow::Result<()> {
         if staging.exists() {
             fs::remove_dir_all(&staging)?;
         }
-        build(&config, &plan, from, &staging)
+        unpacked(from, &staging)
+            .and_then(|from| build(&config, &plan, &from, &staging))
             .with_context(|| format!("cannot restore from {}", from.display()))?;
     }
     for part in PARTS.iter().filter(|part| staging.join(part).exists()) {
@@ -79,6 +82,20 @@ pub(crate) fn check_done(config: &Config) -> Result<(), NotRestored> {
         Some(Admission::Restored(_)) if !has_data => Err(NotRestored),
         _ => Ok(()),
     }
+}
+
+/// The directory of a backup. A ZIP file is extracted below `staging`.
+fn unpacked(from: &Path, staging: &Path) -> anyhow::Result<PathBuf> {
+    if !from.is_file() {
+        return Ok(from.to_owned());
+    }
+    let (archive, directory) = (Archive::new(fs::File::open(from)?)?, staging.join("backup"));
+    let origin = Origin::Files(&archive);
+    origin.extend(&origin.checkpoint()?, &directory, |_, _| {})?;
+    if let Some(tail) = archive.read(unsealed::FILE, usize::MAX)? {
+        fs::write(directory.join(unsealed::FILE), tail)?;
+    }
+    Ok(directory)
 }
 
 fn build(config: &Config, plan: &Request, from: &Path, staging: &Path) -> anyhow::Result<()> {

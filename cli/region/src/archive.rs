@@ -1,12 +1,12 @@
 //! Exports on disk, as directories or ZIP files.
 
 use std::fs::File;
-use std::io::{self, Write};
+use std::io;
 use std::path::Path;
 
 pub use wattle_archive::increment::first_entry;
-use wattle_archive::{Archive, ArchiveError, Writer, increment};
-use wattle_client::export::{ExportError, Origin};
+pub use wattle_archive::pack;
+use wattle_archive::{Archive, ArchiveError};
 use wattle_formats::export::Source;
 use wattle_verify::directory::Directory;
 
@@ -48,28 +48,4 @@ impl Source for Files {
     fn list(&self) -> io::Result<Vec<String>> {
         self.source().list()
     }
-}
-
-/// Writes what follows `after` entries as a ZIP file: an increment, or the full export for 0.
-///
-/// # Errors
-/// If a file cannot be read or written.
-pub fn pack<W: Write>(source: &dyn Source, after: u64, out: W) -> io::Result<W> {
-    let (origin, mut writer) = (Origin::Files(source), Writer::new(out));
-    if after > 0 {
-        writer.file(increment::FILE, after.to_string().as_bytes())?;
-    }
-    let mut sink = |path: &str, bytes: &[u8]| {
-        writer
-            .file(path, bytes)
-            .map_err(|source| ExportError::Write {
-                path: path.into(),
-                source,
-            })
-    };
-    let note = origin.checkpoint().map_err(io::Error::other)?;
-    origin
-        .stream(&note, after, &mut sink, |_, _| {})
-        .map_err(io::Error::other)?;
-    writer.finish()
 }

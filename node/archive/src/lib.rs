@@ -33,7 +33,7 @@ mod writer;
 pub use error::ArchiveError;
 pub use reader::Archive;
 #[cfg(not(target_arch = "wasm32"))]
-pub use writer::Writer;
+pub use writer::{Writer, pack};
 
 #[cfg(test)]
 mod tests;

@@ -2,8 +2,12 @@
 
 use std::io::{self, Write};
 
+use wattle_client::export::{ExportError, Origin};
+use wattle_formats::export::Source;
 use zip::write::{SimpleFileOptions, StreamWriter};
 use zip::{CompressionMethod, ZipWriter};
+
+use crate::increment;
 
 /// Hashes and signatures do not compress, so higher levels gain little.
 const LEVEL: i64 = 3;
@@ -37,4 +41,28 @@ impl<W: Write> Writer<W> {
     pub fn finish(self) -> io::Result<W> {
         Ok(self.0.finish()?.into_inner())
     }
+}
+
+/// Writes what follows `after` entries as a ZIP file: an increment, or the full export for 0.
+///
+/// # Errors
+/// If a file cannot be read or written.
+pub fn pack<W: Write>(source: &dyn Source, after: u64, out: W) -> io::Result<W> {
+    let (origin, mut writer) = (Origin::Files(source), Writer::new(out));
+    if after > 0 {
+        writer.file(increment::FILE, after.to_string().as_bytes())?;
+    }
+    let mut sink = |path: &str, bytes: &[u8]| {
+        writer
+            .file(path, bytes)
+            .map_err(|source| ExportError::Write {
+                path: path.into(),
+                source,
+            })
+    };
+    let note = origin.checkpoint().map_err(io::Error::other)?;
+    origin
+        .stream(&note, after, &mut sink, |_, _| {})
+        .map_err(io::Error::other)?;
+    writer.finish()
 }

@@ -12,21 +12,32 @@ pub fn regulator(status: &Status) -> Content {
     let offset = status.utc_offset_minutes;
     let body = html! {
         h1 { (tr!("Verify the ledger")) }
-        p { (tr!("Get the verifier from a source independent of the park you are auditing. This \
-             page does not provide one, because a node could alter its results.")) }
-        ol.steps {
-            li { (tr!("Download wattle from the project's releases and check its SHA-256 checksum.")) }
-            li { (tr!("Export the ledger using the regulator's key:")) " " code { "wattle log export --out EXPORT" } }
-            li {
-                (tr!("Verify the export with the trust policy you received when the park was set up:")) " "
-                code { "wattle log verify EXPORT --policy POLICY --report REPORT.html" }
+        section.card {
+            h2 { (tr!("In a browser")) }
+            ol.checklist {
+                li {
+                    div {
+                        b { (tr!("Download the ledger")) }
+                        p.soft { (tr!("You must be signed in as the regulator or the park office.")) }
+                    }
+                    a.button href="/export.zip" { (tr!("Download ZIP")) }
+                }
+                li { div {
+                    b { (tr!("Download wattle-verifier from the project's releases")) }
+                    p.soft { (tr!("Get the verifier from a source independent of the park you are auditing. This \
+                         page does not provide one, because a node could alter its results.")) }
+                } }
+                li { div {
+                    b { (tr!("Open it, and choose the ZIP file and your trust policy")) }
+                    p.soft { (tr!("It works offline and prints each month's verification, green energy and carbon reports.")) }
+                } }
             }
-            li {
-                (tr!("To verify in a browser instead:")) " "
-                code { "wattle log verifier --out VERIFIER.html" } " "
-                (tr!("creates a standalone page. Open it locally, then drop the export and trust \
-                     policy onto it."))
-            }
+        }
+        section.card {
+            h2 { (tr!("On the command line")) }
+            p.soft { (tr!("Recommended for daily checks and for ledgers larger than 1 GB. Later runs transfer and verify only new entries.")) }
+            p { code { "wattle log export --out EXPORT" } }
+            p { code { "wattle log verify EXPORT --policy POLICY --resume STATE" } }
         }
         section {
             h2 { (tr!("Ledger status reported by this node")) }

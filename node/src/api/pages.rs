@@ -7,6 +7,7 @@
 mod asked;
 mod disclosure;
 mod efficiency;
+mod export;
 mod flow;
 mod live;
 mod order;
@@ -50,6 +51,7 @@ pub(super) fn routes() -> Vec<(&'static str, String, MethodRouter<Api>)> {
     let own = |path, handler| page(&format!("/participants/{{participant}}{path}"), handler);
     vec![
         page("/", get(everybody)),
+        page("/export.zip", get(export::download)),
         page("/verify", get(verify)),
         page("/mine", get(tenant::mine)),
         own("", get(tenant::month)),

@@ -40,7 +40,7 @@ const PUBLIC: &str = "/ /verify /live /pages/{name} /open /close /livez /readyz 
 fn allowed(path: &str) -> Option<&'static [Class]> {
     Some(match path {
         _ if PUBLIC.split(' ').any(|public| public == path) => return None,
-        _ if path.starts_with("/tile/entries") => &[Office],
+        _ if path.starts_with("/tile/entries") || path == "/export.zip" => &[Office],
         "/v1/time" | "/v1/entries" | "/v1/references/{hash}" => &[Office],
         "/mine" | "/v1/months" => &[Office, Owner, Neighbor],
         "/v1/efficiency/inputs" => &[Owner],
