@@ -1,5 +1,7 @@
 //! Reports on cut, resumed and rolled-back exports agree with the full export, or withhold a total.
 
+mod packed;
+
 use std::fs;
 use std::path::PathBuf;
 use std::sync::LazyLock;
@@ -43,7 +45,10 @@ impl Desk {
     fn run(&self, line: &str) -> Ended {
         let mut command = command(self.0.path());
         command.current_dir(self.0.path()).args(line.split(' '));
-        if !line.contains("--policy") && !line.contains("--trust") {
+        if !["--policy", "--trust", "log export"]
+            .iter()
+            .any(|word| line.contains(word))
+        {
             command.args(["--policy", "policy"]);
         }
         ended(command.output().unwrap())

@@ -12,16 +12,19 @@ const chosen = part("chosen");
 const bar = /** @type {HTMLProgressElement} */ (part("bar"));
 const start = /** @type {HTMLButtonElement} */ (part("start"));
 const exportInput = /** @type {HTMLInputElement} */ (part("export"));
+const zipInput = /** @type {HTMLInputElement} */ (part("zip"));
 const policyInput = /** @type {HTMLInputElement} */ (part("policy"));
 
-/** @typedef {{name: string, files: Map<string, File>}} Directory */
+/** @typedef {{name: string, files: Map<string, File>, zip?: File}} Export */
 /**
  * What a verdict belongs to. The policy is chosen separately and never taken from the export.
- * @type {{directory?: Directory, policy?: File}}
+ * @type {{copy?: Export, policy?: File}}
  */
 let selection = {};
 /** @type {Worker | undefined} */
 let worker;
+/** The address of the page on display. */
+let address = "";
 
 // --- The selection ------------------------------------------------------------------------------
 
@@ -37,20 +40,28 @@ function message(id, ...values) {
 function select(change) {
   selection = { ...selection, ...change };
   reset();
-  const { directory, policy } = selection;
+  const { copy, policy } = selection;
   const names = [
-    directory && message("export", directory.name, directory.files.size),
+    copy?.zip
+      ? message("zip", copy.name, (copy.zip.size / 1e6).toFixed(1))
+      : copy && message("export", copy.name, copy.files.size),
     policy && message("policy", policy.name),
   ];
   chosen.textContent = names.filter(Boolean).join(" ");
 }
 
+/** @param {File} [zip] */
+function selectZip(zip) {
+  exportInput.value = "";
+  select({ copy: zip && { name: zip.name, files: new Map(), zip } });
+}
+
 /**
  * Whether the policy is one of the export's files. Browsers hide paths, so this compares the rest.
- * @param {File} policy @param {Directory} directory
+ * @param {File} policy @param {Export} copy
  */
-async function isInside(policy, directory) {
-  for (const file of directory.files.values()) {
+async function isInside(policy, copy) {
+  for (const file of copy.files.values()) {
     const isAlike = file.name === policy.name && file.lastModified === policy.lastModified;
     if (isAlike && (await file.text()) === (await policy.text())) return true;
   }
@@ -81,28 +92,35 @@ document.addEventListener("drop", async (event) => {
   const entry = items.length === 1 ? items[0].webkitGetAsEntry() : null;
   try {
     if (!entry) throw new Error("ambiguous drop");
-    (entry.isFile ? policyInput : exportInput).value = "";
-    if (entry.isFile) return select({ policy: items[0].getAsFile() ?? undefined });
-    /** @type {Directory} */
+    if (entry.isFile) {
+      const input = /\.zip$/i.test(entry.name) ? zipInput : policyInput;
+      input.files = event.dataTransfer?.files ?? null;
+      input.dispatchEvent(new Event("change"));
+      return;
+    }
+    zipInput.value = exportInput.value = "";
+    /** @type {Export} */
     const pending = { name: entry.name, files: new Map() };
-    select({ directory: pending });
+    select({ copy: pending });
     const files = new Map(await filesOf(entry));
-    if (selection.directory === pending) select({ directory: { ...pending, files } });
+    if (selection.copy === pending) select({ copy: { ...pending, files } });
   } catch {
     reset();
     shown.textContent = message("drop");
   }
 });
 
+zipInput.addEventListener("change", () => selectZip(zipInput.files?.[0]));
 exportInput.addEventListener("change", () => {
+  zipInput.value = "";
   const all = [...(exportInput.files ?? [])];
   const name = all[0]?.webkitRelativePath.split("/")[0];
   const files = new Map(all.map((file) => [file.webkitRelativePath.slice(name.length + 1), file]));
-  select({ directory: all.length > 0 ? { name, files } : undefined });
+  select({ copy: all.length > 0 ? { name, files } : undefined });
 });
 policyInput.addEventListener("change", () => select({ policy: policyInput.files?.[0] }));
 // Choosing the same path again fires no event, although its content may have changed.
-for (const input of [exportInput, policyInput]) {
+for (const input of [zipInput, exportInput, policyInput]) {
   input.addEventListener("click", () => {
     input.value = "";
     input.dispatchEvent(new Event("change"));
@@ -139,10 +157,15 @@ function reset() {
 /** @param {boolean} isWorking */
 function working(isWorking) {
   part("work").hidden = !isWorking;
-  start.disabled = isWorking || !selection.directory?.files.size || !selection.policy;
+  shown.ariaBusy = isWorking ? "true" : null;
+  const { copy, policy } = selection;
+  start.disabled = isWorking || !(copy?.zip || copy?.files.size) || !policy;
 }
 
-/** @param {{progress?: number, report?: string, page?: string, failed?: string}} reply @param {number} since */
+/**
+ * @param {{progress?: number, report?: string, page?: string, address?: string, failed?: string}} reply
+ * @param {number} since
+ */
 function receive(reply, since) {
   if (reply.progress !== undefined) {
     bar.value = reply.progress;
@@ -150,11 +173,19 @@ function receive(reply, since) {
   } else if (reply.report !== undefined) {
     open(URL.createObjectURL(new Blob([reply.report], { type: "text/html" })));
   } else if (reply.page !== undefined) {
-    working(false);
+    address = reply.address ?? "";
+    working(address !== location.hash.slice(1));
+    const wasChoosing = document.activeElement?.id === "month";
     shown.innerHTML = reply.page;
-    shown.focus();
+    const month = shown.querySelector("select");
+    (wasChoosing && month ? month : shown).focus({
+      preventScroll: month !== null && address !== "",
+    });
+    month?.addEventListener("change", () => {
+      location.hash = `${address.split("/")[0] || "verification"}/${month.value}`;
+    });
     const report = document.getElementById("report");
-    report?.addEventListener("click", () => worker?.postMessage({ report: true }));
+    report?.addEventListener("click", () => worker?.postMessage({ report: true, address }));
   } else {
     reset();
     const banner = Object.assign(document.createElement("p"), { className: "verdict" });
@@ -164,27 +195,28 @@ function receive(reply, since) {
 }
 
 async function verify() {
-  const { directory, policy } = selection;
-  if (!directory || !policy) return;
+  const { copy, policy } = selection;
+  if (!copy || !policy) return;
   reset();
   working(true);
   const since = performance.now();
-  const source = new Blob([data("worker")], { type: "text/javascript" });
-  const own = new Worker(URL.createObjectURL(source));
+  const script = new Blob([data("worker")], { type: "text/javascript" });
+  const own = new Worker(URL.createObjectURL(script));
   worker = own;
   /** @param {Parameters<typeof receive>[0]} reply */
   const deliver = (reply) => worker === own && receive(reply, since);
   own.onmessage = (event) => deliver(event.data);
   try {
-    if (await isInside(policy, directory)) return deliver({ failed: message("inside") });
+    if (await isInside(policy, copy)) return deliver({ failed: message("inside") });
     const settings = JSON.stringify({
       language: document.documentElement.lang,
       messages: JSON.parse(data("messages")),
       now: `${new Date().toISOString().slice(0, 16).replace("T", " ")} UTC`,
-      names: [directory.name, policy.name],
+      names: [copy.name, policy.name],
+      zip: copy.zip?.size,
     });
     const given = await new Blob([settings, "\n", policy]).arrayBuffer();
-    own.postMessage({ program: await program(), files: directory.files, given });
+    own.postMessage({ program: await program(), files: copy.files, zip: copy.zip, given });
   } catch (error) {
     deliver({ failed: String(error) });
   }
@@ -192,4 +224,10 @@ async function verify() {
 
 start.addEventListener("click", verify);
 part("stop").addEventListener("click", reset);
-addEventListener("hashchange", () => worker?.postMessage({ address: location.hash.slice(1) }));
+addEventListener("hashchange", () => {
+  if (!worker) return;
+  working(true);
+  bar.removeAttribute("value");
+  part("left").textContent = message("busy");
+  worker.postMessage({ address: location.hash.slice(1) });
+});

@@ -14,6 +14,8 @@
 let verifier;
 /** @type {Map<string, File>} */
 let files = new Map();
+/** @type {Blob} */
+let zip = new Blob();
 const reader = new FileReaderSync();
 
 /** @param {Uint8Array} bytes */
@@ -49,6 +51,13 @@ const page = {
     give(new Uint8Array(reader.readAsArrayBuffer(file)));
     return file.size;
   },
+  /** @param {bigint} offset @param {number} length */
+  slice(offset, length) {
+    const part = zip.slice(Number(offset), Number(offset) + length);
+    give(new Uint8Array(reader.readAsArrayBuffer(part)));
+  },
+  /** @param {number} length */
+  reject: (length) => postMessage({ failed: answer(length) }),
   list: () => giveText([...files.keys()].join("\n")),
   /** @param {number} thousandths */
   progress: (thousandths) => postMessage({ progress: thousandths }),
@@ -58,9 +67,10 @@ const page = {
  * @typedef {object} Work
  * @property {BufferSource} [program] the verifier
  * @property {Map<string, File>} [files] the export by its paths
+ * @property {File} [zip] or the export as one file
  * @property {ArrayBuffer} [given] one line of settings as JSON, then the policy's bytes
  * @property {string} [address] a page that is asked for
- * @property {boolean} [report] the page to sign is asked for
+ * @property {boolean} [report] its printable version is asked for
  */
 
 /** @param {Work} data */
@@ -68,15 +78,17 @@ async function work(data) {
   try {
     if (data.program && data.files && data.given) {
       files = data.files;
+      zip = data.zip ?? zip;
       const { instance } = await WebAssembly.instantiate(data.program, { page });
       verifier = /** @type {any} */ (instance.exports);
       give(new Uint8Array(data.given));
       postMessage({ page: answer(verifier.verify()) });
     } else if (data.report) {
+      giveText(data.address ?? "");
       postMessage({ report: answer(verifier.report()) });
     } else {
       giveText(data.address ?? "");
-      postMessage({ page: answer(verifier.page()) });
+      postMessage({ page: answer(verifier.page()), address: data.address });
     }
   } catch (error) {
     postMessage({ failed: String(error) });

@@ -7,8 +7,9 @@
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
-use std::io;
+use std::io::{self, Read, Seek, SeekFrom};
 
+use wattle_archive::Archive;
 use wattle_formats::export::{Progress, Source};
 use wattle_words::language::{Language, install};
 
@@ -21,6 +22,10 @@ unsafe extern "C" {
     safe fn read(path: *const u8, path_len: usize, bytes_max: usize) -> i32;
     /// Puts the paths of all files there, one a line; gives the text's length.
     safe fn list() -> i32;
+    /// Puts up to `len` bytes of the ZIP file there, starting at `offset`.
+    safe fn slice(offset: u64, len: usize);
+    /// Gives the page the reason why there is no verdict, which is the last answer.
+    safe fn reject(len: usize);
     /// How far the work has come, in thousandths.
     safe fn progress(thousandths: u32);
 }
@@ -83,6 +88,32 @@ impl Source for Dropped {
     }
 }
 
+/// The chosen ZIP file, which stays on disk.
+struct Zip {
+    size: u64,
+    position: u64,
+}
+
+impl Read for Zip {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        slice(self.position.min(self.size), buffer.len());
+        let count = given().as_slice().read(buffer)?;
+        self.position += count as u64;
+        Ok(count)
+    }
+}
+
+impl Seek for Zip {
+    fn seek(&mut self, to: SeekFrom) -> io::Result<u64> {
+        self.position = match to {
+            SeekFrom::Start(position) => position,
+            SeekFrom::End(step) => self.size.saturating_add_signed(step),
+            SeekFrom::Current(step) => self.position.saturating_add_signed(step),
+        };
+        Ok(self.position)
+    }
+}
+
 fn show(done: Progress) {
     let thousandths = done.done.saturating_mul(1_000) / done.of.max(1);
     let thousandths = u32::try_from(thousandths).unwrap_or(1_000);
@@ -97,6 +128,8 @@ struct Settings {
     messages: BTreeMap<String, String>,
     now: String,
     names: [String; 2],
+    /// The size of the ZIP file, unless a directory was chosen.
+    zip: Option<u64>,
 }
 
 /// Verifies the files and returns the verdict page. The input is one line of [`Settings`] as JSON,
@@ -114,8 +147,18 @@ pub(crate) extern "C" fn verify() -> usize {
     };
     install(language, settings.messages);
     let policy = parts.next().unwrap_or_default();
-    let inspection =
-        Inspection::of(Box::new(Dropped), policy, &settings.now, &mut show).named(settings.names);
+    let source: Box<dyn Source> = match settings
+        .zip
+        .map(|size| Archive::new(Zip { size, position: 0 }))
+    {
+        None => Box::new(Dropped),
+        Some(Ok(archive)) => Box::new(archive),
+        Some(Err(error)) => {
+            reject(answer(error.to_string()));
+            return 0;
+        }
+    };
+    let inspection = Inspection::of(source, policy, &settings.now, &mut show).named(settings.names);
     let page = inspection.page("");
     INSPECTION.set(Some(inspection));
     answer(page)
@@ -131,11 +174,12 @@ pub(crate) extern "C" fn page() -> usize {
     })
 }
 
-/// The page that a regulator signs, which stands alone.
+/// The report of the given address as a standalone page.
 #[unsafe(no_mangle)]
 pub(crate) extern "C" fn report() -> usize {
+    let address = String::from_utf8_lossy(&given()).into_owned();
     INSPECTION.with_borrow(|inspection| {
-        let page = inspection.as_ref().map(Inspection::report);
+        let page = inspection.as_ref().map(|it| it.printable(&address));
         answer(page.unwrap_or_default())
     })
 }

@@ -2,14 +2,15 @@
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
-use maud::{DOCTYPE, PreEscaped, html};
+use maud::{DOCTYPE, Markup, PreEscaped, html};
 use tr::tr;
 use wattle_formats::hash::sha256;
-use wattle_pages::assets::STYLE;
+use wattle_words::html::STYLE;
 use wattle_words::language::{catalog, code};
 
 /// The verifier as `cli/verifier/make` packs it.
 const PROGRAM: &[u8] = include_bytes!("../verifier.wasm.gz");
+const OWN_STYLE: &str = include_str!("../page/verifier.css");
 const WORKER: &str = include_str!("../page/worker.js");
 const SCRIPT: &str = include_str!("../page/verifier.js");
 
@@ -32,27 +33,13 @@ pub fn file() -> String {
                 meta name="viewport" content="width=device-width, initial-scale=1";
                 meta http-equiv="Content-Security-Policy" content=(policy);
                 title { (tr!("Verify a park's ledger")) }
-                style { (PreEscaped(STYLE.text)) }
+                style { (PreEscaped(STYLE)) (PreEscaped(OWN_STYLE)) }
             }
             body {
                 main id="main" {
                     h1 { (tr!("Verify a park's ledger")) }
-                    p { (tr!("Choose the export directory, then the policy that you obtained separately from the park. Never use a policy that came with the export. Your files stay on this computer.")) }
-                    div.ticket {
-                        label { (tr!("Export directory")) input id="export" type="file" webkitdirectory; }
-                        label { (tr!("Your policy file")) input id="policy" type="file"; }
-                        button id="start" disabled { (tr!("Verify")) }
-                    }
-                    p id="chosen" role="status"
-                        data-export=(tr!("Export: {0} ({1} files)."))
-                        data-policy=(tr!("Policy: {0}."))
-                        data-failed=(tr!("No verdict: {0}"))
-                        data-inside=(tr!("this policy file is part of the export. Choose your own copy, or move it out of the export directory if you put it there."))
-                        data-drop=(tr!("Those items could not be read. Drop one item at a time, or use the buttons above.")) {}
-                    p id="work" hidden {
-                        progress id="bar" max="1000" value="0" data-left=(tr!("about {} s left")) aria-label=(tr!("Progress")) {}
-                        " " span id="left" {} " " button.plain id="stop" { (tr!("Stop")) }
-                    }
+                    p.soft { (tr!("Check every entry, then print the monthly verification, green energy and carbon reports. Your files stay on this computer.")) }
+                    (selection())
                     section id="shown" tabindex="-1" {}
                 }
                 footer {
@@ -67,6 +54,43 @@ pub fn file() -> String {
         }
     };
     page.into_string()
+}
+
+/// The file pickers and the progress of the verification.
+fn selection() -> Markup {
+    html! { div.card {
+        div.pickers {
+            div {
+                label for="zip" { "1. " (tr!("Export (ZIP file)")) }
+                input id="zip" type="file" accept=".zip,application/zip";
+                details {
+                    summary { (tr!("Use a directory instead")) }
+                    input id="export" type="file" webkitdirectory aria-label=(tr!("Export directory"));
+                }
+            }
+            div {
+                label for="policy" { "2. " (tr!("Your policy file")) }
+                input id="policy" type="file";
+                p.soft { (tr!("Use your own copy, never one that came with the export.")) }
+            }
+        }
+        div.actions {
+            button id="start" disabled { (tr!("Verify")) }
+            p.soft id="chosen" role="status"
+                data-export=(tr!("Export: {0} ({1} files)."))
+                data-zip=(tr!("Export: {0} ({1} MB)."))
+                data-policy=(tr!("Policy: {0}."))
+                data-failed=(tr!("No verdict: {0}"))
+                data-busy=(tr!("Preparing the report…"))
+                data-inside=(tr!("this policy file is part of the export. Choose your own copy, or move it out of the export directory if you put it there."))
+                data-drop=(tr!("Those items could not be read. Drop one item at a time, or use the buttons above.")) {}
+        }
+        p id="work" hidden {
+            progress id="bar" max="1000" value="0"
+                data-left=(tr!("about {} s left")) aria-label=(tr!("Progress")) {}
+            " " span id="left" {} " " button.plain id="stop" { (tr!("Stop")) }
+        }
+    } }
 }
 
 #[cfg(test)]

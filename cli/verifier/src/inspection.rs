@@ -1,8 +1,13 @@
 //! An export, its verdict, and every page about it.
 
-use std::cell::OnceCell;
+mod monthly;
+
+use std::cell::{OnceCell, RefCell};
+use std::collections::BTreeMap;
+use std::rc::Rc;
 
 use maud::{Markup, html};
+use wattle_archive::increment::first_entry;
 use wattle_formats::entry::Entry;
 use wattle_formats::export::{Progress, Source, tile_bytes};
 use wattle_formats::log::policy::Policy;
@@ -10,11 +15,12 @@ use wattle_formats::log::proof::{prove_inclusion, verify_inclusion};
 use wattle_formats::log::tiles::TileHashes;
 use wattle_formats::log::tree::leaf_hash;
 use wattle_formats::rejection::Rejection;
+use wattle_market::interval::LocalMonth;
 use wattle_verdict::verdict::Verdict;
 use wattle_verdict::{page, told};
 use wattle_verify::claim::Report;
-use wattle_verify::verify;
 use wattle_verify::view::is_view;
+use wattle_verify::{Options, Verified, verify_with};
 use wattle_words::document::Document;
 use wattle_words::language::translated;
 use wattle_words::message;
@@ -24,6 +30,7 @@ use wattle_words::{moment, shown};
 use crate::index::{Index, SEALS};
 use crate::leaves::{Leaves, content, name};
 use crate::tree;
+use monthly::Request;
 
 /// Entries of one page.
 const LISTED_MAX: usize = 200;
@@ -37,7 +44,9 @@ pub struct Inspection {
     /// The names of the export and the policy.
     names: [String; 2],
     /// Or why there is no verdict.
-    report: Result<Report, String>,
+    verified: Result<Verified, String>,
+    /// The monthly reports made so far, or why one is unavailable.
+    documents: RefCell<BTreeMap<Request, Result<Rc<Document>, String>>>,
     leaves: Leaves,
     index: OnceCell<Index>,
 }
@@ -51,21 +60,24 @@ impl Inspection {
         now: &str,
         progress: &mut dyn FnMut(Progress),
     ) -> Inspection {
-        let report = match Policy::parse(&String::from_utf8_lossy(policy)) {
+        let first = first_entry(&*source);
+        let verified = match Policy::parse(&String::from_utf8_lossy(policy)) {
             Err(error) => Err(message!(
                 "viewer.bad-policy",
                 translated(&error.to_string())
             )),
             Ok(_) if is_view(&*source) => Err(message!("viewer.is-view")),
-            Ok(policy) => Ok(verify(&*source, &policy, progress)),
+            Ok(_) if first > 0 => Err(message!("viewer.increment", first)),
+            Ok(policy) => Ok(verify_with(&*source, &policy, Options::default(), progress)),
         };
-        let size = report.as_ref().map_or(0, |report| report.size);
+        let size = verified.as_ref().map_or(0, |it| it.report.size);
         Inspection {
             source,
             policy: policy.to_vec(),
             now: now.to_owned(),
             names: ["EXPORT", "POLICY"].map(str::to_owned),
-            report,
+            verified,
+            documents: RefCell::default(),
             leaves: Leaves::new(size),
             index: OnceCell::new(),
         }
@@ -77,9 +89,13 @@ impl Inspection {
         Inspection { names, ..self }
     }
 
+    fn result(&self) -> Result<&Report, &String> {
+        self.verified.as_ref().map(|verified| &verified.report)
+    }
+
     /// The first entry that verification read.
     fn start(&self) -> u64 {
-        self.report.as_ref().map_or(0, |report| report.from)
+        self.result().map_or(0, |report| report.from)
     }
 
     fn index(&self) -> &Index {
@@ -88,7 +104,7 @@ impl Inspection {
     }
 
     fn offset(&self) -> i16 {
-        let report = self.report.as_ref();
+        let report = self.result();
         report.map_or(0, |report| report.summary.utc_offset_minutes)
     }
 
@@ -97,16 +113,19 @@ impl Inspection {
         Verdict::of(report, &self.policy, told, VERSION)
     }
 
-    /// The page of an address like `entry/17` or `participant/3`; the empty one is the verdict's.
+    /// The page of an address like `entry/17`, `participant/3` or `green/2027-01`. The empty
+    /// address is the verdict's.
     pub fn page(&self, address: &str) -> String {
         let (address, from) = address.split_once('?').unwrap_or((address, "0"));
         let back = html! {
-            @if !self.report.as_ref().is_ok_and(Report::is_ok) {
+            @if !self.result().is_ok_and(Report::is_ok) {
                 p.verdict role="alert" { (message!("viewer.unverified")) }
             }
             p { a href="#" { "← " (message!("viewer.back")) } }
         };
-        let page = match (&self.report, address.split_once('/')) {
+        let request = Request::parse(address).filter(|_| self.result().is_ok_and(Report::is_ok));
+        let page = request.map(|request| self.monthly_page(request));
+        let page = page.unwrap_or_else(|| match (self.result(), address.split_once('/')) {
             (Err(reason), _) => html! { p.verdict { (reason) } },
             (Ok(report), _) if address.is_empty() => self.first(report),
             (Ok(_), Some(("entry", index))) => match index.parse() {
@@ -114,25 +133,40 @@ impl Inspection {
                 Err(_) => html! { (back) p { (message!("viewer.bad-number")) } },
             },
             (Ok(_), _) => html! { (back) (self.list(address, from.parse().unwrap_or(0))) },
-        };
+        });
         let [export, policy] = self.names.each_ref().map(|name| one_line(name));
-        html! { h2 { (message!("viewer.selection", export, policy)) } (page) }.into_string()
+        html! { h2.selection { (message!("viewer.selection", export, policy)) } (page) }
+            .into_string()
     }
 
     /// The page that a regulator signs, which stands alone; nothing where there is no verdict.
     pub fn report(&self) -> String {
-        let Ok(report) = &self.report else {
-            return String::new();
-        };
-        let [export, policy] = self.names.each_ref().map(shown::argument);
-        let made = page::Made {
-            on: &self.now,
-            command: &format!("wattle log verify {export} --policy {policy}"),
+        self.printable("")
+    }
+
+    /// The report of an address as a standalone page; nothing if it is unavailable.
+    pub fn printable(&self, address: &str) -> String {
+        let document = match Request::parse(address) {
+            Some(request) => self.document(request).ok(),
+            None => self
+                .result()
+                .ok()
+                .map(|report| Rc::new(self.signable(report, None))),
         };
         let mut bytes = Vec::new();
         // Writing to memory does not fail.
-        let _ = page::write(&mut bytes, (report, &self.verdict(report)), made);
+        let _ = document.map(|document| document.write_html(&mut bytes));
         String::from_utf8_lossy(&bytes).into_owned()
+    }
+
+    fn signable(&self, report: &Report, month: Option<LocalMonth>) -> Document {
+        let [export, policy] = self.names.each_ref().map(shown::argument);
+        let flag = month.map_or_else(String::new, |month| format!(" --month {month}"));
+        let made = page::Made {
+            on: &self.now,
+            command: &format!("wattle log verify {export} --policy {policy}{flag}"),
+        };
+        page::document((report, &self.verdict(report).about(report, month)), made)
     }
 
     fn first(&self, report: &Report) -> Markup {
@@ -151,8 +185,8 @@ impl Inspection {
                     p.soft { (found.detail) }
                 } } }
             }
-            p { button id="report" { (message!("viewer.print")) } }
-            (details.body())
+            (self.selector(None))
+            (sheet(&message!("viewer.whole"), &details))
             (self.contents(report))
         }
     }
@@ -204,12 +238,7 @@ impl Inspection {
 
     /// The entry's inclusion proof, if it leads to a verified root.
     fn proof(&self, index: u64) -> Option<Markup> {
-        let root = self
-            .report
-            .as_ref()
-            .ok()
-            .filter(|report| report.is_ok())?
-            .root?;
+        let root = self.result().ok().filter(|report| report.is_ok())?.root?;
         let (size, source) = (self.leaves.size(), &*self.source);
         let read = |path: &_| tile_bytes(source, *path).map(|(_, bytes)| bytes);
         let path = prove_inclusion(&mut TileHashes::new(size, read), index, size).ok()?;
@@ -261,7 +290,7 @@ impl Inspection {
 
     /// An id with the name that belongs to it.
     fn label(&self, kind: &str, id: &str) -> String {
-        let report = self.report.as_ref().ok();
+        let report = self.result().ok();
         let participants = report.map(|report| report.summary.participants.iter());
         let mut participants = participants.into_iter().flatten();
         let name = participants.find(|(known, _)| kind == "participant" && known.to_string() == id);
@@ -274,6 +303,17 @@ impl Inspection {
             _ => id.to_owned(),
         }
     }
+}
+
+/// A report with its print button.
+fn sheet(title: &str, document: &Document) -> Markup {
+    html! { article.card {
+        div.title {
+            h2 { bdi { (one_line(title)) } }
+            button.plain id="report" { (message!("viewer.print")) }
+        }
+        div id="document" { (document.body()) }
+    } }
 }
 
 fn outcomes(codes: &[u16]) -> Markup {

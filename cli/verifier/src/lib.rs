@@ -7,7 +7,7 @@
 //! # Layout
 //! - `bridge`: what the page's script calls, and what it is asked for
 //! - `file`: the page with everything in it
-//! - `inspection`: an export, its verdict, and every page about it
+//! - `inspection`: an export, its verdict, and every page about it, monthly reports included
 //! - `index`: which entries concern whom; `leaves`: entries by their number
 //! - `tree`: entries as text in which every id is a link
 //!
