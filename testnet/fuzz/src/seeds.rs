@@ -357,6 +357,13 @@ fn meter_frames() -> Vec<Vec<u8>> {
     vec![question.clone(), [question, answer].concat()]
 }
 
+fn archive() -> std::io::Result<Vec<u8>> {
+    let mut writer = wattle_archive::Writer::new(Vec::new());
+    writer.file("park/tile/0/000", &[7; 8_192])?;
+    writer.file("park/checkpoint", b"note")?;
+    writer.finish()
+}
+
 /// A profile with most of what one can have, and registers that it understands.
 fn device_profiles() -> Vec<Vec<u8>> {
     let text = r#"
@@ -433,6 +440,7 @@ pub fn seeds(target: &str) -> Vec<Vec<u8>> {
         "start" => starts(&log),
         "peer_message" => peer_messages(&log),
         "view" => views(&log),
+        "archive" => vec![archive().expect("writing to memory succeeds")],
         "meter_file" => meter_files(),
         "meter_frame" => meter_frames(),
         "device_profile" => device_profiles(),

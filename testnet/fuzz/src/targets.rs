@@ -12,6 +12,7 @@ use wattle_formats::codec;
 use wattle_formats::entry::Entry;
 use wattle_formats::event::{OrderId, SignedEvent};
 use wattle_formats::evidence::Evidence;
+use wattle_formats::export::Source as _;
 use wattle_formats::genesis::Genesis;
 use wattle_formats::hash::{Hash, sha256};
 use wattle_formats::log::tiles::{TilePath, encode_bundle, parse_bundle, parse_hash_tile};
@@ -122,6 +123,10 @@ pub const TARGETS: &[Target] = &[
         run: meter_frame,
     },
     Target {
+        name: "archive",
+        run: archive,
+    },
+    Target {
         name: "device_profile",
         run: device_profile,
     },
@@ -147,6 +152,17 @@ fn meter_frame(bytes: &[u8]) {
         Ok(&frame),
         "a frame is read as it is written"
     );
+}
+
+/// No file of a ZIP export exceeds the reader's limit.
+fn archive(bytes: &[u8]) {
+    let Ok(archive) = wattle_archive::Archive::new(io::Cursor::new(bytes)) else {
+        return;
+    };
+    for path in archive.list().expect("the index is in memory") {
+        let content = archive.read(&path, 4_096).ok().flatten();
+        assert!(content.is_none_or(|content| content.len() <= 4_096));
+    }
 }
 
 /// A profile that can be used understands any registers, or says what is odd. The bytes behind the
