@@ -5,7 +5,7 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { check, data, open, PARK, WATTLE, wattle } from "./browser.mjs";
+import { check, data, open, PARK, url, WATTLE, wattle } from "./browser.mjs";
 
 const [honest, policy] = [join(PARK, "export"), join(PARK, "policy")];
 const [other, cut] = [join(data, "other"), join(data, "cut")];
@@ -29,6 +29,12 @@ function edit(path, change) {
   writeFileSync(path, change(before), "latin1");
 }
 
+/** Compresses a directory with another implementation, including its top folder. */
+function zip(directory) {
+  execFileSync("python3", ["-m", "zipfile", "-c", `${directory}.zip`, directory]);
+  return `${directory}.zip`;
+}
+
 const flip = (text) => text.slice(0, -1) + String.fromCharCode(text.at(-1).charCodeAt(0) ^ 1);
 const rename = (at) => edit(at("tile/entries/000"), (text) => text.replace("canteen", "kitchen"));
 const plant = (at) => {
@@ -36,10 +42,13 @@ const plant = (at) => {
 };
 const altered = copy("altered", honest, rename);
 const fabricated = copy("fabricated", join(other, "export"), plant);
-const passing = [honest, cut, copy("stray-policy", honest, plant)];
+const stray = copy("stray-policy", honest, plant);
+const packed = zip(stray);
+const passing = [honest, cut, stray, packed];
 const failing = [
   altered,
   fabricated,
+  zip(fabricated),
   copy("decoy", altered, (at) => cpSync(honest, at("0"), { recursive: true })),
   copy("missing", honest, (at) => rmSync(at("tile/entries/001"))),
   copy("no-checkpoint", honest, (at) => rmSync(at("checkpoint"))),
@@ -57,7 +66,7 @@ async function verifier(language = "en") {
 }
 
 async function verify(page, directory, trusted = policy) {
-  await page.setInputFiles("#export", directory);
+  await page.setInputFiles(directory.endsWith(".zip") ? "#zip" : "#export", directory);
   await page.setInputFiles("#policy", trusted);
   await page.click("#start");
   const reason = await page.textContent("#shown .verdict", { timeout: 120_000 });
@@ -97,9 +106,10 @@ test("a verdict names its selection and disappears when that changes", async () 
   const page = await verifier();
   for (const [input, path] of [
     ["#export", altered],
+    ["#zip", packed],
     ["#policy", join(other, "policy")],
   ]) {
-    assert.ok((await verify(page, passing[2])).passed);
+    assert.ok((await verify(page, stray)).passed);
     assert.match(await page.textContent("#shown h2"), /stray-policy/);
     await page.setInputFiles(input, path);
     await page.waitForFunction(() => document.getElementById("shown").childNodes.length === 0);
@@ -123,4 +133,64 @@ test("only a verified export shows proofs, and a failure stays visible", async (
   await page.click("#shown ol a");
   await page.waitForSelector(".verdict[role=alert]");
   assert.equal(await page.locator(".proof").count(), 0);
+});
+
+test("a regulator downloads the ledger and prints the same monthly reports as the CLI", async () => {
+  const node = await open();
+  await node.goto(wattle("regulator", "open", "--print"));
+  await node.goto(`${url}/verify`);
+  const [download] = await Promise.all([node.waitForEvent("download"), node.click("a[href$=zip]")]);
+  const file = join(data, download.suggestedFilename());
+  await download.saveAs(file);
+
+  for (const language of ["en", "zh"]) {
+    const page = await verifier(language);
+    assert.ok((await verify(page, file)).passed);
+    const month = await page.inputValue("#month");
+    const flags = ["--lang", language, "--policy", policy, "--month", month];
+    const run = (...words) =>
+      execFileSync(WATTLE, [...words, ...flags], { encoding: "utf8", stdio: "pipe" });
+    const report = (...words) => run(...words, "--export", file, "--format", "html");
+    const signed = join(data, `signed-${language}.html`);
+    run("verify", file, "--report", signed);
+    for (const [name, html] of Object.entries({
+      verification: readFileSync(signed, "utf8"),
+      green: report("carbon", "green"),
+      carbon: report("carbon", "report"),
+      surveillance: report("surveillance"),
+    })) {
+      await page.click(`a[href="#${name}/${month}"]`);
+      await page.waitForSelector(`a[href^="#${name}"][aria-current]`);
+      if (name === "green") await check(page, `verifier-green-${language}`);
+      const [print] = await Promise.all([
+        page.context().waitForEvent("page"),
+        page.click("#report"),
+      ]);
+      await print.waitForSelector(".sign");
+      // The first table of a verification report has the time at which it was made.
+      const tables = async () =>
+        (await print.locator("table").allTextContents()).slice(name === "verification" ? 1 : 0);
+      const shown = await tables();
+      await print.setContent(html);
+      assert.ok(shown.length > 1);
+      assert.deepEqual(shown, await tables(), name);
+      await print.close();
+    }
+  }
+});
+
+test("a forged, truncated or incremental ZIP file yields no monthly report", async () => {
+  const [short, increment] = [join(data, "short.zip"), join(data, "increment.zip")];
+  writeFileSync(short, readFileSync(packed).subarray(0, -30));
+  wattle("", "log", "cut", honest, "--policy", policy, "--since", "1500", "--out", increment);
+  const page = await verifier();
+  await verify(page, packed);
+  const month = await page.inputValue("#month");
+  for (const file of [short, increment, zip(altered)]) {
+    assert.equal((await verify(page, file)).passed, false);
+    assert.equal(await page.locator("#month").count(), 0);
+  }
+  await page.evaluate((hash) => location.assign(hash), `#carbon/${month}`);
+  await page.waitForSelector(".verdict[role=alert]");
+  assert.equal(await page.locator("#document").count(), 0);
 });
