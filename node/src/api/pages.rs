@@ -6,6 +6,7 @@
 
 mod asked;
 mod efficiency;
+mod export;
 mod flow;
 mod join;
 mod live;
@@ -72,6 +73,7 @@ pub(super) fn routes() -> Vec<(&'static str, String, MethodRouter<Api>)> {
         page("/signing", get(signing::context)),
         page("/signing/reason", get(signing::reason)),
         page("/live", get(live::stream)),
+        page("/export.zip", get(export::download)),
         page("/pages/{name}", get(asset)),
     ]
 }
