@@ -91,7 +91,7 @@ pub const ICON: Asset = Asset {
 };
 
 /// All of them.
-pub const ALL: [Asset; 9] = [
+pub const ALL: [Asset; 11] = [
     STYLE,
     CONTROL_STYLE,
     CHART_STYLE,
