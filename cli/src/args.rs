@@ -2,6 +2,7 @@
 
 mod agent;
 pub(crate) mod billing;
+pub(crate) mod browser_keys;
 mod bundle;
 mod capacity;
 mod certificate;
@@ -10,6 +11,8 @@ mod efficiency;
 mod evidence;
 mod exports;
 pub(crate) mod help;
+pub(crate) mod identifiers;
+pub(crate) mod invite;
 #[cfg(test)]
 mod manual;
 pub(crate) mod metering;
@@ -22,6 +25,7 @@ mod receipt;
 pub(crate) mod recovery;
 #[cfg(test)]
 mod reference;
+pub(crate) mod region;
 mod regulator;
 mod rules;
 mod spot;
@@ -207,6 +211,11 @@ pub(crate) enum Command {
         #[arg(long)]
         print: bool,
     },
+    /// Invite a phone or an office browser with a QR code
+    ///
+    /// The browser creates its own key and shows a six-digit code. Enter the code when asked, or
+    /// later with --code.
+    Invite(invite::InviteArgs),
     /// Set up, inspect, add and remove nodes
     #[command(subcommand)]
     Node(NodeCommand),
@@ -231,6 +240,9 @@ pub(crate) enum Command {
     /// Authorize another key to trade on your behalf, within limits
     #[command(subcommand)]
     Delegate(DelegateCommand),
+    /// List and revoke the keys of phones and office browsers
+    #[command(subcommand)]
+    BrowserKey(browser_keys::BrowserKeyCommand),
     /// Backtest, plan and run battery dispatch
     #[command(subcommand)]
     Agent(AgentCommand),
@@ -282,6 +294,9 @@ pub(crate) enum Command {
     /// Export, compare and inspect the ledger
     #[command(subcommand)]
     Log(LogCommand),
+    /// Verify many parks, and publish their totals
+    #[command(subcommand)]
+    Region(region::RegionCommand),
     /// Simulate the settlement of an export under different prices or rules
     ///
     /// The ledger is not modified, and readings and trades are held constant. The simulation does

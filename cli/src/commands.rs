@@ -5,17 +5,21 @@ mod backup;
 mod balance;
 mod billing;
 mod book;
+mod browser_keys;
 mod bundle;
 mod carbon;
 mod certificate;
 mod checkpoint;
 mod days;
 mod delegate;
+mod deposits;
 mod doctor;
 mod documents;
 mod efficiency;
 mod evidence;
 mod green;
+mod identifiers;
+mod invite;
 mod invoice;
 mod key;
 mod log_compare;
@@ -50,6 +54,7 @@ mod prices;
 mod reading;
 mod receipt;
 mod recovery;
+mod region;
 mod registrar;
 mod registrar_capacity;
 mod registrar_import;
@@ -90,7 +95,9 @@ pub(crate) fn run(
         Command::Doctor => doctor::run(settings, output),
         Command::Backup(args) => backup::run(&args.out, settings, output),
         Command::Recovery(command) => recovery::run(command, settings, output),
+        Command::Region(command) => region::run(command, settings, output),
         Command::Open { print } => open::run(*print, settings, output),
+        Command::Invite(args) => invite::run(args, settings, output),
         Command::Node(command) => node(command, settings, output),
         Command::Park(ParkCommand::List(args)) => park_list::run(args, settings, output),
         Command::Registrar(command) => registrar::run(command, settings, output),
@@ -98,6 +105,7 @@ pub(crate) fn run(
         Command::Key(command) => key::run(command, settings, output),
         Command::Order(command) => order::run(command, settings, output),
         Command::Bundle(command) => bundle::run(command, settings, output),
+        Command::BrowserKey(command) => browser_keys::run(command, settings, output),
         Command::Delegate(command) => delegate::run(command, settings, output),
         Command::Agent(command) => agent::run(command, settings, output),
         Command::Efficiency(command) => efficiency::run(command, settings, output),

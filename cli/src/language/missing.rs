@@ -100,6 +100,7 @@ fn reasons() -> Vec<String> {
         "walk",
         "replay",
         "authors",
+        "authors/browsers",
         "witnessed",
     ];
     let mut reasons = Vec::new();
@@ -145,6 +146,7 @@ fn every_text_is_there_in_chinese_with_the_same_figures() {
         "../node/efficiency/src",
         "verdict/src",
         "verifier/src",
+        "region/src",
         "../node/pages/src",
         "../node/reports/src",
         "../node/client/src",

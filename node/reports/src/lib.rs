@@ -23,8 +23,10 @@ pub mod markup;
 pub mod notes;
 pub mod park;
 pub mod payment;
+pub mod quote;
 pub mod receivables;
 pub mod savings;
+pub mod schedule;
 pub mod sheet;
 pub mod statement;
 

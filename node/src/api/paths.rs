@@ -2,6 +2,7 @@
 //! API are both made from this one list.
 
 mod efficiency;
+mod invitations;
 mod own;
 mod signed;
 
@@ -72,6 +73,11 @@ pub(super) fn groups() -> Vec<Group> {
             efficiency::routes(),
         ),
         group("Browsers", "Browser sign-in.", own::sessions()),
+        group(
+            "Invitations",
+            "Enrollment of browser keys.",
+            invitations::routes(),
+        ),
         group("Offices", "Data for administrative roles.", own::offices()),
         group(
             "Log",
@@ -191,7 +197,7 @@ route("/v1/identifiers", get(registry::identifiers), Operation::get("List extern
         route(
             "/v1/keys",
             get(registry::keys),
-            Operation::get("List current and former signing keys", "Ordered by key.")
+            Operation::get("List current and former signing keys", "Ordered by key. Office browsers are listed only in `/v1/browser-keys`.")
                 .json::<RegisteredKeys>(),
         ),
         route("/v1/keys/{key}", get(registry::key), key),

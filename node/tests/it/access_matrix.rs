@@ -8,6 +8,7 @@ use std::io::{BufRead as _, BufReader};
 use ureq::http::{Request, Response};
 use wattle_client::api::MeterNotice;
 use wattle_client::keyfile;
+use wattle_formats::browser::{BrowserGrant, BrowserLimits, BrowserTerms, browser_key_message};
 use wattle_formats::event::{Action, delegation_message, rotation_message};
 use wattle_formats::keys::SigningKey;
 use wattle_formats::nodes::NodeStanding;
@@ -34,18 +35,21 @@ const PUBLIC: &str = "/ /verify /live /pages/{name} /open /close /livez /readyz 
     /tile/{level}/{index}.p/{width} /v1/events /v1/events/{hash} /v1/events/{hash}/receipts \
     /v1/registry /v1/keys \
     /v1/identifiers /v1/keys/{key} /v1/genesis /v1/book /v1/prices /v1/price-index \
-    /v1/witnesses /v1/logs /v1/status /v1/trust /signing /signing/reason";
+    /v1/witnesses /v1/logs /v1/status /v1/trust /signing /signing/reason /join/{id} \
+    /join/{id}/request";
 
 /// Who may use a route; `None` if it is public. An unlisted route must be private to its owner.
 fn allowed(path: &str) -> Option<&'static [Class]> {
     Some(match path {
         _ if PUBLIC.split(' ').any(|public| public == path) => return None,
-        _ if path.starts_with("/tile/entries") => &[Office],
+        _ if path.starts_with("/tile/entries") || path == "/export.zip" => &[Office],
         "/v1/time" | "/v1/entries" | "/v1/references/{hash}" => &[Office],
         "/mine" | "/v1/months" => &[Office, Owner, Neighbor],
         "/v1/efficiency/inputs" => &[Owner],
         "/v1/efficiency/temperatures" => &[Office],
         "/v1/browser-keys" | "/v1/unconfirmed-deposits" => &[Office, Owner, Neighbor],
+        "/office/invitations" => &[Office],
+        _ if path.starts_with("/v1/invitations") => &[Office, Owner, Neighbor],
         "/v1/readings" => &[Office, Owner, Meter],
         "/v1/meters/{meter}/notice" => &[Meter],
         // Evidence is filtered per reader, which the evidence tests cover.
@@ -54,6 +58,12 @@ fn allowed(path: &str) -> Option<&'static [Class]> {
         }
         _ => &[Office, Owner],
     })
+}
+
+/// Whether a key can grant browser keys to anyone. `invitations.rs` tests to whom.
+fn can_invite(name: &str) -> bool {
+    let issuers = ["registrar", "treasurer", "tenant", "neighbor"];
+    issuers.contains(&name.trim_end_matches(" (cookie)"))
 }
 
 /// A well-formed request target for a route.
@@ -151,6 +161,34 @@ impl Fixture {
         delegate
     }
 
+    /// A browser key of the office, or else of the owner.
+    fn browser(&self, seed: u8, class: Class, until: DeliveryInterval) -> SigningKey {
+        let (public, participant) = (key(seed).public(), (class != Office).then_some(SELLER));
+        let limits = BrowserLimits {
+            permissions: Vec::new(),
+            event_amount: Money(0),
+            day_amount: Money(0),
+            min_price: Default::default(),
+            max_price: Default::default(),
+        };
+        let grant = BrowserGrant {
+            key: public,
+            participant,
+            label: "browser".into(),
+            terms: BrowserTerms {
+                expires: until.start(),
+                limits,
+                ceiling: None,
+            },
+            proof: key(seed).sign(&browser_key_message(&self.park.id(), &public, participant)),
+        };
+        self.submit(
+            &self.park.registrar,
+            Action::GrantBrowserKey(Box::new(grant)),
+        );
+        key(seed)
+    }
+
     fn call(&self, method: &str, target: &str, headers: &[(&str, String)]) -> Response<ureq::Body> {
         let mut request = Request::builder()
             .method(method)
@@ -197,6 +235,19 @@ impl Fixture {
             ),
             ("tenant", Owner, owner.clone()),
             ("delegate", Owner, self.delegate(11, &owner, later)),
+            ("phone", Owner, self.browser(40, Owner, later)),
+            ("office browser", Office, self.browser(41, Office, later)),
+            ("expired phone", Ended, self.browser(42, Owner, EXPIRY)),
+            (
+                "expired office browser",
+                Ended,
+                self.browser(43, Office, EXPIRY),
+            ),
+            (
+                "revoked office browser",
+                Ended,
+                self.browser(44, Office, later),
+            ),
             ("neighbor", Neighbor, tenant(BUYER)),
             ("meter", Meter, meter_key(1)),
             ("other meter", OtherMeter, meter_key(3)),
@@ -227,7 +278,7 @@ impl Fixture {
     }
 
     fn end_keys(&self) {
-        for key in [key(20), key(21), meter_key(2)] {
+        for key in [key(20), key(21), key(44), meter_key(2)] {
             self.revoke(&key);
         }
         let new = key(30).public();
@@ -251,6 +302,29 @@ impl Fixture {
             (self.node.status().park_time_ms == time).then_some(())
         });
     }
+}
+
+#[test]
+fn a_tenant_lists_only_their_own_browser_keys() {
+    let fixture = Fixture::new();
+    let office = fixture.browser(40, Office, EXPIRY);
+    let phone = fixture.browser(41, Owner, EXPIRY);
+    let both = [office.public(), phone.public()];
+    for (reader, expected) in [
+        (office, &both[..]),
+        (phone, &both[1..]),
+        (tenant(BUYER), &[]),
+    ] {
+        let client = fixture
+            .node
+            .client()
+            .with_credentials(fixture.park.credentials(&reader));
+        let keys = client.browser_keys().unwrap().keys;
+        assert_eq!(Vec::from_iter(keys.iter().map(|it| it.key)), expected);
+    }
+    // Released clients cannot parse the role.
+    let public = fixture.node.client().keys().unwrap().keys;
+    assert!(public.iter().all(|it| it.role != Role::Clerk));
 }
 
 #[test]
@@ -295,6 +369,8 @@ fn every_route_admits_exactly_the_active_keys_of_its_audience() {
                 (Some(_), None) => &[401],
                 (Some(audience), Some(class)) if !audience.contains(&class) => &[403],
                 _ if path == "/v1/time" && !matches!(name, "registrar" | "treasurer") => &[403],
+                _ if path.starts_with("/v1/invitations") && !can_invite(name) => &[403],
+                _ if method == "POST" && path == "/v1/invitations" => &[400],
                 // The empty body is not valid evidence.
                 _ if method == "POST" && path == "/v1/evidence" => &[400],
                 _ if path.starts_with("/v1/efficiency/") => &[400],

@@ -3,6 +3,7 @@
 
 mod actions;
 mod billing;
+mod browsers;
 mod life;
 
 use crate::park::{AUTHORS, founding, genesis, key, step};
@@ -301,12 +302,12 @@ fn steps() -> Vec<Vec<u8>> {
         let hour = [127 + 60];
         seeds.push(chunk.join(&hour[..]));
     }
-    let billing = billing::life()
-        .into_iter()
-        .flat_map(|(minutes, seed, action)| {
+    for life in [billing::life()].into_iter().chain(browsers::lives()) {
+        let steps = life.into_iter().flat_map(|(minutes, seed, action)| {
             [vec![127 + 60; minutes as usize / 60], step(seed, &action)].concat()
         });
-    seeds.push(billing.collect());
+        seeds.push(steps.collect());
+    }
     assert!(AUTHORS.len() < 128, "an author's place is no time");
     seeds
 }
@@ -337,6 +338,7 @@ pub fn lived() -> Vec<Vec<crate::rows::Row>> {
     lives.push(at_once(&actions));
     lives.push(life::life());
     lives.push(billing::life());
+    lives.extend(browsers::lives());
     let ledgers = lives.iter().flat_map(|life| crate::park::lived(life));
     ledgers
         .map(|ledger| crate::rows::rows_of(&ledger))
@@ -353,6 +355,13 @@ fn meter_frames() -> Vec<Vec<u8>> {
     let question = frame(0x11, &[0, 0, 1, 0]).bytes();
     let answer = frame(0x91, &[0, 0, 1, 0, 0x78, 0x56, 0x34, 0x12]).bytes();
     vec![question.clone(), [question, answer].concat()]
+}
+
+fn archive() -> std::io::Result<Vec<u8>> {
+    let mut writer = wattle_archive::Writer::new(Vec::new());
+    writer.file("park/tile/0/000", &[7; 8_192])?;
+    writer.file("park/checkpoint", b"note")?;
+    writer.finish()
 }
 
 /// A profile with most of what one can have, and registers that it understands.
@@ -431,6 +440,7 @@ pub fn seeds(target: &str) -> Vec<Vec<u8>> {
         "start" => starts(&log),
         "peer_message" => peer_messages(&log),
         "view" => views(&log),
+        "archive" => vec![archive().expect("writing to memory succeeds")],
         "meter_file" => meter_files(),
         "meter_frame" => meter_frames(),
         "device_profile" => device_profiles(),
