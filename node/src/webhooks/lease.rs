@@ -15,13 +15,14 @@ use wattle_formats::registration::NodeId;
 use wattle_ordered::Map;
 
 use super::config::is_name;
-use super::limits::{LEASE_TIME, PAUSE_MAX, WEBHOOKS_MAX};
+use super::limits::{CONNECT_TIME, LEASE_TIME, PAUSE_MAX, WEBHOOKS_MAX};
 use super::record::Record;
 use crate::folder;
 use crate::network::{Call, Outbound};
 
 pub(super) struct Leases {
     own: NodeId,
+    started: Instant,
     folder: PathBuf,
     network: Outbound,
     slots: Mutex<Map<String, Arc<Mutex<Slot>>>>,
@@ -61,6 +62,7 @@ impl Leases {
     pub(super) fn start(own: NodeId, folder: PathBuf, network: Outbound) -> Arc<Leases> {
         let leases = Arc::new(Leases {
             own,
+            started: Instant::now(),
             folder,
             network,
             slots: Mutex::default(),
@@ -103,7 +105,14 @@ impl Leases {
             .iter()
             .filter(|voter| responses.contains_key(voter))
             .count();
-        let is_granted = 2 * reached > voters.len() && responses.values().all(|granted| *granted);
+        // After an upgrade, the only record may be on a node that has not connected yet.
+        let is_starting = self.started.elapsed() < CONNECT_TIME;
+        let needed = if is_starting {
+            voters.len()
+        } else {
+            voters.len() / 2 + 1
+        };
+        let is_granted = reached >= needed && responses.values().all(|granted| *granted);
         if !is_granted {
             self.release(webhook, Duration::ZERO).await;
         }

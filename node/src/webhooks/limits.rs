@@ -24,6 +24,8 @@ pub(super) const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 pub(super) const RESPONSE_BYTES_MAX: u64 = 16 * 1024;
 /// A lease expires after this time, or when its holder disconnects.
 pub(super) const LEASE_TIME: Duration = Duration::from_secs(30);
+/// After its start, a node waits this long for all voters before a majority suffices.
+pub(super) const CONNECT_TIME: Duration = Duration::from_secs(10);
 /// Further alerts go into the next message.
 pub(super) const BATCH_MAX: usize = 100;
 /// WeCom accepts 2,048 bytes of text.
