@@ -1,21 +1,17 @@
 // The main way of each page, as its reader goes it. `run` starts the park.
 
 import assert from "node:assert/strict";
+import { createPublicKey } from "node:crypto";
+import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { check, open, url, wattle } from "./browser.mjs";
+import { check, open, PARK, url, wattle } from "./browser.mjs";
+import { rejection, submit } from "./reference.mjs";
 
 const signIn = (page, key) => page.goto(wattle(key, "open", "--print"));
 const CHINESE = /\p{Script=Han}/u;
 const SIGN_OUT = "form[action='/close'] button";
-const QUOTE = "form:has([name=quantity]) button";
-const SIGN = "form[data-event] button";
-
-/** Signs the quoted order, and returns whether the page reports it as accepted. */
-async function submit(page) {
-  await page.click(SIGN);
-  await page.waitForURL(/\/events\//);
-  return page.locator(".verdict").evaluate((verdict) => verdict.classList.contains("good"));
-}
+const QUOTE = "#order button";
+const SIGN = "form[data-sign] button";
 
 test("everybody sees the park, live and in both languages", async () => {
   const page = await open();
@@ -97,41 +93,38 @@ test("a tenant goes from his month down to his meter, and sees nobody else's", a
   assert.equal((await page.goto(`${url}/participants/${own}`)).status(), 401);
 });
 
-test("a browser trades with a key of its own, within limits", async () => {
+test("a delegate key that version 0.1 stored in a browser still trades within limits", async () => {
   const page = await open();
   await signIn(page, "canteen");
-  await page.click("nav a[href='/mine']");
   const mine = page.url();
-  await page.goto(`${mine}/browser`);
-  await page.click("form[data-make-key] button");
-  await page.waitForFunction(() => /proof [0-9a-f]{128}/.test(document.body.textContent ?? ""));
-  await check(page, "browser-en");
-  const command = (await page.textContent("code[data-proof]")).split(" ");
-  wattle("canteen", ...command.slice(1));
-  await page.click("main a[href*='?key=']");
-  await page.waitForSelector(".verdict.good");
+  assert.equal((await page.goto(`${mine}/browser`)).status(), 200);
+  const { park, next_gate } = await (await page.request.get(`${url}/v1/status`)).json();
+  const owner = createPublicKey(readFileSync(`${PARK}/keys/canteen.pem`)).export({ format: "jwk" });
+  const prefix =
+    Buffer.from("wattle/delegation/v0\n").toString("hex") +
+    park +
+    Buffer.from(owner.x, "base64url").toString("hex");
+  const key = await page.evaluate(async (prefix) => {
+    const pair = await crypto.subtle.generateKey("Ed25519", false, ["sign", "verify"]);
+    const name = hex(await crypto.subtle.exportKey("raw", pair.publicKey));
+    await stored((store) => store.put({ pair, name }, "own"));
+    return `--public ${name} --proof ${await sign({ pair }, prefix + name)}`;
+  }, prefix);
+  const limits = "--point 5 --order-energy 25kWh --day-energy 250kWh --day-money 100";
+  wattle("canteen", ...`delegate add ${key} ${limits} --until #${next_gate + 672}`.split(" "));
 
-  await page.goto(mine);
-  await page.fill("[name=quantity]", "2.5");
-  await page.fill("[name=limit]", "0.40");
-  await page.selectOption("[name=interval]", { index: 20 });
-  await page.click(QUOTE);
-  assert.match(await page.textContent(".verdict"), /\b1\.\d\d CNY/);
-  await check(page, "ticket-en");
-  assert.equal(await submit(page), true);
+  const order = `${mine}/order?side=buy&point=5&interval=${next_gate + 20}&limit=0.40`;
+  await page.goto(`${order}&quantity=2.5`);
+  assert.match(await page.textContent("tr.sum td.number"), /^1\.\d\d CNY/);
+  await submit(page, SIGN);
   const orders = JSON.parse(wattle("canteen", "--json", "order", "list")).orders;
   assert.ok(orders.some((order) => order.quantity === 2500 && order.limit === 400_000));
-
-  // Beyond what the tenant has signed, the ledger refuses.
-  await page.goto(mine);
-  await page.fill("[name=quantity]", "26");
-  await page.fill("[name=limit]", "0.40");
-  await page.click(QUOTE);
-  assert.equal(await submit(page), false);
+  await page.goto(`${order}&quantity=26`);
+  assert.match(await rejection(page, SIGN), /delegat/);
 
   // The key saves an efficiency measure.
-  await page.goto(mine);
-  await page.click("a[href$='/efficiency']");
+  await page.goto(`${mine}/energy`);
+  await page.click("a[href*='/efficiency']");
   await page.fill("[name=name]", "LED 照明");
   await page.fill("[name=date]", "2016-07-08");
   await page.click("form.ticket button");
@@ -142,11 +135,29 @@ test("a browser trades with a key of its own, within limits", async () => {
   await check(page, "efficiency-en");
 
   // The key also opens the pages again.
-  await page.click(SIGN_OUT);
-  await page.goto(mine);
-  page.complaints.length = 0;
-  await page.click("form[data-sign-in] button");
+  await page.context().clearCookies();
+  await page.goto(`${mine}/trade`, { waitUntil: "commit" });
   await page.waitForSelector(QUOTE);
-  assert.equal(page.url(), mine);
-  assert.deepEqual(page.complaints, []);
+  assert.equal(page.url(), `${mine}/trade`);
+});
+
+test("the Trade page lists a point's fills, and the office cannot trade there", async () => {
+  const page = await open();
+  await signIn(page, "registrar");
+  const read = async (path) => (await page.request.get(url + path)).json();
+  const [{ points }, { next_gate }] = [await read("/v1/registry"), await read("/v1/status")];
+  let count = 0;
+  for (const { id, participant } of points) {
+    const period = `from=${next_gate - 600}&to=${next_gate + 96}`;
+    const { trades } = await read(`/v1/trades?participant=${participant}&${period}`);
+    const filled = trades
+      .filter((it) => it.point === id && it.filled)
+      .map((it) => it.filled / 1000);
+    await page.goto(`${url}/participants/${participant}/trade?point=${id}`);
+    const rows = await page.locator("#fills li > div:first-child b").allTextContents();
+    assert.deepEqual(rows.map((row) => Number(row.match(/[\d.]+/))).sort(), filled.sort());
+    assert.ok(await page.isDisabled("[role=switch]"));
+    if (filled.length && !count++) await check(page, "fills-en");
+  }
+  assert.ok(count > 0);
 });

@@ -8,8 +8,10 @@ import { api, checkAfterError, cli, enroll, PHONE, rejection, submit, url } from
 const [BATTERY, BAKERY] = [4, 8];
 const SIGN = "form[data-sign] button";
 const TRADE = `${url}/participants/${BATTERY}/trade`;
-const review = (quantity, limit = 0.55, side = "buy") =>
-  `${url}/participants/${BATTERY}/order?${new URLSearchParams({ point: BATTERY, side, day: "2027-02-19", from: 48, until: 49, quantity, limit })}`;
+function review(quantity, limit = 0.55, side = "buy", from = 48) {
+  const order = { point: BATTERY, side, day: "2027-02-19", from, until: from + 1, quantity, limit };
+  return `${url}/participants/${BATTERY}/order?${new URLSearchParams(order)}`;
+}
 const account = (page) => api(page, `/v1/orders?participant=${BATTERY}`);
 let enrolled;
 
@@ -118,31 +120,23 @@ test("double taps, other tabs and lost responses submit each order once", async 
 
 test("bad prices are flagged before signing, and the ledger enforces the key's limit", async () => {
   const page = await phone();
-  // The retail price is 0.684385, wheeling 0.05 and the feed-in price 0.4155.
-  for (const [order, expected] of [
-    [[1, 0.634385], ["sign"]],
-    [
-      [1, 0.634386],
-      ["warning", "sign"],
-    ],
-    [
-      [1, 2.5],
-      ["warning", "question", "sign"],
-    ],
-    [[1, 55], ["problem"]],
-    [
-      [1, 0.4, "sell"],
-      ["warning", "sign"],
-    ],
-    [[1, 0.055, "sell"], ["problem"]],
-    [[0], ["problem"]],
-    [[151], ["problem"]],
+  // Retail is 0.684385 at noon and 0.317905 at midnight, wheeling 0.05 and feed-in 0.4155.
+  for (const [expected, ...order] of [
+    ["sign", 1, 0.634385],
+    ["warning sign", 1, 0.634386],
+    ["warning question sign", 1, 1, "buy", 0],
+    ["problem", 1, 55],
+    ["warning sign", 1, 0.4, "sell"],
+    ["warning question sign", 1, 0.1, "sell"],
+    ["problem", 1, 0.055, "sell"],
+    ["problem", 0],
+    ["problem", 151],
   ]) {
     const html = await (await page.request.get(review(...order))).text();
     const found = ["problem", "warning", "question", "sign"].filter((it) =>
       html.includes(` data-${it}`),
     );
-    assert.deepEqual(found, expected, `${order}`);
+    assert.equal(found.join(" "), expected, `${order}`);
   }
   await page.goto(review(100, 0.65));
   assert.equal(await rejection(page, SIGN), "browser_event_limit");
@@ -181,6 +175,8 @@ test("a solar contract is proposed, accepted and ended", async () => {
   buyer.on("dialog", (dialog) => dialog.accept());
   await buyer.goto(`${url}/participants/${BAKERY}/trade`);
   await check(buyer, "contract-en");
+  await buyer.tap("a[href$='#contracts']");
+  await buyer.waitForURL(/#contracts/);
   await submit(buyer, "[data-contract] button:not(.secondary)");
   assert.deepEqual((await contract()).shares, [{ from, until }]);
   await buyer.tap("[data-contract] summary");

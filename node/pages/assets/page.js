@@ -271,6 +271,7 @@ async function showError(output, error) {
     text = offline ?? text;
   }
   output.textContent = text;
+  output.scrollIntoView({ block: "nearest" });
   output.dataset.rejection = error instanceof Problem ? error.name : "error";
 }
 
@@ -341,6 +342,10 @@ onSubmit("form[data-post]", async (form) => {
   const { post = "", body, then = "/" } = form.dataset;
   await checked(await signedFetch(post, body));
   leave(form, then);
+});
+document.addEventListener("input", ({ target }) => {
+  const form = target instanceof Element ? target.closest("form[data-direct]") : null;
+  form?.querySelector("output")?.replaceChildren();
 });
 document.querySelector("form[action='/close']")?.addEventListener("submit", () => {
   localStorage.setItem("signed-out", "true");

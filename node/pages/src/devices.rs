@@ -114,6 +114,10 @@ impl Devices {
                 }
                 (self.revoke(device.key, &name, here))
             }
+        } }
+        @if self.viewer.is_none() { p.soft {
+            (tr!("To revoke a device, use a linked device or run:")) " "
+            code { "wattle browser-key revoke" }
         } } }
     }
 

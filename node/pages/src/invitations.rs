@@ -190,7 +190,7 @@ fn request(page: &Office, invitation: &Invitation) -> Markup {
         form.form data-direct action=(HERE) {
             input type="hidden" name="id" value=(invitation.id);
             label {
-                (tr!("Code on the tenant's phone"))
+                (tr!("Six-digit code"))
                 input name="code" required inputmode="numeric" autocomplete="off";
             }
             button { (tr!("Confirm device")) }

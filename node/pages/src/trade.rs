@@ -78,10 +78,10 @@ pub fn page(account: &Account, fields: &Fields, fills: &[Trade], mut ahead: Ahea
     for (later, price) in (0..).zip(&mut ahead.grid) {
         *price = account.retail(id, ahead.first.plus(later));
     }
-    let funds = tr!(
-        "Available for orders: {}",
-        shown::amount(account.available.max(Money::ZERO))
-    );
+    let funds = match account.available > Money::ZERO {
+        true => tr!("Available for orders: {}", shown::amount(account.available)),
+        false => tr!("Top up your account to place orders."),
+    };
     let halted = html! { p { (tr!("The park office has suspended orders.")) } };
     let read_only = html! { p { (tr!("Only {} can trade for this account.", account.name)) } };
     let body = html! {
@@ -89,6 +89,7 @@ pub fn page(account: &Account, fields: &Fields, fills: &[Trade], mut ahead: Ahea
         (heading(&title, &funds, html! {}))
         @if account.is_office { (notice(Tone::Neutral, read_only)) }
         @if account.registry.halted { (notice(Tone::Warn, halted)) }
+        (contracts::proposals(account))
         @if account.points.len() > 1 {
             nav.segments.points aria-label=(tr!("point")) { @for other in &account.points {
                 @let current = (other.point.id == id).then_some("true");

@@ -22,6 +22,7 @@ type Limits = (Price, Option<Price>);
 pub(super) fn card(account: &Account, point: &RegisteredPoint) -> Markup {
     let (id, limits) = (point.point.id, (point.ask_limit, point.bid_limit));
     let (entries, here) = (schedule(account, id), account.address(id, ""));
+    let limit_lines = limits_text(limits).replace(" · ", "\n");
     let off = account.points.iter().filter(|it| !is_on(account, it));
     let all_on: Vec<_> = off.map(|it| instruction(it, true)).collect();
     html! { section id="automatic" {
@@ -37,7 +38,7 @@ pub(super) fn card(account: &Account, point: &RegisteredPoint) -> Markup {
             (Sign::new(&all_on, tr!("Turn on for all points"), &here).class("plain").form())
         }
         details.setting id="limits" {
-            summary { (tr!("Price limits")) span.soft { (limits_text(limits)) } }
+            summary { (tr!("Price limits")) span.soft { (limit_lines) } }
             (account.form("limits", id, tr!("Save"), limit_inputs(point)))
         }
         details.setting id="schedule" {

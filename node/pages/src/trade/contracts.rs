@@ -46,6 +46,21 @@ pub(super) fn card(account: &Account, point: &RegisteredPoint) -> Markup {
     } } }
 }
 
+/// Links to the proposals that await the tenant, which are far down the page or at another point.
+pub(super) fn proposals(account: &Account) -> Markup {
+    html! { @for SupplyContract { offer, shares, .. } in &account.contracts {
+        @for ((buyer, _), share) in offer.buyers.iter().zip(shares) {
+            @let is_own = account.points.iter().any(|it| it.point.id == *buyer);
+            @let is_open = share.until > account.now.next_open.max(offer.from);
+            @if is_own && is_open && share.from.is_none() {
+                (notice(Tone::Neutral, html! { a href=(account.address(*buyer, "#contracts")) {
+                    (tr!("Solar contract proposed by {}", owner(account, offer.plant)))
+                } }))
+            }
+        }
+    } }
+}
+
 pub(super) fn review(account: &Account, fields: &Fields) -> Result<Content, String> {
     let (plant, offset) = (account.point(fields)?.point.id, account.offset());
     let (sharing, buyers) = buyers(fields)?;

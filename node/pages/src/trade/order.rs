@@ -30,7 +30,8 @@ pub(super) fn card(account: &Account, point: &RegisteredPoint, fields: &Fields) 
     let (first, offset) = (account.now.next_open.next(), account.offset());
     let terms = account.terms(first);
     let hint = account.retail(point.point.id, first).map(|retail| {
-        let [retail, wheeling, feed_in] = [retail, terms.wheeling, terms.feed_in].map(shown::price);
+        let [retail, wheeling, feed_in] =
+            [retail, terms.wheeling, terms.feed_in].map(shown::average);
         tr!(
             "At {0} the grid charges {1} and pays {2}. Buyers in the park add {3} for wheeling.",
             day_and_time(first, offset).1,
