@@ -1,6 +1,6 @@
 //! The office's invitations: issuing, printing and confirming them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use maud::{Markup, html};
 use qrcodegen::{QrCode, QrCodeEcc};
@@ -25,6 +25,8 @@ const HERE: &str = "/office/invitations";
 pub struct Office {
     /// The names of all participants.
     pub participants: BTreeMap<ParticipantId, String>,
+    /// Those with a current or future point.
+    pub tenants: BTreeSet<ParticipantId>,
     /// The tenants' invitations that are neither confirmed nor expired.
     pub open: Vec<Invitation>,
     /// All browser keys.
@@ -40,7 +42,7 @@ pub fn overview(page: &Office) -> Content {
         html! {},
         html! {
             @for invitation in pending { (request(page, invitation)) }
-            div.cards {
+            div.cards.sheets {
                 section { h2 { (tr!("Invite a tenant")) } (issue(page)) }
                 section {
                     div.card-head {
@@ -158,7 +160,7 @@ fn issue(page: &Office) -> Markup {
         .chain(page.open.iter().map(|it| it.participant))
         .flatten()
         .collect();
-    let rest = page.participants.keys().filter(|id| !reached.contains(id));
+    let rest = page.tenants.iter().filter(|id| !reached.contains(id));
     let rest: Vec<_> = rest.map(ToString::to_string).collect();
     html! {
         form.form data-invite {

@@ -119,6 +119,7 @@ pub(super) fn review(account: &Account, fields: &Fields) -> Result<Content, Stri
     );
     let content = match checked(account, &items, &[], sign) {
         Ok(content) => content,
+        // The request is well-formed, so this route responds with 200.
         Err(problem) => return Ok(invalid(account, &problem)),
     };
     let from = quarter(first, offset);
@@ -138,7 +139,11 @@ pub(super) fn review(account: &Account, fields: &Fields) -> Result<Content, Stri
 }
 
 pub(super) fn split(total: WattHours, count: usize) -> Result<Vec<WattHours>, String> {
-    order::split(total, count as i64).map_err(sentence)
+    match total {
+        // `checked` has the better message for this.
+        WattHours::ZERO => Ok(vec![total; count]),
+        _ => order::split(total, count as i64).map_err(sentence),
+    }
 }
 
 /// Applies the same checks as the CLI to orders that take the place of `replaced`.

@@ -7,7 +7,7 @@ use serde::Deserialize;
 use wattle_formats::browser::BrowserKey;
 use wattle_formats::keys::PublicKey;
 use wattle_formats::registration::{ParticipantId, Role};
-use wattle_market::interval::Timestamp;
+use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_pages::devices::{self, Devices};
 use wattle_pages::frame::Part;
 use wattle_pages::invitations::{self, Office};
@@ -72,12 +72,28 @@ pub(super) async fn office(
     };
     let confirmed = confirmed(&api, &open).await?;
     open.retain(|it| it.participant.is_some() && !confirmed.contains(&it.id));
-    let participants = api.ask(|view| {
-        let all = view.ledger().state().registry.participants().iter();
-        all.map(|(id, row)| (*id, row.name.clone())).collect()
+    let registered = api.ask(|view| {
+        let (registry, now) = (
+            &view.ledger().state().registry,
+            DeliveryInterval::containing(view.now),
+        );
+        let names = registry
+            .participants()
+            .iter()
+            .map(|(id, row)| (*id, row.name.clone()));
+        let points = registry
+            .points()
+            .iter()
+            .filter(|(id, _)| !registry.tenancy().has_ended(**id, now));
+        (
+            names.collect(),
+            points.map(|(_, point)| point.participant).collect(),
+        )
     });
+    let (participants, tenants) = registered.await?;
     let page = Office {
-        participants: participants.await?,
+        participants,
+        tenants,
         open,
         devices: devices_of(&api, key, None).await?,
         node: api.node.0,
