@@ -31,6 +31,8 @@ impl Api {
                     if let Ok(mut scan) = self.scan(entries, &known).await {
                         scan.alerts
                             .retain(|it| has_meters || it.kind() != Kind::MeterOffline);
+                        // Pages list the newest first, but a chat reads from the oldest.
+                        scan.alerts.sort_by_key(|alert| (alert.kind(), alert.entry));
                         known = scan.alerts.iter().map(|alert| alert.id.clone()).collect();
                         scanned = Some((entries, has_meters));
                         self.webhooks.publish(Some(Arc::new(scan)));
