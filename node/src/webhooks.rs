@@ -1,8 +1,8 @@
 //! Delivers alerts to the webhooks that the operator has configured.
 //!
-//! There is no queue to lose: each node derives the alerts from its ledger, and subtracts a `record`
-//! of those that were delivered. Before each message, the `sender` obtains a `lease` from a majority
-//! of the nodes, which exchanges the records as well. `message` builds and posts the requests.
+//! There is no queue to lose: each node derives the alerts from its ledger, and subtracts a
+//! `record` of those that were delivered. Before each `message`, the `sender` obtains a `lease`
+//! from a majority of the nodes, which exchanges the records as well.
 
 mod config;
 mod lease;

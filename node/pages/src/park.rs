@@ -133,7 +133,10 @@ fn content(park: &Park, day: &ParkDay, year: Option<[Ratio; 3]>) -> Markup {
     let body = html! {
         (heading(&tr!("Park overview"), &energy::period(day, park.prices.first, offset), clock))
         (energy::figures(day))
-        div.cards.park-energy { (energy::flow(park.flow, day, offset)) (energy::chart(day, offset)) }
+        div.cards.park-energy {
+            (energy::flow(park.flow, day, offset))
+            (energy::chart(day, offset))
+        }
         @if let Some(ratios) = year { (energy::targets(ratios)) }
         (prices(&park.prices))
         (auctions(&park.auctions, offset))
@@ -190,7 +193,8 @@ fn buildings(all: &[Building], offset: i16) -> Markup {
                         span.soft {
                             (tr!("{0} of {1} meters reporting", one.reporting, one.meters))
                             @if let Some(latest) = one.latest {
-                                ", " (tr!("latest reading at {}", moment::day_and_time(latest.next(), offset).1))
+                                @let time = moment::plain_text(latest.next(), offset);
+                                ", " (tr!("latest reading at {}", time))
                             }
                         }
                     }

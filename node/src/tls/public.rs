@@ -77,7 +77,7 @@ impl Tls {
             .public()
             .zip(hello.server_name())
             .filter(|(public, name)| {
-                // Unlike browsers, the CLI and gateways offer no ALPN. If they already use this name,
+                // Unlike browsers, the CLI and gateways offer no ALPN. If they use this name,
                 // they keep the certificate that they have pinned.
                 let is_pinned = hello.alpn().is_none() && self.served().covers(name);
                 public.public_host.as_deref() == Some(name) && !is_pinned

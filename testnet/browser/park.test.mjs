@@ -1,0 +1,23 @@
+// The park page of a signed-in user, which polls instead of following the public stream.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { check, open, url, wattle } from "./browser.mjs";
+
+test("the park page refreshes, and turns public when the session ends", async () => {
+  const page = await open();
+  await page.clock.install();
+  await page.goto(wattle("canteen", "open", "--print"));
+  await page.goto(`${url}/`);
+  await check(page, "park-signed-in");
+
+  await page.evaluate(() => document.getElementById("overview").replaceChildren());
+  await page.clock.fastForward(15_000);
+  await page.waitForSelector(".targets");
+  assert.equal(await page.locator(".stat").count(), 4);
+
+  await page.context().clearCookies();
+  await page.clock.fastForward(15_000);
+  await page.waitForSelector("[data-live]");
+  assert.equal(await page.locator(".targets").count(), 0);
+});
