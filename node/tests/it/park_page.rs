@@ -5,7 +5,11 @@ use wattle_client::api::GreenPark;
 use wattle_formats::event::Action;
 use wattle_formats::keys::SigningKey;
 use wattle_formats::registration::{MeterKind, ParticipantId, Role};
+use wattle_formats::supply::SupplyOffer;
 use wattle_market::order::Side;
+use wattle_market::point::PointId;
+use wattle_market::settlement::supply::{Sharing, SupplyPrice};
+use wattle_market::units::Price;
 use wattle_reports::park::Ratio;
 
 use crate::market::{meter, order, tenant};
@@ -13,7 +17,7 @@ use crate::park::wait_for;
 use crate::webhooks::{DAY, Site};
 
 /// Tenants 1 to 3 use 10 kWh each. Each plant generates 12 kWh and sells 10 kWh to one of them.
-fn site(plants: u32) -> Site {
+fn site(plants: u32, by_contract: bool) -> Site {
     let site = Site::start(1, &[]);
     for id in (1..=3 + plants).map(ParticipantId) {
         site.tenant(id.0, MeterKind::Load, 100);
@@ -29,6 +33,21 @@ fn site(plants: u32) -> Site {
             MeterKind::Generation,
             DAY,
         )));
+        if by_contract {
+            let offer = SupplyOffer {
+                plant: PointId(seller.0),
+                buyers: vec![(PointId(buyer.0), 1)],
+                from: DAY,
+                until: DAY.plus(96),
+                notice_days: 0,
+                sharing: Sharing::Static,
+                price: SupplyPrice::Fixed(Price(700_000)),
+                wheeling: None,
+            };
+            let contract = site.sign(&tenant(seller), Action::OfferSupply(offer));
+            site.sign(&tenant(buyer), Action::AcceptSupply { contract });
+            continue;
+        }
         site.sign(&tenant(buyer), order(buyer, DAY, Side::Buy, 700_000));
         site.sign(&tenant(seller), order(seller, DAY, Side::Sell, 700_000));
     }
@@ -68,15 +87,17 @@ fn figures(site: &Site, key: Option<&SigningKey>) -> Vec<String> {
 /// Each traded kWh saves 1 - 0.4155 - 0.05 CNY and avoids 0.42 kg.
 #[test]
 fn totals_of_three_plants_are_public() {
-    assert_eq!(
-        figures(&site(3), None),
-        ["36.00", "30.00", "16.04", "12.60"]
-    );
+    for by_contract in [false, true] {
+        assert_eq!(
+            figures(&site(3, by_contract), None),
+            ["36.00", "30.00", "16.04", "12.60"]
+        );
+    }
 }
 
 #[test]
 fn a_single_plant_is_shown_only_to_those_who_can_read_it_already() {
-    let site = site(1);
+    let site = site(1, false);
     assert_eq!(figures(&site, None), ["–", "10.00", "–", "–"]);
     let member = |savings| ["12.00", "10.00", savings, "4.20", "100.00", "40.00", "0.00"];
     assert_eq!(figures(&site, Some(&tenant(ParticipantId(2)))), member("–"));

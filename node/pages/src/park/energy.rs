@@ -82,6 +82,11 @@ pub(super) fn figures(day: &ParkDay) -> Markup {
     ];
     html! {
         div.stats { @for card in cards { (card) } }
+        @if solar.value == Some(0) && day.intervals.values().any(|it| it.is_estimate) {
+            p.soft.disclosure {
+                (tr!("Generation without readings counts as zero until the month is closed."))
+            }
+        }
         @if sums.iter().any(|sum| sum.is_partial) {
             p.soft.disclosure {
                 (tr!("Some totals are withheld because they would reveal a tenant's meter."))
