@@ -30,10 +30,12 @@ use crate::config::Config;
 use crate::network::Outbound;
 use lease::Leases;
 use message::{Message, Origin};
+use record::Record;
 
 /// A node's part in delivering alerts. A node without webhooks still grants leases.
 pub struct Webhooks {
     origin: Origin,
+    names: Vec<String>,
     leases: Arc<Leases>,
     /// `None` while the node is out of sync with the park.
     scan: watch::Sender<Option<Arc<Scan>>>,
@@ -65,6 +67,7 @@ impl Webhooks {
         );
         let webhooks = Arc::new(Webhooks {
             origin: Origin::of(config),
+            names: config.webhooks.iter().map(|it| it.name.clone()).collect(),
             leases: Leases::start(config.record.id, config.data_dir.join("webhooks"), network),
             scan: watch::Sender::new(None),
             is_stopping: RwLock::new(false),
@@ -75,6 +78,16 @@ impl Webhooks {
             tokio::spawn(sender::run(Arc::clone(&webhooks), Arc::clone(webhook)));
         }
         Ok(webhooks)
+    }
+
+    /// Records that new webhooks receive the bills and corrections from this ledger size on.
+    pub(crate) async fn begin_at(&self, entries: u64) {
+        for name in &self.names {
+            self.leases
+                .slot(name)
+                .await
+                .merge(Record::starting_at(entries));
+        }
     }
 
     pub(crate) fn publish(&self, scan: Option<Arc<Scan>>) {

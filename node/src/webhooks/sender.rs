@@ -79,12 +79,6 @@ pub(super) async fn run(all: Arc<Webhooks>, webhook: Arc<Webhook>) {
         let scan = scans.borrow_and_update().clone();
         let mut is_idle = true;
         if let Some(scan) = scan {
-            if !is_synced {
-                all.leases
-                    .slot(name)
-                    .await
-                    .merge(Record::starting_at(scan.entries));
-            }
             let mut alerts = due(&all, &webhook, &scan).await;
             let is_ready = next_attempt <= Instant::now() && !retry.select(&alerts).is_empty();
             let is_stopping = all.is_stopping.read().await;

@@ -27,6 +27,9 @@ impl Api {
                     self.webhooks.publish(None);
                 }
                 Some(entries) if scanned != Some((entries, has_meters)) => {
+                    if scanned.is_none() {
+                        self.webhooks.begin_at(entries).await;
+                    }
                     // A failure is logged where it occurs, and the next round tries again.
                     if let Ok(mut scan) = self.scan(entries, &known).await {
                         scan.alerts
