@@ -116,7 +116,7 @@ test("a tenant joins, trades and opens a bill on a phone, and the office revokes
   await phone.tap("main a[href$='/bills/2026-12']");
   await phone.waitForURL(/2026-12$/);
   const [invoice] = (await api(office, `/v1/invoices?participant=${COLD_STORE}`)).invoices;
-  const total = (Math.abs(invoice.bill.total) / 1e9).toFixed(2);
+  const total = (Math.abs(invoice.billing.total) / 1e9).toFixed(2);
   assert.ok((await phone.innerText("main")).replaceAll(",", "").includes(total), total);
 
   office.once("dialog", (dialog) => dialog.accept());

@@ -224,9 +224,8 @@ pub(crate) fn summary(items: &[OrderItem], collateral: Money, offset: i16) -> Ma
     let total = WattHours(items.iter().map(|it| it.quantity.0).sum());
     html! {
         p.amount { (headline(first.side, total)) }
+        p { (period(first.interval, last.interval, offset)) " · " (tr!("Point {}", first.point.0)) }
         dl.facts {
-            dt { (tr!("Point {}", first.point.0)) }
-            dd { (period(first.interval, last.interval, offset)) }
             dt { (tr!("Limit price")) } dd { (shown::unit_price(first.limit)) }
             dt { (tr!("Collateral reserved")) } dd { (shown::amount(collateral)) }
         }
