@@ -47,7 +47,6 @@ pub struct Webhooks {
 
 /// The park's alerts at one ledger position.
 pub(crate) struct Scan {
-    pub(crate) entries: u64,
     pub(crate) time: Timestamp,
     pub(crate) voters: Vec<NodeId>,
     pub(crate) participants: Vec<Participant>,

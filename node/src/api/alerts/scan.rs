@@ -53,7 +53,6 @@ impl Api {
             let state = view.ledger().state();
             let participants = state.registry.participants().iter();
             let scan = Scan {
-                entries,
                 time: state.clock().time,
                 voters: view.ledger().members().membership().voters,
                 participants: participants.map(|(_, it)| it.clone()).collect(),
