@@ -219,7 +219,6 @@ impl Fixture {
     /// Active keys, each with the class that it has after [`Fixture::end_keys`].
     fn keys(&self) -> Vec<(&'static str, Class, SigningKey)> {
         let park = &self.park;
-        self.submit(&park.registrar, Action::RegisterNode(newcomer(park, 2).1));
         let of_node =
             |id| keyfile::read(&park.path(&format!("node-{id}/keys/receipt.pem")), None).unwrap();
         let (owner, later) = (tenant(SELLER), EXPIRY.next());
@@ -268,7 +267,11 @@ impl Fixture {
                 Owner,
                 self.delegate(26, &key(22), later),
             ),
-            ("removed node", Ended, of_node(2)),
+            ("removed node", Ended, {
+                // While node 2 has not reported its version, no browser key can be granted.
+                self.submit(&park.registrar, Action::RegisterNode(newcomer(park, 2).1));
+                of_node(2)
+            }),
             (
                 "removed node's event key",
                 Ended,

@@ -12,7 +12,11 @@ use wattle_market::interval::Timestamp;
 
 /// The regulator's answer: status, media type, text.
 fn asked(park: &Park, node: &Node, target: &str) -> (u16, String, String) {
-    let credentials = park.credentials(&park.regulator);
+    let credentials = park.credentials(match target {
+        // The regulator cannot see invitations.
+        "/v1/invitations" => &park.registrar,
+        _ => &park.regulator,
+    });
     let request = ureq::get(format!("{}{target}", node.url())).config();
     let mut request = request.http_status_as_error(false).build();
     let signed = credentials.sign("GET", target, node.status().park_time_ms);
@@ -97,6 +101,10 @@ fn every_answer_is_as_it_is_described() {
     let role = Role::Tenant(ParticipantId(1));
     let event = registrar.sign(Action::AddKey { key, role }, Timestamp(0));
     client.submit(&event, PATIENCE).unwrap();
+    let office = node
+        .client()
+        .with_credentials(park.credentials(&park.registrar));
+    office.invite(Some(ParticipantId(1)), None).unwrap();
     let sealed = wait_for("a seal", || node.status().sealed);
     let values = [
         ("hash", event_hash(event.bytes()).to_string()),
