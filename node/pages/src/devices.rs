@@ -74,7 +74,8 @@ pub fn expiry_warning(
         @if is_office { (tr!("To renew it, run:")) " " code { "wattle invite --office" } }
         @else { (tr!("Ask the park office for a new invitation.")) }
     } };
-    html! { @if is_expiring(expires, is_office, now) { div.no-print { (notice(Tone::Warn, text)) } } }
+    let is_due = is_expiring(expires, is_office, now);
+    html! { @if is_due { div.no-print { (notice(Tone::Warn, text)) } } }
 }
 
 pub(crate) fn adding() -> Markup {
