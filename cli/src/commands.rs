@@ -19,6 +19,7 @@ mod efficiency;
 mod evidence;
 mod green;
 mod identifiers;
+mod invite;
 mod invoice;
 mod key;
 mod log_compare;
@@ -96,6 +97,7 @@ pub(crate) fn run(
         Command::Recovery(command) => recovery::run(command, settings, output),
         Command::Region(command) => region::run(command, settings, output),
         Command::Open { print } => open::run(*print, settings, output),
+        Command::Invite(args) => invite::run(args, settings, output),
         Command::Node(command) => node(command, settings, output),
         Command::Park(ParkCommand::List(args)) => park_list::run(args, settings, output),
         Command::Registrar(command) => registrar::run(command, settings, output),

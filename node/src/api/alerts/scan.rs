@@ -27,10 +27,15 @@ impl Api {
                     self.webhooks.publish(None);
                 }
                 Some(entries) if scanned != Some((entries, has_meters)) => {
+                    if scanned.is_none() {
+                        self.webhooks.begin_at(entries).await;
+                    }
                     // A failure is logged where it occurs, and the next round tries again.
                     if let Ok(mut scan) = self.scan(entries, &known).await {
                         scan.alerts
                             .retain(|it| has_meters || it.kind() != Kind::MeterOffline);
+                        // Pages list the newest first, but a chat reads from the oldest.
+                        scan.alerts.sort_by_key(|alert| (alert.kind(), alert.entry));
                         known = scan.alerts.iter().map(|alert| alert.id.clone()).collect();
                         scanned = Some((entries, has_meters));
                         self.webhooks.publish(Some(Arc::new(scan)));
@@ -48,7 +53,6 @@ impl Api {
             let state = view.ledger().state();
             let participants = state.registry.participants().iter();
             let scan = Scan {
-                entries,
                 time: state.clock().time,
                 voters: view.ledger().members().membership().voters,
                 participants: participants.map(|(_, it)| it.clone()).collect(),
