@@ -172,10 +172,10 @@ test("charts show values on touch, hover and keyboard, and hatch estimates", asy
   const page = await tenant("bakery");
   await page.goto(address("bakery", `?month=${JANUARY}`));
   assert.equal(await page.getAttribute("rect.estimate", "width"), "100.00%");
-  // The bakery uses 8 kW for two hours at the sharp peak of each day.
-  assert.equal(await number(page, "#bands .sharp b"), 8 * 2 * 31);
+  const { net, lines } = correct("bakery", JANUARY);
+  const [, , sharpWh] = lines.toSorted((left, right) => right[1] - left[1])[0];
+  near(await number(page, "#bands .sharp b"), sharpWh / 1000, 0.051);
   const stacked = async () => sum((await texts(page, ".tip .bars b")).flatMap(numbers));
-  const { net } = correct("bakery", JANUARY);
   await page.tap(".canvas");
   near(await stacked(), sum(net.slice(15 * 96, 16 * 96)) / 1000, 0.011);
   await check(page, "energy-month");

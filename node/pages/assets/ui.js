@@ -50,7 +50,7 @@
     canvas.querySelector(".cursor")?.setAttribute("width", `${width}`);
     const beside =
       slot < titles.length / 2 ? (slot + 1) * width + 8 : slot * width - 8 - tip.offsetWidth;
-    tip.style.left = `${Math.max(-40, Math.min(beside, canvas.clientWidth + 24 - tip.offsetWidth))}px`;
+    tip.style.left = `clamp(-40px, ${beside}px, 100% - ${tip.offsetWidth - 12}px)`;
   };
 
   /** @param {PointerEvent} event */

@@ -74,7 +74,7 @@ fn draw(flows: &Flows, grid: [String; 3]) -> Markup {
                 text.value x="90" y=(y + 14) text-anchor="end" { (power(*watts)) }
             }
         }
-        g class="use" .idle[flows.load_w.is_none_or(|watts| watts == 0)] {
+        g.("use").idle[flows.load_w.is_none_or(|watts| watts == 0)] {
             (wire(&format!("M236 {middle}h30")))
             circle.bus cx="236" cy=(middle) r="5" {}
             (node(Icon::Building, (295, middle), 29))

@@ -117,6 +117,7 @@ pub(super) fn energy(usage: &Usage, links: Links) -> Markup {
         plot = plot.key(band_color(band), bands::name(band));
     }
     if let Some(peak @ &Peak { at: Some(at), .. }) = usage.total.peak()
+        && !peak.is_estimate
         && let Some(slot) = usage.parts.iter().position(|part| part.period.contains(at))
     {
         plot = plot.mark(slot, tr!("Peak {} kW", kilo(peak.watts())));
