@@ -68,7 +68,6 @@ mod tables;
 mod tariff_file;
 mod trust;
 mod verified;
-mod xlsx;
 
 use args::Args;
 use failure::Failure;
@@ -108,7 +107,7 @@ pub fn main(version: &'static str) -> ExitCode {
 fn speak(language: Language) {
     wattle_agent::set_translator(language::Spoken);
     wattle_client::set_translator(language::Spoken);
-    wattle_files::set_translator(language::Spoken);
+    wattle_office::speaks_here();
     wattle_reports::speaks_here();
     wattle_efficiency::speaks_here();
     wattle_checks::speaks_here();

@@ -54,15 +54,6 @@ pub(crate) fn read(path: &Path, options: &ReadOptions) -> Result<MeterFile, Fail
     Ok(file)
 }
 
-/// A file's gaps and other warnings.
-pub(crate) fn warnings(file: &MeterFile) -> Vec<String> {
-    let gaps = file.gaps(file.period());
-    gaps.iter()
-        .chain(&file.flags)
-        .map(ToString::to_string)
-        .collect()
-}
-
 /// Prints notes about a table to standard error.
 pub(crate) fn show(lines: &[String]) {
     for line in lines {

@@ -88,6 +88,18 @@ impl<'a> Park<'a> {
         })
     }
 
+    /// The park as the office's checks need it.
+    pub(crate) fn office<'b>(
+        &'b self,
+        registry: &'b wattle_client::api::Registry,
+    ) -> wattle_office::Park<'b> {
+        wattle_office::Park {
+            genesis: &self.genesis,
+            registry,
+            now: DeliveryInterval::containing(self.status.park_time_ms),
+        }
+    }
+
     /// The park's clock, minutes ahead of UTC.
     pub(crate) fn offset(&self) -> i16 {
         self.genesis.body().utc_offset_minutes

@@ -2,7 +2,6 @@
 
 mod bank;
 mod files;
-mod matching;
 mod payments;
 pub(super) mod payout;
 

@@ -10,6 +10,7 @@ use wattle_formats::metering::{Amendment, BillingRead, MeterSetup};
 use wattle_formats::registration::{MeterId, Ratio};
 use wattle_formats::rejection::Rejection;
 use wattle_market::point::PointId;
+use wattle_office::readings::check_bands;
 use wattle_verdict::corrections::ratio_text;
 
 use super::billing::rules;
@@ -197,34 +198,4 @@ fn read(
     let key = park.key(&meter_key(meter.meter))?;
     park.submit(&key, Action::SubmitBillingReads(vec![read]))?
         .print(output)
-}
-
-/// Stops time-of-use registers that are mistyped or would be ignored.
-fn check_bands(meter: &InstalledMeter, read: &BillingRead) -> Result<(), Failure> {
-    let (id, Some(bands)) = (meter.meter, read.bands) else {
-        return Ok(());
-    };
-    if meter
-        .setups
-        .iter()
-        .all(|(_, setup)| setup.windows.is_empty())
-    {
-        return Err(Failure::usage(
-            tr!("meter {} has no time-of-use windows", id),
-            tr!("add them with wattle metering amend --window"),
-        ));
-    }
-    // A display without decimals drops up to 1 kWh from each register.
-    let sum: i128 = bands.iter().map(|band| i128::from(band.0)).sum();
-    if (sum - i128::from(read.register.0)).abs() > 5_000 {
-        return Err(Failure::usage(
-            tr!(
-                "the time-of-use registers of meter {0} do not add up to {1}",
-                id,
-                read.register
-            ),
-            tr!("correct them, or use wattle metering read --allow-mismatch"),
-        ));
-    }
-    Ok(())
 }

@@ -1,12 +1,10 @@
 //! `wattle reading …`: registers that a person has read, and files of them.
 
-mod billing;
 mod demand;
-pub(super) mod guards;
 mod import;
 mod meters;
-pub(super) mod plan;
 mod profile;
+mod remedy;
 mod watch;
 
 use serde::Serialize;

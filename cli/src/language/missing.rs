@@ -140,12 +140,13 @@ fn every_text_is_there_in_chinese_with_the_same_figures() {
         "../node/checks/src",
         "../node/words/src",
         "agent/src",
-        "files/src",
+        "../node/files/src",
         "../node/efficiency/src",
         "verdict/src",
         "verifier/src",
         "../node/pages/src",
         "../node/reports/src",
+        "../node/office/src",
         "../node/client/src",
     ] {
         let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join(folder);

@@ -2,11 +2,12 @@
 
 use std::ops::RangeInclusive;
 
-use wattle_formats::billing::UtilityBill;
 use wattle_formats::registration::{Meter, MeterId, MeterKind};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
 use wattle_state::State;
+
+pub use crate::billing::bill_mismatch;
 
 /// Other losses, in basis points of the import, suggest a wrong ratio or an unmetered load.
 /// Meter tolerances can make them slightly negative.
@@ -54,30 +55,6 @@ impl Total {
             sum.is_prorated |= total.is_prorated;
         }
         Some(sum)
-    }
-}
-
-/// The billed and the metered energy, if they differ by more than 3% of the month's turnover.
-/// Without main meter totals, the bill may differ by 20% from the points' net consumption.
-pub fn bill_mismatch(
-    bill: &UtilityBill,
-    [imported, exported]: [Option<WattHours>; 2],
-    consumed: Option<WattHours>,
-) -> Option<(WattHours, WattHours)> {
-    let turnover = bill.imported.0.unsigned_abs() / 100 + bill.exported.0.unsigned_abs() / 100;
-    let differs = |billed: WattHours, metered: Option<WattHours>, percent: u64| {
-        let is_far = billed.0.abs_diff(metered?.0) > (turnover * percent).max(1_000);
-        is_far.then_some((billed, metered?))
-    };
-    match imported {
-        Some(_) => {
-            differs(bill.imported, imported, 3).or_else(|| differs(bill.exported, exported, 3))
-        }
-        None => differs(
-            WattHours(bill.imported.0.saturating_sub(bill.exported.0)),
-            consumed,
-            20,
-        ),
     }
 }
 

@@ -1,6 +1,7 @@
 //! Bank statements as corporate online banking exports them.
 
 use jiff::civil::Date;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use tr::tr;
 use unicode_normalization::UnicodeNormalization;
 use wattle_market::units::Money;
@@ -23,12 +24,13 @@ pub struct BankStatement {
 }
 
 /// One row of a statement. Texts that the bank does not provide are empty.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Transaction {
     /// The line of the file.
     pub line: u64,
     /// The value date, or else the booking date.
+    #[serde(serialize_with = "write_date", deserialize_with = "read_date")]
     pub date: Date,
     /// Whole fen; positive for money received.
     pub amount: Money,
@@ -42,6 +44,16 @@ pub struct Transaction {
     pub serial: String,
     /// All descriptive columns, joined.
     pub memo: String,
+}
+
+fn write_date<S: Serializer>(date: &Date, serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.collect_str(date)
+}
+
+fn read_date<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Date, D::Error> {
+    String::deserialize(deserializer)?
+        .parse()
+        .map_err(serde::de::Error::custom)
 }
 
 /// Indexes into [`FIELDS`].

@@ -106,6 +106,16 @@ impl MeterFile {
         }
     }
 
+    /// The gaps and flags, as sentences.
+    #[must_use]
+    pub fn warnings(&self) -> Vec<String> {
+        let gaps = self.gaps(self.period());
+        gaps.iter()
+            .chain(&self.flags)
+            .map(ToString::to_string)
+            .collect()
+    }
+
     /// The intervals from the first reading of the file to its last.
     #[must_use]
     pub fn period(&self) -> Range<DeliveryInterval> {

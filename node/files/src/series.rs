@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 
+use serde::{Deserialize, Serialize};
 use tr::tr;
 use wattle_formats::registration::{MeterKind, Ratio};
 use wattle_market::interval::DeliveryInterval;
@@ -11,7 +12,7 @@ use crate::error::{FileError, Reason};
 use crate::multiplier;
 
 /// One meter of a file. What the file does not say is `None`.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Series {
     /// Whose meter it is.
@@ -39,7 +40,7 @@ pub struct Series {
 }
 
 /// One row of a reading sheet. All values are as the meter displays them, before the multiplier.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct BillingRead {
     /// The interval at whose end the meter was read.
@@ -172,7 +173,7 @@ impl Series {
 }
 
 /// What was read of a meter, in the order of the intervals.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Values {
     /// The energy of each interval that was read.
     Energy(Readings),
@@ -245,7 +246,7 @@ impl Default for Values {
 }
 
 /// Watt-hours by interval, kept small: a file can have ten million of them.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Readings {
     /// Rising.
     intervals: Vec<u32>,

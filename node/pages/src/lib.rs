@@ -39,6 +39,7 @@ pub fn speak() {
     wattle_words::speaks_here();
     wattle_reports::speaks_here();
     wattle_efficiency::speaks_here();
+    wattle_office::speaks_here();
     wattle_checks::speaks_here();
     tr::set_translator!(wattle_words::language::Spoken);
 }

@@ -93,7 +93,7 @@ pub(super) fn run(args: &BacktestArgs, output: &mut Output<'_>) -> Result<(), Fa
         ways.push(run(&test, reserve)?);
     }
     meter_file::show(&file.how);
-    meter_file::show(&meter_file::warnings(&file));
+    meter_file::show(&file.warnings());
     let report = Report {
         how: file.how.clone(),
         from,

@@ -4,10 +4,10 @@ use tr::tr;
 use wattle_files::limits::LIST_BYTES_MAX;
 use wattle_formats::event::Action;
 use wattle_formats::keys::SigningKey;
+use wattle_office::bank::{self, Assigned, Row, Status};
 use wattle_reports::payment;
 use wattle_words::shown;
 
-use super::matching::{self, Assigned, Row, Status};
 use super::{Books, today};
 use crate::args::documents::BankArgs;
 use crate::failure::{Exit, Failure};
@@ -46,7 +46,7 @@ pub(super) fn run(
         let id = (name != "ignore").then(|| participant::find(&books.registry, name));
         assigned.insert(*line, id.transpose()?);
     }
-    let mut rows = matching::rows(&file.transactions, &books.customers, &assigned, today(park));
+    let mut rows = bank::rows(&file.transactions, &books.customers, &assigned, today(park));
     let payments = books
         .customers
         .iter()
@@ -60,10 +60,7 @@ pub(super) fn run(
         new.try_for_each(|row| record(row, &books, &key, &mut known).map(|text| last = text));
     print(&rows, &books, &last, output)?;
     sent?;
-    let open: Vec<&Row> = rows
-        .iter()
-        .filter(|row| matches!(row.status, Status::Unmatched | Status::Conflict))
-        .collect();
+    let open: Vec<&Row> = rows.iter().filter(|row| row.needs_decision()).collect();
     match open.first() {
         None => Ok(()),
         Some(first) => Err(Failure::new(
@@ -86,14 +83,9 @@ fn record(
 ) -> Result<String, Failure> {
     let (participant, amount) = (row.participant.expect("a new row is matched"), row.amount);
     let reference = payment::reference(&row.reference, Some(row.date));
-    let recorded = books.park.submit(
-        key,
-        Action::Deposit {
-            participant,
-            amount,
-            reference: reference.clone(),
-        },
-    )?;
+    let recorded = books
+        .park
+        .submit(key, row.deposit().expect("the row is new"))?;
     recorded.check()?;
     let leaf = recorded.outcome.leaf + 1;
     (row.status, row.entry) = (Status::Recorded, Some(leaf));
@@ -164,7 +156,7 @@ fn print(
     let new = rows
         .iter()
         .filter(|row| matches!(row.status, Status::New | Status::Recorded));
-    let total = shown::money(new.clone().map(|row| i128::from(row.amount.0)).sum());
+    let total = shown::money(bank::total(rows));
     output.print(&serde_json::json!({ "rows": rows }), |writer| {
         table.write(writer, &tr!("The statement has no transactions."))?;
         for (line, remark) in rows

@@ -6,7 +6,8 @@ use std::{fs, io};
 use serde::Serialize;
 use tr::tr;
 use wattle_market::interval::LocalMonth;
-use wattle_reports::accounting::{self, Journal, Period};
+use wattle_office::{documents, xlsx};
+use wattle_reports::accounting::{self, Journal};
 use wattle_reports::invoice::{self, Bill};
 use wattle_reports::labels::extent_text;
 use wattle_reports::markup::Markup;
@@ -19,9 +20,9 @@ use super::{Books, today};
 use crate::args::documents::FilesArgs;
 use crate::commands::invoice::{closed_bill, draft_bill, fetch_draft};
 use crate::failure::{Exit, Failure};
+use crate::folder;
 use crate::output::{Output, printable};
 use crate::settings::Settings;
-use crate::{folder, xlsx};
 
 /// What was written.
 #[derive(Serialize)]
@@ -109,14 +110,7 @@ pub(super) fn write(
             )?);
         }
     }
-    let period = Period {
-        month,
-        first: books
-            .registry
-            .month_close_from
-            .map(|from| LocalMonth::of(from, park.offset())),
-        closed: months.iter().map(|it| (it.leaf, it.month)).collect(),
-    };
+    let period = documents::period(month, &months, &books.registry, park.offset());
     let journal = Journal::of(customers, &bills, &period, &settings);
     let mut written = Written::start(args, month)?;
     written.sheet("vouchers", &journal.voucher_sheet())?;
@@ -163,17 +157,7 @@ fn read_settings(args: &FilesArgs, settings: &Settings) -> Result<accounting::Se
         .map(folder::read_text)
         .transpose()?
         .unwrap_or_default();
-    let merged = || -> Result<_, toml::de::Error> {
-        let mut all: toml::Table = accounting::DEFAULTS.parse()?;
-        for (key, value) in text.parse::<toml::Table>()? {
-            match (all.get_mut(&key), value) {
-                (Some(toml::Value::Table(old)), toml::Value::Table(new)) => old.extend(new),
-                (_, value) => drop(all.insert(key, value)),
-            }
-        }
-        all.try_into()
-    };
-    merged().map_err(|error| {
+    documents::settings(&text).map_err(|error| {
         Failure::usage(
             tr!(
                 "invalid settings file {0}: {1}",

@@ -156,7 +156,7 @@ impl Analysis<'_> {
             self.options(others.map(|column| format!("column:{}=ignore", column.header)))?;
         let mut file = meter_file::read(path, &options)?;
         meter_file::show(&file.how);
-        meter_file::show(&meter_file::warnings(&file));
+        meter_file::show(&file.warnings());
         let plain = |name: &str| name.to_lowercase().replace('_', " ");
         file.series.retain(|series| {
             self.args

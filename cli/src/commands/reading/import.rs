@@ -4,37 +4,26 @@ use std::io::{self, Write};
 
 use serde::Serialize;
 use tr::tr;
-use wattle_client::api::{EventOutcome, InstalledMeter, MeterRegisters};
-use wattle_files::{MeterFile, Series, Side, Values, Zone};
-use wattle_formats::event::Action;
+use wattle_client::api::{EventOutcome, MeterRegisters};
+use wattle_files::{MeterFile, Zone};
 use wattle_formats::export::Progress;
 use wattle_formats::keys::SigningKey;
-use wattle_formats::limits::READING_AGE_INTERVALS_MAX;
 use wattle_formats::registration::MeterId;
 use wattle_market::interval::DeliveryInterval;
+use wattle_office::readings::demand::Demand;
+use wattle_office::readings::meters::{Mapping, drop_idle_exports};
+use wattle_office::readings::{Counts, Import};
 
-use super::plan::{Counts, Known, Plan};
 use super::profile::Profile;
-use super::{billing, demand, guards, meters, waiting};
+use super::remedy::remedy;
+use super::{demand, meters, waiting};
 use crate::args::ImportArgs;
-use crate::commands::metering::file::convert;
 use crate::failure::{Exit, Failure};
 use crate::meter_file;
 use crate::output::{Output, Table};
 use crate::park::{Park, meter_key};
 use crate::stage::outcome_stage;
 use crate::verified::progress;
-
-/// One meter of the file.
-struct Import<'a> {
-    meter: MeterId,
-    series: &'a Series,
-    key: SigningKey,
-    /// Whether energy values include the transformer ratio.
-    is_primary: bool,
-    /// The start of the billing rules and the meter's attributes, if they cover the series.
-    billing: Option<(DeliveryInterval, InstalledMeter)>,
-}
 
 /// What became of a series.
 #[derive(Debug, Serialize)]
@@ -61,7 +50,7 @@ struct Report {
     /// What is odd in it.
     flags: Vec<String>,
     meters: Vec<Imported>,
-    demands: Vec<demand::Demand>,
+    demands: Vec<Demand>,
     /// The entry of the last list that was sent.
     last: Option<EventOutcome>,
     #[serde(skip)]
@@ -132,26 +121,38 @@ fn record(
     profile: &Profile,
     park: &Park<'_>,
 ) -> Result<Report, Failure> {
-    let flags = meter_file::warnings(&file);
+    let flags = file.warnings();
     meter_file::show(&file.how);
     meter_file::show(&flags);
-    meters::drop_idle_exports(&mut file, args, profile);
-    let all = imports(&file, args, profile, park)?;
-    for import in &all {
-        let known = known(import, park).map_err(go_on)?;
-        guards::check(
-            import.meter,
-            import.series,
-            &known,
-            &profile.options,
-            import.billing.is_some(),
+    let mapping = Mapping {
+        meter: args.meter,
+        map: args.map.clone(),
+        saved: profile.map.clone(),
+    };
+    meter_file::show(&drop_idle_exports(&mut file.series, &mapping));
+    let registry = park.client.registry()?;
+    let mut all = Vec::new();
+    for (meter, series) in meters::meters(&file, &mapping, &registry)?
+        .into_iter()
+        .zip(&file.series)
+    {
+        let key = park.key(&meter_key(meter))?;
+        all.push((
+            Import::new(meter, series, &profile.options, park.office(&registry))?,
+            key,
+        ));
+    }
+    for (import, key) in &all {
+        import.check(
+            &reported(import, key, park).map_err(go_on)?,
+            &waiting(park, key)?,
         )?;
-        if let Some((_, meter)) = &import.billing {
-            convert(import.series, meter, import.is_primary)?;
-        }
     }
     if let Some(path) = &args.save_profile {
-        profile.save(path, all.iter().map(|import| (import.series, import.meter)))?;
+        profile.save(
+            path,
+            all.iter().map(|(import, _)| (import.series, import.meter)),
+        )?;
     }
     let mut report = Report {
         dry_run: args.dry_run,
@@ -163,8 +164,8 @@ fn record(
         problems: Vec::new(),
     };
     let mut shown = progress(if args.dry_run { "compared" } else { "imported" });
-    for (done, import) in all.iter().enumerate() {
-        let imported = report.import(import, park).map_err(go_on)?;
+    for (done, (import, key)) in all.iter().enumerate() {
+        let imported = report.import(import, key, park).map_err(go_on)?;
         report.meters.push(imported);
         let (done, of) = (done as u64 + 1, all.len() as u64);
         shown(Progress { done, of });
@@ -173,8 +174,8 @@ fn record(
         .iter()
         .zip(&report.meters)
         .filter(|(_, done)| done.refused + done.counts.differing == 0);
-    let clean = clean.map(|(import, _)| (import.meter, import.series, &import.key));
-    report.demands = demand::enter(clean, args.dry_run, park)?;
+    let clean = clean.map(|((import, key), _)| (import.meter, import.series, key));
+    report.demands = demand::enter(clean, args.dry_run, (park, &registry))?;
     Ok(report)
 }
 
@@ -200,56 +201,22 @@ fn go_on(failure: Failure) -> Failure {
     }
 }
 
-/// Each series with its meter and key. A key that is missing shows before anything is sent.
-fn imports<'a>(
-    file: &'a MeterFile,
-    args: &ImportArgs,
-    profile: &Profile,
-    park: &Park<'_>,
-) -> Result<Vec<Import<'a>>, Failure> {
-    let registry = park.client.registry()?;
-    let found = meters::meters(file, args, profile, &registry)?;
-    let all = found.into_iter().zip(&file.series);
-    let all = all.map(|(meter, series)| {
-        let key = park.key(&meter_key(meter))?;
-        let is_primary =
-            series.multiplier.is_some() || profile.options.side != Some(Side::Secondary);
-        let billing = registry.billing.as_ref().and_then(|billing| {
-            // Earlier rules need interval energy to be added up into registers.
-            let is_covered =
-                !matches!(&series.values, Values::Energy(all) if all.first() < Some(billing.from));
-            let installed = billing.meters.iter().find(|known| known.meter == meter)?;
-            is_covered.then(|| (billing.from, installed.clone()))
-        });
-        let start = registry.billing.as_ref().map(|billing| billing.from);
-        if billing.is_none()
-            && let Some(start) = start
-            && series.interpolated.last() >= Some(&start)
-        {
-            return Err(Failure::usage(
-                tr!("interpolated values cannot be signed under the billing rules"),
-                tr!("split the file at {}", park.interval_text(start)),
-            ));
-        }
-        Ok(Import {
-            billing,
-            meter,
-            series,
-            key,
-            is_primary,
-        })
-    });
-    all.collect()
-}
-
 impl Report {
     /// Sends what one meter has still to report.
-    fn import(&mut self, import: &Import<'_>, park: &Park<'_>) -> Result<Imported, Failure> {
+    fn import(
+        &mut self,
+        import: &Import<'_>,
+        key: &SigningKey,
+        park: &Park<'_>,
+    ) -> Result<Imported, Failure> {
         if !self.dry_run {
-            park.send_waiting(&import.key)?;
+            park.send_waiting(key)?;
         }
-        let (plan, events) = self.plan(import, park)?;
-        self.explain(import, &plan, park);
+        let plan = import.plan(&reported(import, key, park)?, &waiting(park, key)?)?;
+        meter_file::show(&plan.notes);
+        for problem in plan.problems {
+            self.problem(Exit::Failure, problem.what, remedy(problem.cause));
+        }
         let mut imported = Imported {
             meter: import.meter,
             series: import.series.title(),
@@ -261,8 +228,8 @@ impl Report {
         if self.dry_run {
             return Ok(imported);
         }
-        for (action, list) in events {
-            let recorded = park.submit(&import.key, action)?;
+        for (action, list) in plan.events {
+            let recorded = park.submit(key, action)?;
             let items = recorded.outcome.items.iter();
             let accepted = items.filter(|item| item.is_accepted()).count();
             imported.recorded += accepted;
@@ -286,128 +253,8 @@ impl Report {
         Ok(imported)
     }
 
-    fn plan(
-        &mut self,
-        import: &Import<'_>,
-        park: &Park<'_>,
-    ) -> Result<(Plan, billing::Events), Failure> {
-        let Some((start, meter)) = &import.billing else {
-            let plan = Plan::of(
-                &import.series.values,
-                &known(import, park)?,
-                import.is_primary,
-            );
-            let events = billing::events(&plan.registers, Action::SubmitReadings, |item| {
-                item.interval
-            });
-            return Ok((plan, events));
-        };
-        let (id, now) = (
-            import.meter,
-            DeliveryInterval::containing(park.status.park_time_ms),
-        );
-        let file = convert(import.series, meter, import.is_primary)?;
-        let (counts, events) = billing::plan(file, &reported(import, park)?, *start, now);
-        if counts.differing > 0 {
-            let what = tr!(
-                "meter {0}: {1} readings differ from those recorded",
-                id,
-                counts.differing
-            );
-            let next = tr!(
-                "if the file is right, run wattle metering revise FILE --meter {0} \
-                 --reason TEXT",
-                id
-            );
-            self.problem(Exit::Failure, what, next);
-        }
-        if !import.series.interpolated.is_empty() {
-            eprintln!(
-                "{}",
-                tr!(
-                    "meter {}: interpolated values are not signed, because the ledger \
-                     estimates gaps itself",
-                    id
-                )
-            );
-        }
-        Ok((
-            Plan {
-                counts,
-                ..Plan::default()
-            },
-            events,
-        ))
-    }
-
     fn problem(&mut self, exit: Exit, what: String, next: String) {
         self.problems.push(Problem { exit, what, next });
-    }
-
-    /// Notes what of a series only a person can put right.
-    fn explain(&mut self, import: &Import<'_>, plan: &Plan, park: &Park<'_>) {
-        let (meter, counts) = (import.meter, plan.counts);
-        if let Some((reading, register)) = plan.differing {
-            let interval = park.interval_text(reading.interval);
-            let what = format!(
-                "meter {meter}: {} readings differ from those recorded, first at {}: \
-                 {} in the ledger, {} in the file",
-                counts.differing,
-                park.interval_text(reading.interval.next()),
-                register,
-                reading.register
-            );
-            let next = format!(
-                "if the file is right, ask the registrar: wattle registrar reading correct --meter \
-                 {meter} --interval '{interval}' --register {}Wh --reason …",
-                reading.register.0
-            );
-            // Each correction must fit its neighbors, which in a wrong range are wrong too.
-            let next = match counts.differing {
-                1 => next,
-                _ => tr!(
-                    "isolated readings can be fixed with wattle registrar reading correct. A whole \
-                     range needs a note after the close, under the billing rules"
-                ),
-            };
-            self.problem(Exit::Failure, what, next);
-        }
-        if let Some(interval) = plan.unconnected {
-            let at = park.interval_text(interval);
-            let what = format!(
-                "meter {meter}: {} intervals from {at} were not imported because the \
-                 register reading at that time is unknown",
-                counts.unconnected
-            );
-            let next = format!(
-                "import the missing period, fill it with --as nights=zero (solar) or \
-                 --as gaps=interpolate (up to an hour), or submit the reading and \
-                 repeat the import: wattle reading submit --meter {meter} --at '{at}' \
-                 --register …"
-            );
-            self.problem(Exit::Failure, what, next);
-        }
-        let useless = counts.too_old + counts.to_come;
-        if useless > 0 && counts.new + counts.known + counts.differing + counts.unconnected == 0 {
-            let what = tr!(
-                "meter {0}: no readings can be recorded: {1} are too old and {2} are in \
-                 the future",
-                meter,
-                counts.too_old,
-                counts.to_come
-            );
-            let next = match import.billing {
-                Some(_) => tr!(
-                    "check the dates, or correct a closed month: wattle billing correct \
-                     readings"
-                ),
-                None => tr!(
-                    "use readings from the last 40 days and after the meter's start date, \
-                     shown by: wattle park list meters"
-                ),
-            };
-            self.problem(Exit::Failure, what, next);
-        }
     }
 
     fn write(&self, writer: &mut dyn Write) -> io::Result<()> {
@@ -469,33 +316,20 @@ impl Report {
     }
 }
 
-/// What the park and the outbox have of a meter, as far back as the park takes readings.
-fn known(import: &Import<'_>, park: &Park<'_>) -> Result<Known, Failure> {
+fn reported(
+    import: &Import<'_>,
+    key: &SigningKey,
+    park: &Park<'_>,
+) -> Result<MeterRegisters, Failure> {
     let now = DeliveryInterval::containing(park.status.park_time_ms);
-    Ok(Known::new(
-        &reported(import, park)?,
-        &waiting(park, &import.key)?,
-        now,
-    ))
-}
-
-fn reported(import: &Import<'_>, park: &Park<'_>) -> Result<MeterRegisters, Failure> {
-    let now = DeliveryInterval::containing(park.status.park_time_ms);
-    let readings = import.series.values.readings();
-    let client = park.private_client(import.key.clone())?;
-    // The register before the first interval tells its energy.
-    let first = readings.first().unwrap_or(now).minus(1);
-    let mut oldest = now.minus(READING_AGE_INTERVALS_MAX + 1);
-    if import.billing.is_some() && first < oldest {
-        oldest = oldest.min(client.registers(import.meter, now, now)?.open_from.minus(1));
-    }
-    let from = first.clamp(oldest, now);
-    let to = readings
-        .last()
-        .unwrap_or(now)
-        .clamp(from, now.minus(1).max(from));
+    let client = park.private_client(key.clone())?;
+    let open_from = || {
+        client
+            .registers(import.meter, now, now)
+            .map(|known| known.open_from)
+    };
     crate::park::parts(
-        (from, to),
+        import.period(open_from)?,
         |from, to| Ok(client.registers(import.meter, from, to)?),
         join,
     )

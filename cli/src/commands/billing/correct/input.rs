@@ -8,10 +8,10 @@ use wattle_formats::metering::{Amendment, Revision};
 use wattle_formats::registration::{MeterId, ParticipantId, Ratio, TariffId};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::tariff::{CalendarTariff, Tariff};
+use wattle_office::readings::Converted;
 use wattle_ordered::Set;
 use wattle_state::State;
 
-use crate::commands::metering::file::Converted;
 use crate::failure::Failure;
 
 /// The content of an evidence file.

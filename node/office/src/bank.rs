@@ -6,11 +6,12 @@ use serde::Serialize;
 use tr::tr;
 use unicode_normalization::UnicodeNormalization as _;
 use wattle_files::Transaction;
+use wattle_formats::event::Action;
 use wattle_formats::hash::sha256;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::units::Money;
 use wattle_reports::account::{Customer, bill_number};
-use wattle_reports::payment::{Date, Payment};
+use wattle_reports::payment::{self, Date, Payment};
 use wattle_words::shown;
 
 /// Shorter transaction numbers may restart every day.
@@ -18,42 +19,60 @@ const UNIQUE_SERIAL_BYTES: usize = 10;
 /// How far the dates of one payment can differ between two sources.
 const DATE_TOLERANCE_DAYS: i64 = 3;
 /// How long after its value date a payment may have been entered by hand.
-const TYPING_DELAY_DAYS: i64 = 14;
+pub(crate) const TYPING_DELAY_DAYS: i64 = 14;
 /// Words in a memo that suggest a payment for something other than electricity.
 const OTHER_PURPOSES: [&str; 7] = ["房租", "租金", "押金", "物业费", "水费", "水电", " rent "];
 
+/// What an import does with a transaction.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub(super) enum Status {
+pub enum Status {
+    /// It is matched and will be recorded.
     New,
+    /// This import recorded it.
     Recorded,
+    /// It was recorded earlier.
     Duplicate,
+    /// The park paid it.
     Outgoing,
+    /// It is not a payment for electricity.
     Ignored,
+    /// No tenant fits.
     Unmatched,
+    /// The user must decide, for the reason in the remark.
     Conflict,
 }
 
+/// A transaction and its match.
 #[derive(Debug, Serialize)]
-pub(super) struct Row {
-    pub(super) line: u64,
-    pub(super) date: Date,
-    pub(super) amount: Money,
-    pub(super) payer: String,
-    pub(super) reference: String,
-    pub(super) participant: Option<ParticipantId>,
-    pub(super) status: Status,
+pub struct Row {
+    /// The line of the file.
+    pub line: u64,
+    /// The value date.
+    pub date: Date,
+    /// Positive for money received.
+    pub amount: Money,
+    /// The name on the statement.
+    pub payer: String,
+    /// Identifies the transaction across imports.
+    pub reference: String,
+    /// The matched tenant.
+    pub participant: Option<ParticipantId>,
+    /// The decision.
+    pub status: Status,
     /// The ledger entry of the same or a similar payment.
-    pub(super) entry: Option<u64>,
-    pub(super) remark: Option<String>,
+    pub entry: Option<u64>,
+    /// What the user should know.
+    pub remark: Option<String>,
 }
 
 /// The user's decisions by line; `None` ignores the line.
-pub(super) type Assigned = BTreeMap<u64, Option<ParticipantId>>;
+pub type Assigned = BTreeMap<u64, Option<ParticipantId>>;
 
 type Recorded<'a> = (ParticipantId, &'a Payment);
 
-pub(super) fn rows(
+/// Matches each transaction, in the order of the file.
+pub fn rows(
     all: &[Transaction],
     customers: &[Customer],
     assigned: &Assigned,
@@ -65,6 +84,7 @@ pub(super) fn rows(
     let payments: Vec<Recorded<'_>> = payments
         .filter(|(_, payment)| payment.reverses.is_none())
         .collect();
+    let index = Index::of(customers);
     let mut rows = Vec::new();
     for (one, (reference, is_repeated)) in all.iter().zip(references(all)) {
         let mut row = Row {
@@ -84,7 +104,7 @@ pub(super) fn rows(
             None if is_repeated && one.balance.is_some() && one.amount.0 > 0 => {
                 row.stop(tr!("an earlier row is identical"))
             }
-            None => row.identify(one, customers),
+            None => row.identify(one, &index),
         }
         if row.status == Status::New && row.date > today {
             row.stop(tr!("the date is in the future"));
@@ -176,38 +196,83 @@ fn plain(text: &str) -> String {
         .collect()
 }
 
+/// The total of the new payments, in nano-yuan.
+pub fn total(rows: &[Row]) -> i128 {
+    let new = rows
+        .iter()
+        .filter(|row| matches!(row.status, Status::New | Status::Recorded));
+    new.map(|row| i128::from(row.amount.0)).sum()
+}
+
+type Clue = BTreeMap<String, BTreeSet<ParticipantId>>;
+
+/// Customers by everything that identifies them on a statement.
+#[derive(Default)]
+struct Index {
+    accounts: Clue,
+    names: Clue,
+    bills: Clue,
+    landlord: Option<ParticipantId>,
+}
+
+impl Index {
+    fn of(customers: &[Customer]) -> Index {
+        let mut index = Index::default();
+        for customer in customers {
+            let add = |clue: &mut Clue, text: &str| {
+                clue.entry(plain(text)).or_default().insert(customer.id)
+            };
+            add(&mut index.accounts, &customer.party.bank_account);
+            add(&mut index.names, &customer.party.legal_name);
+            add(&mut index.names, &customer.name);
+            for bill in &customer.invoices.invoices {
+                add(&mut index.bills, &bill_number(bill.month, customer.id));
+            }
+            index.landlord = index
+                .landlord
+                .or(customer.is_landlord.then_some(customer.id));
+        }
+        index
+    }
+}
+
 impl Row {
+    /// The action that records a new payment.
+    pub fn deposit(&self) -> Option<Action> {
+        Some(Action::Deposit {
+            participant: self.participant.filter(|_| self.status == Status::New)?,
+            amount: self.amount,
+            reference: payment::reference(&self.reference, Some(self.date)),
+        })
+    }
+
+    /// Whether the user must assign or ignore the row.
+    pub fn needs_decision(&self) -> bool {
+        matches!(self.status, Status::Unmatched | Status::Conflict)
+    }
+
     fn stop(&mut self, remark: String) {
         (self.status, self.remark) = (Status::Conflict, Some(remark));
     }
 
     /// Matches the row if account, name and bill number all agree, as far as they are known.
-    fn identify(&mut self, one: &Transaction, customers: &[Customer]) {
+    fn identify(&mut self, one: &Transaction, index: &Index) {
         let (account, name) = (plain(&one.account), plain(&one.payer));
-        let numbers: Vec<String> = one
+        let numbers = one
             .memo
-            .split(|sign: char| !sign.is_ascii_digit() && sign != '-')
-            .map(plain)
-            .collect();
-        let quotes = |it: &Customer| {
-            it.invoices
-                .invoices
-                .iter()
-                .any(|bill| numbers.contains(&plain(&bill_number(bill.month, it.id))))
+            .split(|sign: char| !sign.is_ascii_digit() && sign != '-');
+        let find = |clue: &Clue, text: &str| {
+            clue.get(text)
+                .filter(|_| !text.is_empty())
+                .cloned()
+                .unwrap_or_default()
         };
-        let select = |fits: &dyn Fn(&Customer) -> bool| {
-            customers
-                .iter()
-                .filter(|it| fits(it))
-                .map(|it| it.id)
-                .collect()
-        };
-        let clues: [BTreeSet<ParticipantId>; 3] = [
-            select(&|it| !account.is_empty() && plain(&it.party.bank_account) == account),
-            select(&|it| {
-                !name.is_empty() && (plain(&it.party.legal_name) == name || plain(&it.name) == name)
-            }),
-            select(&quotes),
+        let clues = [
+            find(&index.accounts, &account),
+            find(&index.names, &name),
+            numbers
+                .flat_map(|number| find(&index.bills, &plain(number)))
+                .collect(),
         ];
         let quoted = clues[2].len();
         let found = clues
@@ -224,9 +289,7 @@ impl Row {
                 self.status = Status::Ignored
             }
             None => self.status = Status::Unmatched,
-            Some([id]) if customers.iter().any(|it| it.id == *id && it.is_landlord) => {
-                self.status = Status::Ignored
-            }
+            Some([id]) if index.landlord == Some(*id) => self.status = Status::Ignored,
             Some([id]) if quoted <= 1 => {
                 self.participant = Some(*id);
                 if OTHER_PURPOSES.iter().any(|word| memo.contains(word)) {

@@ -5,15 +5,16 @@ use wattle_files::{ReadOptions, Series, Values, ratio_text};
 use wattle_formats::registration::{MeterId, Ratio};
 
 use super::plan::Known;
-use crate::failure::Failure;
+use super::{Cause, Problem};
 
-pub(crate) fn check(
+/// Stops at a wrong ratio or previous reading. `can_amend` is true under the billing rules.
+pub fn check(
     meter: MeterId,
     series: &Series,
     known: &Known,
     options: &ReadOptions,
     can_amend: bool,
-) -> Result<(), Failure> {
+) -> Result<(), Problem> {
     let is_energy = matches!(series.values, Values::Energy(_));
     // The first of several registers only opens the period, possibly under an earlier ratio.
     let readings = series.values.readings();
@@ -28,11 +29,7 @@ pub(crate) fn check(
     for ratio in ratios {
         match (series.multiplier, ratio) {
             (Some(stated), Some(ratio)) if !is_equal(stated, ratio) && !options.ignore_ratio => {
-                let (command, flag) = match can_amend {
-                    true => ("metering amend", "--reason TEXT"),
-                    false => ("registrar meter-ratio", "--register READING"),
-                };
-                return Err(Failure::usage(
+                return Err(Problem::new(
                     tr!(
                         "the file gives meter {0} multiplier {1}, but its registered transformer \
                          ratio is {2}",
@@ -40,35 +37,24 @@ pub(crate) fn check(
                         ratio_text(stated),
                         ratio_text(ratio)
                     ),
-                    tr!(
-                        "if the file is correct, run wattle {0} --meter {1} --ratio {2}/{3} \
-                         --from TIME {4}, otherwise use --as ignore-ratio",
-                        command,
+                    Cause::Ratio {
                         meter,
-                        stated.numerator,
-                        stated.denominator,
-                        flag
-                    ),
+                        stated,
+                        can_amend,
+                    },
                 ));
             }
-            (Some(_), None) => eprintln!(
-                "warning: this node does not report the transformer ratio of meter \
-                 {meter}, so the multiplier was not checked"
-            ),
             (None, Some(ratio))
                 if is_energy && options.side.is_none() && !is_equal(ratio, Ratio::ONE) =>
             {
-                return Err(Failure::usage(
+                return Err(Problem::new(
                     tr!(
                         "meter {0} has transformer ratio {1}, and the file's values may or may \
                          not include it",
                         meter,
                         ratio_text(ratio)
                     ),
-                    tr!(
-                        "use --as primary if they are actual quantities, or --as secondary to \
-                     multiply them"
-                    ),
+                    Cause::Side,
                 ));
             }
             _ => {}
@@ -84,7 +70,7 @@ pub(crate) fn check(
         && let Some(last) = known.carried_to(read.interval)
         && previous.0.abs_diff(last.0) >= 1_000
     {
-        return Err(Failure::usage(
+        return Err(Problem::new(
             tr!(
                 "the file gives meter {0} the previous reading {1}, but its last recorded \
                  reading is {2}",
@@ -92,10 +78,7 @@ pub(crate) fn check(
                 previous,
                 last
             ),
-            tr!(
-                "check the meter ID and import any missing period, or drop the \
-                 previous readings with --as 'column:NAME=ignore'"
-            ),
+            Cause::Previous,
         ));
     }
     Ok(())

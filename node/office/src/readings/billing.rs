@@ -7,11 +7,11 @@ use wattle_formats::metering::{BillingRead, IntervalEnergy};
 use wattle_market::interval::DeliveryInterval;
 use wattle_ordered::Map;
 
+use super::Converted;
 use super::plan::Counts;
-use crate::commands::metering::file::Converted;
 
 /// The events to sign, each with the intervals of its items.
-pub(super) type Events = Vec<(Action, Vec<DeliveryInterval>)>;
+pub type Events = Vec<(Action, Vec<DeliveryInterval>)>;
 
 /// Leaves out what is recorded, too old or in the future.
 pub(super) fn plan(

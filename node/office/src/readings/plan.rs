@@ -11,7 +11,7 @@ use wattle_ordered::Map;
 
 /// What the park knows of a meter, with what is signed and waits.
 #[derive(Debug)]
-pub(crate) struct Known {
+pub struct Known {
     registers: Map<DeliveryInterval, WattHours>,
     pub(super) latest: Reading,
     /// Empty if the node is too old to report them.
@@ -24,21 +24,21 @@ pub(crate) struct Known {
 
 /// How many readings of a series came to what.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
-pub(super) struct Counts {
+pub struct Counts {
     /// In the file.
-    pub(super) read: usize,
+    pub read: usize,
     /// Not reported yet.
-    pub(super) new: usize,
+    pub new: usize,
     /// Reported before, with the same register.
-    pub(super) known: usize,
+    pub known: usize,
     /// Reported before, with another register.
-    pub(super) differing: usize,
+    pub differing: usize,
     /// The park does not take them any more.
-    pub(super) too_old: usize,
+    pub too_old: usize,
     /// Of intervals that are not over.
-    pub(super) to_come: usize,
+    pub to_come: usize,
     /// Energies that do not continue the last register.
-    pub(super) unconnected: usize,
+    pub unconnected: usize,
 }
 
 /// The registers to sign, and why the others are left out.
@@ -54,11 +54,8 @@ pub(super) struct Plan {
 }
 
 impl Known {
-    pub(crate) fn new(
-        reported: &MeterRegisters,
-        waiting: &[Reading],
-        now: DeliveryInterval,
-    ) -> Known {
+    /// Combines the ledger with the outbox.
+    pub fn new(reported: &MeterRegisters, waiting: &[Reading], now: DeliveryInterval) -> Known {
         let all = reported.registers.iter().chain(waiting);
         let latest = waiting.iter().copied().chain([reported.latest]);
         Known {

@@ -25,7 +25,8 @@ enum Style {
     Amount,
 }
 
-pub(crate) fn workbook(sheet: &Sheet) -> io::Result<Vec<u8>> {
+/// The bytes of a workbook with this sheet.
+pub fn workbook(sheet: &Sheet) -> io::Result<Vec<u8>> {
     let kinds = [
         ("workbook", "sheet.main"),
         ("worksheets/sheet1", "worksheet"),

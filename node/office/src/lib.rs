@@ -1,0 +1,31 @@
+//! The billing office's work, shared by the CLI and the web pages: it turns files and typed values
+//! into the actions to sign.
+//!
+//! ```
+//! let settings = wattle_office::documents::settings("markup_limit_bp = 800")?;
+//! assert_eq!(settings.markup_limit_bp, 800);
+//! # Ok::<(), toml::de::Error>(())
+//! ```
+//!
+//! # Layout
+//! * [`readings`], [`bank`] and [`utility_bill`] compare inputs with the ledger.
+//! * [`documents`] and [`xlsx`] prepare a month's files.
+//!
+//! # What this package does not do
+//! It opens no files, contacts no node and holds no key.
+#![cfg_attr(test, allow(clippy::unwrap_used))]
+
+pub mod bank;
+pub mod documents;
+mod park;
+pub mod readings;
+pub mod utility_bill;
+pub mod xlsx;
+
+pub use park::{Park, Period};
+
+/// Enables translation of the messages of this package and of `wattle-files`.
+pub fn speaks_here() {
+    wattle_files::set_translator(wattle_words::language::Spoken);
+    tr::set_translator!(wattle_words::language::Spoken);
+}

@@ -1,0 +1,285 @@
+//! Plans the import of a meter's readings: what is new, and what needs attention.
+
+mod billing;
+mod convert;
+pub mod demand;
+mod guards;
+pub mod meters;
+mod plan;
+
+use tr::tr;
+use wattle_client::api::{InstalledMeter, MeterRegisters};
+use wattle_files::{ReadOptions, Series, Side, Values};
+use wattle_formats::event::{Action, Reading};
+use wattle_formats::limits::READING_AGE_INTERVALS_MAX;
+use wattle_formats::registration::{MeterId, Ratio};
+use wattle_market::interval::DeliveryInterval;
+use wattle_market::units::WattHours;
+
+use crate::{Park, Period};
+pub use billing::Events;
+pub use convert::{Converted, check_bands, convert};
+pub use guards::check;
+use plan::Plan;
+pub use plan::{Counts, Known};
+
+/// Something that only the user can resolve.
+#[derive(Debug)]
+pub struct Problem {
+    /// What is wrong.
+    pub what: String,
+    /// Selects the remedy: a flag in the CLI, a form field in a browser.
+    pub cause: Cause,
+}
+
+/// The kinds of problems. Times are in park time.
+#[derive(Debug)]
+pub enum Cause {
+    /// The meter does not exist.
+    Unregistered,
+    /// Two series have the same meter.
+    MappedTwice,
+    /// Outgoing energy is mapped to a consumption meter.
+    Direction,
+    /// The file's multiplier is not the registered ratio.
+    Ratio {
+        /// The meter.
+        meter: MeterId,
+        /// The file's multiplier.
+        stated: Ratio,
+        /// Whether the billing rules apply.
+        can_amend: bool,
+    },
+    /// Energy values may or may not include the ratio.
+    Side,
+    /// The file's previous reading is not the last recorded one.
+    Previous,
+    /// The meter has no time-of-use windows.
+    NoWindows,
+    /// The time-of-use registers do not add up to the total.
+    BandSum,
+    /// Interpolated values extend past this start of the billing rules.
+    Interpolated(String),
+    /// Values differ from those recorded, and a revision can replace them.
+    Differing(MeterId),
+    /// Before the billing rules, the register of this interval differs.
+    DifferingRegister(MeterId, String, WattHours),
+    /// Before the billing rules, several registers differ.
+    DifferingRange,
+    /// Energy cannot be added up without the register at this time.
+    Unconnected(MeterId, String),
+    /// No value is in an open month.
+    OutsideOpenMonths,
+    /// Before the billing rules, no value is in the last 40 days.
+    OutsideWindow,
+}
+
+impl Problem {
+    fn new(what: String, cause: Cause) -> Problem {
+        Problem { what, cause }
+    }
+}
+
+/// One series of a file with its meter.
+#[derive(Debug)]
+pub struct Import<'a> {
+    /// The meter.
+    pub meter: MeterId,
+    /// Its values.
+    pub series: &'a Series,
+    options: &'a ReadOptions,
+    /// The start of the billing rules and the meter's attributes, if they cover the series.
+    billing: Option<(DeliveryInterval, &'a InstalledMeter)>,
+    park: Park<'a>,
+}
+
+/// What to sign for a series.
+#[derive(Debug, Default)]
+pub struct Planned {
+    /// What became of its values.
+    pub counts: Counts,
+    /// The new values.
+    pub events: Events,
+    /// Why others are left out.
+    pub problems: Vec<Problem>,
+    /// Remarks that need no decision.
+    pub notes: Vec<String>,
+}
+
+/// Whether a series' energy values include the transformer ratio.
+pub fn is_primary(series: &Series, options: &ReadOptions) -> bool {
+    series.multiplier.is_some() || options.side != Some(Side::Secondary)
+}
+
+impl<'a> Import<'a> {
+    /// Selects the rules that apply to a series.
+    pub fn new(
+        meter: MeterId,
+        series: &'a Series,
+        options: &'a ReadOptions,
+        park: Park<'a>,
+    ) -> Result<Self, Problem> {
+        let start = park.registry.billing.as_ref().map(|billing| billing.from);
+        // Earlier rules need interval energy to be added up into registers.
+        let is_covered = !matches!(&series.values, Values::Energy(all) if all.first() < start);
+        let billing = start.zip(park.installed(meter)).filter(|_| is_covered);
+        if billing.is_none()
+            && let Some(start) = start
+            && series.interpolated.last() >= Some(&start)
+        {
+            return Err(Problem::new(
+                tr!("interpolated values cannot be signed under the billing rules"),
+                Cause::Interpolated(park.time(start)),
+            ));
+        }
+        Ok(Import {
+            meter,
+            series,
+            options,
+            billing,
+            park,
+        })
+    }
+
+    /// The period whose recorded values are needed. `open_from` fetches the meter's first open
+    /// interval, if that matters.
+    pub fn period<E>(
+        &self,
+        open_from: impl FnOnce() -> Result<DeliveryInterval, E>,
+    ) -> Result<Period, E> {
+        let (now, readings) = (self.park.now, self.series.values.readings());
+        // The register before the first interval tells its energy.
+        let first = readings.first().unwrap_or(now).minus(1);
+        let mut oldest = now.minus(READING_AGE_INTERVALS_MAX + 1);
+        if self.billing.is_some() && first < oldest {
+            oldest = oldest.min(open_from()?.minus(1));
+        }
+        let from = first.clamp(oldest, now);
+        Ok((
+            from,
+            readings
+                .last()
+                .unwrap_or(now)
+                .clamp(from, now.minus(1).max(from)),
+        ))
+    }
+
+    /// Stops a series that does not fit its meter. `waiting` are signed, unrecorded registers.
+    pub fn check(&self, reported: &MeterRegisters, waiting: &[Reading]) -> Result<(), Problem> {
+        let known = Known::new(reported, waiting, self.park.now);
+        check(
+            self.meter,
+            self.series,
+            &known,
+            self.options,
+            self.billing.is_some(),
+        )?;
+        self.converted().map(drop)
+    }
+
+    /// Leaves out what is recorded, too old or in the future.
+    pub fn plan(&self, reported: &MeterRegisters, waiting: &[Reading]) -> Result<Planned, Problem> {
+        let (meter, mut planned) = (self.meter, Planned::default());
+        if let Some(((start, _), file)) = self.billing.zip(self.converted()?) {
+            (planned.counts, planned.events) = billing::plan(file, reported, start, self.park.now);
+            if planned.counts.differing > 0 {
+                let what = tr!(
+                    "meter {0}: {1} readings differ from those recorded",
+                    meter,
+                    planned.counts.differing
+                );
+                planned
+                    .problems
+                    .push(Problem::new(what, Cause::Differing(meter)));
+            }
+            if !self.series.interpolated.is_empty() {
+                planned.notes.push(tr!(
+                    "meter {}: interpolated values are not signed, because the ledger \
+                     estimates gaps itself",
+                    meter
+                ));
+            }
+        } else {
+            planned = self.plan_registers(&Known::new(reported, waiting, self.park.now));
+        }
+        let counts = planned.counts;
+        if counts.too_old + counts.to_come > 0
+            && counts.new + counts.known + counts.differing + counts.unconnected == 0
+        {
+            let what = tr!(
+                "meter {0}: no readings can be recorded: {1} are too old and {2} are in \
+                 the future",
+                meter,
+                counts.too_old,
+                counts.to_come
+            );
+            let cause = match self.billing {
+                Some(_) => Cause::OutsideOpenMonths,
+                None => Cause::OutsideWindow,
+            };
+            planned.problems.push(Problem::new(what, cause));
+        }
+        Ok(planned)
+    }
+
+    /// The values, if the billing rules cover them.
+    pub fn converted(&self) -> Result<Option<Converted>, Problem> {
+        let is_primary = is_primary(self.series, self.options);
+        self.billing
+            .map(|(_, meter)| convert(self.series, meter, is_primary))
+            .transpose()
+    }
+
+    /// Before the billing rules, the ledger takes only registers.
+    fn plan_registers(&self, known: &Known) -> Planned {
+        let plan = Plan::of(
+            &self.series.values,
+            known,
+            is_primary(self.series, self.options),
+        );
+        let (meter, counts, park) = (self.meter, plan.counts, self.park);
+        let (mut problems, mut notes) = (Vec::new(), Vec::new());
+        if let Some((reading, register)) = plan.differing {
+            let what = tr!(
+                "meter {0}: {1} readings differ from those recorded, first at {2}: \
+                 {3} in the ledger, {4} in the file",
+                meter,
+                counts.differing,
+                park.time(reading.interval.next()),
+                register,
+                reading.register
+            );
+            // Each correction must fit its neighbors, which in a wrong range are wrong too.
+            let cause = match counts.differing {
+                1 => Cause::DifferingRegister(meter, park.time(reading.interval), reading.register),
+                _ => Cause::DifferingRange,
+            };
+            problems.push(Problem::new(what, cause));
+        }
+        if let Some(at) = plan.unconnected.map(|at| park.time(at)) {
+            let what = tr!(
+                "meter {0}: {1} intervals from {2} were not imported because the \
+                 register reading at that time is unknown",
+                meter,
+                counts.unconnected,
+                at
+            );
+            problems.push(Problem::new(what, Cause::Unconnected(meter, at)));
+        }
+        if self.series.multiplier.is_some() && known.ratio(park.now).is_none() {
+            notes.push(format!(
+                "warning: this node does not report the transformer ratio of meter \
+                 {meter}, so the multiplier was not checked"
+            ));
+        }
+        let events = billing::events(&plan.registers, Action::SubmitReadings, |item| {
+            item.interval
+        });
+        Planned {
+            counts,
+            events,
+            problems,
+            notes,
+        }
+    }
+}

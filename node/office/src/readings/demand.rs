@@ -1,0 +1,220 @@
+//! Decides which maximum-demand registers are entered.
+
+use std::collections::BTreeMap;
+
+use serde::Serialize;
+use tr::tr;
+use wattle_client::api::{
+    InstalledMeter, MeterRegisters, RegisteredBilling, RegisteredPoint, Registry,
+};
+use wattle_files::Series;
+use wattle_formats::event::Action;
+use wattle_formats::registration::{MeterId, Point};
+use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_market::point::PointId;
+use wattle_market::units::WattHours;
+use wattle_words::moment::of_month;
+use wattle_words::shown;
+
+use crate::{Park, Period};
+
+/// A read in the first days of a month closes the previous month.
+const LATE_READ: u64 = 14 * DeliveryInterval::PER_DAY;
+
+/// A month's maximum demand.
+#[derive(Debug, Serialize)]
+pub struct Demand {
+    meter: MeterId,
+    /// The month.
+    pub month: LocalMonth,
+    /// Primary power.
+    pub watts: u32,
+    /// Whether it is entered.
+    pub status: Status,
+    /// The month's intervals.
+    #[serde(skip)]
+    pub period: Period,
+}
+
+/// What happens to a demand register.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Status {
+    /// It is entered.
+    Entered,
+    /// The same value was entered before.
+    Known,
+    /// Another value was entered before, and is kept.
+    Differs,
+    /// The register does not show the demand of one tenant's point.
+    Shared,
+    /// The month is closed or fully measured.
+    Unneeded,
+    /// The registrar's key is missing.
+    NoKey,
+    /// It exceeds the connection rating.
+    AboveRating,
+}
+
+impl Demand {
+    /// The point to charge. If there is none, the status gives the reason.
+    pub fn locate<'a>(&mut self, known: &MeterRegisters, park: Park<'a>) -> Option<&'a Point> {
+        let (billing, (first, last)) = (park.registry.billing.as_ref()?, self.period);
+        let measured = known
+            .registers
+            .len()
+            .max(known.billing.as_ref().map_or(0, |it| it.energies.len()));
+        let is_needed =
+            known.open_from.max(billing.from) <= last && measured as u64 <= last.0 - first.0;
+        self.status = match sole_point(
+            park.installed(self.meter)?,
+            self.period,
+            (park.registry, billing),
+        ) {
+            _ if !is_needed => Status::Unneeded,
+            None => Status::Shared,
+            Some(row) if self.watts > row.point.connection_w => Status::AboveRating,
+            Some(row) => return Some(&row.point),
+        };
+        None
+    }
+
+    /// The action to sign, unless a value was entered before.
+    pub fn enter(&mut self, point: PointId, entered: Option<u32>) -> Option<Action> {
+        self.status = match entered {
+            Some(known) if known == self.watts => Status::Known,
+            Some(_) => Status::Differs,
+            None => Status::Entered,
+        };
+        entered.is_none().then(|| Action::SetDemand {
+            point,
+            month: self.month,
+            watts: self.watts,
+            reason: tr!("maximum-demand register"),
+        })
+    }
+
+    /// A sentence that ends with the outcome.
+    pub fn describe(&self, outcome: &str) -> String {
+        tr!(
+            "meter {0}, {1}: maximum demand {2} kW, {3}",
+            self.meter,
+            self.month,
+            shown::kwh(self.watts.into()),
+            outcome
+        )
+    }
+}
+
+impl Status {
+    /// The outcome in a preview, or the reason why the value needs attention.
+    pub fn outcome(self) -> Result<String, String> {
+        match self {
+            Status::Entered => Ok(tr!("would be entered")),
+            Status::Known => Ok(tr!("already entered")),
+            Status::Unneeded => Ok(tr!("ignored because the month is closed or fully measured")),
+            Status::Differs => Err(tr!("another value was entered earlier")),
+            Status::Shared => Err(tr!(
+                "the point has several meters, a sub-meter or a change of tenant"
+            )),
+            Status::NoKey => Err(tr!("the registrar's key is not available")),
+            Status::AboveRating => Err(tr!("it exceeds the connection rating")),
+        }
+    }
+}
+
+/// The demand registers of a reading sheet, in watts as displayed.
+pub fn registers(series: &Series) -> impl Iterator<Item = (DeliveryInterval, i64)> {
+    series
+        .reads
+        .iter()
+        .filter_map(|read| Some((read.interval, read.demand_w?)))
+}
+
+/// The highest register of each month, times the ratio. Main meters have no demand charge.
+pub fn by_month(
+    registers: impl IntoIterator<Item = (DeliveryInterval, i64)>,
+    meter: MeterId,
+    park: Park<'_>,
+) -> Vec<Demand> {
+    let Some(meter) = park.installed(meter) else {
+        return Vec::new();
+    };
+    let mut months = BTreeMap::new();
+    for (at, shown) in registers {
+        let Some(row) =
+            point(park.registry, meter.point(at)).filter(|_| shown > 0 && at < park.now)
+        else {
+            continue;
+        };
+        let within = match row
+            .until
+            .filter(|until| *until <= at.plus(DeliveryInterval::PER_DAY))
+        {
+            Some(move_out) => move_out.minus(1),
+            None => at.minus(LATE_READ).max(row.point.from),
+        };
+        let watts = meter
+            .ratio(at)
+            .primary(WattHours(shown))
+            .try_into()
+            .unwrap_or(u32::MAX);
+        let highest = months
+            .entry(LocalMonth::of(within, park.offset()))
+            .or_insert(watts);
+        *highest = watts.max(*highest);
+    }
+    let demand = |(month, watts)| {
+        Some(Demand {
+            meter: meter.meter,
+            month,
+            watts,
+            status: Status::Unneeded,
+            period: of_month(month, park.offset())?,
+        })
+    };
+    months.into_iter().filter_map(demand).collect()
+}
+
+fn point(registry: &Registry, id: Option<PointId>) -> Option<&RegisteredPoint> {
+    registry.points.iter().find(|row| Some(row.point.id) == id)
+}
+
+/// The meter's point, if it has one meter, no sub-meter and one occupant in the month.
+fn sole_point<'a>(
+    meter: &InstalledMeter,
+    (first, last): (DeliveryInterval, DeliveryInterval),
+    (registry, billing): (&'a Registry, &RegisteredBilling),
+) -> Option<&'a RegisteredPoint> {
+    let id = meter.point(last);
+    let changes = |it: &InstalledMeter| {
+        let all = it
+            .points
+            .iter()
+            .map(|row| row.0)
+            .chain(it.setups.iter().map(|row| row.0));
+        all.filter(|at| (first..=last).contains(at))
+            .chain([first])
+            .collect::<Vec<_>>()
+    };
+    let is_related = |other: &&InstalledMeter| {
+        other.points.iter().any(|row| Some(row.1) == id)
+            || other
+                .setups
+                .iter()
+                .any(|row| row.1.parent == Some(meter.meter))
+    };
+    let is_shared = billing.meters.iter().filter(is_related).any(|other| {
+        changes(other)
+            .into_iter()
+            .any(|at| match other.meter == meter.meter {
+                true => other.point(at).is_some() && other.point(at) != id,
+                false => other.point(at) == id || other.setup(at).parent == Some(meter.meter),
+            })
+    });
+    let consumes = registry
+        .meters
+        .iter()
+        .any(|it| it.id == meter.meter && !it.kind.is_credit());
+    point(registry, id).filter(|_| consumes && !is_shared)
+}

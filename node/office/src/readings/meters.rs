@@ -1,0 +1,221 @@
+//! Which meter of the park a series of a file is.
+
+use tr::tr;
+use wattle_client::api::Registry;
+use wattle_files::Series;
+use wattle_formats::registration::{MeterId, MeterKind};
+use wattle_ordered::Map;
+
+use super::{Cause, Problem};
+
+/// The meters that the user has named.
+#[derive(Debug, Default)]
+pub struct Mapping {
+    /// The meter of every series.
+    pub meter: Option<u32>,
+    /// Meter IDs by any name of a series.
+    pub map: Vec<(String, u32)>,
+    /// Meter IDs by exact title or meter number.
+    pub saved: Vec<(String, u32)>,
+}
+
+/// The meter of each series, if one is named or its number matches.
+pub fn find(all: &[Series], mapping: &Mapping, registry: &Registry) -> Vec<Option<MeterId>> {
+    let kinds = kinds(registry);
+    let find = |series| {
+        named(series, mapping)
+            .or_else(|| saved(series, mapping))
+            .or_else(|| by_asset(series, registry, &kinds))
+            .or_else(|| numbered(series, &kinds))
+    };
+    all.iter().map(find).collect()
+}
+
+/// Checks that each meter is registered, occurs once and measures the direction of its series.
+#[derive(Debug)]
+pub struct Claims {
+    kinds: Map<MeterId, MeterKind>,
+    taken: Map<MeterId, String>,
+}
+
+impl Claims {
+    /// Starts a file.
+    pub fn new(registry: &Registry) -> Claims {
+        Claims {
+            kinds: kinds(registry),
+            taken: Map::new(),
+        }
+    }
+
+    /// Gives a meter to a series.
+    pub fn add(&mut self, meter: MeterId, series: &Series) -> Result<(), Problem> {
+        let Some(kind) = self.kinds.get(&meter) else {
+            return Err(Problem::new(
+                tr!("meter {0} is not registered", meter),
+                Cause::Unregistered,
+            ));
+        };
+        if let Some(other) = self.taken.insert(meter, series.title()) {
+            let what = tr!(
+                "\"{0}\" and \"{1}\" are both mapped to meter {2}",
+                other,
+                series.title(),
+                meter
+            );
+            return Err(Problem::new(what, Cause::MappedTwice));
+        }
+        if series.kind.is_some_and(|kind| !is_use(kind))
+            && matches!(kind, MeterKind::Load | MeterKind::Import)
+        {
+            let what = tr!(
+                "\"{0}\" is outgoing energy, but meter {1} measures consumption",
+                series.title(),
+                meter
+            );
+            return Err(Problem::new(what, Cause::Direction));
+        }
+        Ok(())
+    }
+}
+
+fn kinds(registry: &Registry) -> Map<MeterId, MeterKind> {
+    let kinds = registry.meters.iter().map(|meter| (meter.id, meter.kind));
+    kinds
+        .chain(registry.boundary.iter().map(|meter| (meter.id, meter.kind)))
+        .collect()
+}
+
+/// Drops the reverse series of two-way meters that exported nothing, unless they are mapped.
+/// Returns a note on each.
+pub fn drop_idle_exports(all: &mut Vec<Series>, mapping: &Mapping) -> Vec<String> {
+    let is_idle = |series: &Series| {
+        let is_forward = |other: &Series| other.kind != series.kind && other.is_same_meter(series);
+        let readings = series.values.readings();
+        series.kind == Some(MeterKind::Export)
+            && series.total().0 == 0
+            && (readings.len() > 1 || readings.iter().all(|(_, value)| value.0 == 0))
+            && all.iter().any(is_forward)
+            && mapping
+                .map
+                .iter()
+                .chain(&mapping.saved)
+                .all(|(name, _)| !name.starts_with("export") || !series.is_named(name))
+    };
+    let idle: Vec<String> = all
+        .iter()
+        .filter(|series| is_idle(series))
+        .map(Series::title)
+        .collect();
+    all.retain(|series| !idle.contains(&series.title()));
+    idle.iter()
+        .map(|title| tr!("{}: ignored (no energy and no meter ID)", title))
+        .collect()
+}
+
+/// Profiles run unattended, so only an exact title or meter number matches.
+fn saved(series: &Series, mapping: &Mapping) -> Option<MeterId> {
+    let find = |wanted: &String| mapping.saved.iter().find(|(name, _)| name == wanted);
+    let entry = find(&series.title()).or_else(|| series.aliases.iter().find_map(find));
+    entry.map(|(_, id)| MeterId(*id))
+}
+
+/// What was typed counts whatever the file says.
+fn named(series: &Series, mapping: &Mapping) -> Option<MeterId> {
+    let title = series.title();
+    let matching = mapping.map.iter().filter(|(name, _)| series.is_named(name));
+    let mapped = matching
+        .min_by_key(|(name, _)| *name != title)
+        .map(|(_, id)| *id);
+    mapping.meter.or(mapped).map(MeterId)
+}
+
+/// The meter with the series' asset number. The two directions of a meter can share one.
+fn by_asset(
+    series: &Series,
+    registry: &Registry,
+    kinds: &Map<MeterId, MeterKind>,
+) -> Option<MeterId> {
+    let (meters, at) = (
+        &registry.billing.as_ref()?.meters,
+        series.values.readings().last()?.next(),
+    );
+    let mut names = [&series.asset, &series.meter, &series.participant]
+        .into_iter()
+        .flatten();
+    names.find_map(|name| {
+        let named = meters.iter().filter(|meter| {
+            let setup = meter.setups.iter().rfind(|(from, _)| *from <= at);
+            setup.is_some_and(|(_, setup)| setup.asset.as_ref() == Some(name))
+        });
+        let mut named: Vec<MeterId> = named.map(|meter| meter.meter).collect();
+        if named.len() > 1 {
+            named.retain(|id| kinds.get(id).copied().map(is_use) == series.kind.map(is_use));
+        }
+        named.pop().filter(|_| named.is_empty())
+    })
+}
+
+/// A name that is a meter's id, as `12` or `meter 12`, unless the meter measures the other
+/// direction. A number alone may also be a tenant's, where nothing says that it is a meter's.
+fn numbered(series: &Series, kinds: &Map<MeterId, MeterKind>) -> Option<MeterId> {
+    let name = series.meter.as_ref().or(series.participant.as_ref())?;
+    let name = name.trim().to_lowercase();
+    let words = ["meter", "电表", "#"];
+    let number = words.iter().find_map(|word| name.strip_prefix(word));
+    let alone = series.meter.is_some().then_some(name.as_str());
+    let meter = MeterId(number.or(alone)?.trim().parse().ok()?);
+    let kind = kinds.get(&meter)?;
+    let is_same = series.kind.is_none_or(|told| is_use(told) == is_use(*kind));
+    is_same.then_some(meter)
+}
+
+fn is_use(kind: MeterKind) -> bool {
+    match kind {
+        MeterKind::Load | MeterKind::Charge | MeterKind::Import => true,
+        MeterKind::Generation | MeterKind::Discharge | MeterKind::Export => false,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_series_is_the_meter_that_was_typed_or_whose_id_it_has() {
+        let mut kinds = Map::new();
+        kinds.insert(MeterId(3), MeterKind::Load);
+        let mut mapping = Mapping {
+            map: vec![("Hall 3".to_owned(), 17), ("pv 3".to_owned(), 4)],
+            ..Mapping::default()
+        };
+        let series = |name: &str, kind| {
+            let mut series = Series::default();
+            series.meter = Some(name.to_owned());
+            series.kind = kind;
+            series
+        };
+        let load = Some(MeterKind::Load);
+        assert_eq!(named(&series("Hall 3", load), &mapping), Some(MeterId(17)));
+        let pv = series("3", Some(MeterKind::Generation));
+        assert_eq!(named(&pv, &mapping), Some(MeterId(4)));
+        assert_eq!(numbered(&pv, &kinds), None, "meter 3 measures what is used");
+        assert_eq!(numbered(&series("3", load), &kinds), Some(MeterId(3)));
+        assert_eq!(numbered(&series(" 3", None), &kinds), Some(MeterId(3)));
+        assert_eq!(
+            numbered(&series("4", load), &kinds),
+            None,
+            "nobody registered it"
+        );
+        let mut column = Series::default();
+        for name in ["#3", "Meter 3", "电表3"] {
+            column.participant = Some(name.to_owned());
+            assert_eq!(numbered(&column, &kinds), Some(MeterId(3)), "{name}");
+        }
+        for name in ["3", "Hall 3"] {
+            column.participant = Some(name.to_owned());
+            assert_eq!(numbered(&column, &kinds), None, "{name} may be a tenant");
+        }
+        mapping.meter = Some(9);
+        assert_eq!(named(&series("x", None), &mapping), Some(MeterId(9)));
+    }
+}
