@@ -9,6 +9,8 @@
 //!
 //! # Layout
 //! * [`readings`], [`bank`] and [`utility_bill`] compare inputs with the ledger.
+//! * [`upload`] previews a file from a browser, and [`entry`] reviews a form.
+//! * [`checklist`], [`bills`] and [`directory`] are the models of the office's lists.
 //! * [`documents`] and [`xlsx`] prepare a month's files.
 //!
 //! # What this package does not do
@@ -16,13 +18,21 @@
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 pub mod bank;
+pub mod bills;
+pub mod checklist;
+pub mod directory;
 pub mod documents;
+pub mod entry;
+mod fields;
+pub mod limits;
 mod park;
 pub mod readings;
+pub mod upload;
 pub mod utility_bill;
 pub mod xlsx;
 
-pub use park::{Park, Period};
+pub use fields::Fields;
+pub use park::{Park, Period, Records};
 
 /// Enables translation of the messages of this package and of `wattle-files`.
 pub fn speaks_here() {

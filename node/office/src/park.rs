@@ -1,9 +1,13 @@
 //! What the office's checks know about a park.
 
-use wattle_client::api::{InstalledMeter, Registry};
+use wattle_client::api::{InstalledMeter, MeterRegisters, Registry};
+use wattle_formats::event::{Action, Reading};
 use wattle_formats::genesis::Genesis;
-use wattle_formats::registration::MeterId;
-use wattle_market::interval::DeliveryInterval;
+use wattle_formats::registration::{MeterId, ParticipantId, Role};
+use wattle_formats::rejection::Rejection;
+use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_market::point::PointId;
+use wattle_reports::payment::Date;
 use wattle_words::moment;
 
 /// A first and a last interval.
@@ -31,6 +35,23 @@ impl<'a> Park<'a> {
         moment::plain_text(at, self.offset())
     }
 
+    /// The current day.
+    pub fn today(self) -> Date {
+        Date::of(self.now.start(), self.offset())
+    }
+
+    /// A participant's registered name.
+    pub fn name(self, id: ParticipantId) -> Option<&'a str> {
+        Some(
+            &self
+                .registry
+                .participants
+                .iter()
+                .find(|it| it.id == id)?
+                .name,
+        )
+    }
+
     /// A meter's attributes under the billing rules.
     pub fn installed(self, meter: MeterId) -> Option<&'a InstalledMeter> {
         self.registry
@@ -40,4 +61,16 @@ impl<'a> Park<'a> {
             .iter()
             .find(|known| known.meter == meter)
     }
+}
+
+/// A private copy of the ledger, on which actions can be tried before anyone signs them.
+pub trait Records {
+    /// A meter's values in a period.
+    fn registers(&self, meter: MeterId, period: Period) -> Option<MeterRegisters>;
+    /// A meter's latest register.
+    fn latest(&self, meter: MeterId) -> Option<Reading>;
+    /// The entered maximum demand, in watts.
+    fn demand(&self, month: LocalMonth, point: PointId) -> Option<u32>;
+    /// Applies an action to the copy.
+    fn rehearse(&mut self, role: Role, action: &Action) -> Result<(), Rejection>;
 }

@@ -84,7 +84,8 @@ pub fn windows(tariff: &RegisteredTariff) -> Option<Vec<BandWindow>> {
     Some(all.filter(|window| window.band != FLAT_BAND).collect())
 }
 
-fn day(tariff: &RegisteredTariff, month: LocalMonth, kind: DayKind) -> Option<Vec<Price>> {
+/// The 96 prices of one kind of day in a month.
+pub fn day(tariff: &RegisteredTariff, month: LocalMonth, kind: DayKind) -> Option<Vec<Price>> {
     let (first, _) = moment::of_month(month, 0)?;
     let intervals = (0..96).map(|quarter| first.plus(quarter));
     match (&tariff.by_calendar, &tariff.prices) {

@@ -85,7 +85,8 @@ impl<'a> DraftReport<'a> {
         table
     }
 
-    fn park_figures(&self) -> Vec<(String, String)> {
+    /// The park's energy balance and utility bill, as labeled values.
+    pub fn park_figures(&self) -> Vec<(String, String)> {
         let (month, status) = (self.month, &self.month.status);
         let losses = month.losses.zip(status.imported).map(|(losses, imported)| {
             let share = shown::share(losses.0.into(), imported.0.into());

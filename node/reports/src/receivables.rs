@@ -124,6 +124,16 @@ impl Receivables {
         }
     }
 
+    /// The sums of the outstanding, overdue and prepaid amounts.
+    pub fn totals(&self) -> [i128; 3] {
+        let sum = |amount: fn(&Receivable) -> i128| self.accounts.iter().map(amount).sum();
+        [
+            sum(|it| it.outstanding),
+            sum(|it| it.overdue),
+            sum(|it| it.prepaid),
+        ]
+    }
+
     /// One row for each customer.
     pub fn sheet(&self) -> Sheet {
         let row = |it: &Receivable| {

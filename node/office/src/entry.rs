@@ -1,0 +1,243 @@
+//! Values that the office types in. Each form lists its inputs and reviews what was entered.
+
+pub mod demand;
+pub mod payment;
+pub mod read;
+pub mod tariff;
+pub mod utility_bill;
+
+use tr::tr;
+use wattle_formats::event::Action;
+use wattle_formats::registration::Role;
+use wattle_formats::rejection::Rejection;
+use wattle_market::units::{Money, WattHours};
+use wattle_words::language::translated;
+use wattle_words::{amount, shown};
+
+use crate::{Fields, Records};
+
+/// A form with its current values.
+#[derive(Debug, Default)]
+pub struct Form {
+    /// What is entered.
+    pub title: String,
+    /// The meter or month that it concerns.
+    pub subject: String,
+    /// Labeled values that help to fill it in.
+    pub facts: Vec<(String, String)>,
+    /// Its inputs. There are none if nothing can be entered.
+    pub inputs: Vec<Input>,
+    /// An explanation.
+    pub note: Option<String>,
+    /// The result of the checks, once it is submitted.
+    pub review: Option<Result<Review, String>>,
+}
+
+/// One input.
+#[derive(Debug, Clone)]
+pub struct Input {
+    /// The field name.
+    pub name: String,
+    /// The label, with the unit.
+    pub label: String,
+    /// What it accepts.
+    pub kind: InputKind,
+    /// The current text.
+    pub value: String,
+    /// Help below the input.
+    pub hint: String,
+    /// Whether it must be filled in.
+    pub is_required: bool,
+}
+
+/// The kinds of inputs.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum InputKind {
+    /// A value that the user does not edit.
+    Hidden,
+    /// Free text.
+    Text,
+    /// A number that is never negative.
+    Number,
+    /// A number that can be negative, which a phone's numeric keypad cannot type.
+    Signed,
+    /// A day.
+    Date,
+    /// A day and a time.
+    Time,
+    /// A checkbox.
+    Check,
+    /// One of several values, each with its label.
+    Choice(Vec<(String, String)>),
+}
+
+/// What would be signed.
+#[derive(Debug, Default)]
+pub struct Review {
+    /// The values as they were understood, with labels.
+    pub facts: Vec<(String, String)>,
+    /// Probable mistakes, which the user can override.
+    pub doubts: Vec<String>,
+    /// Remarks.
+    pub notes: Vec<String>,
+    /// The actions, in order.
+    pub actions: Vec<Action>,
+}
+
+impl Form {
+    /// Takes the submitted values, and reviews them unless the user went back to edit.
+    fn submit(
+        mut self,
+        fields: &Fields,
+        review: impl FnOnce(&Form) -> Result<Review, String>,
+    ) -> Form {
+        let step = fields.get("step").filter(|_| !self.inputs.is_empty());
+        for input in self
+            .inputs
+            .iter_mut()
+            .filter(|it| step.is_some() && it.kind != InputKind::Hidden)
+        {
+            input.value = fields.get(&input.name).unwrap_or_default().to_owned();
+        }
+        if step.is_some_and(|step| step != "edit") {
+            self.review = Some(review(&self));
+        }
+        self
+    }
+
+    fn optional<T>(
+        &self,
+        name: &str,
+        parse: impl Fn(&str) -> Result<T, String>,
+    ) -> Result<Option<T>, String> {
+        let input = self
+            .inputs
+            .iter()
+            .find(|it| it.name == name && !it.value.is_empty());
+        input
+            .map(|it| parse(&it.value).map_err(|error| format!("{}: {error}", it.label)))
+            .transpose()
+    }
+
+    fn required<T>(
+        &self,
+        name: &str,
+        parse: impl Fn(&str) -> Result<T, String>,
+    ) -> Result<T, String> {
+        let label = self
+            .inputs
+            .iter()
+            .find(|it| it.name == name)
+            .map_or(name, |it| &it.label);
+        self.optional(name, parse)?
+            .ok_or_else(|| tr!("Fill in “{}”.", label))
+    }
+}
+
+impl Input {
+    fn new(name: &str, kind: InputKind, label: String) -> Input {
+        Input {
+            name: name.to_owned(),
+            label,
+            kind,
+            value: String::new(),
+            hint: String::new(),
+            is_required: true,
+        }
+    }
+
+    fn hidden(name: &str, value: impl ToString) -> Input {
+        Input::new(name, InputKind::Hidden, String::new()).value(Some(value))
+    }
+
+    fn reason() -> Input {
+        Input::new("reason", InputKind::Text, tr!("Reason for the correction"))
+            .hint(Some(tr!("It is recorded permanently in the ledger.")))
+    }
+
+    fn value(self, value: Option<impl ToString>) -> Input {
+        Input {
+            value: value.map(|it| it.to_string()).unwrap_or_default(),
+            ..self
+        }
+    }
+
+    fn hint(self, hint: Option<String>) -> Input {
+        Input {
+            hint: hint.unwrap_or_default(),
+            ..self
+        }
+    }
+
+    fn optional(self) -> Input {
+        Input {
+            is_required: false,
+            ..self
+        }
+    }
+}
+
+impl Review {
+    /// Adds an action if the ledger would accept it.
+    fn add(&mut self, role: Role, action: Action, records: &mut dyn Records) -> Result<(), String> {
+        records.rehearse(role, &action).map_err(rejected)?;
+        self.actions.push(action);
+        Ok(())
+    }
+}
+
+/// Explains a rejection to someone who typed or uploaded the value.
+pub(crate) fn rejected(rejection: Rejection) -> String {
+    match rejection {
+        Rejection::RegisterJumps => tr!(
+            "This is more energy than the meter's rating allows. Check the decimal point, and \
+             use the displayed value without the ratio."
+        ),
+        Rejection::AfterFinal => frozen(),
+        other => translated(other.sentence()),
+    }
+}
+
+pub(crate) fn frozen() -> String {
+    tr!(
+        "This month is locked. Withdraw its approval first or, if it has closed, ask the \
+         treasurer for a correction."
+    )
+}
+
+fn text(text: &str) -> Result<String, String> {
+    Ok(text.to_owned())
+}
+
+/// Kilowatt-hours, unless the text has another unit.
+fn kwh(text: &str) -> Result<WattHours, String> {
+    amount::energy(&with_unit(text, "kWh"))
+}
+
+fn kw(text: &str) -> Result<u32, String> {
+    amount::power(&with_unit(text, "kW"))
+}
+
+/// A bare number may have thousands separators, like an amount of money.
+fn with_unit(text: &str, unit: &str) -> String {
+    let text = amount::plain(text);
+    match text.ends_with(char::is_alphabetic) {
+        true => text,
+        false if amount::money(&text).is_ok() => text.replace(',', "") + unit,
+        false => text + unit,
+    }
+}
+
+fn yuan(text: &str) -> Result<Money, String> {
+    Some(amount::money(text)?)
+        .filter(|it| it.0 % Money::FEN.0 == 0)
+        .ok_or_else(|| tr!("enter at most two decimals"))
+}
+
+/// A value as it would be typed.
+fn typed(value: i64, decimals: u32) -> String {
+    shown::fixed(value, decimals)
+        .trim_end_matches('0')
+        .trim_end_matches('.')
+        .to_owned()
+}

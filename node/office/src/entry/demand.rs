@@ -1,0 +1,61 @@
+//! The maximum demand of a point whose intervals are estimated.
+
+use tr::tr;
+use wattle_formats::event::Action;
+use wattle_formats::registration::{Point, Role};
+use wattle_words::shown;
+
+use super::{Form, Input, InputKind, Review, frozen, kw, text};
+use crate::checklist::Month;
+use crate::{Fields, Park, Records};
+
+/// The form.
+pub fn form(
+    point: &Point,
+    stage: Month<'_>,
+    fields: &Fields,
+    park: Park<'_>,
+    records: &mut dyn Records,
+) -> Form {
+    let month = stage.month;
+    let form = Form {
+        title: tr!("Maximum demand"),
+        subject: format!(
+            "{} · {month}",
+            park.name(point.participant).unwrap_or_default()
+        ),
+        facts: vec![(
+            tr!("Connection rating, kW"),
+            shown::kwh(point.connection_w.into()),
+        )],
+        inputs: vec![
+            Input::hidden("point", point.id.0),
+            Input::hidden("month", month),
+            Input::new("demand", InputKind::Number, tr!("Maximum demand, kW"))
+                .hint(Some(tr!("Actual power, with the ratio applied."))),
+            Input::reason().value(Some(tr!("maximum-demand register"))),
+        ],
+        ..Form::default()
+    };
+    form.submit(fields, |form| {
+        if stage.is_frozen() {
+            return Err(frozen());
+        }
+        let (watts, reason) = (form.required("demand", kw)?, form.required("reason", text)?);
+        let mut review = Review {
+            facts: vec![(tr!("Maximum demand, kW"), shown::kwh(watts.into()))],
+            ..Review::default()
+        };
+        review.add(
+            Role::Registrar,
+            Action::SetDemand {
+                point: point.id,
+                month,
+                watts,
+                reason,
+            },
+            records,
+        )?;
+        Ok(review)
+    })
+}

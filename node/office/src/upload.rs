@@ -1,0 +1,118 @@
+//! Files that the office uploads in a browser.
+//!
+//! A request is one line of form fields, followed by the file. The browser sends both again after
+//! each answer, so the node stores nothing.
+
+pub mod bank;
+pub mod options;
+pub mod question;
+pub mod readings;
+
+use serde::{Deserialize, Serialize};
+use tr::tr;
+use wattle_files::{Series, Transaction, Zone};
+
+use crate::Fields;
+use crate::limits::{READINGS_MAX, TRANSACTIONS_MAX};
+use question::Question;
+
+/// The value of a row's field that leaves the row out.
+pub const SKIP: &str = "skip";
+
+/// What a file should contain.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Kind {
+    /// Meter readings.
+    Readings,
+    /// A bank statement.
+    Bank,
+}
+
+/// The content of a file.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub struct Parsed {
+    /// Its meters.
+    pub series: Vec<Series>,
+    /// Its bank transactions.
+    pub transactions: Vec<Transaction>,
+    /// How each sheet and column was used.
+    pub how: Vec<String>,
+    /// What is unusual about it.
+    pub warnings: Vec<Question>,
+    /// Why it cannot be imported yet.
+    pub stop: Option<Question>,
+}
+
+/// Separates a request's form fields from its file.
+pub fn split(request: &[u8]) -> (Fields, &[u8]) {
+    let mut parts = request.splitn(2, |byte| *byte == b'\n');
+    (
+        Fields::decode(parts.next().unwrap_or_default()),
+        parts.next().unwrap_or_default(),
+    )
+}
+
+impl Parsed {
+    /// Parses a request. Workbook parsers can panic, so a node calls this in a child process.
+    pub fn of(kind: Kind, request: &[u8], utc_offset_minutes: i16) -> Parsed {
+        let mut parsed = Parsed::default();
+        match parsed.read(kind, request, utc_offset_minutes) {
+            Ok(()) => parsed,
+            Err(stop) => Parsed {
+                how: parsed.how,
+                stop: Some(stop),
+                ..Parsed::default()
+            },
+        }
+    }
+
+    /// The result if the parser crashed or ran out of time or memory.
+    pub fn unreadable() -> Parsed {
+        let text =
+            tr!("The file is damaged or too complex. Save it again as XLSX or CSV, or split it.");
+        Parsed {
+            stop: Some(Question::of(&text)),
+            ..Parsed::default()
+        }
+    }
+
+    fn read(&mut self, kind: Kind, request: &[u8], offset: i16) -> Result<(), Question> {
+        let (fields, bytes) = split(request);
+        let mut options = options::parse(&fields)?;
+        let plain = |lines: &[String]| lines.iter().map(|line| Question::of(line).text).collect();
+        let (count, limit) = match kind {
+            Kind::Bank => {
+                let file = wattle_files::bank_statement(bytes, &options)?;
+                (self.how, self.transactions) = (plain(&file.how), file.transactions);
+                (self.transactions.len(), TRANSACTIONS_MAX)
+            }
+            Kind::Readings => {
+                options.default_zone = Some(Zone::fixed(offset));
+                let file = wattle_files::read(bytes, &options)?;
+                self.how = plain(&file.how);
+                file.check()?;
+                self.warnings = file
+                    .warnings()
+                    .iter()
+                    .map(|text| Question::of(text))
+                    .collect();
+                self.series = file.series;
+                (
+                    self.series
+                        .iter()
+                        .map(|it| it.values.readings().len())
+                        .sum(),
+                    READINGS_MAX,
+                )
+            }
+        };
+        match count > limit {
+            true => Err(Question::of(&tr!(
+                "The file has {0} values, and the limit is {1}. Split it into several files.",
+                count,
+                limit
+            ))),
+            false => Ok(()),
+        }
+    }
+}

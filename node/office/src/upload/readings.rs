@@ -1,0 +1,320 @@
+//! The preview of a file of readings. A meter is imported only if the ledger takes all its values.
+
+use tr::tr;
+use wattle_client::api::MeterRegisters;
+use wattle_files::{ReadOptions, Series, Values};
+use wattle_formats::codec;
+use wattle_formats::event::Action;
+use wattle_formats::limits::EVENT_BYTES_MAX;
+use wattle_formats::registration::{MeterId, Ratio, Role};
+use wattle_market::units::WattHours;
+
+use super::question::Question;
+use super::{Parsed, SKIP, options};
+use crate::entry::rejected;
+use crate::readings::meters::{Claims, Mapping, drop_idle_exports, find};
+use crate::readings::{Cause, Counts, Import, Problem, demand, is_primary};
+use crate::{Fields, Park, Period, Records};
+
+/// Room for an event's header and signature.
+const ENVELOPE_BYTES: usize = 200;
+
+/// One series of the file. Its fields are `meter:TITLE`, `keep:TITLE` and `reason:TITLE`.
+#[derive(Debug, Default)]
+pub struct Row {
+    /// Identifies the series.
+    pub title: String,
+    /// The names and numbers that the file gives it.
+    pub name: String,
+    /// The matched meter.
+    pub meter: Option<MeterId>,
+    /// Whether the user left it out.
+    pub is_skipped: bool,
+    /// The times at which its values start and end.
+    pub period: Option<Period>,
+    /// Primary energy. Registers count from the previous recorded one.
+    pub energy: Option<i128>,
+    /// How its values compare with the ledger.
+    pub counts: Counts,
+    /// Whether the user can keep the recorded values that differ.
+    pub can_keep: bool,
+    /// Whether the user can replace them.
+    pub can_replace: bool,
+    /// Why it cannot be imported yet.
+    pub stop: Option<Question>,
+    /// Remarks.
+    pub notes: Vec<String>,
+    /// What to check, although it does not stop the import.
+    pub warnings: Vec<Question>,
+    /// What to sign.
+    pub actions: Vec<Action>,
+}
+
+impl Row {
+    /// Whether the user still has to answer something.
+    pub fn needs_decision(&self) -> bool {
+        !self.is_skipped && (self.meter.is_none() || self.stop.is_some())
+    }
+}
+
+/// Plans every series, with open decisions first.
+pub fn preview(
+    file: &mut Parsed,
+    fields: &Fields,
+    park: Park<'_>,
+    records: &mut dyn Records,
+) -> Vec<Row> {
+    let saved = fields
+        .prefixed("meter:")
+        .filter_map(|(title, id)| Some((title.to_owned(), id.parse().ok()?)));
+    let mapping = Mapping {
+        saved: saved.collect(),
+        ..Mapping::default()
+    };
+    file.how
+        .extend(drop_idle_exports(&mut file.series, &mapping));
+    let options = &options::parse(fields).unwrap_or_default();
+    let mut planner = Planner {
+        fields,
+        options,
+        park,
+        records,
+        claims: Claims::new(park.registry),
+    };
+    let answer = |name: &str, title: &str| fields.get(&format!("{name}:{title}"));
+    let mut rows = Vec::new();
+    for (series, meter) in file
+        .series
+        .iter()
+        .zip(find(&file.series, &mapping, park.registry))
+    {
+        let (title, readings) = (series.title(), series.values.readings());
+        let first = readings
+            .first()
+            .map(|at| at.plus(matches!(series.values, Values::Register(_)).into()));
+        let mut row = Row {
+            is_skipped: answer("meter", &title) == Some(SKIP),
+            title,
+            name: name(series),
+            meter,
+            period: first.zip(readings.last().map(|at| at.next())),
+            ..Row::default()
+        };
+        if let Some(meter) = meter.filter(|_| !row.is_skipped)
+            && let Err(stop) = planner.plan(&mut row, meter, series)
+        {
+            (row.stop, row.actions) = (Some(stop), Vec::new());
+        }
+        rows.push(row);
+    }
+    // An answered row keeps its place.
+    rows.sort_by_cached_key(|row| {
+        (
+            !(row.needs_decision() || row.can_keep || answer("meter", &row.title).is_some()),
+            row.warnings.is_empty(),
+        )
+    });
+    rows
+}
+
+fn name(series: &Series) -> String {
+    let kind = series.kind.map(crate::directory::kind_name);
+    let parts = [
+        &series.meter,
+        &series.label,
+        &series.participant,
+        &series.building,
+        &kind,
+    ];
+    let parts: Vec<_> = parts.into_iter().flatten().cloned().collect();
+    if parts.is_empty() {
+        tr!("Meter values")
+    } else {
+        parts.join(" · ")
+    }
+}
+
+struct Planner<'a> {
+    fields: &'a Fields,
+    options: &'a ReadOptions,
+    park: Park<'a>,
+    records: &'a mut dyn Records,
+    claims: Claims,
+}
+
+impl Planner<'_> {
+    fn registers(&self, meter: MeterId, period: Period) -> Result<MeterRegisters, Question> {
+        self.records
+            .registers(meter, period)
+            .ok_or_else(|| Question::of(&tr!("meter {0} is not registered", meter)))
+    }
+
+    fn plan(&mut self, row: &mut Row, meter: MeterId, series: &Series) -> Result<(), Question> {
+        self.claims.add(meter, series)?;
+        let (import, now) = (
+            Import::new(meter, series, self.options, self.park)?,
+            self.park.now,
+        );
+        let period = import.period(|| self.registers(meter, (now, now)).map(|it| it.open_from))?;
+        let known = self.registers(meter, period)?;
+        import.check(&known, &[])?;
+        let mut planned = import.plan(&known, &[])?;
+        (row.counts, row.notes, row.energy) =
+            (planned.counts, planned.notes, self.energy(series, &known));
+        for problem in planned.problems {
+            match problem.cause {
+                Cause::Differing(_) | Cause::DifferingRegister(..) | Cause::DifferingRange => {
+                    (row.can_keep, row.can_replace) =
+                        (true, matches!(problem.cause, Cause::Differing(_)));
+                    let reason = self
+                        .fields
+                        .get(&format!("reason:{}", row.title))
+                        .filter(|_| row.can_replace);
+                    match (self.fields.get(&format!("keep:{}", row.title)), reason) {
+                        (Some(_), _) => row.notes.push(problem.what),
+                        (None, Some(reason)) => {
+                            self.revise(row, &import, (known.open_from, period.1), reason)?;
+                            planned.events.clear();
+                        }
+                        (None, None) => return Err(problem.into()),
+                    }
+                }
+                Cause::Unconnected(..) if planned.counts.new > 0 => {
+                    row.warnings.push(problem.into())
+                }
+                _ => return Err(problem.into()),
+            }
+        }
+        for (action, intervals) in planned.events {
+            self.rehearse(
+                row,
+                action.entered_for(meter),
+                (intervals[0], intervals[intervals.len() - 1]),
+            )?;
+        }
+        self.add_demand(row, meter, series)
+    }
+
+    fn rehearse(
+        &mut self,
+        row: &mut Row,
+        action: Action,
+        (first, last): Period,
+    ) -> Result<(), Question> {
+        if let Err(rejection) = self.records.rehearse(Role::Registrar, &action) {
+            let mut times = vec![self.park.time(first.next()), self.park.time(last.next())];
+            times.dedup();
+            return Err(Question::of(&format!(
+                "{}: {}",
+                times.join(" – "),
+                rejected(rejection)
+            )));
+        }
+        row.actions.push(action);
+        Ok(())
+    }
+
+    fn revise(
+        &mut self,
+        row: &mut Row,
+        import: &Import<'_>,
+        open: Period,
+        reason: &str,
+    ) -> Result<(), Question> {
+        let mut file = import.converted()?.unwrap_or_default();
+        file.restrict(open);
+        let period = file
+            .intervals()
+            .min()
+            .zip(file.intervals().max())
+            .ok_or_else(|| Question::of(&crate::entry::frozen()))?;
+        let (revision, removed) =
+            file.revision(period, self.registers(import.meter, period)?, reason);
+        let text = tr!(
+            "{0} values will replace {1} recorded values.",
+            revision.intervals().count(),
+            removed
+        );
+        let action = Action::ReviseReadings(revision);
+        if codec::encode(&action).len() + ENVELOPE_BYTES > EVENT_BYTES_MAX {
+            return Err(Question::of(&tr!("Replace one month at a time.")));
+        }
+        self.rehearse(row, action, period)?;
+        row.warnings.push(Question::of(&text));
+        Ok(())
+    }
+
+    fn add_demand(
+        &mut self,
+        row: &mut Row,
+        meter: MeterId,
+        series: &Series,
+    ) -> Result<(), Question> {
+        for mut demand in demand::by_month(demand::registers(series), meter, self.park) {
+            let point = demand.locate(&self.registers(meter, demand.period)?, self.park);
+            if let Some(action) =
+                point.and_then(|it| demand.enter(it.id, self.records.demand(demand.month, it.id)))
+            {
+                self.rehearse(row, action, demand.period)?;
+            }
+            match demand.status.outcome() {
+                Ok(outcome) => row.notes.push(demand.describe(&outcome)),
+                Err(reason) => row.warnings.push(Question::of(
+                    &demand.describe(&tr!("not entered: {}", reason)),
+                )),
+            }
+        }
+        Ok(())
+    }
+
+    /// `None` if the register restarted, or if there is nothing to subtract from.
+    fn energy(&self, series: &Series, known: &MeterRegisters) -> Option<i128> {
+        let segment = known.segments.last()?;
+        let ratio = Ratio {
+            numerator: segment.numerator,
+            denominator: segment.denominator,
+        };
+        match &series.values {
+            Values::Energy(_) if is_primary(series, self.options) => Some(series.total().0.into()),
+            Values::Energy(_) => Some(ratio.primary(series.total())),
+            Values::Register(all) => {
+                let (first, last) = (all.iter().next()?, all.iter().next_back()?);
+                let start = first.min((known.latest.interval, known.latest.register));
+                let is_continuous = segment.last == segment.start && start.0 < last.0;
+                is_continuous.then(|| ratio.primary(WattHours(last.1.0 - start.1.0)))
+            }
+        }
+    }
+}
+
+impl From<Problem> for Question {
+    fn from(Problem { what, cause }: Problem) -> Question {
+        let options: &[&str] = match cause {
+            Cause::Direction => &["load"],
+            Cause::Ratio { .. } => &["ignore-ratio"],
+            Cause::Side => &["primary", "secondary"],
+            Cause::Previous | Cause::NoWindows | Cause::BandSum => &["column:NAME=ignore"],
+            Cause::Unconnected(..) => &["nights=zero", "gaps=interpolate"],
+            _ => &[],
+        };
+        let advice = match cause {
+            Cause::Ratio { .. } => Some(tr!(
+                "if the file is right, ask the registrar to correct the ratio first"
+            )),
+            Cause::Previous => Some(tr!("check the meter, and import any missing period first")),
+            Cause::Interpolated(start) => Some(tr!("split the file at {}", start)),
+            Cause::OutsideOpenMonths | Cause::OutsideWindow => {
+                Some(tr!("check the dates and that the month is still open"))
+            }
+            _ => None,
+        };
+        let text = match advice {
+            Some(advice) => tr!("{0}; {1}", what, advice),
+            None => what,
+        };
+        Question {
+            text,
+            options: options.iter().map(|it| (*it).to_owned()).collect(),
+        }
+    }
+}
