@@ -22,6 +22,7 @@ use crate::sessions::Sessions;
 use crate::snapshots::rebuild::rebuild;
 use crate::snapshots::{self, SnapshotFile, Snapshots, Written};
 use crate::storage::{Identity, Storage, StorageError, Sums, outlive_panics};
+use crate::upload_parser;
 use crate::watch::disk;
 use crate::watchdog;
 use crate::webhooks::{self, Webhooks};
@@ -94,6 +95,9 @@ enum Command {
         #[arg(long, value_name = "DIR")]
         from: PathBuf,
     },
+    /// Parse an uploaded file on behalf of a running node.
+    #[command(hide = true)]
+    ParseUpload(upload_parser::Job),
     /// Send a test message to a webhook. The node may be running.
     TestWebhook {
         /// The node's configuration file.
@@ -109,13 +113,17 @@ enum Command {
 /// after one that only people can mend (docs/reference/exit-codes.md). `version` is what
 /// `--version` tells.
 pub fn main(version: &'static str, arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
+    let arguments: Vec<_> = arguments.into_iter().collect();
+    upload_parser::remember_invocation(arguments.len());
     let arguments: Arguments = match wattle_program::parse(version, arguments) {
         Ok(arguments) => arguments,
         Err(code) => return code,
     };
     let log_format = match arguments.command {
         Command::Run { log_format, .. } => log_format,
-        Command::Restore { .. } | Command::TestWebhook { .. } => LogFormat::Text,
+        Command::ParseUpload(_) | Command::Restore { .. } | Command::TestWebhook { .. } => {
+            LogFormat::Text
+        }
     };
     log::start(log_format);
     wattle_pages::speak();
@@ -127,6 +135,7 @@ pub fn main(version: &'static str, arguments: impl IntoIterator<Item = OsString>
             ..
         } => run(&config, version, stall_timeout),
         Command::Restore { config, from } => restore::run(&config, &from),
+        Command::ParseUpload(job) => job.serve(),
         Command::TestWebhook { config, name } => webhooks::send_test(&config, &name),
     };
     match result {

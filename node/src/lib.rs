@@ -55,6 +55,7 @@ pub mod setup;
 pub mod snapshots;
 pub mod storage;
 pub mod tls;
+mod upload_parser;
 pub mod watch;
 pub mod webhooks;
 pub mod witnesses;

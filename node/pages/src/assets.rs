@@ -63,7 +63,9 @@ pub const ICON: Asset = Asset {
 };
 
 /// All of them.
-pub const ALL: [Asset; 7] = [
+pub const ALL: [Asset; 9] = [
+    crate::office::STYLE,
+    crate::office::SCRIPT,
     STYLE,
     CONTROL_STYLE,
     CHART_STYLE,

@@ -10,6 +10,7 @@
 //! - `saved`: battery savings; `efficiency`: findings, alerts and verified savings
 //! - `ticket`: an order before it is signed; `browser`: a key that stays in a browser
 //! - `notice`: who may not see a page, and what he can do; `regulator`: how to verify
+//! - `office`: the billing office's checklist, uploads, forms and lists
 //! - `assets`: style, script and icon
 //!
 //! # What this package does not do
@@ -28,6 +29,7 @@ pub mod frame;
 pub mod market;
 pub mod month;
 pub mod notice;
+pub mod office;
 pub mod park;
 pub mod plot;
 pub mod regulator;

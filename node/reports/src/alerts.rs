@@ -321,7 +321,7 @@ impl Alert {
             return if self.is_for_everyone() {
                 "/"
             } else {
-                "/office/meters"
+                "/office/meters/offline"
             }
             .to_owned();
         };

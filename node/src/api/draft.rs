@@ -108,7 +108,7 @@ impl Api {
     }
 }
 
-async fn response(
+pub(super) async fn response(
     api: &Api,
     participant: Option<ParticipantId>,
     entries: Option<u64>,

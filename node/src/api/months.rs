@@ -11,6 +11,7 @@ use super::statement::funds;
 use crate::event_loop::View;
 use axum::Json;
 use axum::extract::{RawQuery, State};
+use std::collections::BTreeMap;
 use wattle_client::api::{AccountHistory, Charge, ClosedMonth, InDefault, Invoices, Months};
 use wattle_formats::billing::Party;
 use wattle_formats::derived::{BillingFact, Fact};
@@ -36,29 +37,90 @@ pub(super) async fn invoices_of(
     api: &Api,
     participant: ParticipantId,
 ) -> Result<Invoices, Failure> {
-    let (mut account, (own, landlord, park, paid), (open, log)) = api
-        .ask(move |view| {
-            let (index, account) = (&view.index, balances(view, participant));
-            let ever = |id| index.months_of(id, DeliveryInterval(0), DeliveryInterval(u64::MAX));
-            let paid = index.funds(participant, Timestamp(0), Timestamp(u64::MAX));
-            let found = (
-                ever(participant),
-                account.landlord.map(ever),
-                index.months(),
-                paid,
-            );
-            (account, found, (view.history.open_bundle(), extent(view)))
-        })
-        .await?;
-    let mut leaves = [read(own.leaves())?, read(park.leaves())?].concat();
-    leaves.sort_unstable();
-    let own = facts(api, &leaves, &open)?;
-    if let Some(landlord) = landlord {
-        account.landlord_details = details(&facts(api, &read(landlord.leaves())?, &open)?);
-    }
-    account.details = details(&own);
-    account.payments = funds(api, &read(paid.places())?, &open)?;
-    for (leaf, fact) in &own {
+    Ok(accounts(api, vec![participant]).await?.remove(0))
+}
+
+/// The invoices of several participants at one ledger position. Each log file is read once.
+pub(super) async fn accounts(api: &Api, ids: Vec<ParticipantId>) -> Result<Vec<Invoices>, Failure> {
+    let found = api.ask(move |view| {
+        let index = &view.index;
+        let ever = |id| index.months_of(id, DeliveryInterval(0), DeliveryInterval(u64::MAX));
+        let own = |id| {
+            (
+                id,
+                balances(view, id),
+                ever(id),
+                index.funds(id, Timestamp(0), Timestamp(u64::MAX)),
+            )
+        };
+        let all: Vec<_> = ids.into_iter().map(own).collect();
+        let landlord = all
+            .first()
+            .and_then(|(_, account, ..)| account.landlord)
+            .map(ever);
+        (
+            all,
+            landlord,
+            index.months(),
+            view.history.open_bundle(),
+            extent(view),
+        )
+    });
+    let ((all, landlord, park, open, log), shared) = (found.await?, api.clone());
+    let collect = tokio::task::spawn_blocking(move || {
+        let (api, park) = (&shared, read(park.leaves())?);
+        let landlord = landlord
+            .map(|found| read(found.leaves()))
+            .transpose()?
+            .unwrap_or_default();
+        let (mut leaves, mut payments, mut indexed) =
+            ([&park[..], &landlord].concat(), Vec::new(), Vec::new());
+        for (id, account, own, paid) in all {
+            let (own, paid) = (read(own.leaves())?, read(paid.places())?);
+            leaves.extend(&own);
+            payments.extend(&paid);
+            indexed.push((id, account, own, paid));
+        }
+        leaves.sort_unstable();
+        leaves.dedup();
+        let facts: BTreeMap<_, _> = facts(api, &leaves, &open)?.into_iter().collect();
+        let mut funds: BTreeMap<_, _> = funds(api, &payments, &open)?
+            .into_iter()
+            .map(|it| (it.leaf, it))
+            .collect();
+        let select = |mut leaves: Vec<u64>| -> Vec<_> {
+            leaves.sort_unstable();
+            leaves
+                .iter()
+                .filter_map(|leaf| Some((*leaf, facts.get(leaf)?.clone())))
+                .collect()
+        };
+        let landlord = details(&select(landlord));
+        let all = indexed.into_iter().map(|(id, mut account, own, paid)| {
+            let own = select([&own[..], &park].concat());
+            account.landlord_details.clone_from(&landlord);
+            account.payments = paid
+                .iter()
+                .filter_map(|(_, leaf)| funds.remove(leaf))
+                .collect();
+            account.payments.sort_by_key(|it| it.leaf);
+            add_documents(&mut account, &own);
+            Invoices {
+                account: Some(account),
+                log,
+                ..Invoices::of(id, &own, api.genesis.body().utc_offset_minutes)
+            }
+        });
+        Ok::<Vec<_>, Failure>(all.collect())
+    });
+    let all = collect.await.map_err(|_| Failure::stopping())??;
+    api.ask(move |view| all.into_iter().map(|one| dated(view, one)).collect())
+        .await
+}
+
+fn add_documents(account: &mut AccountHistory, own: &[(u64, Fact)]) {
+    account.details = details(own);
+    for (leaf, fact) in own {
         match fact {
             Fact::Billing(BillingFact::NoteIssued(note)) => {
                 account.notes.push((*leaf, (**note).clone()))
@@ -76,28 +138,22 @@ pub(super) async fn invoices_of(
             _ => {}
         }
     }
-    let mut all = Invoices::of(participant, &own, api.genesis.body().utc_offset_minutes);
-    api.ask(move |view| {
-        // An entry is dated by the next seal, or by the latest batch until there is one.
-        let time = |leaf: u64| {
-            view.index
-                .seal_after(leaf + 1)
-                .unwrap_or(view.ledger().state().clock().time)
-        };
-        all.invoices
-            .iter_mut()
-            .for_each(|invoice| invoice.closed_ms = Some(time(invoice.leaf)));
-        account
-            .adjustments
-            .iter_mut()
-            .for_each(|(at, charge)| *at = time(charge.leaf));
-        Invoices {
-            account: Some(account),
-            log,
-            ..all
-        }
-    })
-    .await
+}
+
+/// An entry is dated by the next seal, or by the latest batch until there is one.
+fn dated(view: &View, mut all: Invoices) -> Invoices {
+    let time = |leaf: u64| {
+        view.index
+            .seal_after(leaf + 1)
+            .unwrap_or(view.ledger().state().clock().time)
+    };
+    for invoice in &mut all.invoices {
+        invoice.closed_ms = Some(time(invoice.leaf));
+    }
+    for (at, charge) in all.account.iter_mut().flat_map(|it| &mut it.adjustments) {
+        *at = time(charge.leaf);
+    }
+    all
 }
 
 fn balances(view: &View, participant: ParticipantId) -> AccountHistory {

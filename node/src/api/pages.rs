@@ -9,6 +9,7 @@ mod disclosure;
 mod efficiency;
 mod flow;
 mod live;
+mod office;
 mod order;
 mod saved;
 mod session;
@@ -66,6 +67,9 @@ pub(super) fn routes() -> Vec<(&'static str, String, MethodRouter<Api>)> {
         page("/live", get(live::stream)),
         page("/pages/{name}", get(asset)),
     ]
+    .into_iter()
+    .chain(office::routes())
+    .collect()
 }
 
 pub(super) fn router(api: Api) -> Router<Api> {
@@ -73,6 +77,7 @@ pub(super) fn router(api: Api) -> Router<Api> {
     let routes = routes().into_iter();
     routes.fold(Router::new(), |router, (_, path, handler)| match &*path {
         "/live" | "/pages/{name}" | "/signing" | "/signing/reason" => router.route(&path, handler),
+        _ if path.ends_with("/preview") => router.route(&path, handler),
         _ => router.route(&path, handler.layer(html.clone())),
     })
 }

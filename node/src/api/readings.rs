@@ -9,11 +9,12 @@ use crate::event_loop::View;
 use axum::Json;
 use axum::extract::{RawQuery, State};
 use axum::response::{IntoResponse, Response};
-use wattle_client::api::{MeterReading, MeterRegisters, RegisterSegment};
+use wattle_client::api::{Extent, MeterReading, MeterRegisters, RegisterSegment};
 use wattle_formats::event::Reading;
 use wattle_formats::limits::READING_AGE_INTERVALS_MAX;
 use wattle_formats::registration::{MeterId, ParticipantId, Ratio};
 use wattle_market::interval::DeliveryInterval;
+use wattle_state::State as LedgerState;
 
 /// `GET /v1/readings?meter=N`, then `&interval=N` for one register or `&from=N&to=N` for many: for
 /// the meter itself and the offices, and one register for its tenant too. Of many some may be from
@@ -42,7 +43,8 @@ pub(super) async fn reading(
         let what = format!("the range exceeds {most} intervals; request a shorter range");
         return Err(Failure::malformed(what));
     }
-    let found = api.ask(move |view| registers_of(view, meter, (from, to)));
+    let found =
+        api.ask(move |view| registers_of((view.ledger().state(), extent(view)), meter, (from, to)));
     answer(reader, meter, (found.await?, None))
 }
 
@@ -84,15 +86,15 @@ fn reading_of(view: &View, meter: MeterId, interval: DeliveryInterval) -> Option
     })
 }
 
-fn registers_of(
-    view: &View,
+pub(super) fn registers_of(
+    (state, log): (&LedgerState, Extent),
     meter: MeterId,
     (from, to): (DeliveryInterval, DeliveryInterval),
 ) -> Option<MeterRegisters> {
-    let readings = &view.ledger().state().readings;
-    let device = view.ledger().state().registry.device(meter)?;
+    let readings = &state.readings;
+    let device = state.registry.device(meter)?;
     let (interval, register) = readings.latest(meter)?;
-    let now = DeliveryInterval::containing(view.ledger().state().clock().time);
+    let now = DeliveryInterval::containing(state.clock().time);
     let breaks = readings.breaks().of(meter);
     let segment = breaks.at(now);
     let all = (from.0..=to.0).map(DeliveryInterval);
@@ -110,21 +112,20 @@ fn registers_of(
         Some(Reading { interval, register })
     });
     Some(MeterRegisters {
-        billing: super::metering::readings(view.ledger().state(), &device, (from, to)),
+        billing: super::metering::readings(state, &device, (from, to)),
         meter,
         registers: reported.collect(),
         latest: Reading { interval, register },
         adds_up: segment.ratio == Ratio::ONE && segment == breaks.at(interval),
         segments: segments.collect(),
-        open_from: open_from(view, now).max(device.from),
-        log: extent(view),
+        open_from: open_from(state, now).max(device.from),
+        log,
     })
 }
 
 /// The first interval whose register is still taken (rules.md, section 7): no month that is locked
 /// or due, and before the billing rules at most 40 days back.
-fn open_from(view: &View, now: DeliveryInterval) -> DeliveryInterval {
-    let state = view.ledger().state();
+fn open_from(state: &LedgerState, now: DeliveryInterval) -> DeliveryInterval {
     let oldest = now
         .minus(READING_AGE_INTERVALS_MAX)
         .min(state.billing.first_unlocked());

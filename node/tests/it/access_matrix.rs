@@ -41,6 +41,7 @@ fn allowed(path: &str) -> Option<&'static [Class]> {
     Some(match path {
         _ if PUBLIC.split(' ').any(|public| public == path) => return None,
         _ if path.starts_with("/tile/entries") => &[Office],
+        _ if path.starts_with("/office") => &[Office],
         "/v1/time" | "/v1/entries" | "/v1/references/{hash}" => &[Office],
         "/mine" | "/v1/months" => &[Office, Owner, Neighbor],
         "/v1/efficiency/inputs" => &[Owner],
@@ -66,6 +67,7 @@ fn target(path: &str, operation: &serde_json::Value) -> String {
         target += &format!("{separator}{name}={{{name}}}");
     }
     target += match path.rsplit('/').next().unwrap() {
+        _ if path.starts_with("/office") => "",
         "billing" | "corrections" | "draft" => "?participant={participant}",
         "readings" => "&interval={interval}",
         "order" => "?side=buy&point=1&interval=2000009&quantity=1&limit=0.5",

@@ -50,7 +50,7 @@ pub fn form(
         .or(month.closed.map(|it| [it.imported, it.exported]));
     let [imported, exported] = main
         .unwrap_or_default()
-        .map(|it| Some(tr!("Main meter: {}", shown::kwh(it?.0.into()))));
+        .map(|it| it.map(|it| tr!("Main meter: {}", shown::kwh(it.0.into()))));
     form.inputs = vec![
         Input::hidden("month", month.month),
         Input::new(

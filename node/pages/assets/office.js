@@ -1,0 +1,108 @@
+// Uploads and batch printing. The file stays in the browser and is sent again with each answer.
+{
+  const picker = document.querySelector("form[data-upload]");
+  const preview = document.getElementById("preview");
+  if (picker instanceof HTMLFormElement && preview) uploads(picker, preview);
+
+  /** @param {HTMLFormElement} picker @param {HTMLElement} preview */
+  function uploads(picker, preview) {
+    const { upload = "", limit, tooLarge } = picker.dataset;
+    const input = /** @type {HTMLInputElement} */ (picker.querySelector("input"));
+    const progress = /** @type {HTMLElement} */ (picker.querySelector("progress"));
+    /** @type {ArrayBuffer | undefined} A copy, since the user may edit the file meanwhile. */
+    let content;
+
+    async function fetchPreview() {
+      const file = input.files?.[0];
+      if (file && file.size >= Number(limit)) {
+        throw new Problem({ name: "upload_too_large", detail: tooLarge });
+      }
+      content ??= await file?.arrayBuffer();
+      // An event whose response was lost must be settled first, or it would be planned again.
+      const key = await browserKey();
+      await navigator.locks.request("signing", () => jobFor(key, []));
+      const form = preview.querySelector("form[data-answers]");
+      const fields = form instanceof HTMLFormElement ? [...new FormData(form)] : [];
+      const answers = fields.map(([name, value]) => [name, `${value}`]).filter(([, text]) => text);
+      const body = new Blob([`${new URLSearchParams(answers)}\n`, content ?? ""]);
+      const target = `${upload}?lang=${document.documentElement.lang}`;
+      const response = await checked(await signedFetch(target, body));
+      return document.createRange().createContextualFragment(await response.text());
+    }
+
+    onSubmit("form[data-upload]", async () => {
+      const focused = document.activeElement?.getAttribute("name");
+      preview.inert = input.disabled = true;
+      progress.hidden = false;
+      try {
+        preview.replaceChildren(await fetchPreview());
+      } catch (error) {
+        picker.scrollIntoView();
+        throw error;
+      } finally {
+        preview.inert = input.disabled = false;
+        progress.hidden = true;
+      }
+      if (focused) document.getElementsByName(focused)[0]?.focus();
+    });
+    onSubmit("form[data-answers]", async () => picker.requestSubmit());
+
+    // Signs only if a fresh preview has the same actions as the one that the user saw.
+    onSubmit("form[data-import]", (form) =>
+      navigator.locks.request("import", async () => {
+        const fresh = await fetchPreview();
+        const [seen, current] = [preview, fresh].map((it) => it.querySelector("form[data-sign]"));
+        const actions = seen?.getAttribute("data-sign");
+        if (current instanceof HTMLFormElement && current.dataset.sign === actions) {
+          return signForm(form, current);
+        }
+        fresh.querySelector("[data-changed]")?.removeAttribute("hidden");
+        preview.replaceChildren(fresh);
+      }),
+    );
+
+    // Clearing the input lets the user choose the same file again after correcting it.
+    const reset = () => {
+      content = undefined;
+      preview.replaceChildren();
+      document.querySelector("[data-saved]")?.remove();
+    };
+    input.addEventListener("click", () => {
+      input.value = "";
+      reset();
+    });
+    input.addEventListener("change", () => {
+      reset();
+      if (input.files?.length) picker.requestSubmit();
+    });
+
+    preview.addEventListener("change", ({ target }) => {
+      const instant = "[data-answers] :is([type=radio], [type=checkbox], [data-choices])";
+      if (target instanceof Element && target.matches(instant)) picker.requestSubmit();
+    });
+    for (const name of ["pointerdown", "focusin"]) {
+      preview.addEventListener(name, ({ target }) => {
+        const all = document.getElementById("choices");
+        if (!(target instanceof HTMLSelectElement) || target.dataset.choices !== "") return;
+        if (all instanceof HTMLTemplateElement) target.append(all.content.cloneNode(true));
+        target.dataset.choices = "all";
+      });
+    }
+  }
+
+  const print = document.querySelector("a[data-print]");
+  print?.addEventListener("click", (event) => {
+    const bills = window.open(print.getAttribute("href") ?? "");
+    if (!bills) return;
+    event.preventDefault();
+    bills.addEventListener("load", () => bills.print());
+  });
+
+  // These parameters apply once. A reload must show current data and no old confirmation.
+  const here = new URL(location.href);
+  for (const name of ["saved", "entries"]) here.searchParams.delete(name);
+  history.replaceState(null, "", here);
+
+  const refresh = document.querySelector("a[data-refresh]");
+  if (refresh instanceof HTMLAnchorElement) setTimeout(() => location.replace(refresh.href), 3000);
+}

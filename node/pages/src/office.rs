@@ -1,0 +1,142 @@
+//! The billing office's pages, and the parts that they share.
+
+pub mod bills;
+pub mod checklist;
+pub mod draft;
+pub mod entry;
+pub mod meters;
+pub mod payments;
+pub mod upload;
+mod warnings;
+
+use maud::{Markup, html};
+use tr::tr;
+use wattle_office::Fields;
+use wattle_words::amount::plain;
+use wattle_words::shown;
+use wattle_words::text::one_line;
+
+use crate::assets::Asset;
+use crate::frame::Content;
+use crate::ui::{self, Icon, Tone};
+
+pub(crate) const STYLE: Asset = Asset {
+    name: "office.css",
+    media: "text/css; charset=utf-8",
+    text: include_str!("../assets/office.css"),
+};
+pub(crate) const SCRIPT: Asset = Asset {
+    name: "office.js",
+    media: "text/javascript; charset=utf-8",
+    text: include_str!("../assets/office.js"),
+};
+
+/// Rows on one page of a list.
+const PAGE_ROWS: usize = 50;
+
+fn page(title: String, body: Markup) -> Content {
+    let body = html! {
+        link rel="stylesheet" href=(STYLE.address());
+        script src=(SCRIPT.address()) defer {}
+        div.office { (body) }
+    };
+    Content { title, body }
+}
+
+/// Confirms the submission that led to this page.
+fn saved(fields: &Fields) -> Markup {
+    html! { @if fields.get("saved").is_some() {
+        div data-saved role="status" {
+            (ui::notice(Tone::Good, html! { (tr!("Saved to the ledger.")) }))
+        }
+    } }
+}
+
+fn name(text: &str) -> Markup {
+    html! { bdi { (one_line(text)) } }
+}
+
+/// Starts a shared message with a capital letter.
+fn sentence(text: &str) -> String {
+    let mut text = one_line(text);
+    if let Some(first) = text.get_mut(..1) {
+        first.make_ascii_uppercase();
+    }
+    text
+}
+
+fn message(tone: Tone, text: &str) -> Markup {
+    ui::notice(tone, html! { (sentence(text)) })
+}
+
+fn facts(rows: &[(String, String)]) -> Markup {
+    html! { @if !rows.is_empty() { dl.facts { @for (label, value) in rows {
+        dt { (sentence(label)) } dd { (name(value)) }
+    } } } }
+}
+
+fn amount(symbol: Icon, color: &str, label: &str, nano: i128) -> Markup {
+    ui::stat(symbol, color, label, &shown::yuan(nano), &tr!("CNY"), "")
+}
+
+fn hidden(fields: &Fields) -> Markup {
+    html! { @for (name, value) in fields.prefixed("") {
+        input type="hidden" name=(name) value=(value);
+    } }
+}
+
+/// List items, of which all but the first few are folded.
+fn folded(items: &[Markup], shown: usize) -> Markup {
+    let (first, rest) = items.split_at(shown.min(items.len()));
+    html! {
+        ul.rows { @for item in first { (item) } }
+        @if !rest.is_empty() { details {
+            summary { (tr!("Show {} more", rest.len())) }
+            ul.rows { @for item in rest { (item) } }
+        } }
+    }
+}
+
+/// One page of a list, with a search over each row's `text`.
+fn listing<'a, T: 'a>(
+    all: impl IntoIterator<Item = &'a T>,
+    fields: &Fields,
+    text: impl Fn(&T) -> String,
+    render: impl FnOnce(&[&T]) -> Markup,
+) -> Markup {
+    let wanted = fields.get("q").map(|text| plain(text).to_lowercase());
+    let is_found = |row: &&T| {
+        wanted
+            .as_ref()
+            .is_none_or(|it| plain(&text(row)).to_lowercase().contains(it))
+    };
+    let rows: Vec<_> = all.into_iter().filter(is_found).collect();
+    let pages = rows.len().div_ceil(PAGE_ROWS).max(1);
+    let current = fields.parse("page").unwrap_or(1).clamp(1, pages);
+    let kept = fields.clone().with("saved", "").with("page", "");
+    let to = |page: usize| kept.clone().with("page", page).address("");
+    let hint = tr!("Name or number");
+    html! {
+        @if wanted.is_some() || rows.len() > 10 { form.search role="search" {
+            (hidden(&kept.clone().with("q", "")))
+            input type="search" name="q" value=[fields.get("q")] placeholder=(hint)
+                aria-label=(hint);
+            button.secondary { (tr!("Search")) }
+        } }
+        @match rows.chunks(PAGE_ROWS).nth(current - 1) {
+            Some(rows) => (render(rows)),
+            None => (ui::empty(Icon::Info, &tr!("Nothing was found."))),
+        }
+        @if pages > 1 { div.actions.pager {
+            @if current > 1 {
+                a.button.secondary.small rel="prev" href=(to(current - 1)) {
+                    (tr!("Previous page"))
+                }
+            }
+            span.soft { (tr!("Page {0} of {1}", current, pages)) }
+            @if current < pages {
+                a.button.secondary.small rel="next" href=(to(current + 1)) { (tr!("Next page")) }
+            }
+        } }
+    }
+}

@@ -1,0 +1,162 @@
+//! All bills of a month, their downloads, and the arrears.
+
+use maud::{Markup, html};
+use tr::tr;
+use wattle_market::interval::LocalMonth;
+use wattle_office::Fields;
+use wattle_office::bills::{BillList, BillRow};
+use wattle_reports::alerts::Alert;
+use wattle_reports::receivables::{Receivable, Receivables};
+use wattle_words::shown;
+
+use super::{amount, listing, name, page};
+use crate::frame::Content;
+use crate::ui::{self, Icon};
+
+/// A closed month's bills, with a choice of the `closed` months and links to the `drafts`.
+pub fn list(
+    list: Option<&BillList>,
+    closed: &[LocalMonth],
+    drafts: &[LocalMonth],
+    fields: &Fields,
+) -> Content {
+    let title = list.map_or_else(|| tr!("Bills"), |it| tr!("Bills for {}", it.month));
+    let months = html! {
+        @for month in drafts {
+            a.button.plain href={ "/office/draft?month=" (month) } { (tr!("Draft {}", month)) }
+        }
+        @if closed.len() > 1 { form.search {
+            select name="month" aria-label=(tr!("Month")) { @for month in closed.iter().rev() {
+                option selected[list.is_some_and(|it| it.month == *month)] { (month) }
+            } }
+            button.secondary { (tr!("Show")) }
+        } }
+    };
+    let files = [
+        ("summary", tr!("Bill summary")),
+        ("vouchers", tr!("Journal vouchers")),
+        ("vat-invoices", tr!("VAT invoice lines")),
+        ("markup", tr!("Markup by tenant")),
+    ];
+    let body = html! {
+        (ui::heading(&title, "", months))
+        @if let Some(list) = list {
+            (totals(list))
+            (table(list, fields))
+            section {
+                h2 { (tr!("Files for accounting")) }
+                ul.rows { @for (file, label) in &files {
+                    li { div { (label) } (downloads(file, list.month)) }
+                } }
+            }
+        } @else {
+            @let text = tr!("Bills and vouchers are issued when the month closes.");
+            section { (ui::empty(Icon::Bill, &text)) }
+        }
+    };
+    page(title, body)
+}
+
+pub(super) fn totals(list: &BillList) -> Markup {
+    let count = shown::grouped(list.rows.len() as u128);
+    html! { div.stats {
+        (amount(Icon::Wallet, "park", &tr!("Charged to tenants"), list.charged))
+        (amount(Icon::Sun, "sun", &tr!("Credited to sellers"), list.credited))
+        (ui::stat(Icon::Bill, "grid", &tr!("Number of bills"), &count, "", ""))
+    } }
+}
+
+pub(super) fn table(list: &BillList, fields: &Fields) -> Markup {
+    let rows = |rows: &[&BillRow]| {
+        html! { div.wide tabindex="0" { table {
+            thead { tr {
+                th { (tr!("Tenant")) } th.desktop { (tr!("Bill number")) }
+                th.number { (tr!("Previous bill")) } th.number { (tr!("Bill total")) }
+            } }
+            tbody { @for row in rows { tr data-participant=(row.participant) {
+                td { a href={ "/participants/" (row.participant) "/bills/" (list.month) } {
+                    (name(&row.legal_name))
+                } }
+                td.desktop { (row.number) }
+                td.number.soft { (row.previous.map_or_else(|| "–".to_owned(), shown::yuan)) }
+                td.number { b { (shown::yuan(row.total)) } }
+            } } }
+        } } }
+    };
+    let text = |row: &BillRow| format!("{} {} {}", row.name, row.legal_name, row.number);
+    html! { section #bills {
+        div.card-head {
+            h2 { (tr!("All bills, CNY")) }
+            @if !list.rows.is_empty() {
+                a.button.secondary.small data-print href=(address("bills.html", list.month)) {
+                    (ui::icon(Icon::Print)) (tr!("Print all"))
+                }
+            }
+        }
+        (listing(&list.rows, fields, text, rows))
+    } }
+}
+
+/// Unpaid bills by age, and `alerts` about balances that include unbilled charges.
+pub fn arrears(all: &Receivables, alerts: &[Alert], fields: &Fields) -> Content {
+    let [outstanding, overdue, prepaid] = all.totals();
+    let ages = [
+        tr!(">1-30 days"),
+        tr!(">31-60 days"),
+        tr!(">61-90 days"),
+        tr!(">Over 90"),
+    ];
+    let yuan = |nano| {
+        if nano == 0 {
+            "–".to_owned()
+        } else {
+            shown::yuan(nano)
+        }
+    };
+    let rows = |rows: &[&Receivable]| {
+        html! { div.wide tabindex="0" { table {
+            thead { tr {
+                th { (tr!("Tenant")) }
+                th.number { (tr!("Unpaid bills")) } th.number { (tr!("Overdue")) }
+                @for age in &ages { th.number.desktop { (age.trim_start_matches('>')) } }
+            } }
+            tbody { @for row in rows { tr data-participant=(row.participant) {
+                td { a href={ "/participants/" (row.participant) "/bills" } { (name(&row.name)) } }
+                td.number { b { (yuan(row.outstanding)) } }
+                td.number.text-bad[row.overdue > 0] { (yuan(row.overdue)) }
+                @for nano in &row.ageing[1..] { td.number.desktop { (yuan(*nano)) } }
+            } } }
+        } } }
+    };
+    let debtors = all.accounts.iter().filter(|it| it.outstanding > 0);
+    let subtitle = tr!(
+        "As of {}, without charges that are not yet billed.",
+        all.date
+    );
+    let body = html! {
+        (ui::heading(&tr!("Arrears"), &subtitle, downloads("receivables", all.date.month())))
+        div.stats {
+            (amount(Icon::Bill, "grid", &tr!("Unpaid bills"), outstanding))
+            (amount(Icon::Alert, "storage", &tr!("Overdue"), overdue))
+            (amount(Icon::Wallet, "park", &tr!("Prepaid or owed to sellers"), prepaid))
+        }
+        section #debtors {
+            @if outstanding == 0 { (ui::empty(Icon::Check, &tr!("All bills are paid."))) }
+            @else { (listing(debtors, fields, |it| it.name.clone(), rows)) }
+        }
+        (crate::alerts::office(alerts))
+    };
+    page(tr!("Arrears"), body)
+}
+
+fn address(file: &str, month: LocalMonth) -> String {
+    format!("/office/bills/download?month={month}&file={file}")
+}
+
+fn downloads(file: &str, month: LocalMonth) -> Markup {
+    html! { @for (extension, label) in [("xlsx", "Excel"), ("csv", "CSV")] {
+        a.button.secondary.small href=(address(&format!("{file}.{extension}"), month)) {
+            (ui::icon(Icon::Download)) (label)
+        }
+    } }
+}

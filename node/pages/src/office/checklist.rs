@@ -1,0 +1,285 @@
+//! The month-end checklist.
+
+use std::collections::BTreeSet;
+
+use maud::{Markup, html};
+use tr::tr;
+use wattle_checks::billing::{inactive, stage};
+use wattle_client::api::{DraftMonth, FlagKind, MonthState};
+use wattle_market::interval::LocalMonth;
+use wattle_office::checklist::Month;
+use wattle_office::entry::tariff::upcoming;
+use wattle_office::{Fields, Park};
+use wattle_reports::alerts::{Alert, Kind};
+use wattle_words::shown;
+
+use super::draft::{Drafted, calculating};
+use super::{saved, sentence, warnings};
+use crate::frame::Content;
+use crate::ui::{self, Icon, Tone};
+
+/// The state of the office's work.
+#[derive(Debug)]
+pub struct Checklist<'a> {
+    /// The month in hand.
+    pub month: Month<'a>,
+    /// Its draft.
+    pub draft: &'a Drafted,
+    /// Low balances and offline meters.
+    pub alerts: &'a [Alert],
+    /// The number of deposits that the treasurer has not confirmed.
+    pub unconfirmed: usize,
+    /// The park.
+    pub park: Park<'a>,
+}
+
+struct Step {
+    id: &'static str,
+    title: String,
+    text: String,
+    is_done: bool,
+    links: Vec<(String, String)>,
+}
+
+impl Checklist<'_> {
+    /// Renders the page.
+    pub fn page(&self, fields: &Fields) -> Content {
+        let (month, park) = (self.month, self.park);
+        let title = tr!("Month end {}", month.month);
+        let stage = match (month.unclosed, month.closed) {
+            (Some(status), _) => stage(status, park.offset()),
+            (_, Some(_)) => tr!("This month is closed."),
+            _ if park.registry.month_close_from.is_none() => {
+                tr!("This park does not issue monthly bills.")
+            }
+            _ if self.has_approval() => tr!("No interval has been settled yet."),
+            _ => tr!("This month closes automatically on the 8th of the following month."),
+        };
+        let steps = self.steps();
+        let current = steps
+            .iter()
+            .position(|it| !it.is_done && !it.links.is_empty());
+        let body = html! {
+            (ui::heading(&title, &stage, html! {}))
+            (saved(fields))
+            div.cards.top {
+                section { ol.checklist.tasks { @for (index, step) in steps.iter().enumerate() {
+                    (step.item(current == Some(index)))
+                } } }
+                div {
+                    @if let Some(draft) = self.draft() { (warnings::card(draft, park)) }
+                    (calculating(self.draft, fields))
+                    (self.follow_up())
+                }
+            }
+            @if let Some(problem) = inactive(park.registry) { (ui::notice(Tone::Neutral, html! {
+                p { (tr!("Drafts and approval need the billing rules.")) }
+                details {
+                    summary { (tr!("Command for the registrar")) } code { (problem.mend) }
+                }
+            })) }
+        };
+        super::page(title, body)
+    }
+
+    fn draft(&self) -> Option<&DraftMonth> {
+        self.draft.month(self.month.month)
+    }
+
+    fn has_approval(&self) -> bool {
+        self.park
+            .registry
+            .billing
+            .as_ref()
+            .is_some_and(|it| LocalMonth::of(it.from, self.park.offset()) <= self.month.month)
+    }
+
+    fn link(&self, path: &str, label: String) -> (String, String) {
+        (format!("/office/{path}?month={}", self.month.month), label)
+    }
+
+    fn steps(&self) -> Vec<Step> {
+        let mut steps = vec![self.readings()];
+        if self.park.registry.month_close_from.is_some() {
+            steps.push(self.utility_bill());
+            steps.extend(self.has_approval().then(|| self.approval()));
+            let closed = self.month.closed;
+            steps.push(Step {
+                id: "bills",
+                title: tr!("Send the bills"),
+                text: match closed {
+                    Some(_) => {
+                        tr!("Tenants can see their bills. Print them and download the vouchers.")
+                    }
+                    None => tr!("Bills and vouchers are issued when the month closes."),
+                },
+                is_done: closed.is_some(),
+                links: Vec::from_iter(closed.map(|_| self.link("bills", tr!("Open the bills")))),
+            });
+        }
+        steps.push(Step {
+            id: "payments",
+            title: tr!("Record payments"),
+            text: tr!("Upload the bank statement as often as you like."),
+            is_done: false,
+            links: vec![(
+                "/office/payments".to_owned(),
+                tr!("Upload a bank statement"),
+            )],
+        });
+        let (from, tariffs) = upcoming(self.park);
+        let open = tariffs.values().find(|it| it.from < from);
+        let (month, query) = (
+            LocalMonth::of(from, self.park.offset()),
+            open.map(|it| format!("?tariff={}", it.id))
+                .unwrap_or_default(),
+        );
+        steps.push(Step {
+            id: "tariffs",
+            title: tr!("Set next month's prices"),
+            text: match open {
+                Some(_) => tr!("Otherwise the current tariff continues in {}.", month),
+                None => tr!("The prices for {} are set.", month),
+            },
+            is_done: open.is_none(),
+            links: vec![(format!("/office/tariffs{query}"), tr!("Edit prices"))],
+        });
+        steps
+    }
+
+    fn readings(&self) -> Step {
+        let meter = |kind| match kind {
+            FlagKind::Gap { meter, .. } | FlagKind::MissingRead { meter, .. } => Some(meter),
+            _ => None,
+        };
+        let ended = self
+            .draft()
+            .filter(|it| it.status.state != MonthState::Running);
+        let missing = ended.map(|it| {
+            it.flags
+                .iter()
+                .filter_map(|flag| meter(flag.kind))
+                .collect::<BTreeSet<_>>()
+                .len()
+        });
+        let is_frozen = self.month.is_frozen();
+        let links = vec![
+            ("/office/readings".to_owned(), tr!("Upload readings")),
+            ("/office/meters".to_owned(), tr!("Enter a reading")),
+        ];
+        Step {
+            id: "readings",
+            title: tr!("Collect the readings"),
+            text: match missing {
+                _ if is_frozen => tr!("The month's readings are locked."),
+                Some(0) => tr!("Every meter has its readings."),
+                Some(count) => {
+                    tr!("{n} meter is missing readings."
+                        | "{n} meters are missing readings." % count)
+                }
+                None => tr!("Add the readings that no gateway submits."),
+            },
+            is_done: is_frozen || missing == Some(0),
+            links: if is_frozen { Vec::new() } else { links },
+        }
+    }
+
+    fn utility_bill(&self) -> Step {
+        let (bill, is_open) = (
+            self.month.utility_bill(),
+            self.month.takes_utility_bill(self.park),
+        );
+        let label = if bill.is_some() {
+            tr!("Correct")
+        } else {
+            tr!("Enter the bill")
+        };
+        Step {
+            id: "utility-bill",
+            title: tr!("Enter the utility bill"),
+            text: match bill {
+                Some(bill) => format!(
+                    "{} · {}",
+                    shown::energy(bill.imported),
+                    shown::amount(bill.amount)
+                ),
+                None if is_open => tr!("It is compared with the park's meters."),
+                None if self.month.is_frozen() => {
+                    tr!("It is missing. The treasurer can add it after the close.")
+                }
+                None if self.has_approval() => tr!("Enter the bill once the month has ended."),
+                None => tr!("Enter the bill once the month has closed."),
+            },
+            is_done: bill.is_some(),
+            links: Vec::from_iter(is_open.then(|| self.link("utility-bill", label))),
+        }
+    }
+
+    fn approval(&self) -> Step {
+        let is_done = self.month.is_frozen();
+        let label = if is_done {
+            tr!("View or withdraw")
+        } else {
+            tr!("Review the draft")
+        };
+        Step {
+            id: "approval",
+            title: tr!("Review and approve"),
+            text: tr!("The final bills equal the approved draft."),
+            is_done,
+            links: Vec::from_iter(self.month.unclosed.map(|_| self.link("draft", label))),
+        }
+    }
+
+    fn follow_up(&self) -> Markup {
+        let offline = self
+            .alerts
+            .iter()
+            .filter(|it| it.kind() == Kind::MeterOffline)
+            .count();
+        let rows = [
+            (
+                "arrears",
+                Icon::Wallet,
+                tr!("Low or overdrawn balances"),
+                self.alerts.len() - offline,
+            ),
+            (
+                "payments",
+                Icon::Clock,
+                tr!("Awaiting the treasurer's confirmation"),
+                self.unconfirmed,
+            ),
+            (
+                "meters/offline",
+                Icon::Meter,
+                tr!("Offline meters"),
+                offline,
+            ),
+        ];
+        html! { section {
+            h2 { (tr!("Follow up")) }
+            ul.rows { @for (path, symbol, label, count) in rows {
+                @let tone = if count > 0 { Tone::Warn } else { Tone::Neutral };
+                li { a href={ "/office/" (path) } {
+                    (ui::icon(symbol)) div { (label) }
+                    (ui::badge(tone, &count.to_string())) (ui::icon(Icon::Right))
+                } }
+            } }
+        } }
+    }
+}
+
+impl Step {
+    fn item(&self, is_current: bool) -> Markup {
+        html! { li.done[self.is_done].current[is_current] id=(self.id) { div {
+            b { (self.title) }
+            p.soft { (sentence(&self.text)) }
+            @if !self.links.is_empty() { div.actions {
+                @for (index, (address, label)) in self.links.iter().enumerate() {
+                    a.button.small.secondary[!is_current || index > 0] href=(address) { (label) }
+                }
+            } }
+        } } }
+    }
+}

@@ -1,0 +1,148 @@
+//! The review of a draft, its approval and the withdrawal of that approval.
+
+use maud::{Markup, html};
+use tr::tr;
+use wattle_checks::billing::stage;
+use wattle_client::api::{Draft, DraftMonth, MonthState};
+use wattle_formats::event::Action;
+use wattle_market::interval::LocalMonth;
+use wattle_office::bills::{BillList, fingerprint};
+use wattle_office::{Fields, Park};
+use wattle_reports::account::Customer;
+use wattle_reports::draft::DraftReport;
+
+use super::{bills, facts, hidden, message, saved, warnings};
+use crate::frame::Content;
+use crate::sign::{self, Sign};
+use crate::ui::{self, Icon, Tone};
+
+/// The result of asking for a draft.
+#[derive(Debug)]
+pub enum Drafted {
+    /// It includes everything that was recorded before the request.
+    Ready(Draft),
+    /// It is being calculated, from at least this many entries.
+    Pending(u64),
+    /// The month is closed or predates the billing rules.
+    Unavailable,
+}
+
+impl Drafted {
+    /// One month of a finished draft.
+    pub fn month(&self, month: LocalMonth) -> Option<&DraftMonth> {
+        let Drafted::Ready(draft) = self else {
+            return None;
+        };
+        draft.months.iter().find(|it| it.status.month == month)
+    }
+}
+
+/// The field `reviewed` holds the fingerprint of the draft that the user saw.
+pub fn page(
+    month: LocalMonth,
+    drafted: &Drafted,
+    customers: &[Customer],
+    fields: &Fields,
+    park: Park<'_>,
+) -> Content {
+    let title = tr!("Draft bills for {}", month);
+    let (Drafted::Ready(all), Some(draft)) = (drafted, drafted.month(month)) else {
+        let body = html! {
+            (ui::heading(&title, "", html! {}))
+            @if let Drafted::Pending(_) = drafted { (calculating(drafted, fields)) }
+            @else { section {
+                (ui::empty(Icon::Bill, &tr!("This month has no draft.")))
+                a.button.secondary href="/office/bills" { (tr!("Open the bills")) }
+            } }
+        };
+        return super::page(title, body);
+    };
+    let list = BillList::of(month, customers, Some(draft));
+    let body = html! {
+        (ui::heading(&title, &stage(&draft.status, park.offset()), html! {}))
+        (saved(fields))
+        (bills::totals(&list))
+        div.cards {
+            (warnings::card(draft, park))
+            section #approval {
+                h2 { (tr!("Review and approve")) }
+                (facts(&DraftReport::new(all, draft, &[], park.offset()).park_figures()))
+                (decision(draft, fields))
+            }
+        }
+        (bills::table(&list, &fields.clone().with("step", "")))
+    };
+    super::page(title, body)
+}
+
+/// A placeholder that reloads the page while the draft is pending.
+pub(super) fn calculating(drafted: &Drafted, fields: &Fields) -> Markup {
+    let Drafted::Pending(entries) = drafted else {
+        return html! {};
+    };
+    html! { section {
+        (ui::empty(Icon::Clock, &tr!("Calculating the draft…")))
+        a data-refresh href=(fields.clone().with("entries", entries).address("")) {
+            (tr!("Reload"))
+        }
+    } }
+}
+
+fn decision(draft: &DraftMonth, fields: &Fields) -> Markup {
+    let (month, current) = (draft.status.month, fingerprint(draft).to_string());
+    let is_same = fields.get("reviewed").map(|it| it == current);
+    let reviewed = Fields::default()
+        .with("month", month)
+        .with("reviewed", current);
+    let count = warnings::count(draft);
+    let is_confirmed = fields.get("step") == Some("sign")
+        && is_same == Some(true)
+        && count <= fields.parse("warnings").unwrap_or(0);
+    let label = tr!("Approve {}", month);
+    let changed = match draft.status.approved {
+        true => tr!(
+            "The approved bills differ from those that you reviewed. Check them, and \
+             withdraw the approval if they are wrong."
+        ),
+        false => tr!(
+            "New data changed the bills during your review, so nothing was approved. \
+             Check them again."
+        ),
+    };
+    let effect = tr!(
+        "Approval locks the month. The bills are issued 72 hours later, and you can \
+         withdraw until then."
+    );
+    html! {
+        @if is_same == Some(false) { div data-changed { (message(Tone::Bad, &changed)) } }
+        @match draft.status.state {
+            MonthState::Open if is_confirmed => {
+                @let then = reviewed.with("saved", 1).address("/office/draft");
+                (Sign::new(&[Action::ApproveMonth { month }], label, &then).direct().form())
+            }
+            MonthState::Open => { form.form data-direct action="/office/draft#approval" {
+                (hidden(&reviewed.with("step", "sign")))
+                p.soft { (effect) }
+                @if count > 0 { label.check {
+                    input type="checkbox" name="warnings" value=(count) required;
+                    (tr!("Approve despite the warnings"))
+                } }
+                button { (label) }
+                (sign::status())
+            } }
+            MonthState::Locked if draft.status.approved => (withdrawal(month)),
+            _ => {}
+        }
+    }
+}
+
+fn withdrawal(month: LocalMonth) -> Markup {
+    Sign::new(
+        &[Action::WithdrawApproval { month }],
+        tr!("Withdraw approval"),
+        "/office?saved=1",
+    )
+    .class("secondary")
+    .confirm(tr!("Reopen {}? It will need a new approval.", month))
+    .form()
+}

@@ -1,0 +1,107 @@
+//! A form and its review. The review is repeated on current data just before signing.
+
+use maud::{Markup, html};
+use tr::tr;
+use wattle_office::Fields;
+use wattle_office::entry::{Form, Input, InputKind, Review};
+
+use super::{facts, hidden, message, sentence};
+use crate::frame::Content;
+use crate::sign::{self, Sign};
+use crate::ui::{self, Tone};
+
+/// Shows the form with `more` below it, or its review. Saving returns to the path `back`.
+pub fn page(form: &Form, fields: &Fields, back: &str, more: &Markup) -> Content {
+    let body = html! { div.narrow {
+        (ui::heading(&form.title, &form.subject, html! {}))
+        @match &form.review {
+            Some(Ok(checked)) => (review(checked, fields, back)),
+            other => {
+                @if let Some(Err(problem)) = other { (sign::problem(&sentence(problem))) }
+                (editor(form, back))
+                (more)
+            }
+        }
+    } };
+    super::page(form.title.clone(), body)
+}
+
+/// Links to the forms of other tariffs.
+pub fn tariffs(others: impl Iterator<Item = u16>) -> Markup {
+    html! { div.actions { @for id in others {
+        a.button.secondary.small href={ "?tariff=" (id) } { (tr!("Tariff {}", id)) }
+    } } }
+}
+
+fn editor(form: &Form, back: &str) -> Markup {
+    html! { section {
+        (facts(&form.facts))
+        @if !form.inputs.is_empty() { form.form.entry autocomplete="off" {
+            input type="hidden" name="step" value="review";
+            @for one in &form.inputs { (input(one)) }
+            div.actions {
+                button { (tr!("Review entry")) }
+                a.button.plain href=(back) { (tr!("Go back")) }
+            }
+        } }
+        @if let Some(note) = &form.note { (message(Tone::Neutral, note)) }
+    } }
+}
+
+fn input(input: &Input) -> Markup {
+    let Input {
+        name,
+        value,
+        is_required,
+        ..
+    } = input;
+    let label = sentence(&input.label);
+    let kind = match input.kind {
+        InputKind::Date => "date",
+        InputKind::Time => "datetime-local",
+        _ => "text",
+    };
+    let mode = (input.kind == InputKind::Number).then_some("decimal");
+    let is_half = !is_required && matches!(input.kind, InputKind::Number | InputKind::Signed);
+    html! { @match &input.kind {
+        InputKind::Hidden => { input type="hidden" name=(name) value=(value); }
+        InputKind::Check => {
+            label.check { input type="checkbox" name=(name) checked[!value.is_empty()]; (label) }
+        }
+        InputKind::Choice(choices) => { label { (label) select name=(name) required {
+            option value="" { (tr!("Choose…")) }
+            @for (id, text) in choices { option value=(id) selected[id == value] { (text) } }
+        } } }
+        _ => { label.half[is_half] {
+            span { (label) }
+            input type=(kind) name=(name) value=(value) inputmode=[mode] required[*is_required];
+            small { (input.hint) }
+        } }
+    } }
+}
+
+fn review(review: &Review, fields: &Fields, back: &str) -> Markup {
+    let is_confirmed = review.doubts.is_empty() || fields.get("checked").is_some();
+    let step = |name| fields.clone().with("checked", "").with("step", name);
+    let label = tr!("Confirm and save");
+    html! { section data-review {
+        h2 { (tr!("Check before saving")) }
+        (facts(&review.facts))
+        @for doubt in &review.doubts { (message(Tone::Warn, doubt)) }
+        @for note in &review.notes { p.soft { (sentence(note)) } }
+        @if is_confirmed && fields.get("step") == Some("sign") {
+            (Sign::new(&review.actions, label, &format!("{back}?saved=1")).direct().form())
+        } @else { form.form data-direct {
+            (hidden(&step("sign")))
+            @if !review.doubts.is_empty() { label.check {
+                input type="checkbox" name="checked" required;
+                (tr!("I have checked these values, and they are correct."))
+            } }
+            div.actions {
+                button { (label) }
+                a.button.secondary href=(step("edit").address("")) { (tr!("Edit entry")) }
+            }
+            (sign::status())
+        } }
+    } }
+}

@@ -1,0 +1,110 @@
+//! The meter reader's list, and the meters that have stopped reporting.
+
+use maud::{Markup, html};
+use tr::tr;
+use wattle_formats::registration::MeterId;
+use wattle_market::interval::DeliveryInterval;
+use wattle_office::directory::Listed;
+use wattle_office::entry::read::MeterRead;
+use wattle_office::{Fields, Park};
+use wattle_reports::alerts::{Alert, Event};
+use wattle_words::shown;
+
+use super::{listing, name, page, saved};
+use crate::frame::Content;
+use crate::ui::{self, Icon, Tone};
+
+/// The meters that are read by hand, or all of them, with the due ones first.
+pub fn list(mut meters: Vec<Listed>, fields: &Fields, park: Park<'_>) -> Content {
+    let has_periodic = park.registry.billing.is_some() && meters.iter().any(|it| it.is_manual);
+    let is_all = fields.get("show").map_or(!has_periodic, |it| it == "all");
+    meters.retain(|it| is_all || it.is_manual);
+    meters.sort_by_key(|it| !it.is_due);
+    let rows = |rows: &[&Listed]| {
+        html! { ul.rows { @for meter in rows {
+            li { a href={ "/office/meters/read?meter=" (meter.id) } {
+                div {
+                    b { (name(&meter.owner)) } " "
+                    @if meter.is_due { (ui::badge(Tone::Warn, &tr!("Reading due"))) }
+                    span.soft { (name(&meter.details)) }
+                }
+                div.number {
+                    (shown::kwh(meter.latest.register.0.into()))
+                    span.soft { (park.time(meter.latest.interval.next())) }
+                }
+                (ui::icon(Icon::Right))
+            } }
+        } } }
+    };
+    frame(
+        is_all.into(),
+        fields,
+        &listing(&meters, fields, Listed::label, rows),
+    )
+}
+
+/// The meters that have an offline alert.
+pub fn offline(alerts: &[Alert], fields: &Fields) -> Content {
+    let owner = |alert: &Alert| alert.tenant.clone().unwrap_or_else(|| tr!("Main meter"));
+    let rows = |rows: &[&Alert]| {
+        html! { ul.rows.tasks { @for alert in rows {
+            @if let Event::MeterOffline(it) = &alert.event { li data-meter=(it.meter) {
+                div { b { (name(&owner(alert))) } span.soft { (name(&alert.text())) } }
+                a.button.secondary.small href={ "/office/meters/read?meter=" (it.meter) } {
+                    (tr!("Enter a reading"))
+                }
+            } }
+        } } }
+    };
+    let body = match alerts {
+        [] => ui::empty(Icon::Check, &tr!("No meter is offline.")),
+        _ => listing(alerts, fields, |it| owner(it) + &it.text(), rows),
+    };
+    frame(2, fields, &body)
+}
+
+/// A meter's last readings, each with a link to its correction.
+pub fn history(meter: MeterId, read: &MeterRead<'_>, park: Park<'_>) -> Markup {
+    html! { section data-history {
+        h2 { (tr!("Recent readings")) }
+        ul.rows { @for (reading, is_open) in read.history().take(5) { li {
+            @let at = reading.interval.next();
+            div { b { (shown::energy(reading.register)) } span.soft { (park.time(at)) } }
+            @if is_open {
+                a.button.secondary.small href=(address(meter, at, park)) { (tr!("Correct")) }
+            }
+        } } }
+    } }
+}
+
+/// The form for a reading at a given time.
+pub(super) fn address(meter: MeterId, at: DeliveryInterval, park: Park<'_>) -> String {
+    Fields::default()
+        .with("meter", meter)
+        .with("at", park.time(at).replace(' ', "T"))
+        .address("/office/meters/read")
+}
+
+fn frame(current: usize, fields: &Fields, body: &Markup) -> Content {
+    let views = [
+        ("?show=manual", tr!("Read by hand")),
+        ("?show=all", tr!("All meters")),
+        ("/offline", tr!("Offline")),
+    ];
+    let views = html! { nav.segments aria-label=(tr!("Meters")) {
+        @for (index, (path, label)) in views.iter().enumerate() {
+            a href={ "/office/meters" (path) } aria-current=[(index == current).then_some("page")] {
+                (label)
+            }
+        }
+    } };
+    let heading = ui::heading(
+        &tr!("Meters"),
+        &tr!("Choose a meter to enter or correct a reading."),
+        views,
+    );
+    page(
+        tr!("Meters"),
+        html! { (heading) (saved(fields)) section { (body) } },
+    )
+}

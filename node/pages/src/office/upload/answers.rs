@@ -1,0 +1,94 @@
+//! The importer's questions, and the fields that answer them.
+
+use maud::{Markup, html};
+use tr::tr;
+use wattle_office::Fields;
+use wattle_office::upload::options::{chosen, fill, label, role_name};
+use wattle_office::upload::{Kind, Parsed};
+
+use crate::office::{folded, message, name, sentence};
+use crate::ui::{self, Icon, Tone};
+
+/// Why the file was stopped, or else its warnings.
+pub(super) fn questions(file: &Parsed) -> Markup {
+    let warnings: Vec<_> = file
+        .warnings
+        .iter()
+        .enumerate()
+        .map(|(index, warning)| {
+            html! { li.flag {
+                span.text-warn { (ui::icon(Icon::Alert)) }
+                div { (sentence(&warning.text)) (choices(&index.to_string(), &warning.options)) }
+            } }
+        })
+        .collect();
+    html! {
+        @if let Some(stop) = &file.stop {
+            @let tone = if stop.options.is_empty() { Tone::Bad } else { Tone::Warn };
+            div data-stop { (message(tone, &stop.text)) (choices("file", &stop.options)) }
+        }
+        @if !warnings.is_empty() { div { (folded(&warnings, 3)) } }
+    }
+}
+
+/// Alternatives: radio buttons, and inputs for options with a placeholder.
+pub(super) fn choices(group: &str, options: &[String]) -> Markup {
+    html! { @if !options.is_empty() { div.choices {
+        @for option in options {
+            @if fill(option, "").is_some() { (blank(option)) (apply()) }
+            @else { label.check {
+                input type="radio" name={ "as:" (group) } value=(option);
+                (name(&label(option).unwrap_or_default()))
+            } }
+        }
+    } } }
+}
+
+/// The answers so far. Clearing one takes it back.
+pub(super) fn given(fields: &Fields) -> Markup {
+    let all = chosen(fields);
+    html! { @if !all.is_empty() { div.choices {
+        span.soft { (tr!("Your answers")) }
+        @for (index, option) in all.iter().enumerate() { label.check {
+            input type="checkbox" name=(format!("kept:{index:04}")) value=(option) checked;
+            (name(&label(option).unwrap_or_else(|| option.clone())))
+        } }
+    } } }
+}
+
+/// How the file was read, and every option that changes it.
+pub(super) fn more(kind: Kind, file: &Parsed) -> Markup {
+    let (blanks, switches): (Vec<_>, Vec<_>) =
+        kind.options().partition(|it| fill(it, "").is_some());
+    html! { details {
+        summary { (tr!("How the file is read")) }
+        ul.soft.how tabindex="0" { @for line in &file.how { li { (name(line)) } } }
+        div.options {
+            label { (tr!("Column heading")) input name="column"; }
+            label { (tr!("Use that column as")) select name="role" {
+                @for role in kind.roles() { option value=(role) { (sentence(&role_name(role))) } }
+            } }
+            label { (tr!("Values and times")) select name="as:more" {
+                option value="" { (tr!("Choose…")) }
+                @for it in switches { option value=(it) { (label(it).unwrap_or_default()) } }
+            } }
+            @for option in blanks { (blank(option)) }
+        }
+        (apply())
+    } }
+}
+
+pub(super) fn apply() -> Markup {
+    html! { button.secondary { (tr!("Update preview")) } }
+}
+
+fn blank(option: &str) -> Markup {
+    let kind = if option.ends_with("YYYY-MM-DD") {
+        "date"
+    } else {
+        "text"
+    };
+    html! { label {
+        (label(option).unwrap_or_default()) input type=(kind) name={ "fill:" (option) };
+    } }
+}

@@ -1,0 +1,84 @@
+//! The preview of a bank statement.
+
+use std::collections::BTreeMap;
+
+use maud::{Markup, html};
+use tr::tr;
+use wattle_office::bank::{Row, Status, total};
+use wattle_office::entry::payment::tenants;
+use wattle_office::upload::{Kind, Parsed};
+use wattle_office::{Fields, Park};
+use wattle_reports::account::Customer;
+use wattle_words::shown;
+
+use super::{Preview, chooser};
+use crate::office::{name, sentence};
+use crate::ui::{self, Tone};
+
+/// Renders the matched transactions of a file.
+pub fn bank(
+    file: &Parsed,
+    rows: &[Row],
+    customers: &[Customer],
+    fields: &Fields,
+    park: Park<'_>,
+) -> Markup {
+    let count = |status| {
+        rows.iter()
+            .filter(|row| row.status == status)
+            .count()
+            .to_string()
+    };
+    let memos: BTreeMap<_, _> = file
+        .transactions
+        .iter()
+        .map(|it| (it.line, &it.memo))
+        .collect();
+    let preview = Preview {
+        kind: Kind::Bank,
+        figures: vec![
+            (tr!("New payments"), count(Status::New)),
+            (tr!("Amount, CNY"), shown::yuan(total(rows))),
+            (tr!("Already recorded"), count(Status::Duplicate)),
+        ],
+        undecided: rows.iter().filter(|row| row.needs_decision()).count(),
+        actions: rows
+            .iter()
+            .filter_map(|row| Some((row.deposit()?, tr!("line {}", row.line))))
+            .unzip(),
+        questions: html! {},
+        rows: rows
+            .iter()
+            .map(|row| item(row, memos[&row.line], fields, park))
+            .collect(),
+        choices: tenants(customers),
+    };
+    preview.render(file, fields)
+}
+
+fn item(row: &Row, memo: &str, fields: &Fields, park: Park<'_>) -> Markup {
+    let (id, tone, status) = match row.status {
+        Status::New | Status::Recorded => ("new", Tone::Good, tr!("Ready to import")),
+        Status::Duplicate => ("known", Tone::Neutral, tr!("Already recorded")),
+        Status::Outgoing => ("outgoing", Tone::Neutral, tr!("Outgoing payment")),
+        Status::Ignored => ("skipped", Tone::Neutral, tr!("Left out")),
+        Status::Unmatched => ("open", Tone::Warn, tr!("Unknown payer")),
+        Status::Conflict => ("open", Tone::Warn, tr!("Needs a decision")),
+    };
+    let (field, line) = (format!("line:{}", row.line), tr!("line {}", row.line));
+    let tenant = row.participant.and_then(|id| park.name(id));
+    // A doubtful match has to be chosen explicitly.
+    let current = tenant.filter(|_| row.status == Status::New || fields.get(&field).is_some());
+    html! { li.match data-status=(id) {
+        div {
+            b { (name(&row.payer)) }
+            span.soft { (row.date) " · " (line) @if !memo.is_empty() { " · " (name(memo)) } }
+        }
+        b.number { (shown::yuan(row.amount.0.into())) }
+        @if matches!(row.status, Status::Duplicate | Status::Outgoing) {
+            span { (name(tenant.unwrap_or_default())) }
+        } @else { (chooser(&field, &line, current, fields)) }
+        (ui::badge(tone, &status))
+        @if let Some(remark) = &row.remark { p.full.text-warn { (sentence(remark)) } }
+    } }
+}

@@ -1,0 +1,90 @@
+//! A draft's warnings, each with its remedy.
+
+use maud::{Markup, html};
+use tr::tr;
+use wattle_checks::billing::{describe, remedy};
+use wattle_client::api::{DraftMonth, Flag, FlagKind, MonthState};
+use wattle_market::interval::LocalMonth;
+use wattle_office::Park;
+
+use super::{folded, meters, name, sentence};
+use crate::ui::{self, Icon, Tone};
+
+/// The number of flags that approval has to override.
+pub(super) fn count(draft: &DraftMonth) -> usize {
+    draft.flags.iter().filter(|it| it.is_warning()).count()
+}
+
+/// Warnings come before notes, and the park's before the tenants'.
+pub(super) fn card(draft: &DraftMonth, park: Park<'_>) -> Markup {
+    let mut flags = draft.flags.clone();
+    flags.sort_by_key(|it| (!it.is_warning(), it.participant.is_some()));
+    let items: Vec<_> = flags.iter().map(|flag| item(flag, draft, park)).collect();
+    let count = count(draft);
+    html! { section #warnings {
+        div.card-head {
+            h2 { (tr!("Items to check")) }
+            @if count > 0 { (ui::badge(Tone::Warn, &tr!("{n} warning" | "{n} warnings" % count))) }
+        }
+        @if items.is_empty() { (ui::empty(Icon::Check, &tr!("The checks found nothing unusual."))) }
+        @else { (folded(&items, 5)) }
+    } }
+}
+
+fn item(flag: &Flag, draft: &DraftMonth, park: Park<'_>) -> Markup {
+    let (link, needs_registrar) = (
+        link(flag.kind, draft.status.month, park),
+        matches!(flag.kind, FlagKind::Losses { .. }),
+    );
+    let symbol = if flag.is_warning() {
+        Icon::Alert
+    } else {
+        Icon::Info
+    };
+    html! { li.flag data-warning[flag.is_warning()] {
+        span.text-warn[flag.is_warning()] { (ui::icon(symbol)) }
+        div {
+            @if let Some(tenant) = flag.participant.and_then(|id| park.name(id)) {
+                b { (name(tenant)) }
+            }
+            p { (sentence(&describe(flag.kind, park.offset()))) }
+            @if draft.status.state != MonthState::Locked {
+                @if let Some((address, label)) = &link { a href=(address) { (label) } }
+                @if needs_registrar || link.is_none() { details {
+                    summary { (tr!("Command for the registrar")) }
+                    code { (remedy(flag.kind, &draft.status, park.offset())) }
+                } }
+            }
+        }
+    } }
+}
+
+/// The page that resolves a flag, unless only the registrar's own key can.
+fn link(flag: FlagKind, month: LocalMonth, park: Park<'_>) -> Option<(String, String)> {
+    let bill = format!("/office/utility-bill?month={month}");
+    Some(match flag {
+        FlagKind::Gap { .. } | FlagKind::OtherGaps { .. } => {
+            ("/office/readings".to_owned(), tr!("Upload readings"))
+        }
+        FlagKind::NightGeneration { .. } | FlagKind::Held { .. } => (
+            "/office/readings".to_owned(),
+            tr!("Upload corrected readings"),
+        ),
+        FlagKind::MissingRead { meter, due } => {
+            (meters::address(meter, due, park), tr!("Enter a reading"))
+        }
+        FlagKind::DemandEstimated { point } => (
+            format!("/office/meters/demand?point={}&month={month}", point.0),
+            tr!("Enter the maximum demand"),
+        ),
+        FlagKind::Losses { .. } => (
+            "/office/meters?show=all".to_owned(),
+            tr!("Check readings and ratios"),
+        ),
+        FlagKind::UtilityBillMissing => (bill, tr!("Enter the utility bill")),
+        FlagKind::UtilityBillMismatch { .. } => (bill, tr!("Correct the utility bill")),
+        FlagKind::PriceJump { .. } | FlagKind::SpotPricesMissing { .. } | FlagKind::NoMainMeter => {
+            return None;
+        }
+    })
+}

@@ -1,0 +1,135 @@
+//! The routes of the office's pages. They only read: the browser signs every change.
+
+mod desk;
+mod downloads;
+mod entries;
+mod uploads;
+
+use axum::response::Response;
+use axum::routing::{MethodRouter, get, post};
+use wattle_office::bills::BillList;
+use wattle_office::directory;
+use wattle_pages::office::checklist::Checklist;
+use wattle_pages::office::{bills, draft, meters, payments, upload};
+use wattle_reports::alerts::Kind;
+use wattle_reports::receivables::Receivables;
+
+use crate::api::failure::Failure;
+use crate::api::{Api, alerts};
+use desk::Desk;
+
+type Page = Result<Response, Failure>;
+
+pub(super) fn routes() -> Vec<(&'static str, String, MethodRouter<Api>)> {
+    let all = [
+        ("get", "", get(checklist)),
+        ("get", "/draft", get(review)),
+        ("get", "/utility-bill", get(entries::utility_bill)),
+        ("get", "/tariffs", get(entries::tariff)),
+        ("get", "/readings", get(readings)),
+        ("post", "/readings/preview", post(uploads::readings)),
+        ("get", "/meters", get(meter_list)),
+        ("get", "/meters/read", get(entries::read)),
+        ("get", "/meters/demand", get(entries::demand)),
+        ("get", "/meters/offline", get(offline)),
+        ("get", "/payments", get(deposits)),
+        ("post", "/payments/preview", post(uploads::bank)),
+        ("get", "/payments/new", get(entries::payment)),
+        ("get", "/bills", get(bill_list)),
+        ("get", "/bills/download", get(downloads::download)),
+        ("get", "/arrears", get(arrears)),
+    ];
+    all.map(|(method, path, handler)| (method, format!("/office{path}"), handler))
+        .into()
+}
+
+async fn checklist(desk: Desk) -> Page {
+    let (draft, alerts) = (desk.draft(2).await?, alerts::of_office(&desk.api).await?);
+    desk.page(move |desk| {
+        let unconfirmed = desk.ledger.state().browsers.deposits().count();
+        Some(
+            Checklist {
+                month: desk.month(),
+                draft: &draft,
+                alerts: &alerts,
+                unconfirmed,
+                park: desk.park(),
+            }
+            .page(&desk.fields),
+        )
+    })
+    .await
+}
+
+async fn review(desk: Desk) -> Page {
+    let (drafted, customers) = (desk.draft(10).await?, desk.customers().await?);
+    desk.page(move |desk| {
+        Some(draft::page(
+            desk.month().month,
+            &drafted,
+            &customers,
+            &desk.fields,
+            desk.park(),
+        ))
+    })
+    .await
+}
+
+async fn readings(desk: Desk) -> Page {
+    desk.page(|desk| Some(upload::page(&desk.fields))).await
+}
+
+async fn meter_list(desk: Desk) -> Page {
+    desk.page(|desk| {
+        let all = directory::meters(desk.park(), &desk.records());
+        Some(meters::list(
+            all.into_values().collect(),
+            &desk.fields,
+            desk.park(),
+        ))
+    })
+    .await
+}
+
+async fn offline(desk: Desk) -> Page {
+    let alerts = alerts::offline_meters(&desk.api).await?;
+    desk.page(move |desk| Some(meters::offline(&alerts, &desk.fields)))
+        .await
+}
+
+async fn deposits(desk: Desk) -> Page {
+    desk.page(|desk| {
+        let all: Vec<_> = desk.ledger.state().browsers.deposits().cloned().collect();
+        Some(payments::page(&all, &desk.fields, desk.park()))
+    })
+    .await
+}
+
+async fn bill_list(desk: Desk) -> Page {
+    let customers = desk.customers().await?;
+    desk.page(move |desk| {
+        let closed: Vec<_> = desk.closed.iter().map(|it| it.month).collect();
+        let drafts: Vec<_> = desk.status.months.iter().map(|it| it.month).collect();
+        let month = desk
+            .fields
+            .parse("month")
+            .or(closed.last().copied())
+            .filter(|it| closed.contains(it));
+        let list = month.map(|month| BillList::of(month, &customers, None));
+        Some(bills::list(list.as_ref(), &closed, &drafts, &desk.fields))
+    })
+    .await
+}
+
+async fn arrears(desk: Desk) -> Page {
+    let (customers, mut alerts) = (desk.customers().await?, alerts::of_office(&desk.api).await?);
+    alerts.retain(|alert| alert.kind() != Kind::MeterOffline);
+    desk.page(move |desk| {
+        Some(bills::arrears(
+            &Receivables::of(&customers, desk.park().today()),
+            &alerts,
+            &desk.fields,
+        ))
+    })
+    .await
+}

@@ -1,0 +1,172 @@
+//! An authorized office request with a copy of the ledger, so that it works off the event loop.
+
+use axum::extract::{FromRequestParts, RawQuery, State};
+use axum::http::request::Parts;
+use wattle_client::api::{BillingStatus, ClosedMonth, Extent, MeterRegisters, Registry};
+use wattle_formats::event::{Action, Reading};
+use wattle_formats::keys::PublicKey;
+use wattle_formats::registration::{MeterId, Role};
+use wattle_formats::rejection::Rejection;
+use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_market::point::PointId;
+use wattle_office::checklist::Month;
+use wattle_office::{Fields, Park, Period, Records};
+use wattle_pages::frame::{Content, Part};
+use wattle_pages::office::draft::Drafted;
+use wattle_reports::account::Customer;
+use wattle_state::billing::Rehearsal;
+use wattle_state::ledger::Ledger;
+use wattle_words::language::within;
+
+use super::Page;
+use crate::api::access::Identified;
+use crate::api::failure::Failure;
+use crate::api::pages::{asked::Asked, framed};
+use crate::api::{Api, billing, draft, months, readings, registry};
+
+pub(super) struct Desk {
+    pub(super) api: Api,
+    pub(super) asked: Asked,
+    pub(super) key: PublicKey,
+    pub(super) fields: Fields,
+    pub(super) ledger: Ledger,
+    pub(super) status: BillingStatus,
+    pub(super) closed: Vec<ClosedMonth>,
+    registry: Registry,
+}
+
+impl FromRequestParts<Api> for Desk {
+    type Rejection = Failure;
+
+    async fn from_request_parts(parts: &mut Parts, api: &Api) -> Result<Desk, Failure> {
+        let Identified(key, reader) = Identified::from_request_parts(parts, api).await?;
+        reader.check_office()?;
+        let (Ok(asked), shared) = (Asked::from_request_parts(parts, api).await, api.clone());
+        let (ledger, registry) = api
+            .ask(move |view| (view.ledger().clone(), registry::registry_of(&shared, view)))
+            .await?;
+        let status = billing::status(State(api.clone()), reader, RawQuery(None))
+            .await?
+            .0;
+        let closed = months::months(State(api.clone()), reader, RawQuery(None))
+            .await?
+            .0
+            .months;
+        let fields = Fields::decode(parts.uri.query().unwrap_or_default().as_bytes());
+        Ok(Desk {
+            api: api.clone(),
+            asked,
+            key,
+            fields,
+            ledger,
+            status,
+            closed,
+            registry,
+        })
+    }
+}
+
+impl Desk {
+    pub(super) fn park(&self) -> Park<'_> {
+        Park {
+            genesis: &self.api.genesis,
+            registry: &self.registry,
+            now: DeliveryInterval::containing(self.ledger.state().clock().time),
+        }
+    }
+
+    pub(super) fn month(&self) -> Month<'_> {
+        Month::select(
+            self.fields.parse("month"),
+            &self.status,
+            &self.closed,
+            self.park(),
+        )
+    }
+
+    pub(super) fn records(&self) -> impl Records {
+        Scratch {
+            ledger: &self.ledger,
+            rehearsal: Rehearsal::new(self.ledger.clone()),
+        }
+    }
+
+    pub(super) async fn customers(&self) -> Result<Vec<Customer>, Failure> {
+        let (ids, date) = (
+            self.registry.participants.iter().map(|it| it.id).collect(),
+            (self.park().today(), self.park().offset()),
+        );
+        let all = months::accounts(&self.api, ids).await?;
+        Ok(all
+            .into_iter()
+            .map(|it| Customer::new(it, &self.registry, date))
+            .collect())
+    }
+
+    /// Each attempt waits for under a second. A page that reloads itself passes on `entries`,
+    /// because a busy park's draft never includes the very latest entry.
+    pub(super) async fn draft(&self, attempts: u32) -> Result<Drafted, Failure> {
+        if self.month().unclosed.is_none() {
+            return Ok(Drafted::Unavailable);
+        }
+        let entries = self
+            .fields
+            .parse("entries")
+            .unwrap_or(self.status.log.committed);
+        for _ in 0..attempts {
+            let response = draft::response(&self.api, None, Some(entries), true).await?;
+            if !response.pending {
+                return Ok(response.draft.map_or(Drafted::Unavailable, Drafted::Ready));
+            }
+        }
+        Ok(Drafted::Pending(entries))
+    }
+
+    /// Works on a blocking thread, in the user's language.
+    pub(super) async fn work(self, work: impl FnOnce(&Desk) -> Page + Send + 'static) -> Page {
+        let task = tokio::task::spawn_blocking(move || within(self.asked.language, || work(&self)));
+        task.await
+            .map_err(|error| Failure::internal("render an office page", &error))?
+    }
+
+    /// Renders a page, unless its subject does not exist.
+    pub(super) async fn page(
+        self,
+        content: impl FnOnce(&Desk) -> Option<Content> + Send + 'static,
+    ) -> Page {
+        self.work(|desk| {
+            let content = content(desk).ok_or_else(not_found)?;
+            Ok(framed(&desk.api, &desk.asked, Part::Mine, || content))
+        })
+        .await
+    }
+}
+
+pub(super) fn not_found() -> Failure {
+    Failure::not_found("the item was not found; choose it from the office's lists")
+}
+
+/// Queries go to the unchanged ledger, because a rehearsal reopens a locked month.
+struct Scratch<'a> {
+    ledger: &'a Ledger,
+    rehearsal: Rehearsal,
+}
+
+impl Records for Scratch<'_> {
+    fn registers(&self, meter: MeterId, period: Period) -> Option<MeterRegisters> {
+        readings::registers_of((self.ledger.state(), Extent::default()), meter, period)
+    }
+
+    fn latest(&self, meter: MeterId) -> Option<Reading> {
+        let (interval, register) = self.ledger.state().readings.latest(meter)?;
+        Some(Reading { interval, register })
+    }
+
+    fn demand(&self, month: LocalMonth, point: PointId) -> Option<u32> {
+        self.ledger.state().billing.demand(month, point)
+    }
+
+    fn rehearse(&mut self, role: Role, action: &Action) -> Result<(), Rejection> {
+        self.rehearsal.apply(role, action.clone())
+    }
+}

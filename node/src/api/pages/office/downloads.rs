@@ -1,0 +1,158 @@
+//! A month's documents: the same files as `wattle billing bills` writes.
+
+use std::{fs, io};
+
+use axum::http::header;
+use axum::response::{IntoResponse as _, Redirect};
+use base64::prelude::{BASE64_STANDARD, Engine as _};
+use wattle_formats::hash::sha256;
+use wattle_office::{documents, xlsx};
+use wattle_pages::office::draft::Drafted;
+use wattle_reports::account::Customer;
+use wattle_reports::accounting::{Journal, Settings};
+use wattle_reports::invoice::{self, Bill, Provisional};
+use wattle_reports::markup::Markup;
+use wattle_reports::receivables::Receivables;
+use wattle_reports::sheet::Sheet;
+use wattle_words::{html, moment};
+
+use super::desk::not_found;
+use super::{Desk, Page};
+use crate::api::failure::Failure;
+use crate::api::statement::statement_of;
+
+const XLSX: &str = "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet";
+
+pub(super) async fn download(desk: Desk) -> Page {
+    let file = desk
+        .fields
+        .get("file")
+        .and_then(|it| it.split_once('.'))
+        .ok_or_else(not_found)?;
+    let (name, format, month) = (file.0.to_owned(), file.1.to_owned(), desk.month().month);
+    let (customers, has_bills) = (desk.customers().await?, name != "receivables");
+    let draft = if has_bills {
+        desk.draft(20).await?
+    } else {
+        Drafted::Unavailable
+    };
+    if matches!(draft, Drafted::Pending(_)) {
+        return Ok(Redirect::to(&format!("/office/draft?month={month}")).into_response());
+    }
+    desk.work(move |desk| {
+        let bills = bills(desk, if has_bills { &customers } else { &[] }, &draft)?;
+        let mut bytes = Vec::new();
+        let (media, disposition, written) = match (&*name, &*format) {
+            ("bills", "html") => (
+                "text/html; charset=utf-8",
+                "inline",
+                invoice::bundle(&bills)
+                    .ok_or_else(not_found)?
+                    .write_html(&mut bytes),
+            ),
+            (_, "csv") => (
+                "text/csv; charset=utf-8",
+                "attachment",
+                sheet(desk, &name, &customers, &bills)?.write_csv(&mut bytes),
+            ),
+            (_, "xlsx") => (
+                XLSX,
+                "attachment",
+                xlsx::workbook(&sheet(desk, &name, &customers, &bills)?).map(|all| bytes = all),
+            ),
+            _ => return Err(not_found()),
+        };
+        written.map_err(|error| Failure::internal("write a document", &error))?;
+        let style = BASE64_STANDARD.encode(sha256(&[html::STYLE.as_bytes()]).0);
+        let headers = [
+            (header::CONTENT_TYPE, media.to_owned()),
+            (
+                header::CONTENT_DISPOSITION,
+                format!("{disposition}; filename=\"{name}-{month}.{format}\""),
+            ),
+            (
+                header::CONTENT_SECURITY_POLICY,
+                format!("default-src 'none'; style-src 'sha256-{style}'; frame-ancestors 'none'"),
+            ),
+            (header::X_CONTENT_TYPE_OPTIONS, "nosniff".to_owned()),
+        ];
+        Ok((headers, bytes).into_response())
+    })
+    .await
+}
+
+fn bills(desk: &Desk, customers: &[Customer], draft: &Drafted) -> Result<Vec<Bill>, Failure> {
+    let (park, month, mut bills) = (desk.park(), desk.month().month, Vec::new());
+    let period = moment::of_month(month, park.offset()).ok_or_else(not_found)?;
+    for customer in customers {
+        let source = match draft {
+            Drafted::Ready(draft) => {
+                Provisional::of(draft, customer, month, (park.registry, park.offset()))
+                    .map(|(invoice, it)| (invoice, Some(it)))
+            }
+            _ => customer
+                .invoices
+                .invoices
+                .iter()
+                .find(|it| it.month == month)
+                .map(|it| (it.clone(), None)),
+        };
+        let Some(source) = source else { continue };
+        // Before the billing rules, a bill takes its quantities from the settled intervals.
+        let fetch = || {
+            tokio::runtime::Handle::current().block_on(statement_of(&desk.api, customer.id, period))
+        };
+        let lines = source
+            .0
+            .billing
+            .is_none()
+            .then(fetch)
+            .transpose()?
+            .map(|it| it.lines);
+        let bill = Bill::new(
+            (park.genesis.body(), park.registry),
+            customer,
+            source,
+            lines,
+        );
+        bills.push(
+            bill.ok_or_else(|| Failure::internal("build a bill", &"its items do not add up"))?,
+        );
+    }
+    Ok(bills)
+}
+
+fn sheet(
+    desk: &Desk,
+    name: &str,
+    customers: &[Customer],
+    bills: &[Bill],
+) -> Result<Sheet, Failure> {
+    let (park, month) = (desk.park(), desk.month());
+    let period = documents::period(month.month, &desk.closed, park.registry, park.offset());
+    let journal =
+        || settings(desk).map(|settings| Journal::of(customers, bills, &period, &settings));
+    Ok(match (name, month.closed) {
+        ("receivables", _) => Receivables::of(customers, park.today()).sheet(),
+        ("summary", Some(_)) => invoice::summary(bills),
+        ("vouchers", Some(_)) => journal()?.voucher_sheet(),
+        ("vat-invoices", Some(_)) => journal()?.vat_sheet(),
+        ("markup", Some(closed)) => {
+            let utility = closed
+                .bill
+                .as_ref()
+                .map(|bill| (bill, closed.exports.unwrap_or_default()));
+            Markup::of(customers, bills, utility, settings(desk)?.markup_limit_bp).sheet()
+        }
+        _ => return Err(not_found()),
+    })
+}
+
+/// The chart of accounts in the node's data directory, or the default one.
+fn settings(desk: &Desk) -> Result<Settings, Failure> {
+    let text = match fs::read_to_string(desk.api.data_dir.join("accounting.toml")) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => String::new(),
+        other => other.map_err(|error| Failure::internal("read accounting.toml", &error))?,
+    };
+    documents::settings(&text).map_err(|error| Failure::internal("read accounting.toml", &error))
+}

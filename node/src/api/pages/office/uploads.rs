@@ -1,0 +1,89 @@
+//! Previews of uploaded files. The body is read only after [`Desk`] has authorized the request.
+
+use axum::extract::Request;
+use axum::http::StatusCode;
+use axum::response::IntoResponse as _;
+use tokio::sync::Semaphore;
+use wattle_formats::browser::Permission;
+use wattle_office::limits::UPLOAD_BYTES_MAX;
+use wattle_office::upload::{self, Kind, Parsed};
+use wattle_office::{Fields, directory};
+use wattle_pages::Markup;
+use wattle_pages::office::upload as pages;
+use wattle_words::language::within;
+
+use super::{Desk, Page};
+use crate::api::failure::Failure;
+use crate::api::{body, pages::guard};
+use crate::upload_parser;
+
+/// Uploads take turns, which bounds their memory and CPU use.
+static TURN: Semaphore = Semaphore::const_new(1);
+
+pub(super) async fn readings(desk: Desk, request: Request) -> Page {
+    preview(desk, Kind::Readings, request, |desk, mut file, fields| {
+        let (park, mut records) = (desk.park(), desk.records());
+        let rows = upload::readings::preview(&mut file, fields, park, &mut records);
+        pages::readings(
+            &file,
+            &rows,
+            &directory::meters(park, &records),
+            fields,
+            park,
+        )
+    })
+    .await
+}
+
+pub(super) async fn bank(desk: Desk, request: Request) -> Page {
+    let customers = desk.customers().await?;
+    preview(desk, Kind::Bank, request, move |desk, file, fields| {
+        let state = desk.ledger.state();
+        let authority = state
+            .browsers
+            .get(&desk.key)
+            .and_then(|key| key.authority(Permission::Deposits, state.clock().time));
+        let limit = authority.map(|it| it.terms.limits.event_amount);
+        let rows =
+            upload::bank::preview(&file.transactions, fields, &customers, limit, desk.park());
+        pages::bank(&file, &rows, &customers, fields, desk.park())
+    })
+    .await
+}
+
+async fn preview(
+    desk: Desk,
+    kind: Kind,
+    request: Request,
+    render: impl FnOnce(&Desk, Parsed, &Fields) -> Markup + Send + 'static,
+) -> Page {
+    // A node that is behind would offer to record payments again.
+    if desk.api.handle.stale_since().is_some() {
+        return Err(Failure::new(
+            StatusCode::SERVICE_UNAVAILABLE,
+            "no_leader",
+            "this node is behind; try another node",
+        ));
+    }
+    let turn = TURN.acquire().await;
+    let bytes = body::read(request, UPLOAD_BYTES_MAX)
+        .await?
+        .ok_or_else(|| {
+            Failure::new(
+                StatusCode::PAYLOAD_TOO_LARGE,
+                "upload_too_large",
+                within(desk.asked.language, pages::too_large),
+            )
+        })?;
+    desk.work(move |desk| {
+        let file = upload_parser::parse(kind, &bytes, desk.park().offset())
+            .map_err(|error| Failure::internal("start the file parser", &error))?;
+        let mut response = render(desk, file, &upload::split(&bytes).0)
+            .0
+            .into_response();
+        drop(turn);
+        guard(response.headers_mut());
+        Ok(response)
+    })
+    .await
+}
