@@ -1,5 +1,6 @@
 """The cases whose bills must be exact, together over a quarter or alone over a week."""
 
+import json
 from collections import Counter
 from pathlib import Path
 from typing import Any
@@ -7,7 +8,7 @@ from typing import Any
 import truth
 from checks import check_exact, near
 from leases import ALWAYS, Lease, Park, Trade
-from office import DAY, LANDLORD, Meter, Office
+from office import DAY, LANDLORD, Meter, Office, yuan
 from truth import DECEMBER, FEBRUARY, JANUARY, MARCH, at, negative, positive, stamp, total
 
 MISTAKES = ("wrong-tariff", "wrong-demand-price", "wrong-ratio", "wrong-file", "late-move-out")
@@ -129,6 +130,32 @@ def until_january(home: Path, period: range, move: int, owed: Counter[str]) -> O
 
 def awaiting_approval(home: Path) -> Office:
     return until_january(home, range(at(12, 25), at(3, 1)), at(12, 28), Counter())
+
+
+def awaiting_inputs(home: Path) -> Office:
+    """December has ended, and its inputs are on the office's desk."""
+    move, end = at(12, 16), at(1, 1)
+    office = set_up(home, range(end), move, ())
+    office.sign_contract()
+    office.trade(office.park.trades[0])
+    office.advance(move - DAY)
+    hand_over(office, move)
+    office.advance(at(1, 10, 9))
+    office.meters["SH-11"].reads = ()
+    office.reading_files(end)
+    imported, exported, charges, credit = office.park.utility_bill(DECEMBER)
+    bill = {"reference": "SGCC-12", "imported": imported / 1000, "exported": exported / 1000}
+    bill |= {"amount": yuan(charges - credit), "exports": yuan(credit)}
+    paper = {"read": office.hand_read("SH-11", end), "utility_bill": bill}
+    office.write("paper.json", [json.dumps(paper, ensure_ascii=False, indent=2)])
+    return office
+
+
+def check_approved(office: Office) -> None:
+    draft = office.inspect(f"billing draft --month {DECEMBER}")
+    assert draft["approved"], "December is not approved"
+    check_exact(office, DECEMBER, office.issue(DECEMBER, draft))
+    office.verify()
 
 
 def combined(home: Path) -> None:

@@ -157,6 +157,9 @@ class Office(Node):
 
     def import_readings(self, until: int, mixed_up: dict[str, str] | None = None) -> None:
         """Imports all new readings with one command."""
+        self.run(f"reading import {' '.join(self.reading_files(until, mixed_up))}")
+
+    def reading_files(self, until: int, mixed_up: dict[str, str] | None = None) -> list[str]:
         period, self.read_until = range(self.read_until, until), until
         files: dict[str, list[dict[str, Any]]] = {"registers": [], "curves": [], "sheet": []}
         for asset, meter in self.meters.items():
@@ -167,8 +170,7 @@ class Office(Node):
                 files["curves"] += rows
             elif not meter.reads and not meter.profile:
                 files["registers"] += self.registers(asset, period, (mixed_up or {}).get(asset, ""))
-        names = [self.table(f"{name}.csv", rows) for name, rows in files.items() if rows]
-        self.run(f"reading import {' '.join(names)}")
+        return [self.table(f"{name}.csv", rows) for name, rows in files.items() if rows]
 
     def record_utility_bill(self, month: str) -> None:
         imported, exported, charges, credit = self.park.utility_bill(month)
@@ -183,6 +185,10 @@ class Office(Node):
         draft = self.inspect(f"billing draft --month {month}")
         assert all(flag["kind"] in warnings for flag in draft["flags"]), draft["flags"]
         self.run(f"billing approve --month {month}" + " --yes" * bool(draft["flags"]))
+        return self.issue(month, draft)
+
+    def issue(self, month: str, draft: Any) -> Any:
+        """Skips the 72 hours after approval, and writes the month's documents."""
         self.advance(self.now + 3 * DAY + 1)
         self.await_close(month)
         return self.run(f"billing bills --month {month} --out {month}") | {"draft": draft}

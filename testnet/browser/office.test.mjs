@@ -1,0 +1,300 @@
+// The office closes a month of the reference park without a terminal. The tests run in order, on
+// a park of their own, because any other order would change the independently calculated bills.
+
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { mkdtempSync, readFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { createInterface } from "node:readline";
+import { after, test } from "node:test";
+
+const out = mkdtempSync(join(tmpdir(), "wattle-office-"));
+const park = spawn("../reference/run", ["--month-end", "--out", out], {
+  env: { ...process.env, PROGRAMS: dirname(process.env.WATTLE) },
+  stdio: ["pipe", "pipe", "inherit"],
+});
+after(() => park.kill());
+const lines = createInterface(park.stdout)[Symbol.asyncIterator]();
+
+async function printed(pattern) {
+  for (let line = await lines.next(); !line.done; line = await lines.next()) {
+    if (pattern.test(line.value)) return line.value.match(pattern);
+  }
+  throw new Error(`the park stopped before printing ${pattern}`);
+}
+
+process.env.REFERENCE = join(out, "month-end");
+process.env.REFERENCE_URL = (await printed(/WATTLE_URL=(\S+)/))[1];
+const { check } = await import("./browser.mjs");
+const { enroll, HOME, ignoreStatus, json, rejection, submit, url } = await import(
+  "./reference.mjs"
+);
+
+const file = (name) => readFileSync(join(HOME, name));
+const paper = JSON.parse(file("paper.json"));
+const [CAFE, BAKERY] = [7, 8];
+const [REVIEW, SAVE, IMPORT] = [".entry button", "[data-direct] button", "[data-import] button"];
+let page;
+
+const visit = (path, tab = page) => tab.goto(`${url}/office${path}`);
+const count = (selector) => page.locator(selector).count();
+const attributes = (selector, name) =>
+  page.$$eval(selector, (all, name) => all.map((it) => it.getAttribute(name)), name);
+const statuses = () => attributes(".match", "data-status");
+const draft = () => json("treasurer", "billing", "draft");
+const payments = () =>
+  json("treasurer", "billing", "payment", "list")
+    .filter((it) => it.amount > 0 && !it.reversed)
+    .map((it) => [it.participant, it.amount / 1e9])
+    .sort();
+const previewed = (tab = page) => tab.waitForSelector("[data-upload]:not([aria-busy])");
+
+async function upload(path, content, tab = page) {
+  await visit(path, tab);
+  await tab.setInputFiles("[type=file]", {
+    name: "export.csv",
+    mimeType: "text/csv",
+    buffer: Buffer.from(content),
+  });
+  await previewed(tab);
+}
+
+async function assign(selector, value) {
+  await page.focus(selector);
+  await page.selectOption(selector, `${value}`);
+  await previewed();
+}
+
+async function enter(fields) {
+  for (const [name, value] of Object.entries(fields)) await page.fill(`[name=${name}]`, `${value}`);
+  await submit(page, REVIEW);
+}
+
+test("the checklist starts with the missing readings", async () => {
+  page = await enroll("office");
+  page.on("dialog", (dialog) => dialog.accept());
+  await visit("");
+  await page.waitForSelector("#warnings");
+  assert.deepEqual(await attributes(".checklist :is(.done, .current)", "id"), ["readings"]);
+  assert.equal(await count("#warnings li"), draft().flags.length);
+  await check(page, "office");
+  await visit("/meters/offline");
+  assert.equal(await count("[data-meter='1']"), 1);
+  await check(page, "office-offline");
+});
+
+test("damaged and oversized files are rejected", async () => {
+  await upload("/readings", "PK\x03\x04 truncated");
+  assert.deepEqual([await count("[data-stop]"), await count(IMPORT)], [1, 0]);
+  const status = await page.evaluate(
+    async () =>
+      (await signedFetch("/office/readings/preview", new Uint8Array((16 << 20) + 1))).status,
+  );
+  assert.equal(status, 413);
+  ignoreStatus(page);
+});
+
+test("readings are imported once, and questions are answered in the form", async () => {
+  await upload("/readings", file("registers.csv"));
+  await check(page, "office-readings");
+  await submit(page, IMPORT);
+  await upload("/readings", file("registers.csv"));
+  assert.deepEqual([await statuses(), await count(IMPORT)], [Array(10).fill("known"), 0]);
+
+  const curve = `${file("curves.csv")}`.replace(" (kWh)", "").replaceAll("SH-02", "<b>电梯");
+  await upload("/readings", Buffer.from(`\ufeff${curve}`, "utf16le"));
+  await check(page, "office-question");
+  await page.click("[type=radio][value=kWh]");
+  await previewed();
+  assert.deepEqual(await statuses(), ["open"]);
+  assert.match(await page.textContent(".match b"), /^<b>电梯/);
+  await assign(".match select", 2);
+  await submit(page, IMPORT);
+});
+
+test("a file replaces recorded readings only with a reason", async () => {
+  await upload("/readings", "表号,抄表时间,总示数(kWh)\n13,2027-01-01 00:00,5000\n");
+  await submit(page, IMPORT);
+  await upload("/readings", file("sheet.csv"));
+  assert.deepEqual(await statuses(), ["open", "new"]);
+  await page.fill("[name^=reason]", "wrong sheet");
+  await page.keyboard.press("Enter");
+  await previewed();
+  await check(page, "office-replace");
+  await submit(page, IMPORT);
+  assert.equal(draft().imported / 1000, paper.utility_bill.imported);
+});
+
+test("a mistyped read is stopped, and a doubtful one needs an override", async () => {
+  const [, , register, band0, band1, band2, band3, demand] = Object.values(paper.read);
+  await visit("");
+  await submit(page, "#warnings a[href*='read?'][href*='meter=11']");
+  await check(page, "office-read");
+  await enter({ register: 9999999, band0, band1, band2, band3, demand });
+  assert.equal(await count("[data-problem]"), 1);
+  await enter({ register: Math.round(register) + 10 });
+  await check(page, "office-read-review");
+  await page.check("[name=checked][required]");
+  await submit(page, SAVE);
+  await check(page, "office-meters");
+});
+
+test("the utility bill is checked, and can be replaced", async () => {
+  await visit("");
+  await submit(page, "#warnings a[href*=utility-bill]");
+  await check(page, "office-utility-bill");
+  await enter({ ...paper.utility_bill, amount: "9,000,000" });
+  await page.check("[name=checked][required]");
+  await submit(page, SAVE);
+  await submit(page, "#utility-bill a");
+  await enter({ amount: paper.utility_bill.amount, reason: "typo" });
+  await submit(page, SAVE);
+  assert.equal(draft().utility_bill.amount / 1e9, Number(paper.utility_bill.amount));
+});
+
+test("only the reviewed draft is approved, and the approval can be withdrawn", async () => {
+  const stale = await page.context().newPage();
+  await visit("/draft", stale);
+  await stale.waitForSelector("#approval");
+  await visit("/meters/read?meter=11");
+  await submit(page, "[data-history] a");
+  await enter({ register: paper.read["总示数(kWh)"], reason: "misread" });
+  await submit(page, SAVE);
+  await submit(stale, SAVE);
+  await stale.waitForSelector("[data-changed]");
+  assert.equal(draft().approved, false);
+  await stale.close();
+
+  for (const approved of [true, false, true]) {
+    await visit("/draft");
+    await submit(page, "#approval button");
+    assert.deepEqual([draft().approved, await count("[data-changed]")], [approved, 0]);
+  }
+  await check(page, "office-draft");
+});
+
+test("the bills equal the independent calculation, and the files equal the CLI's", async () => {
+  park.stdin.write("\n");
+  await printed(/^CLOSED/);
+  await visit("");
+  await submit(page, "#bills a");
+  await check(page, "office-bills");
+  const totals = `${file("2026-12/summary.csv")}`
+    .trim()
+    .split("\n")
+    .slice(1)
+    .map((row) => row.split(",")[6]);
+  const shown = await page.locator("#bills td:last-child").allTextContents();
+  assert.deepEqual(
+    shown.map((it) => it.replaceAll(",", "").replace("−", "-")),
+    totals,
+  );
+  const links = await attributes("a[href*=download]", "href");
+  assert.equal(links.length, 9);
+  for (const link of links.filter((it) => !it.endsWith("html"))) {
+    assert.deepEqual(
+      await (await page.request.get(url + link)).body(),
+      file(`2026-12/${link.split("file=")[1]}`),
+      link,
+    );
+  }
+  const [bills] = await Promise.all([page.waitForEvent("popup"), page.click("[data-print]")]);
+  await bills.waitForSelector(".sheet");
+  await bills.waitForLoadState();
+  const breaks = await bills.$$eval(".sheet", (all) =>
+    all.map((it) => getComputedStyle(it).breakBefore),
+  );
+  assert.deepEqual(breaks, Array(totals.length - 1).fill("page"));
+  await bills.close();
+});
+
+test("a statement is booked once, despite a lost request and a stale preview", async () => {
+  const statement = [
+    "交易日期,交易流水号,对方户名,贷方发生额,摘要",
+    "2027-01-12,B0000000001,Host Co. Ltd,100.10,电费",
+    "2027-01-12,B0000000002,Cafe Co. Ltd,90000.00,电费",
+    "2027-01-12,B0000000003,王伟,300.30,",
+    "2027-01-12,B0000000004,Host Co. Ltd,8000.00,房租",
+  ].join("\n");
+  const stale = await page.context().newPage();
+  await upload("/payments", statement, stale);
+  await upload("/payments", statement);
+  assert.deepEqual(await statuses(), ["open", "open", "new", "new"]);
+  await check(page, "office-bank");
+  await assign("[name='line:4']", BAKERY);
+  await assign("[name='line:5']", "skip");
+  let sent = 0;
+  await page.route("**/v1/events?*", (route) => (sent++ ? route.abort() : route.continue()));
+  assert.equal(await rejection(page, IMPORT), "unconfirmed");
+  await page.unrouteAll();
+  await page.click(IMPORT);
+  await page.waitForSelector("[data-changed]");
+  await submit(page, IMPORT);
+  await stale.check("[data-import] input");
+  await stale.click(IMPORT);
+  await stale.waitForSelector("[data-changed]");
+  await stale.close();
+  assert.deepEqual(payments(), [
+    [2, 100.1],
+    [CAFE, 90000],
+    [BAKERY, 300.3],
+  ]);
+  await check(page, "office-payments");
+});
+
+test("payments can be reversed and typed in, and they settle arrears", async () => {
+  await submit(page, `#deposits [data-participant='${BAKERY}'] button`);
+  for (const isRepeated of [false, true]) {
+    await visit(`/payments/new?participant=${BAKERY}`);
+    await enter({ amount: "１,２００.50", reference: "cash 1" });
+    if (!isRepeated) await submit(page, SAVE);
+    assert.equal(await count("[data-problem]"), Number(isRepeated));
+  }
+  assert.deepEqual(payments().slice(2), [[BAKERY, 1200.5]]);
+  await visit("/arrears");
+  const debtors = (await attributes("#debtors tbody tr", "data-participant")).map(Number);
+  assert.deepEqual([debtors.includes(BAKERY), debtors.includes(CAFE)], [true, false]);
+  await check(page, "office-arrears");
+});
+
+test("a read is compared with the previous one, and can be removed and entered again", async () => {
+  const read = { at: "2027-01-11T00:00", register: Math.round(paper.utility_bill.imported * 1.3) };
+  const doubts = [];
+  for (const register of [1, read.register * 2, read.register]) {
+    await visit("/meters/read?meter=13");
+    await enter({ ...read, register });
+    doubts.push([await count("[data-problem]"), await count("[name=checked]")]);
+  }
+  assert.deepEqual(doubts, [
+    [1, 0],
+    [0, 1],
+    [0, 0],
+  ]);
+  await submit(page, SAVE);
+  const address = `/meters/read?meter=13&at=${read.at}`;
+  await visit(address);
+  await page.check("[name=remove]");
+  await enter({ reason: "wrong meter" });
+  await submit(page, SAVE);
+  await visit(address);
+  assert.equal(await page.inputValue("[name=register]"), "");
+  await enter({ ...read, reason: "right after all" });
+  await submit(page, SAVE);
+  await visit(address);
+  assert.equal(await page.inputValue("[name=register]"), `${read.register}`);
+});
+
+test("next month's prices are set from the checklist", async () => {
+  await visit("");
+  await submit(page, "#tariffs a");
+  await page.fill("[name^=price]", "1.6789");
+  await submit(page, REVIEW);
+  await submit(page, SAVE);
+  const { tariffs } = await (await fetch(`${url}/v1/registry`)).json();
+  const next = tariffs.find((it) => it.from * 900_000 === Date.parse("2027-02-01T00:00+08:00"));
+  assert.equal(Math.max(...next.by_calendar.days.flat().map((it) => it.price)), 1_678_900);
+  await visit("?lang=zh-CN");
+  assert.deepEqual(await attributes(".checklist > :not(.done)", "id"), ["payments"]);
+  await check(page, "office-zh");
+});
