@@ -47,7 +47,7 @@ fn commands_read_a_zip_file_like_its_directory() {
         |export: &str| desk.report(&format!("carbon report --month 2026-08 --export {export}"));
     assert_eq!(carbon("august.zip"), carbon("full"));
     desk.json("log view full.zip --trust --participant 1 --out view.zip");
-    desk.json("log verify view.zip");
+    desk.json("log verify view.zip --view");
 
     fs::write(desk.path("short.zip"), &bytes[..bytes.len() / 2]).unwrap();
     desk.run("log verify short.zip").failed(5, "short.zip");
