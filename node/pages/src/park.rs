@@ -126,14 +126,17 @@ fn page(content: &Markup) -> Content {
 
 fn content(park: &Park, day: &ParkDay, year: Option<[Ratio; 3]>) -> Markup {
     let (status, offset) = (&park.status, park.status.utc_offset_minutes);
-    let clock = html! { span.soft {
+    let clock = html! { span.soft.desktop {
         (tr!("Park time: {}", moment::minute_text(status.park_time_ms, offset)))
         @if status.speed() > 1 { " " (tr!("(running at {}× speed)", status.speed())) }
     } };
     let body = html! {
         (heading(&tr!("Park overview"), &energy::period(day, park.prices.first, offset), clock))
         (energy::figures(day))
-        div.cards.park-energy { (energy::flow(park.flow, day, offset)) (energy::chart(day, offset)) }
+        div.cards.park-energy {
+            (energy::flow(park.flow, day, offset))
+            (energy::chart(day, offset))
+        }
         @if let Some(ratios) = year { (energy::targets(ratios)) }
         (prices(&park.prices))
         (auctions(&park.auctions, offset))
@@ -190,7 +193,8 @@ fn buildings(all: &[Building], offset: i16) -> Markup {
                         span.soft {
                             (tr!("{0} of {1} meters reporting", one.reporting, one.meters))
                             @if let Some(latest) = one.latest {
-                                ", " (tr!("latest reading at {}", moment::day_and_time(latest.next(), offset).1))
+                                @let time = moment::plain_text(latest.next(), offset);
+                                ", " (tr!("latest reading at {}", time))
                             }
                         }
                     }
@@ -214,11 +218,13 @@ fn health(park: &Park) -> Markup {
         true => badge(Tone::Good, &tr!("Ledger healthy")),
         false => badge(Tone::Bad, &tr!("Ledger needs attention")),
     };
+    let (today, _) = moment::day_and_time(park.prices.first, offset);
     html! { details.card.health {
         summary {
             (state) " "
             @if let Some((_, time)) = park.seals.first() {
-                (tr!("sealed {}", moment::minute_text(*time, offset))) " "
+                @let time = moment::minute_text(*time, offset);
+                (tr!("sealed {}", time.trim_start_matches(&today).trim())) " "
             }
             @if !problems.is_empty() { (badge(Tone::Warn, &tr!("Warnings: {}", problems.len()))) }
         }
