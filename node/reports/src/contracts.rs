@@ -22,33 +22,42 @@ pub fn offer(offer: &SupplyOffer, registry: &Registry, offset: i16) -> Document 
 pub fn list(contracts: &[SupplyContract], registry: &Registry, offset: i16) -> Document {
     let mut document = Document::new(tr!("Solar contracts: {}", contracts.len()));
     for contract in contracts {
-        let mut fields = terms(&contract.offer, registry, offset);
-        for ((point, _), share) in contract.offer.buyers.iter().zip(&contract.shares) {
-            let parties = [*point, contract.offer.plant];
-            let ends = registry
-                .points
-                .iter()
-                .filter(|row| parties.contains(&row.point.id));
-            let until = ends.filter_map(|row| row.until).fold(share.until, Ord::min);
-            let status = match (share.from, contract.from) {
-                (Some(own), Some(all)) if own.max(all) < until => {
-                    tr!(
-                        "{0} to {1}",
-                        plain_text(own.max(all), offset),
-                        plain_text(until, offset)
-                    )
-                }
-                _ if until < contract.offer.until => tr!("withdrawn or declined"),
-                (None, _) => tr!("awaiting the buyer's acceptance"),
-                _ => tr!("awaiting the registrar's acceptance of the wheeling charge"),
-            };
-            fields.push((tr!("Supply to point {}", point.0), status));
-        }
         document.heading(tr!("Contract {}", contract.id));
-        document.push(Block::Fields(fields));
+        document.push(Block::Fields(fields(contract, registry, offset)));
     }
     document.notes(contracts.first().map(|_| price_rule()));
     document
+}
+
+/// A contract's terms, followed by each buyer's status.
+pub fn fields(
+    contract: &SupplyContract,
+    registry: &Registry,
+    offset: i16,
+) -> Vec<(String, String)> {
+    let mut fields = terms(&contract.offer, registry, offset);
+    for ((point, _), share) in contract.offer.buyers.iter().zip(&contract.shares) {
+        let parties = [*point, contract.offer.plant];
+        let ends = registry
+            .points
+            .iter()
+            .filter(|row| parties.contains(&row.point.id));
+        let until = ends.filter_map(|row| row.until).fold(share.until, Ord::min);
+        let status = match (share.from, contract.from) {
+            (Some(own), Some(all)) if own.max(all) < until => {
+                tr!(
+                    "{0} to {1}",
+                    plain_text(own.max(all), offset),
+                    plain_text(until, offset)
+                )
+            }
+            _ if until < contract.offer.until => tr!("withdrawn or declined"),
+            (None, _) => tr!("awaiting the buyer's acceptance"),
+            _ => tr!("awaiting the registrar's acceptance of the wheeling charge"),
+        };
+        fields.push((tr!("Supply to point {}", point.0), status));
+    }
+    fields
 }
 
 fn terms(offer: &SupplyOffer, registry: &Registry, offset: i16) -> Vec<(String, String)> {
@@ -95,7 +104,8 @@ fn terms(offer: &SupplyOffer, registry: &Registry, offset: i16) -> Vec<(String, 
     fields
 }
 
-fn price_rule() -> String {
+/// How the grid's prices bound the contract price.
+pub fn price_rule() -> String {
     tr!(
         "In each interval, the price is at least the feed-in price and at most the buyer's retail \
          price less wheeling. If no such price exists, the contract delivers nothing."

@@ -35,19 +35,22 @@ const PUBLIC: &str = "/ /verify /live /pages/{name} /open /close /livez /readyz 
     /tile/{level}/{index}.p/{width} /v1/events /v1/events/{hash} /v1/events/{hash}/receipts \
     /v1/registry /v1/keys \
     /v1/identifiers /v1/keys/{key} /v1/genesis /v1/book /v1/prices /v1/price-index \
-    /v1/witnesses /v1/logs /v1/status /v1/trust /signing /signing/reason";
+    /v1/witnesses /v1/logs /v1/status /v1/trust /signing /signing/reason /join/{id} \
+    /join/{id}/request";
 
 /// Who may use a route; `None` if it is public. An unlisted route must be private to its owner.
 fn allowed(path: &str) -> Option<&'static [Class]> {
     Some(match path {
         _ if PUBLIC.split(' ').any(|public| public == path) => return None,
-        _ if path.starts_with("/tile/entries") => &[Office],
         _ if path.starts_with("/office") => &[Office],
+        _ if path.starts_with("/tile/entries") || path == "/export.zip" => &[Office],
         "/v1/time" | "/v1/entries" | "/v1/references/{hash}" => &[Office],
         "/mine" | "/v1/months" => &[Office, Owner, Neighbor],
         "/v1/efficiency/inputs" => &[Owner],
         "/v1/efficiency/temperatures" => &[Office],
         "/v1/browser-keys" | "/v1/unconfirmed-deposits" => &[Office, Owner, Neighbor],
+        "/office/invitations" => &[Office],
+        _ if path.starts_with("/v1/invitations") => &[Office, Owner, Neighbor],
         "/v1/readings" => &[Office, Owner, Meter],
         "/v1/meters/{meter}/notice" => &[Meter],
         // Evidence is filtered per reader, which the evidence tests cover.
@@ -56,6 +59,12 @@ fn allowed(path: &str) -> Option<&'static [Class]> {
         }
         _ => &[Office, Owner],
     })
+}
+
+/// Whether a key can grant browser keys to anyone. `invitations.rs` tests to whom.
+fn can_invite(name: &str) -> bool {
+    let issuers = ["registrar", "treasurer", "tenant", "neighbor"];
+    issuers.contains(&name.trim_end_matches(" (cookie)"))
 }
 
 /// A well-formed request target for a route.
@@ -78,6 +87,7 @@ fn target(path: &str, operation: &serde_json::Value) -> String {
         "id" if path.contains("certificates") => "1-2000000".to_owned(),
         "hash" | "event" | "id" | "sha256" | "key" => MeterNotice::hash("").to_string(),
         "interval" | "from" | "to" => FIRST.0.to_string(),
+        "month" => "2027-01".to_owned(),
         "day" => "2027-01-15".to_owned(),
         "index" => "000".to_owned(),
         "name" => "page.js".to_owned(),
@@ -212,7 +222,6 @@ impl Fixture {
     /// Active keys, each with the class that it has after [`Fixture::end_keys`].
     fn keys(&self) -> Vec<(&'static str, Class, SigningKey)> {
         let park = &self.park;
-        self.submit(&park.registrar, Action::RegisterNode(newcomer(park, 2).1));
         let of_node =
             |id| keyfile::read(&park.path(&format!("node-{id}/keys/receipt.pem")), None).unwrap();
         let (owner, later) = (tenant(SELLER), EXPIRY.next());
@@ -261,7 +270,11 @@ impl Fixture {
                 Owner,
                 self.delegate(26, &key(22), later),
             ),
-            ("removed node", Ended, of_node(2)),
+            ("removed node", Ended, {
+                // While node 2 has not reported its version, no browser key can be granted.
+                self.submit(&park.registrar, Action::RegisterNode(newcomer(park, 2).1));
+                of_node(2)
+            }),
             (
                 "removed node's event key",
                 Ended,
@@ -362,6 +375,8 @@ fn every_route_admits_exactly_the_active_keys_of_its_audience() {
                 (Some(_), None) => &[401],
                 (Some(audience), Some(class)) if !audience.contains(&class) => &[403],
                 _ if path == "/v1/time" && !matches!(name, "registrar" | "treasurer") => &[403],
+                _ if path.starts_with("/v1/invitations") && !can_invite(name) => &[403],
+                _ if method == "POST" && path == "/v1/invitations" => &[400],
                 // The empty body is not valid evidence.
                 _ if method == "POST" && path == "/v1/evidence" => &[400],
                 _ if path.starts_with("/v1/efficiency/") => &[400],
