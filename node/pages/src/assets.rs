@@ -91,7 +91,9 @@ pub const ICON: Asset = Asset {
 };
 
 /// All of them.
-pub const ALL: [Asset; 11] = [
+pub const ALL: [Asset; 13] = [
+    crate::office::STYLE,
+    crate::office::SCRIPT,
     STYLE,
     CONTROL_STYLE,
     CHART_STYLE,

@@ -11,6 +11,7 @@
 //! - `trade`: automatic trading, orders and contracts; `sign`: forms that a browser key signs
 //! - `invitations`, `join`, `devices`: enrolling and revoking browser keys
 //! - `notice`: who may not see a page, and what he can do; `regulator`: how to verify
+//! - `office`: the billing office's checklist, uploads, forms and lists
 //! - `assets`: style, script and icon
 //!
 //! # What this package does not do
@@ -32,6 +33,7 @@ pub mod join;
 pub mod market;
 pub mod month;
 pub mod notice;
+pub mod office;
 pub mod park;
 pub mod plot;
 pub mod regulator;
@@ -50,6 +52,7 @@ pub fn speak() {
     wattle_words::speaks_here();
     wattle_reports::speaks_here();
     wattle_efficiency::speaks_here();
+    wattle_office::speaks_here();
     wattle_checks::speaks_here();
     wattle_client::set_translator(wattle_words::language::Spoken);
     tr::set_translator!(wattle_words::language::Spoken);

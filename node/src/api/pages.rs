@@ -10,6 +10,7 @@ mod export;
 mod flow;
 mod join;
 mod live;
+mod office;
 mod session;
 mod signing;
 mod tenant;
@@ -78,12 +79,16 @@ pub(super) fn routes() -> Vec<(&'static str, String, MethodRouter<Api>)> {
         page("/export.zip", get(export::download)),
         page("/pages/{name}", get(asset)),
     ]
+    .into_iter()
+    .chain(office::routes())
+    .collect()
 }
 
 pub(super) fn router(api: Api) -> Router<Api> {
     let html = middleware::from_fn_with_state(api, for_people);
     let routes = routes().into_iter();
     routes.fold(Router::new(), |router, (_, path, handler)| match &*path {
+        _ if path.ends_with("/preview") => router.route(&path, handler),
         "/live" | "/pages/{name}" | "/signing" | "/signing/reason" | "/join/{id}/request" => {
             router.route(&path, handler)
         }

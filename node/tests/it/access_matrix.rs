@@ -42,6 +42,7 @@ const PUBLIC: &str = "/ /verify /live /pages/{name} /open /close /livez /readyz 
 fn allowed(path: &str) -> Option<&'static [Class]> {
     Some(match path {
         _ if PUBLIC.split(' ').any(|public| public == path) => return None,
+        _ if path.starts_with("/office") => &[Office],
         _ if path.starts_with("/tile/entries") || path == "/export.zip" => &[Office],
         "/v1/time" | "/v1/entries" | "/v1/references/{hash}" => &[Office],
         "/mine" | "/v1/months" => &[Office, Owner, Neighbor],
@@ -76,6 +77,7 @@ fn target(path: &str, operation: &serde_json::Value) -> String {
         target += &format!("{separator}{name}={{{name}}}");
     }
     target += match path.rsplit('/').next().unwrap() {
+        _ if path.starts_with("/office") => "",
         "billing" | "corrections" | "draft" => "?participant={participant}",
         "readings" => "&interval={interval}",
         "order" => "?side=buy&point=1&interval=2000009&quantity=1&limit=0.5",
