@@ -390,7 +390,9 @@ impl Ledger {
         if record.revoked.is_some() {
             return Err(Rejection::KeyRevoked);
         }
-        if self.state.has_expired(&body.author, record.role, time) {
+        // This rejection is final, so it must not depend on `time`, which may be a node's clock.
+        let now = self.state.clock().time;
+        if self.state.has_expired(&body.author, record.role, now) {
             return Err(Rejection::KeyExpired);
         }
         if body.sequence != record.sequence + 1 {

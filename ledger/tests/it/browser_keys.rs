@@ -222,6 +222,9 @@ fn each_grant_expires_by_ledger_time_and_a_key_never_returns() {
     }
     park.advance_to(expires.minus_millis(1));
     park.accept(PHONE, CANCEL);
+    // A node whose clock is ahead must not declare the key expired.
+    let next = park.event_with_sequence(PHONE, 2, CANCEL);
+    assert!(park.ledger.judge_at(&next, expires).is_ok());
     for (time, is_stored) in [(expires, true), (expires.plus_millis(900_000), false)] {
         park.advance_to(time);
         assert_eq!(
