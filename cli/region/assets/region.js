@@ -329,9 +329,9 @@ function parkIndicators(park) {
     metric(
       label,
       shown(all?.[at]),
-      tag("p.badges", outcomeBadge(outcomes[at])),
       tag("p.note", fill(text.electricityOnly, shown(electricity?.[at]))),
       tag("p.note", target),
+      tag("p.badges", outcomeBadge(outcomes[at])),
     ),
   );
   const inputs = sources.flatMap((source, at) => [
