@@ -155,7 +155,15 @@ fn nodes_start_from_snapshots_and_catch_up_by_leaves() {
 
 #[track_caller]
 fn assert_found_by_snapshots(plant: Plant, seeds: u64, checkers: &[&str]) {
-    let found = (0..seeds).find_map(|seed| run(&snapshots_often(seed, Some(plant)), None).failure);
+    let found = (0..seeds).find_map(|seed| {
+        let failure = run(&snapshots_often(seed, Some(plant)), None).failure?;
+        if matches!(failure, Failure::Liveness { .. }) {
+            // A planted fault may only stall a run, which must then pass without it.
+            assert_eq!(run(&snapshots_often(seed, None), None).failure, None);
+            return None;
+        }
+        Some(failure)
+    });
     match found {
         Some(Failure::Correctness { checker, .. }) if checkers.contains(&checker) => {}
         other => panic!("{plant:?} should be found by {checkers:?}, but {other:?}"),
