@@ -268,6 +268,12 @@ fn limited_killed_and_duplicated_jobs_reach_the_totals_of_one_replay() {
     };
     assert_eq!([files("state"), files("archive")], [2, 3]);
     monitor.reverify();
+
+    // The archives alone are enough for a rebuild, including those of unfinished jobs.
+    fs::remove_dir_all(monitor.path("one")).unwrap();
+    let park = monitor.sync("--park a --rebuild", 6, "unreachable no_source");
+    assert_eq!(park["new_entries"], day.leaves.len());
+    assert_eq!(monitor.totals("a"), monitor.totals("whole"));
 }
 
 #[test]

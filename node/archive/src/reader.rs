@@ -43,6 +43,18 @@ impl<R: Read + Seek> Archive<R> {
         })
     }
 
+    /// Reads the index of a file whose paths start at the top, and that may have no `checkpoint`.
+    ///
+    /// # Errors
+    /// [`ArchiveError`].
+    pub fn at_top(mut file: R) -> Result<Archive<R>, ArchiveError> {
+        Ok(Archive {
+            index: index::read(&mut file)?,
+            file: Mutex::new(file),
+            root: b"/".to_vec(),
+        })
+    }
+
     fn unpack(&self, name: &[u8], member: &Member) -> Result<Vec<u8>, ArchiveError> {
         let mut file = self.file.lock().unwrap_or_else(PoisonError::into_inner);
         file.seek(SeekFrom::Start(member.offset))?;

@@ -60,7 +60,8 @@ impl<'a> Stored<'a> {
     }
 }
 
+/// A segment that ends before a signed checkpoint has only tiles.
 pub(super) fn unpack(store: &Store, segment: &Segment) -> Result<Packed, Error> {
-    Archive::new(Cursor::new(segment.archive.read(store)?))
+    Archive::at_top(Cursor::new(segment.archive.read(store)?))
         .map_err(|_| Error::Damaged(segment.archive.key.clone()))
 }
