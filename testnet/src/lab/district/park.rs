@@ -9,15 +9,17 @@ use std::path::PathBuf;
 
 use wattle_formats::derived::Fact;
 use wattle_formats::entry::Entry;
+use wattle_formats::event::Action;
 use wattle_formats::hash::sha256;
 use wattle_formats::log::TileBuilder;
+use wattle_formats::registration::RuleSet;
 use wattle_market::interval::DeliveryInterval;
 use wattle_state::ledger::Ledger;
 
 use super::Settings;
 use super::plan::{Calendar, Case, DAY};
 use crate::harness::crowd::crowd;
-use crate::harness::keyring::Keyring;
+use crate::harness::keyring::{Keyring, Signer};
 use crate::harness::profile::{MeterKind, ParkProfile};
 use crate::harness::record::{Recorder, signed, write, write_tiles};
 use crate::harness::replay::ParkPrices;
@@ -26,7 +28,7 @@ use crate::lab::random::Random;
 use office::Office;
 
 const DISTRICTS: [&str; 4] = ["North", "East", "South", "West"];
-/// Orders every hour, and a signed reading from every meter every 15 minutes, as gateways send them.
+/// Hourly orders, and a signed reading from each meter every 15 minutes, as gateways send them.
 const LISTS: Lists = Lists {
     orders: 4,
     readings: 1,
@@ -155,6 +157,10 @@ impl Park {
             genesis.policy().to_string().as_bytes(),
         )?;
 
+        if self.case == Case::DoubleClaim {
+            let (rules, from) = (RuleSet::Certificates, calendar.first());
+            recorder.sign(&Signer::Registrar, Action::ActivateRules { rules, from })?;
+        }
         let mut office = Office::new(self, profile, calendar, copy == "b");
         let days = script.timeline().flat_map(|(_, steps)| steps);
         let mut steps = script.setup().into_iter().chain(days).peekable();

@@ -6,7 +6,6 @@ use wattle_formats::event::{Action, Reading};
 use wattle_formats::hash::sha256;
 use wattle_formats::identifier::{IdentifierKind, IdentifierPeriod, Identifiers};
 use wattle_formats::metering::Revision;
-use wattle_formats::registration::RuleSet;
 use wattle_formats::yearly::YearlyInput;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::{Money, WattHours};
@@ -45,7 +44,7 @@ impl<'a> Office<'a> {
             profile,
             calendar,
             is_second_copy,
-            next: calendar.first().minus(4),
+            next: calendar.first(),
             lost: Vec::new(),
         }
     }
@@ -80,12 +79,6 @@ impl<'a> Office<'a> {
     fn registrar(&mut self, ledger: &Ledger) -> Vec<Action> {
         let (first, claims_twice) = (self.calendar.first(), self.park.case == Case::DoubleClaim);
         let mut actions = Vec::new();
-        if claims_twice && self.next == first.minus(4) {
-            actions.push(Action::ActivateRules {
-                rules: RuleSet::Certificates,
-                from: first,
-            });
-        }
         if self.next == first {
             actions.extend(self.identifiers());
         }
