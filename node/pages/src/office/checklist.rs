@@ -62,7 +62,7 @@ impl Checklist<'_> {
         let body = html! {
             (ui::heading(&title, &stage, html! {}))
             (saved(fields))
-            div.cards.top {
+            div.cards.uneven {
                 section { ol.checklist.tasks { @for (index, step) in steps.iter().enumerate() {
                     (step.item(current == Some(index)))
                 } } }
