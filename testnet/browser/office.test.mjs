@@ -228,8 +228,10 @@ test("a statement is booked once, despite a lost request and a stale preview", a
   await page.route("**/v1/events?*", (route) => (sent++ ? route.abort() : route.continue()));
   assert.equal(await rejection(page, IMPORT), "unconfirmed");
   await page.unrouteAll();
-  await page.click(IMPORT);
+  const [lookup] = await Promise.all([page.waitForResponse("**/v1/events/*"), page.click(IMPORT)]);
+  assert.equal(lookup.status(), 404, "the node never saw the lost request");
   await page.waitForSelector("[data-changed]");
+  ignoreStatus(page);
   await submit(page, IMPORT);
   await stale.check("[data-import] input");
   await stale.click(IMPORT);

@@ -88,7 +88,8 @@ test("a tenant goes from a month down to the meter, and sees nobody else's", asy
   const own = new URL(page.url()).pathname.split("/")[2];
   const other = await page.goto(`${url}/participants/${Number(own) === 1 ? 2 : 1}`);
   assert.equal(other.status(), 403);
-  await page.click(SIGN_OUT);
+  await page.click("details.menu summary");
+  await submit(page, SIGN_OUT);
   assert.equal((await page.goto(`${url}/participants/${own}`)).status(), 401);
 });
 

@@ -98,6 +98,8 @@ test("a policy inside the export is neither picked up nor accepted", async () =>
   await page.setInputFiles("#export", fabricated);
   assert.ok(await page.isDisabled("#start"));
   const planted = join(fabricated, "tile", "policy");
+  // Setting the same directory again fires no event, unlike choosing it with a click.
+  await page.reload();
   assert.equal((await verify(page, fabricated, planted)).passed, false);
   assert.equal(cli(fabricated, planted).passed, false);
 });
