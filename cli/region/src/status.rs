@@ -239,7 +239,7 @@ impl Condition {
                 tr!("More entries remain. Progress is saved, so sync again to continue.")
             }
             Self::TimeLimit | Self::MemoryLimit => tr!(
-                "The job was stopped at {0}. Sync again to continue in smaller steps, or raise the limit.",
+                "The job exceeded {0}. Sync again to continue in smaller steps, or raise the limit.",
                 if *self == Self::TimeLimit {
                     "--time-limit"
                 } else {

@@ -11,7 +11,7 @@ pub(crate) struct InviteArgs {
     /// Invite an office browser, with the registrar's and treasurer's keys
     #[arg(long, conflicts_with = "participant")]
     pub(crate) office: bool,
-    /// How long the invitation is valid [default: 168, or 24 for the office]
+    /// Hours until the invitation expires [default: 168, or 24 for the office]
     #[arg(long, conflicts_with = "code", value_parser = clap::value_parser!(u16).range(1..=720))]
     pub(crate) hours: Option<u16>,
     /// Confirm the browser that shows this code
@@ -20,7 +20,7 @@ pub(crate) struct InviteArgs {
     /// Cancel this holder's invitations
     #[arg(long, conflicts_with_all = ["code", "hours"])]
     pub(crate) cancel: bool,
-    /// How long the browser has access [default: 365, or 90 for the office]
+    /// Days until the browser's access expires [default: 365, or 90 for the office]
     #[arg(long, requires = "code", value_parser = clap::value_parser!(u16).range(1..))]
     pub(crate) days: Option<u16>,
     /// The maximum value of one order or deposit

@@ -136,13 +136,16 @@ pub(crate) struct SyncArgs {
     #[arg(long, conflicts_with = "checkpoints_only")]
     pub(crate) rebuild: bool,
     /// Time per park; the next sync continues an unfinished park
-    #[arg(long, value_name = "SECONDS", default_value_t = 1800, value_parser = value_parser!(u32).range(1..))]
+    #[arg(long, value_name = "SECONDS", default_value_t = 1800,
+        value_parser = value_parser!(u32).range(1..))]
     pub(crate) time_limit: u32,
     /// Memory per park
-    #[arg(long, value_name = "MB", default_value_t = 2000, value_parser = value_parser!(u32).range(1..))]
+    #[arg(long, value_name = "MB", default_value_t = 2000,
+        value_parser = value_parser!(u32).range(1..))]
     pub(crate) memory_limit: u32,
     /// Data to read per park, rounded up to the next seal
-    #[arg(long, value_name = "MB", default_value_t = 4000, value_parser = value_parser!(u32).range(1..))]
+    #[arg(long, value_name = "MB", default_value_t = 4000,
+        value_parser = value_parser!(u32).range(1..))]
     pub(crate) download_limit: u32,
     #[command(flatten)]
     pub(crate) clock: ClockArgs,

@@ -123,7 +123,7 @@ fn list(
         tr!("Device"),
         tr!("Valid until"),
         tr!("Granted by"),
-        tr!(">CNY at once"),
+        tr!(">CNY per submission"),
         tr!(">CNY per day"),
         tr!("Price range"),
         tr!("Permissions"),

@@ -34,7 +34,7 @@ pub(super) fn run(
         (None, Role::Tenant(own)) => Some(own),
         (None, _) => {
             return Err(Failure::usage(
-                tr!("no one to invite was named"),
+                tr!("no tenant was specified"),
                 tr!("name a tenant, or use --office"),
             ));
         }

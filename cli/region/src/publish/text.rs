@@ -183,7 +183,7 @@ pub(super) fn labels() -> BTreeMap<&'static str, String> {
         ),
         ("cleanTarget", tr!("Target: at least 90%")),
         ("electricityOnly", tr!("Electricity alone: {0}")),
-        ("input", tr!("Parks by input")),
+        ("input", tr!("Number of parks")),
         ("metered", tr!("Metered input")),
         ("declared", tr!("Declared input")),
         ("missing", tr!("Missing input")),

@@ -173,7 +173,7 @@ impl Summary {
             tr!("name"),
             tr!("status"),
             tr!(">entries"),
-            tr!(">new"),
+            tr!(">added"),
             tr!("data until"),
         ]);
         table.limit(1, 20);

@@ -17,7 +17,7 @@ fn items() -> [(&'static str, String); 3] {
     [
         ("power_factor", tr!("Power factor adjustment, CNY")),
         ("overrun", tr!("Excess demand charge, CNY")),
-        ("exports", tr!("Export credit, CNY")),
+        ("exports", tr!("Feed-in revenue, CNY")),
     ]
 }
 

@@ -169,7 +169,7 @@ fn switch_name(option: &str) -> Option<String> {
 pub fn role_name(role: &str) -> String {
     match role {
         "ignore" => tr!("Do not import"),
-        "date" | "time" => tr!("Date"),
+        "date" | "time" => tr!("Date or time"),
         "credit" => tr!("Money received"),
         "debit" => tr!("Money paid"),
         "amount" => tr!("Amount"),
@@ -181,7 +181,7 @@ pub fn role_name(role: &str) -> String {
         "memo" => tr!("Memo"),
         "meter" => tr!("Meter"),
         "participant" => tr!("Tenant"),
-        "label" => tr!("Distinguishes meters"),
+        "label" => tr!("Channel label"),
         "multiplier" => tr!("Transformer ratio"),
         "value" => tr!("Meter values"),
         "previous" => tr!("Previous reading"),

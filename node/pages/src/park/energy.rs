@@ -174,7 +174,7 @@ pub(super) fn targets(ratios: [Ratio; 3]) -> Markup {
     let labels = [
         tr!("Self-consumption rate"),
         tr!("Self-sufficiency rate"),
-        tr!("Export rate"),
+        tr!("Exported share"),
     ];
     html! { section {
         h2 { (tr!("Green energy, year to date")) }

@@ -116,7 +116,8 @@ fn periods(page: &Energy) -> Markup {
     let step = |exists: bool, at, relation, symbol, label: String| {
         html! {
             @if exists {
-                a href=(address(period.span, at)) rel=(relation) aria-label=(label) { (icon(symbol)) }
+                @let address = address(period.span, at);
+                a href=(address) rel=(relation) aria-label=(label) { (icon(symbol)) }
             } @else { span { (icon(symbol)) } }
         }
     };

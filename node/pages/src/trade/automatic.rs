@@ -43,7 +43,7 @@ pub(super) fn card(account: &Account, point: &RegisteredPoint) -> Markup {
         }
         details.setting id="schedule" {
             summary { (tr!("Weekly schedule")) span.soft {
-                @if entries.is_empty() { (tr!("Same all week")) } @else { (tr!("Add a period")) }
+                @if entries.is_empty() { (tr!("Same all week")) } @else { (tr!("Custom hours")) }
             } }
             (account.form("schedule", id, tr!("Add a period"), schedule_inputs(point)))
         }
@@ -216,7 +216,7 @@ fn limit_inputs(point: &RegisteredPoint) -> Markup {
 }
 
 fn schedule_inputs(point: &RegisteredPoint) -> Markup {
-    let modes = [("pause", tr!("Pause trading")), ("trade", tr!("Trade"))];
+    let modes = [("pause", tr!("Pause trading")), ("trade", tr!("Keep trading"))];
     html! {
         fieldset.weekdays {
             legend.hidden { (tr!("Weekly schedule")) }

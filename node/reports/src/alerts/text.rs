@@ -18,7 +18,7 @@ impl Alert {
             } => tr!("Account in arrears"),
             Event::Arrears { .. } => tr!("Payment overdue"),
             Event::LowBalance { .. } => tr!("Low balance"),
-            Event::MeterOffline(meter) if meter.is_hand_read => tr!("Meter read overdue"),
+            Event::MeterOffline(meter) if meter.is_hand_read => tr!("Meter reading overdue"),
             Event::MeterOffline(_) => tr!("Meter offline"),
             Event::Bill { .. } => tr!("New bill"),
             Event::Correction(_) => tr!("Billing correction"),
@@ -80,11 +80,11 @@ impl Alert {
         let since = moment::plain_text(meter.since, self.utc_offset_minutes);
         match self.participant {
             Some(_) => tr!(
-                "Meter {0} has no readings since {1}, so its energy is estimated.",
+                "Meter {0} has had no readings since {1}, so its energy is estimated.",
                 name,
                 since
             ),
-            None => tr!("Main meter {0} has no readings since {1}.", name, since),
+            None => tr!("Main meter {0} has had no readings since {1}.", name, since),
         }
     }
 
