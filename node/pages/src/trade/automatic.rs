@@ -216,7 +216,10 @@ fn limit_inputs(point: &RegisteredPoint) -> Markup {
 }
 
 fn schedule_inputs(point: &RegisteredPoint) -> Markup {
-    let modes = [("pause", tr!("Pause trading")), ("trade", tr!("Keep trading"))];
+    let modes = [
+        ("pause", tr!("Pause trading")),
+        ("trade", tr!("Keep trading")),
+    ];
     html! {
         fieldset.weekdays {
             legend.hidden { (tr!("Weekly schedule")) }

@@ -140,10 +140,7 @@ fn contract(account: &Account, contract: &SupplyContract, point: PointId) -> Opt
             ),
         ),
         (false, true) => (tr!("Decline"), tr!("Decline this proposal?")),
-        (false, false) => (
-            tr!("Withdraw proposal"),
-            tr!("Withdraw this proposal?"),
-        ),
+        (false, false) => (tr!("Withdraw proposal"), tr!("Withdraw this proposal?")),
     };
     let here = account.address(point, "#contracts");
     let end = Sign::new(
