@@ -2,7 +2,7 @@
 //!
 //! Every row lies in a [`rows::table::Table`], so that the state root commits to all of it. Each
 //! part has its file. Its rules are methods that check everything before they change anything, and
-//! refuse with a [`Rejection`](wattle_formats::rejection::Rejection).
+//! refuse with a [`Rejection`].
 //!
 //! # Layout
 //!
