@@ -99,11 +99,11 @@ impl Costs {
         };
         format!(
             "{table}Per park, publishing took {:.3} CPU s and the store holds {:.1} MB.\n\
-             Extrapolated to 15,000 parks of {tenants} tenants: {:.1} core-hours on an ordinary day,\n\
+             Extrapolated to 15,000 parks of {tenants} tenants: {:.1} core-hours on the last day,\n\
              and {:.1} if all of them close their month on the same day.\n{build}",
             self.publish_cpu_s,
             self.store_bytes / 1e6,
-            hours(&self.ordinary),
+            hours(&self.last),
             hours(&self.close),
         )
     }
