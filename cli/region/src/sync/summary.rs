@@ -173,7 +173,7 @@ impl Summary {
             tr!("name"),
             tr!("status"),
             tr!(">entries"),
-            tr!(">added"),
+            tr!(">new entries"),
             tr!("data until"),
         ]);
         table.limit(1, 20);
