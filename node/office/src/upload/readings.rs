@@ -109,10 +109,10 @@ pub fn preview(
     }
     // An answered row keeps its place.
     rows.sort_by_cached_key(|row| {
-        (
-            !(row.needs_decision() || row.can_keep || answer("meter", &row.title).is_some()),
-            row.warnings.is_empty(),
-        )
+        let is_routine =
+            !(row.needs_decision() || row.can_keep || answer("meter", &row.title).is_some());
+        let meter = row.meter.filter(|_| is_routine);
+        (is_routine, row.warnings.is_empty(), meter)
     });
     rows
 }
