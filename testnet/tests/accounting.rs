@@ -6,9 +6,10 @@ use std::fs;
 use std::time::Duration;
 
 use serde_json::{Value, json};
+use wattle_market::interval::DeliveryInterval;
 use wattle_testnet::park::wait_for;
 
-use crate::founding::{Founded, starting_at};
+use crate::founding::{Founded, local, starting_at};
 
 const TARIFF: &str = "[[days]]\nprices = { '00:00' = '0.30', '08:00' = '1.20', '12:00' = '0.70' }";
 const TENANTS: &str = "\
@@ -64,6 +65,15 @@ impl Office {
         fs::write(self.park.path(name), text).unwrap();
     }
 
+    fn wait_until_settled(&self, time: &str) {
+        let end = DeliveryInterval::containing(local(time)).0;
+        let attempt = || {
+            let next = self.run("node status")[0]["status"]["next_settlement"].as_u64();
+            Ok((next >= Some(end)).then_some(()))
+        };
+        wait_for("settlement", Duration::from_secs(120), attempt).unwrap();
+    }
+
     /// Imports a statement and returns each row's status.
     #[track_caller]
     fn bank(&self, code: i32, rows: &str, flags: &str) -> Value {
@@ -112,6 +122,8 @@ fn a_tenant_list_leads_to_bills_payments_and_balanced_vouchers() {
     );
 
     advance("2027-01-01T02:00");
+    // Readings that arrive during initial settlement would be charged at once.
+    office.wait_until_settled("2027-01-01T01:00");
     enter_december(&office);
     let drafts = office.run("billing bills --draft");
     advance("2027-01-04T03:00");

@@ -167,7 +167,7 @@ fn a_park_that_is_founded_by_hand_speaks_tls() {
     wording::check_with(days.concat()[0], "1");
 }
 
-fn local(time: &str) -> Timestamp {
+pub(crate) fn local(time: &str) -> Timestamp {
     let time: jiff::Timestamp = format!("{time}+08:00").parse().unwrap();
     Timestamp(time.as_millisecond().cast_unsigned())
 }
