@@ -61,6 +61,14 @@ impl Office {
         wait_for(line, Duration::from_secs(120), attempt).unwrap()
     }
 
+    /// The text that a command prints.
+    #[track_caller]
+    fn text(&self, line: &str) -> String {
+        let output = self.park.run("desk", &format!("{line} --url {}", self.url));
+        assert!(output.status.success(), "{line}: {output:?}");
+        String::from_utf8(output.stdout).unwrap()
+    }
+
     fn write(&self, name: &str, text: &str) {
         fs::write(self.park.path(name), text).unwrap();
     }
@@ -195,6 +203,7 @@ fn enter_december(office: &Office) {
         "treasurer deposit --participant bakery --amount 2000 --reference T1 --date 2026-12-30",
     );
     // The balance is untouched, but 1,602 are unbilled.
+    assert_overdrawn(office, false);
     let refund = "treasurer withdraw --participant bakery --amount 1000 --reference R1";
     office.exits(2, refund);
     office.run(&format!("{refund} --allow-unbilled"));
@@ -269,11 +278,23 @@ fn collect_payments(office: &Office) {
         "recorded"
     );
     // The bakery is in arrears, so a withdrawal could not undo this.
+    assert_overdrawn(office, true);
     let wrong = &office.run("billing payment list --participant bakery")[2]["leaf"];
     let correct = format!("billing payment correct {wrong} --participant mill");
     office.run(&correct);
     office.exits(2, &correct);
     assert_eq!(office.bank(0, overlap, ignore)[3], "duplicate");
+}
+
+/// The bakery is either warned or shown how to buy.
+fn assert_overdrawn(office: &Office, expected: bool) {
+    let key = office.park.path("desk/tenant-1.pem");
+    let [status, balance] =
+        ["status", "balance"].map(|name| office.text(&format!("{name} --key {}", key.display())));
+    assert_eq!(status.contains("wattle buy"), !expected, "{status}");
+    for text in [status, balance] {
+        assert_eq!(text.contains("overdrawn"), expected, "{text}");
+    }
 }
 
 fn check_january(office: &Office) {

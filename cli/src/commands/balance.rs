@@ -63,6 +63,15 @@ pub(super) fn run(
                 calculated(position.calculated_ms, park.offset())
             )?;
         }
+        if let Some(warning) = overdraft_warning(&balance) {
+            writeln!(writer, "{warning}")?;
+        }
         writeln!(writer, "{}", extent_text(&balance.log))
     })
+}
+
+/// Warns that the ledger will reject orders for lack of collateral.
+pub(super) fn overdraft_warning(balance: &Balance) -> Option<String> {
+    (balance.available.0 < 0)
+        .then(|| tr!("This account is overdrawn and cannot place orders until it is topped up."))
 }

@@ -13,6 +13,7 @@ use wattle_market::exposure::energy_per_interval;
 use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_market::units::Price;
 
+use super::balance::overdraft_warning;
 use crate::failure::Failure;
 use crate::language::translated;
 use crate::moment;
@@ -264,6 +265,9 @@ fn next_steps(overview: &Overview, registry: &Registry, park: &Park<'_>) -> Vec<
             };
             let next = overview.next_interval;
             let look = tr!("See also     wattle usage, wattle bill, wattle pool show, wattle book");
+            if let Some(warning) = overview.balance.as_ref().and_then(overdraft_warning) {
+                return vec![warning, look];
+            }
             let Some(limit) = suggested_limit(known.point.id, next, registry, &park.genesis) else {
                 return vec![look];
             };
