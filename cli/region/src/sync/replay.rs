@@ -227,8 +227,6 @@ impl Job<'_> {
         let state = encode_state(ledger).map_err(failed)?;
         transaction.manifest.state =
             Some(transaction.put(&format!("state/{stem}.ledger.zst"), &state)?);
-        transaction.manifest.collector =
-            Some(transaction.put(&format!("state/{stem}.collector.zst"), &increment.carry)?);
         for (name, bytes) in increment.parts {
             let part = transaction.put(&format!("parts/{stem}.{name}.zst"), &bytes)?;
             let replaced = transaction.manifest.parts.insert(name, part);
@@ -252,6 +250,10 @@ impl Job<'_> {
             });
             segments.sort_by_key(|segment| segment.to);
         }
+        // A sweep recognizes a leftover archive by its state files. This one is written last,
+        // because a job that has overtaken this one may already have deleted the first.
+        transaction.manifest.collector =
+            Some(transaction.put(&format!("state/{stem}.collector.zst"), &increment.carry)?);
         let manifest = &mut transaction.manifest;
         (manifest.size, manifest.root) = (to, Some(root));
         manifest.health = Some(health(ledger, increment.recent));
