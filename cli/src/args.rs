@@ -27,6 +27,8 @@ pub(crate) mod recovery;
 mod reference;
 pub(crate) mod region;
 mod regulator;
+#[cfg(test)]
+mod released;
 mod rules;
 mod spot;
 mod tenant;

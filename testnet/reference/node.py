@@ -116,6 +116,17 @@ class Node:
         """A query that only the comparison needs, which does not count as office work."""
         return json.loads(self.text(f"--json {command}"))
 
+    def sign_in(self, key: str) -> None:
+        """Opens a browser session with a key of the office's directory."""
+        cookies = urllib.request.HTTPCookieProcessor()
+        self.browser = urllib.request.build_opener(urllib.request.ProxyHandler({}), cookies)
+        self.browser.open(self.inspect(f"open --print --key desk/{key}.pem")["url"], timeout=120)
+
+    def get(self, path: str) -> str:
+        """A page or an API response in that session."""
+        with self.browser.open(f"http://{self.api}{path}", timeout=120) as response:
+            return str(response.read().decode())
+
     def await_close(self, month: str) -> None:
         for _ in range(1200):
             if any(closed["month"] == month for closed in self.inspect("months")["months"]):

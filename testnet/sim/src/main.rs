@@ -4,6 +4,7 @@ use std::collections::VecDeque;
 use std::io::Write as _;
 use std::process::ExitCode;
 use std::thread::{self, JoinHandle};
+use wattle_formats::hash::Hash;
 use wattle_sim::args::{Args, USAGE};
 use wattle_sim::coverage::Coverage;
 use wattle_sim::failure::Failure;
@@ -66,7 +67,7 @@ fn run_seed(args: &Args, seed: u64) -> (String, u8, Coverage) {
                 "seed {seed}: ok  digest {digest:016x}  {} nodes, {} s, {} messages, {} crashes, \
                  {} terms, {} strays refused, {} leaves, {} acknowledged, {} published, \
                  {} trades, {} matched, {} settled, {} items refused, {} snapshots, \
-                 {} caught up, {} steps",
+                 {} caught up, {} steps, root {}",
                 options.nodes,
                 statistics.real_ms / 1_000,
                 statistics.messages,
@@ -83,6 +84,7 @@ fn run_seed(args: &Args, seed: u64) -> (String, u8, Coverage) {
                 statistics.snapshots,
                 statistics.caught_up,
                 statistics.steps,
+                ending.root.unwrap_or(Hash::ZERO),
             );
             (line, 0, ending.coverage)
         }

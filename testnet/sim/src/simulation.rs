@@ -31,6 +31,7 @@ use clients::Clients;
 use std::collections::VecDeque;
 use std::sync::Arc;
 use wattle_formats::edition::EDITIONS;
+use wattle_formats::hash::Hash;
 use wattle_formats::keys::judge::Judge;
 use wattle_formats::log::tree::EMPTY_ROOT;
 use wattle_formats::registration::NodeId;
@@ -56,6 +57,8 @@ const CLOCK_FAR_AHEAD_MS: i64 = 3_000;
 pub struct Ending {
     /// Equal for two runs of the same options.
     pub digest: u64,
+    /// The root of the final log, whose seals contain every state root.
+    pub root: Option<Hash>,
     /// What happened, in numbers.
     pub statistics: Statistics,
     /// Which actions, rule sets and month-end crashes the run exercised.
@@ -188,6 +191,7 @@ pub fn run(options: &Options, trace: Option<fn(&str)>) -> Ending {
     coverage.default_parks = u64::from(options.rules.is_default_park);
     Ending {
         digest: simulation.digest.value(),
+        root: simulation.log.root_at(statistics.leaves),
         statistics,
         coverage,
         failure,
