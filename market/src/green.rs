@@ -73,9 +73,8 @@ pub struct Cell {
 impl Cell {
     /// The energy of a settlement line.
     pub fn of(line: &PointSettlement) -> Cell {
-        let green = &line.green;
         Cell {
-            generation: green.self_used.0 + green.stored.0 + green.surplus.0 + green.lost.0,
+            generation: line.green.total().try_into().unwrap_or(i64::MAX),
             load: line.load.0,
             net: line.net.0,
             actual: line.actual,

@@ -23,6 +23,7 @@
 //! - [`invoice`]: what a month adds to it; [`capacity`]: who bears what the connection costs;
 //!   [`grid_bill`]: other lines of the utility's bill; [`waterfall`]: who bears what cannot be paid
 //! - [`substitute`]: what stands in for a missing reading
+//! - [`view`]: a month as billed or restated
 //! - [`limits`]: the bounds, and why nothing within them overflows
 //!
 //! # Example
@@ -71,6 +72,7 @@ pub mod substitute;
 pub mod tariff;
 pub mod trace;
 pub mod units;
+pub mod view;
 pub mod waterfall;
 
 pub use auction::{Clearing, Quote, clear};

@@ -13,7 +13,7 @@
 //!   [`limits`] · [`browser`] · [`identifier`]
 //! * the log: [`log`] (tree, tiles, proofs, signed notes, checkpoints, cosignatures, policy)
 //! * files for others: [`export`] · [`view`] · [`evidence`]
-//! * read out of it: [`holders`]
+//! * read out of it: [`books`] · [`holders`]
 //! * below all of them: [`codec`] · [`hash`] · [`keys`] · [`hex`]
 //!
 //! ```
@@ -35,6 +35,7 @@ pub mod admission;
 pub mod batch;
 pub mod bill;
 pub mod billing;
+pub mod books;
 pub mod browser;
 pub mod certificate;
 pub mod change;

@@ -24,6 +24,14 @@ pub struct GreenSplit {
     pub lost: WattHours,
 }
 
+impl GreenSplit {
+    /// The total generation, in watt-hours.
+    pub fn total(&self) -> i128 {
+        let parts = [self.self_used, self.stored, self.surplus, self.lost];
+        parts.iter().map(|part| i128::from(part.0)).sum()
+    }
+}
+
 /// `max(value, 0)`.
 fn pos(value: i64) -> i64 {
     value.max(0)

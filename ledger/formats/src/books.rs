@@ -1,0 +1,30 @@
+//! The one reader that turns the ledger's facts into energy and money.
+//!
+//! Every figure that a person sees comes from here. Only the verifier's checks keep sums of their
+//! own, because they must not share a mistake with what they check.
+//!
+//! * [`Booking`] says what a fact means for the books.
+//! * [`Energy`] sums settlements, and [`bill_lines`] divides their cost as a bill does.
+//! * [`movements`] lists what month closes and notes post to an account.
+//! * [`Books`] reads the month closes. It gives each month's totals, and the [`Restatement`]s that
+//!   turn the [`View`] as billed into the restated one.
+
+mod bill_lines;
+mod booking;
+mod energy;
+mod months;
+mod movements;
+mod restatement;
+
+pub use bill_lines::{LineAmount, bill_lines, traded_energy};
+pub use booking::{Booking, IntervalRun, PointRun, TrueUp};
+pub use energy::Energy;
+pub use months::{Books, MonthTotals};
+pub use movements::{ChargeKind, movements};
+pub use restatement::{Cause, Restatement, restate_park, withheld_by};
+pub use wattle_market::view::{View, Withheld};
+
+/// A total in the 64 bits of a report. It saturates, because the entries may be forged.
+pub fn narrow(value: i128) -> i64 {
+    value.clamp(i64::MIN.into(), i64::MAX.into()) as i64
+}

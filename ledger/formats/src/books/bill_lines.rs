@@ -1,0 +1,84 @@
+//! A settlement's postings, divided into the lines of a bill.
+
+use super::Energy;
+use crate::bill::LineKind;
+use wattle_market::point::PointId;
+use wattle_market::settlement::supply::SupplyDelivery;
+use wattle_market::settlement::{PointSettlement, PostingKind};
+use wattle_market::units::Price;
+
+/// A kind of line with its watt-hours and the nano-yuan that the participant pays.
+pub type LineAmount = (LineKind, i128, i128);
+
+/// The watt-hours bought and sold under one kind of posting.
+pub fn traded_energy(kind: PostingKind, line: &PointSettlement) -> (i128, i128) {
+    let (energy, contracted) = (Energy::of(line), i128::from(line.contracted.0));
+    match kind {
+        PostingKind::Forward => ((-contracted).max(0), contracted.max(0)),
+        PostingKind::Pool => (energy.pool_bought, energy.pool_sold),
+        PostingKind::Grid => (energy.imported, energy.exported),
+        PostingKind::Balancing => (line.unmatched.short.0.into(), line.unmatched.long.0.into()),
+        PostingKind::Wheeling => (energy.received, 0),
+        PostingKind::Replacement => (0, 0),
+    }
+}
+
+/// The nonzero lines of a point's latest settlement, in the order of a bill. `paid` gives the
+/// amount that all its settlements have charged under a kind of posting.
+pub fn bill_lines(
+    (point, line): (PointId, &PointSettlement),
+    [retail, feed_in]: [Price; 2],
+    deliveries: &[SupplyDelivery],
+    paid: impl Fn(PostingKind) -> i128,
+) -> Vec<LineAmount> {
+    use LineKind as Kind;
+    let net = |kind| {
+        let (bought, sold) = traded_energy(kind, line);
+        (bought - sold, paid(kind))
+    };
+    let directed = |bought, sold, (energy, amount): (i128, i128)| {
+        let kind = if (energy, amount) < (0, 0) {
+            sold
+        } else {
+            bought
+        };
+        (kind, energy.abs(), amount)
+    };
+    let (mut forward, mut all) = (net(PostingKind::Forward), Vec::new());
+    for delivery in deliveries {
+        let (energy, amount) = delivery.sold_by(point);
+        forward = (forward.0 + energy, forward.1 + amount);
+        all.push(directed(
+            Kind::SupplyBought,
+            Kind::SupplySold,
+            (-energy, -amount),
+        ));
+    }
+    let rest = &line.unmatched;
+    let [imported, solar, other] = [rest.need, rest.green, rest.other].map(|it| i128::from(it.0));
+    let (cost, revenue) = (
+        imported * i128::from(retail.0),
+        solar * i128::from(feed_in.0),
+    );
+    all.extend([
+        (Kind::GridEnergy, imported, cost),
+        (Kind::FeedIn, solar, -revenue),
+        (
+            Kind::Export,
+            other,
+            paid(PostingKind::Grid) - cost + revenue,
+        ),
+        directed(Kind::ForwardBought, Kind::ForwardSold, forward),
+        directed(Kind::PoolBought, Kind::PoolSold, net(PostingKind::Pool)),
+        directed(Kind::Shortfall, Kind::Excess, net(PostingKind::Balancing)),
+        (
+            Kind::Wheeling,
+            line.received.0.into(),
+            paid(PostingKind::Wheeling),
+        ),
+        (Kind::Other, 0, paid(PostingKind::Replacement)),
+    ]);
+    all.retain(|(_, energy, amount)| (*energy, *amount) != (0, 0));
+    all.sort_unstable();
+    all
+}
