@@ -1,6 +1,8 @@
 """Signs requests as the description of the API says it."""
 
+import hashlib
 import json
+import re
 import urllib.request
 from pathlib import Path
 
@@ -29,6 +31,10 @@ class Signed(requests.auth.AuthBase):
         self.time = str(status["park_time_ms"])
 
     def __call__(self, request: requests.PreparedRequest) -> requests.PreparedRequest:
+        # Like a client, replace a well-formed hash of the body with the right one.
+        body = request.body.encode() if isinstance(request.body, str) else request.body or b""
+        digest = f"sha256={hashlib.sha256(body).hexdigest()}"
+        request.url = re.sub(r"sha256=[0-9a-fA-F]{64}(?=&|$)", digest, request.url or "")
         text = f"{request.method} {request.path_url}\n{self.time}"
         message = b"wattle/request/v0\n" + self.park + text.encode()
         request.headers["wattle-key"] = self.public

@@ -9,7 +9,7 @@ use wattle_words::text::is_unseen;
 
 use crate::date::Date;
 use crate::day::{Daily, Day};
-use crate::limits::{INPUT_DAYS_MAX, MEASURES_MAX, NAME_CHARS_MAX};
+use crate::limits::{INPUT_DAYS_MAX, MEASURES_MAX, NAME_CHARS_MAX, TEMPERATURES};
 
 /// An energy conservation measure.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
@@ -119,7 +119,11 @@ impl Inputs {
                 .find(|(_, value)| !(low..=high).contains(*value))
                 .map(|(date, _)| *date)
         };
-        if let Some(date) = outside(&self.temperature, -60.0, 50.0) {
+        if let Some(date) = outside(
+            &self.temperature,
+            *TEMPERATURES.start(),
+            *TEMPERATURES.end(),
+        ) {
             return Err(tr!(
                 "implausible mean temperature on {}; use degrees Celsius",
                 date

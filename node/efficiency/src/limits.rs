@@ -14,3 +14,6 @@ pub const HISTORY_DAYS_MAX: i32 = 1_130;
 pub const NEIGHBORS_MAX: usize = 7;
 /// Days over which a node compares plants. A loss that began earlier is no longer detected.
 pub const NEIGHBOR_DAYS_MAX: i32 = 180;
+
+/// Plausible daily mean temperatures in °C. An update with any other is rejected.
+pub const TEMPERATURES: std::ops::RangeInclusive<f64> = -60.0..=50.0;

@@ -33,7 +33,15 @@ pub fn description() -> Value {
         tags.push(json!({ "name": group.name, "description": group.text }));
         let operations = group.routes.iter().flat_map(|route| &route.operations);
         for (path, operation) in operations {
-            let described = operation.described(path, group.name, &mut types);
+            let mut described = operation.described(path, group.name, &mut types);
+            for parameter in described
+                .get_mut("parameters")
+                .and_then(Value::as_array_mut)
+                .into_iter()
+                .flatten()
+            {
+                finish(&mut parameter["schema"]);
+            }
             let methods = all.entry(*path).or_insert_with(|| json!({}));
             methods[operation.method] = described;
         }

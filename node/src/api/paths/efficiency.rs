@@ -5,9 +5,11 @@ use super::super::operation::{Content, Operation};
 use super::super::profile::load_profile;
 use super::{Route, route};
 use axum::routing::{get, post};
+use schemars::{Schema, SchemaGenerator, json_schema};
 use wattle_client::api::{Efficiency, LoadProfile};
 use wattle_efficiency::date::Date;
 use wattle_efficiency::inputs::Inputs;
+use wattle_efficiency::limits::TEMPERATURES;
 use wattle_efficiency::report::EfficiencyReport;
 use wattle_formats::hash::Hash;
 use wattle_market::point::PointId;
@@ -19,13 +21,13 @@ pub(super) fn routes() -> Vec<Route> {
             .query::<PointId>("point", "The metering point.")
             .refuses(404, "The participant has no such point.")
     };
-    let update = |operation: Operation| {
+    let update = |operation: Operation, body| {
         operation
             .query::<Hash>(
                 "sha256",
                 "SHA-256 of the body, so that the signature covers it.",
             )
-            .body(Content::of::<Inputs>(), "The records to add or replace.")
+            .body(body, "The records to add or replace.")
             .done("This node stored the update. It is not replicated.")
             .refuses(413, "The body exceeds 512 KiB.")
     };
@@ -49,7 +51,7 @@ pub(super) fn routes() -> Vec<Route> {
     );
     let park = Operation::post(
         "Record the park's temperatures",
-        "Only `temperature` is used. It applies to every point without its own value.",
+        "A temperature applies to every point without its own value for that date.",
     );
     vec![
         route(
@@ -61,12 +63,30 @@ pub(super) fn routes() -> Vec<Route> {
         route(
             "/v1/efficiency/inputs",
             post(inputs::of_point),
-            update(of_point(own)),
+            update(of_point(own), Content::of::<Inputs>()),
         ),
         route(
             "/v1/efficiency/temperatures",
             post(inputs::of_park),
-            update(park.official()),
+            update(park.official(), Content::Json(temperatures)),
         ),
     ]
+}
+
+/// The part of [`Inputs`] that the park records.
+fn temperatures(types: &mut SchemaGenerator) -> Schema {
+    json_schema!({
+        "type": "object",
+        "properties": { "temperature": {
+            "description": "The mean outdoor temperature by date, in °C.",
+            "type": "object",
+            "propertyNames": types.subschema_for::<Date>(),
+            "additionalProperties": {
+                "type": "number",
+                "minimum": TEMPERATURES.start(),
+                "maximum": TEMPERATURES.end(),
+            },
+        } },
+        "additionalProperties": false,
+    })
 }
