@@ -9,6 +9,7 @@ mod access;
 mod alerts;
 mod billing;
 mod body;
+mod books;
 mod browser_keys;
 mod bundles;
 mod certificate;
@@ -47,6 +48,7 @@ mod server;
 mod statement;
 mod traffic;
 mod trust;
+mod usage;
 mod witness;
 
 pub(crate) use extent::{extent, sealing};

@@ -164,7 +164,8 @@ test("Home shows arrears, how to pay, and the month's cost with its demand charg
     draft.lines.find((it) => it.kind === "demand").amount / 1e9,
   );
   const billed = total(correct("parent", DECEMBER)) + total(correct("parent", JANUARY));
-  near(await number(page, "#account .amount"), -billed - draft.total / 1e9, 0.12);
+  near(await number(page, "#account .amount"), total(correct("parent", DECEMBER)), 0.06);
+  near(await number(page, "#account .facts dd >> nth=1"), -billed - draft.total / 1e9, 0.12);
   await check(page, "home-zh-dark");
 });
 

@@ -293,7 +293,8 @@ fn assert_overdrawn(office: &Office, expected: bool) {
         ["status", "balance"].map(|name| office.text(&format!("{name} --key {}", key.display())));
     assert_eq!(status.contains("wattle buy"), !expected, "{status}");
     for text in [status, balance] {
-        assert_eq!(text.contains("overdrawn"), expected, "{text}");
+        let is_warned = text.contains("Orders need an advance payment");
+        assert_eq!(is_warned, expected, "{text}");
     }
 }
 

@@ -75,7 +75,7 @@ fn money_goes_where_it_says(small: &SmallPark) {
     let back = "treasurer withdraw --amount 500 --reference ICBC-0002 --participant #117";
     treasurer(back, 0);
     let (balance, _) = treasurer("balance --participant #117", 0);
-    assert!(balance.contains(" 500.00\n"), "{balance}");
+    assert!(balance.contains("balance: 500.00 CNY\n"), "{balance}");
 }
 
 fn table_is_registered_once(small: &SmallPark) {

@@ -2,9 +2,9 @@
 
 /**
  * @typedef {number | null | undefined} Value
- * @typedef {[generatedWh: number, greenBp: number, co2Grams: number, corrections: number,
- *   estimatedBp: number, exportedWh: number, consumedWh: number, uncoveredGrams: number,
- *   notes: number, reversedWh: number] | null} Amounts
+ * @typedef {[generatedWh: number, greenBp: Value, co2Grams: number, corrections: number,
+ *   estimatedBp: number, exportedWh: Value, consumedWh: number, uncoveredGrams: number,
+ *   notes: number, reversedWh: number, withheldWh: number] | null} Amounts
  * @typedef {[carbonPerEnergy: Value, cleanShare: Value] | null} Ratios
  * @typedef {[all: Ratios, electricity: Ratios, outcomes: string[], sources: number[]]} Indicators
  * @typedef {{ code: string, label: string, tone: string, meaning: string }} Status

@@ -54,7 +54,8 @@ function coverage(counted, of, estimated, changes = {}) {
 
 /** @param {Amounts} amounts @param {() => Node | null} footer */
 function headline(amounts, footer) {
-  const [exported, consumed, uncovered, notes, reversed] = amounts?.slice(HEADS.length) ?? [];
+  const [exported, consumed, uncovered, notes, reversed, withheld] =
+    amounts?.slice(HEADS.length) ?? [];
   const details = [
     fill(text.exported, format.energy(exported)),
     fill(text.consumed, format.energy(consumed)),
@@ -66,7 +67,9 @@ function headline(amounts, footer) {
   );
   return [
     tag("div.headline", cards),
-    reversed > 0 && tag("p.note", fill(text.reversed, format.energy(reversed))),
+    amounts && tag("p.note", text.restated),
+    Number(withheld) > 0 && tag("p.note", fill(text.withheld, format.energy(withheld))),
+    Number(reversed) > 0 && tag("p.note", fill(text.reversed, format.energy(reversed))),
   ];
 }
 
@@ -140,7 +143,7 @@ function renderTrend() {
     const { amounts, counted, of } = totalOf(view.district, period);
     const bar = tag(
       "div.bar",
-      amounts && [segment("good", amounts[1]), segment("other", 10_000 - amounts[1])],
+      amounts && [segment("good", amounts[1] ?? 0), segment("other", 10_000 - (amounts[1] ?? 0))],
     );
     bar.style.width = `${(100 * (consumed(period) ?? 0)) / peak}%`;
     const basis = coverage(counted, of, amounts?.[4], { period });

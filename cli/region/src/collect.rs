@@ -15,6 +15,7 @@ use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 use wattle_analysis::green_use::Use;
 use wattle_analysis::over_issued::OverIssued;
+use wattle_formats::books::{Booking, Books, Restatement, Withheld, restate_park};
 use wattle_formats::certificate::{CancelPurpose, CertificateFact};
 use wattle_formats::derived::{BillingFact, Fact};
 use wattle_formats::entry::Entry;
@@ -25,6 +26,7 @@ use wattle_formats::log::tree::{Tree, leaf_hash};
 use wattle_formats::metering::MeteringChange;
 use wattle_formats::registration::{ParticipantId, Role, RuleSet};
 use wattle_formats::yearly::YearlyInput;
+use wattle_market::green::ParkUse;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::points::Points;
 use wattle_market::trace::Stock;
@@ -33,7 +35,7 @@ use wattle_state::State;
 use wattle_state::ledger::Ledger;
 
 use assets::Assets;
-use figures::{Head, Month, SUMMARY, Summary, Sums, pack, unpack};
+use figures::{Head, Month, SUMMARY, Summary, Sums, WITHHELD, WithheldMonths, pack, unpack};
 use month::{Line, OpenMonth, Rules};
 
 /// The state that is carried from one verification of a park to the next.
@@ -58,6 +60,8 @@ pub struct Collector {
     /// The last day of the last closed month.
     last_day: OpenMonth,
     parts: Vec<(String, Vec<u8>)>,
+    /// A collector of version 0.2 ends before this field, so its park is collected again.
+    books: Books,
 }
 
 /// What a range of entries produced. All bytes are compressed.
@@ -117,6 +121,7 @@ impl Collector {
                 participant, fact, ..
             } => {
                 self.over_issued.gather(*participant, fact);
+                self.books.read(*participant, fact);
                 self.assets.fact(fact, self.rules.offset);
                 self.settlement(participant.unwrap_or_default(), fact);
                 self.amendment(fact);
@@ -147,10 +152,24 @@ impl Collector {
             months.push(month);
         }
         months.retain(|month| month.sums.lines > 0);
+        let (mut changes, mut withheld) = (BTreeMap::<_, Vec<_>>::new(), WithheldMonths::new());
+        for change in self
+            .books
+            .restatements((DeliveryInterval(0), self.settled_until), self.rules.offset)
+        {
+            changes
+                .entry(LocalMonth::of(change.first, self.rules.offset))
+                .or_default()
+                .push(change);
+        }
         for Month { name, sums, .. } in &mut months {
             *sums += self.amendments.get(name).copied().unwrap_or_default();
             sums.reversed_wh = self.over_issued.within(*name..=*name);
+            if let Some(unknown) = changes.get(name).and_then(|own| self.restate(sums, own)) {
+                withheld.insert(*name, unknown);
+            }
         }
+        parts.push((WITHHELD.to_owned(), pack(&withheld)));
         let (assets, inventory) = assets.list(state);
         let summary = Summary {
             ledger: ledger.genesis().park(),
@@ -168,6 +187,22 @@ impl Collector {
             parts,
             recent: self.recent(state),
         })
+    }
+
+    /// Adds a month's true-ups and notes, and returns the figures that cannot be restated.
+    fn restate(&self, sums: &mut Sums, changes: &[Restatement]) -> Option<Withheld> {
+        let mut park = ParkUse::default();
+        (park.generated, park.used) = (sums.generated_wh, sums.consumed_wh);
+        (park.green, park.exported) = (sums.green_wh, sums.exported_wh);
+        let withheld = restate_park(&mut park, changes);
+        (sums.generated_wh, sums.consumed_wh) = (park.generated, park.used);
+        (sums.green_wh, sums.exported_wh) = (park.green, park.exported);
+        for change in changes {
+            *sums += Use::restated(change, self.rules.factor(change.last)).into();
+        }
+        sums.uncovered_wh = sums.uncovered_wh.max(0);
+        sums.uncovered_co2_ug = sums.uncovered_co2_ug.max(0);
+        withheld
     }
 
     fn head(&self) -> Head {
@@ -210,26 +245,15 @@ impl Collector {
     }
 
     fn settlement(&mut self, participant: ParticipantId, fact: &Fact) {
+        if let Booking::Point(run) = Booking::of(fact) {
+            let lines = self
+                .open_month(run.interval)
+                .lines
+                .entry(run.interval)
+                .or_default();
+            lines.insert(run.point, Line::of(participant, run.line));
+        }
         match fact {
-            Fact::PointSettled {
-                interval,
-                point,
-                line,
-                ..
-            }
-            | Fact::PointAdjusted {
-                interval,
-                point,
-                line,
-                ..
-            } => {
-                let lines = self
-                    .open_month(*interval)
-                    .lines
-                    .entry(*interval)
-                    .or_default();
-                lines.insert(*point, Line::of(participant, line));
-            }
             Fact::IntervalAdjusted { interval, .. } => {
                 self.open_month(*interval).held.remove(interval);
             }

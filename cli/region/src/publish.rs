@@ -10,6 +10,7 @@ mod privacy;
 mod rows;
 mod summary;
 mod text;
+mod totals;
 
 use std::collections::BTreeMap;
 

@@ -10,7 +10,7 @@ use wattle_ordered::Set;
 
 use crate::Error;
 use crate::claims::{Asset, Finding, Inventory, join};
-use crate::collect::figures::{Head, SUMMARY, Summary, unpack};
+use crate::collect::figures::{Head, SUMMARY, Summary, WITHHELD, WithheldMonths, unpack};
 use crate::limits::TRANSFERS_MAX;
 use crate::manifest::{Manifest, Object};
 use crate::roster::{self, Roster};
@@ -36,6 +36,7 @@ pub(crate) struct Park {
     /// Without its assets.
     pub(crate) summary: Option<Summary>,
     summary_part: Option<Object>,
+    pub(crate) withheld: WithheldMonths,
     /// The intervals of each month of the summary.
     pub(crate) month_parts: Vec<Object>,
     /// Whether another roster entry represents the same ledger.
@@ -153,6 +154,9 @@ impl Park {
             .collect::<Option<_>>()
             .filter(|_| Some(summary.head) == self.head);
         self.month_parts = months.ok_or_else(|| Error::Damaged(part.key.clone()))?;
+        if let Some(withheld) = manifest.parts.get(WITHHELD) {
+            self.withheld = read_part(withheld, store)?;
+        }
         let assets = std::mem::take(&mut summary.assets);
         (self.summary, self.summary_part) = (Some(summary), Some(part));
         Ok(assets)

@@ -1,29 +1,37 @@
-//! `wattle balance`: what an account holds.
+//! `wattle balance`: the account balance and what is due.
+
+use std::io::{self, Write};
 
 use serde::Serialize;
-use tr::tr;
-use wattle_client::api::{Balance, Position};
-use wattle_reports::draft::{calculated, position_figures};
+use wattle_client::Client;
+use wattle_client::api::{Balance, Position, Registry};
+use wattle_formats::registration::ParticipantId;
+use wattle_reports::account::Customer;
+use wattle_reports::balance::AccountSummary;
+use wattle_reports::draft::calculated;
 use wattle_words::document::Block;
 
+use super::documents::today;
 use crate::args::WhoArgs;
 use crate::failure::Failure;
-use crate::output::{Output, Table};
+use crate::output::{Output, paragraph, printable};
 use crate::park::Park;
 use crate::participant::Whose;
 use crate::settings::Settings;
 use crate::shown;
 use crate::stage::extent_text;
 
-/// A balance, with its age if the node is out of sync.
-#[derive(Serialize)]
-struct Dated<'a> {
+/// An account as the ledger has posted it, and after the draft.
+#[derive(Debug, Serialize)]
+pub(super) struct AccountReport {
     #[serde(flatten)]
-    balance: &'a Balance,
+    pub(super) posted: Balance,
+    /// The age of the data, if the node is out of sync.
     #[serde(skip_serializing_if = "Option::is_none")]
     stale_ms: Option<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     position: Option<Position>,
+    pub(super) account: AccountSummary,
 }
 
 pub(super) fn run(
@@ -33,45 +41,57 @@ pub(super) fn run(
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
     let (client, participant) = park.reader_of(args)?;
-    let position = client.position(participant)?;
-    let balance = client.balance(participant)?;
-    let whose = Whose::of(&park.client.registry()?, participant);
-    let mut table = Table::new(&[&whose.to_string(), &tr!(">CNY")]);
-    for (name, amount) in [
-        (tr!("balance"), i128::from(balance.balance.0)),
-        (
-            tr!("collateral for orders and trades"),
-            balance.reserved.0.into(),
-        ),
-        (tr!("credit limit"), balance.credit_limit.0.into()),
-        (tr!("available for new orders"), balance.available.0.into()),
-    ] {
-        table.row(vec![name, shown::yuan(amount)]);
-    }
-    let dated = Dated {
-        balance: &balance,
-        stale_ms: client.stale_ms(),
-        position: position.map(|position| position.with_balance(balance.balance)),
-    };
-    output.print(&dated, |writer| {
-        table.write(writer, "")?;
-        if let Some(position) = &dated.position {
-            Block::Figures(position_figures(position)).write_text(writer)?;
-            writeln!(
-                writer,
-                "{}",
-                calculated(position.calculated_ms, park.offset())
-            )?;
+    let registry = park.client.registry()?;
+    let report = AccountReport::fetch(&park, &registry, &client, participant)?;
+    output.print(&report, |writer| {
+        writeln!(
+            writer,
+            "{}",
+            printable(&Whose::of(&registry, participant).to_string())
+        )?;
+        report.write(writer)?;
+        if let Some(position) = &report.position {
+            paragraph(writer, &calculated(position.calculated_ms, park.offset()))?;
         }
-        if let Some(warning) = overdraft_warning(&balance) {
-            writeln!(writer, "{warning}")?;
-        }
-        writeln!(writer, "{}", extent_text(&balance.log))
+        writeln!(writer, "{}", extent_text(&report.posted.log))
     })
 }
 
-/// Warns that the ledger will reject orders for lack of collateral.
-pub(super) fn overdraft_warning(balance: &Balance) -> Option<String> {
-    (balance.available.0 < 0)
-        .then(|| tr!("This account is overdrawn and cannot place orders until it is topped up."))
+impl AccountReport {
+    pub(super) fn fetch(
+        park: &Park<'_>,
+        registry: &Registry,
+        client: &Client,
+        participant: ParticipantId,
+    ) -> Result<AccountReport, Failure> {
+        let position = client.position(participant)?;
+        let customer = Customer::new(
+            client.invoices(participant)?,
+            registry,
+            (today(park), park.offset()),
+        );
+        let posted = client.balance(participant)?;
+        let unbilled = position.map(|it| it.unbilled).unwrap_or_default();
+        Ok(AccountReport {
+            account: AccountSummary::new(&customer, &posted, unbilled, today(park)),
+            stale_ms: client.stale_ms(),
+            position: position.map(|it| it.with_balance(posted.balance)),
+            posted,
+        })
+    }
+
+    /// The figures, any request for payment, and the funds for orders.
+    pub(super) fn write(&self, writer: &mut dyn Write) -> io::Result<()> {
+        let figures = self.account.figures().into_iter();
+        Block::Figures(
+            figures
+                .map(|(label, amount)| (label, shown::money(amount)))
+                .collect(),
+        )
+        .write_text(writer)?;
+        if let Some(request) = self.account.request() {
+            writeln!(writer, "{}\n{}", request.title, request.text)?;
+        }
+        paragraph(writer, &self.account.order_funds())
+    }
 }

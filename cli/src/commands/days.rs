@@ -1,6 +1,6 @@
 //! `wattle days`: what one's days came to.
 
-use wattle_market::interval::{DeliveryInterval, LocalQuarter};
+use wattle_market::interval::{DeliveryInterval, LocalMonth, LocalQuarter};
 use wattle_reports::daily::Daily;
 
 use crate::args::{DaysArgs, PeriodArgs};
@@ -21,11 +21,21 @@ pub(super) fn run(
         None => week(args, &park)?,
     };
     let (client, participant) = park.reader_of(&args.who)?;
+    // The node answers with its latest draft, so wait until that is current.
+    let billing = client.billing(Some(participant))?.unwrap_or_default();
+    let last = LocalMonth::of(period.1, park.offset());
+    if billing.months.iter().any(|open| open.month <= last) {
+        client.draft(Some(participant))?;
+    }
     let days = parts(
         period,
         |from, to| Ok(client.days(participant, from, to)?),
         |all, mut more| {
             all.days.append(&mut more.days);
+            more.restatements
+                .retain(|change| !all.restatements.contains(change));
+            all.restatements.append(&mut more.restatements);
+            all.is_drafted |= more.is_drafted;
             all.log = more.log;
         },
     )?;

@@ -3,9 +3,11 @@
 use std::io::{self, Write};
 
 use tr::tr;
-use wattle_client::api::{ClosedMonth, Months};
+use wattle_client::api::{ClosedMonth, MonthsReport};
+use wattle_formats::books::{MonthTotals, View};
 use wattle_market::capacity::CapacityPrices;
 use wattle_market::units::{Money, Price, WattHours};
+use wattle_words::view;
 
 use crate::failure::Failure;
 use crate::moment;
@@ -19,7 +21,8 @@ pub(super) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Fa
     let park = Park::open(settings)?;
     let client = park.private_client(park.reader_key()?)?;
     let unclosed = client.billing(None)?.unwrap_or_default().months;
-    let months = client.months()?;
+    let report = client.months_report()?;
+    let months = &report.billed;
     let registry = park.client.registry()?;
     let if_none = match (registry.month_close_from, &registry.billing) {
         (None, _) => {
@@ -35,8 +38,8 @@ pub(super) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Fa
         let known = names.iter().find(|known| known.id == id);
         known.map_or_else(|| id.to_string(), |known| known.name.clone())
     };
-    output.print(&months, |writer| {
-        write(writer, &months, &if_none)?;
+    output.print(&report, |writer| {
+        write(writer, &report, &if_none)?;
         for month in &months.months {
             let prices = capacity.as_ref().and_then(|known| known.at(month.first));
             let texts = [
@@ -145,8 +148,8 @@ fn unlet_text(month: &ClosedMonth, prices: Option<CapacityPrices>) -> Option<Str
     ))
 }
 
-fn write(writer: &mut dyn Write, months: &Months, if_none: &str) -> io::Result<()> {
-    let mut energies = Table::new(&[
+fn energy_table(report: &MonthsReport) -> Table {
+    let mut table = Table::new(&[
         &tr!("kWh"),
         &tr!(">imported"),
         &tr!(">exported"),
@@ -154,36 +157,94 @@ fn write(writer: &mut dyn Write, months: &Months, if_none: &str) -> io::Result<(
         &tr!(">losses"),
         &tr!("missing"),
     ]);
-    let mut money = Table::new(&[
-        &tr!("CNY"),
-        &tr!(">collected"),
-        &tr!(">utility bill"),
-        &tr!(">difference"),
-    ]);
-    let yuan = |money: Money| shown::yuan(money.0.into());
-    for month in &months.months {
-        energies.row(vec![
+    for month in &report.billed.months {
+        let restated = report.restated.iter().find(|it| it.month == month.month);
+        let net_use = restated.map_or(-i128::from(month.net.0), |it| it.net_use.0.into());
+        table.row(vec![
             month.month.to_string(),
             known(month.imported),
             known(month.exported),
-            shown::short_kwh(-i128::from(month.net.0)),
-            known(month.losses),
+            shown::short_kwh(net_use),
+            known(restated.map_or(month.losses, |it| it.losses)),
             lacking(month),
         ]);
-        let bill = month.bill.as_ref();
-        money.row(vec![
+    }
+    table
+}
+
+fn yuan(money: Money) -> String {
+    shown::yuan(money.0.into())
+}
+
+/// The landlord's result, for the office.
+fn margin_table(months: &[ClosedMonth], restated: &[MonthTotals]) -> Table {
+    let mut table = Table::new(&[
+        &tr!("CNY"),
+        &tr!(">bills"),
+        &tr!(">notes"),
+        &tr!(">utility bill"),
+        &tr!(">margin"),
+        &tr!(">own use"),
+    ]);
+    for (month, totals) in months.iter().zip(restated) {
+        table.row(vec![
+            month.month.to_string(),
+            yuan(totals.bills),
+            yuan(totals.notes),
+            month
+                .bill
+                .as_ref()
+                .map_or_else(|| tr!("pending"), |bill| yuan(bill.amount)),
+            totals.margin.map_or_else(String::new, yuan),
+            yuan(totals.own_use),
+        ]);
+    }
+    table
+}
+
+/// The grid charges alone, for tenants.
+fn grid_table(months: &[ClosedMonth]) -> Table {
+    let mut table = Table::new(&[
+        &tr!("CNY"),
+        &tr!(">grid charges"),
+        &tr!(">utility bill"),
+        &tr!(">difference"),
+    ]);
+    for month in months {
+        table.row(vec![
             month.month.to_string(),
             yuan(month.collected),
-            bill.map_or_else(|| tr!("pending"), |bill| yuan(bill.amount)),
+            month
+                .bill
+                .as_ref()
+                .map_or_else(|| tr!("pending"), |bill| yuan(bill.amount)),
             month.residue.map_or_else(String::new, yuan),
         ]);
     }
-    energies.write(writer, if_none)?;
-    writeln!(writer)?;
-    if !months.months.is_empty() {
-        money.write(writer, "")?;
+    table
+}
+
+fn write(writer: &mut dyn Write, report: &MonthsReport, if_none: &str) -> io::Result<()> {
+    let months = &report.billed;
+    energy_table(report).write(writer, if_none)?;
+    if !report.restated.is_empty() {
+        paragraph(writer, &view::meaning(View::Restated))?;
         writeln!(writer)?;
+        margin_table(&months.months, &report.restated).write(writer, "")?;
+        let legend = tr!(
+            "The margin is the bills as issued, plus the notes for the month, less the utility \
+             bill. It includes the landlord's own use, which nobody pays."
+        );
+        paragraph(writer, &legend)?;
+    } else if !months.months.is_empty() {
+        paragraph(
+            writer,
+            &tr!("The energy is as settled at each close, without true-ups and notes."),
+        )?;
+        writeln!(writer)?;
+        grid_table(&months.months).write(writer, "")?;
     }
+    writeln!(writer)?;
     let mut accounts = Table::new(&[&tr!("account"), &tr!(">balance, CNY")]);
     for (name, balance) in [
         (tr!("grid, not billed yet"), months.grid),

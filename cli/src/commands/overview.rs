@@ -6,14 +6,14 @@ use serde::Serialize;
 use tr::tr;
 use wattle_checks::advice::suggested_limit;
 use wattle_checks::price::{self, grid_price};
-use wattle_client::api::{Balance, ClearedInterval, RegisteredPoint, Registry};
+use wattle_client::api::{ClearedInterval, RegisteredPoint, Registry};
 use wattle_formats::keys::{PublicKey, SigningKey};
 use wattle_formats::registration::{ParticipantId, Role};
 use wattle_market::exposure::energy_per_interval;
 use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_market::units::Price;
 
-use super::balance::overdraft_warning;
+use super::balance::AccountReport;
 use crate::failure::Failure;
 use crate::language::translated;
 use crate::moment;
@@ -40,7 +40,7 @@ struct Overview {
     next_interval: DeliveryInterval,
     /// What the last auction with a price cleared at.
     last_price: Option<ClearedInterval>,
-    balance: Option<Balance>,
+    balance: Option<AccountReport>,
     open_orders: usize,
     /// Signed events without outcome.
     waiting: usize,
@@ -122,7 +122,7 @@ fn gathered(
     let (mut balance, mut open_orders) = (None, 0);
     if let (Some(key), Some(whose)) = (key, whose) {
         let client = park.private_client(key)?;
-        balance = Some(client.balance(whose)?);
+        balance = Some(AccountReport::fetch(park, registry, &client, whose)?);
         open_orders = client.orders(whose)?.orders.len();
     }
     let own = registry.points.iter();
@@ -165,13 +165,6 @@ fn text(overview: &Overview, registry: &Registry, park: &Park<'_>) -> String {
         lines.push(points(overview, registry, park));
     }
     lines.extend(market(overview, registry, park));
-    if let Some(balance) = &overview.balance {
-        lines.push(tr!(
-            "Balance      {1} CNY, with {0} CNY available for orders",
-            shown::yuan(balance.available.0.into()),
-            shown::yuan(balance.balance.0.into())
-        ));
-    }
     if overview.open_orders > 0 {
         lines.push(tr!("Orders       1 open: wattle orders"
             | "Orders       {n} open: wattle orders" % overview.open_orders));
@@ -183,6 +176,12 @@ fn text(overview: &Overview, registry: &Registry, park: &Park<'_>) -> String {
         ));
     }
     lines.push(String::new());
+    if let Some(balance) = &overview.balance {
+        let mut bytes = Vec::new();
+        // Writing to memory does not fail.
+        let _ = balance.write(&mut bytes);
+        lines.push(String::from_utf8_lossy(&bytes).into_owned());
+    }
     lines.extend(next_steps(overview, registry, park));
     lines.join("\n")
 }
@@ -265,8 +264,12 @@ fn next_steps(overview: &Overview, registry: &Registry, park: &Park<'_>) -> Vec<
             };
             let next = overview.next_interval;
             let look = tr!("See also     wattle usage, wattle bill, wattle pool show, wattle book");
-            if let Some(warning) = overview.balance.as_ref().and_then(overdraft_warning) {
-                return vec![warning, look];
+            if overview
+                .balance
+                .as_ref()
+                .is_some_and(|it| it.account.available == 0)
+            {
+                return vec![look];
             }
             let Some(limit) = suggested_limit(known.point.id, next, registry, &park.genesis) else {
                 return vec![look];

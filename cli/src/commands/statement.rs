@@ -55,6 +55,7 @@ pub(super) fn run(
     account.park_display_name = registry.display_name;
     if registry.billing.is_some() && args.format != ReportFormat::Csv {
         account.position = client.position(participant)?;
+        account.add_true_ups(&client.invoices(participant)?.invoices);
     }
     output.report(&account, args.format)
 }

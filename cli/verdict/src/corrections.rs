@@ -29,20 +29,23 @@ pub fn summary(coverage: &Coverage) -> Option<String> {
         record.notes.len(),
         record.disputes.len()
     );
-    let [debited, credited, raised, lowered] = [
-        record.debited,
-        record.credited,
-        record.raised,
-        record.lowered,
-    ]
-    .map(shown::money);
-    Some(match count {
-        0 => counts,
-        _ => format!(
-            "{counts} {}",
-            message!("correction.value", debited, credited, raised, lowered)
-        ),
-    })
+    let mut sentences = vec![counts];
+    if !record.notes.is_empty() {
+        let [debited, credited] = [record.debited, record.credited].map(shown::money);
+        sentences.push(message!("correction.value", debited, credited));
+    }
+    match record.value() {
+        Some((0, 0)) => {}
+        Some((raised, lowered)) => {
+            sentences.push(message!(
+                "correction.settled",
+                shown::money(raised),
+                shown::money(lowered)
+            ));
+        }
+        None => sentences.push(message!("correction.unvalued")),
+    }
+    Some(sentences.join(" "))
 }
 
 /// A label and a description for each correction, note and dispute.

@@ -5,8 +5,8 @@ use wattle_formats::registration::CarbonFactor;
 use wattle_verify::summary::{ParticipantSummary, Summary};
 use wattle_words::language::translated;
 use wattle_words::message;
-use wattle_words::shown;
 use wattle_words::text::printable;
+use wattle_words::{shown, view};
 
 /// Why no totals can be given for the requested month.
 pub fn withheld(summary: &Summary) -> Option<String> {
@@ -28,17 +28,30 @@ pub fn rows(summary: &Summary) -> Vec<(String, String)> {
     let sum = |of: fn(&ParticipantSummary) -> i64| summary.total(|row| i128::from(of(row)));
     let kwh = |energy: i128| format!("{} kWh", shown::kwh(energy));
     let unread = || message!("figures.unread");
-    let (estimates, resale) = (summary.estimates_refunded, summary.resale_refunded);
+    let (resale, noted) = (summary.resale_refunded, sum(|row| row.noted.0));
+    let unknown = summary
+        .participants
+        .values()
+        .filter_map(|row| row.withheld)
+        .max();
+    let metered = |energy| unknown.map_or_else(|| kwh(energy), |_| view::WITHHELD.to_owned());
     let mut rows = vec![
+        (
+            message!("view.label"),
+            view::explanation(summary.view, unknown),
+        ),
         (
             message!("figures.intervals"),
             shown::grouped(summary.intervals.len() as u128),
         ),
         (
             message!("figures.generation"),
-            kwh(sum(|row| row.generated.0)),
+            metered(sum(|row| row.generated.0)),
         ),
-        (message!("figures.consumption"), kwh(sum(|row| row.used.0))),
+        (
+            message!("figures.consumption"),
+            metered(sum(|row| row.used.0)),
+        ),
         (
             message!("figures.traded"),
             summary.traded_ahead().map_or_else(unread, kwh),
@@ -48,11 +61,11 @@ pub fn rows(summary: &Summary) -> Vec<(String, String)> {
         (message!("figures.import"), kwh(sum(|row| row.imported.0))),
         (
             message!("label.energy-cost"),
-            shown::money(estimates - sum(|row| row.credit.0)),
+            shown::money(noted - sum(|row| row.credit.0)),
         ),
         (
             message!("label.grid-only-cost"),
-            shown::money(-sum(|row| row.grid_alone.0)),
+            shown::money(noted - summary.estimates_refunded - sum(|row| row.grid_alone.0)),
         ),
     ];
     let charges = message!("label.demand-and-fees");
@@ -61,8 +74,8 @@ pub fn rows(summary: &Summary) -> Vec<(String, String)> {
         return rows;
     }
     let monthly = [
-        (charges, sum(|row| row.charges.0) + resale),
-        (message!("figures.refunds"), estimates + resale),
+        (charges, sum(|row| row.charges.0) + resale - noted),
+        (message!("figures.refunds"), resale),
         (message!("figures.defaults"), sum(|row| row.covered.0)),
     ];
     let monthly = monthly.into_iter().filter(|(_, amount)| *amount != 0);
@@ -88,6 +101,15 @@ pub(crate) fn json(summary: &Summary) -> Value {
     let incomplete = groups.into_iter().filter(|(is_complete, _)| !is_complete);
     for key in incomplete.flat_map(|(_, keys)| keys) {
         for id in summary.participants.keys() {
+            json["participants"][id.to_string()][key] = Value::Null;
+        }
+    }
+    for (id, _) in summary
+        .participants
+        .iter()
+        .filter(|(_, row)| row.withheld.is_some())
+    {
+        for key in ["used", "generated", "self_used"] {
             json["participants"][id.to_string()][key] = Value::Null;
         }
     }

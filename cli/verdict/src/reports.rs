@@ -6,6 +6,7 @@ pub mod factors;
 pub mod green;
 pub mod matched;
 pub mod surveillance;
+mod usage;
 
 use serde::Serialize;
 use tr::tr;

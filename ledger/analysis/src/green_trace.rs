@@ -6,6 +6,9 @@ use crate::over_issued::OverIssued;
 use crate::rules_in_force::RulesInForce;
 use serde::Serialize;
 use std::collections::BTreeMap;
+use wattle_formats::books::{
+    Booking, Books, Energy, PointRun, Restatement, Withheld, restate_park,
+};
 use wattle_formats::derived::Fact;
 use wattle_formats::entry::Entry;
 use wattle_formats::event::{Action, SignedEvent};
@@ -72,6 +75,11 @@ pub struct GreenTrace {
     pub lacks_opening_stocks: bool,
     /// Whether yearly declarations were left out because the export is a cut.
     pub lacks_declarations: bool,
+    /// The true-ups and notes of the period. `park` includes them and `points` does not, because a
+    /// note names no point.
+    pub restatements: Vec<Restatement>,
+    /// The park totals that notes have made unknown.
+    pub withheld: Option<Withheld>,
     /// Stocks at the end of each finally settled month, for use with later cuts.
     #[serde(skip)]
     pub stocks: OpeningStocks,
@@ -89,6 +97,7 @@ struct Reader {
     /// Whether a battery discharged in the traced intervals.
     has_discharge: bool,
     over_issued: OverIssued,
+    books: Books,
     rules: RulesInForce,
     holders: Holders,
     settings: BTreeMap<DeliveryInterval, TraceTerms>,
@@ -150,32 +159,20 @@ impl Reader {
             }
             Entry::Derived {
                 participant, fact, ..
-            } => match fact {
-                Fact::PointSettled {
-                    interval,
-                    point,
-                    line,
-                    ..
-                }
-                | Fact::PointAdjusted {
-                    interval,
-                    point,
-                    line,
-                    ..
-                } if (self.start..=last).contains(interval) => {
-                    if *interval < self.newest || matches!(fact, Fact::PointAdjusted { .. }) {
-                        self.later.take(*interval, *point, line);
+            } => match (Booking::of(fact), fact) {
+                (Booking::Point(run), _) if (self.start..=last).contains(&run.interval) => {
+                    if run.interval < self.newest || run.is_adjustment {
+                        self.later.take(run.interval, run.point, run.line);
                     } else {
-                        self.newest = *interval;
+                        self.newest = run.interval;
                     }
-                    let green = &line.green;
-                    let parts = [green.self_used, green.stored, green.surplus, green.lost];
-                    let generated: i128 = parts.iter().map(|part| i128::from(part.0)).sum();
-                    let supplied = i128::from(line.load.0) + i128::from(line.net.0);
-                    self.has_discharge |= supplied > generated;
+                    self.has_discharge |= Energy::of(run.line).discharged > 0;
                 }
-                Fact::MonthClosed { last, .. } => self.final_until = Some(*last),
-                _ => self.over_issued.gather(*participant, fact),
+                (_, Fact::MonthClosed { last, .. }) => self.final_until = Some(*last),
+                _ => {
+                    self.over_issued.gather(*participant, fact);
+                    self.books.read(*participant, fact);
+                }
             },
             _ => {}
         }
@@ -256,16 +253,14 @@ impl GreenTrace {
             }
         };
         for entry in opening.entries()? {
-            if let Entry::Derived {
-                fact:
-                    Fact::PointSettled {
-                        interval,
-                        point,
-                        line,
-                        ..
-                    },
-                ..
-            } = entry?.entry
+            if let Entry::Derived { fact, .. } = entry?.entry
+                && let Booking::Point(PointRun {
+                    interval,
+                    point,
+                    line,
+                    is_adjustment: false,
+                    ..
+                }) = Booking::of(&fact)
                 && (newest..=to).contains(&interval)
             {
                 let quarter = LocalQuarter::of(interval, offset).quarter_of_day;
@@ -275,11 +270,13 @@ impl GreenTrace {
                     day(&mut settled, midnight);
                 }
                 newest = interval;
-                settled.take(interval, point, &line);
+                settled.take(interval, point, line);
             }
         }
         day(&mut settled, DeliveryInterval(u64::MAX));
         (found.park, found.points) = (sums.park, sums.points);
+        found.restatements = opening.restatements(&reader.books, (from, to));
+        found.withheld = restate_park(&mut found.park, &found.restatements);
         (found.intervals, found.range) = (sums.intervals, sums.range);
         let last = found.range.map_or(to, |(_, last)| last);
         let months = LocalMonth::of(from, offset)..=LocalMonth::of(last, offset);

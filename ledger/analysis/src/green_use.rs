@@ -9,6 +9,7 @@ use crate::opening::Opening;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::ops::AddAssign;
+use wattle_formats::books::{Booking, Books, Energy, Restatement, narrow};
 use wattle_formats::certificate::{CancelPurpose, CertificateFact};
 use wattle_formats::derived::Fact;
 use wattle_formats::entry::Entry;
@@ -62,6 +63,15 @@ impl Use {
             ..Use::default()
         }
     }
+
+    /// The effect of a true-up or of notes, which bring no certificates.
+    pub fn restated(change: &Restatement, mg_per_kwh: u32) -> Use {
+        let energy = change.energy();
+        Use {
+            used: energy.used,
+            ..Use::purchased(energy.purchased, 0, 0, mg_per_kwh)
+        }
+    }
 }
 
 impl AddAssign for Use {
@@ -99,11 +109,15 @@ impl Cell {
     fn settle(&mut self, line: &PointSettlement) {
         self.is_settled = true;
         self.is_estimate = !line.actual;
-        self.used = line.load.0;
-        self.own = line.certified().self_used.0;
-        self.taken = line.need.0;
-        self.received = line.cancelled.0;
-        self.sent = line.sent.0;
+        let energy = Energy::of(line);
+        [self.used, self.own, self.taken, self.received, self.sent] = [
+            energy.used,
+            energy.certified_on_site,
+            energy.purchased,
+            energy.certificates_received,
+            energy.certificates_sent,
+        ]
+        .map(narrow);
     }
 }
 
@@ -114,6 +128,7 @@ pub struct GreenUse {
     /// The only point whose use is counted; none: all are.
     only: Option<PointId>,
     factors: Map<DeliveryInterval, CarbonFactor>,
+    restatements: Vec<Restatement>,
     /// Whose each point is.
     pub owners: BTreeMap<PointId, ParticipantId>,
     /// Participants' names.
@@ -162,13 +177,14 @@ impl GreenUse {
             ..GreenUse::default()
         };
         let opening = Opening::read(source)?.covering(from)?;
-        let mut holders = opening.holders();
+        let (mut holders, mut books) = (opening.holders(), Books::default());
         for entry in opening.entries()? {
             match entry?.entry {
                 entry @ Entry::Event { .. } => holders.gather(&entry),
                 Entry::Derived {
                     participant, fact, ..
                 } => {
+                    books.read(participant, &fact);
                     let within = |interval: DeliveryInterval| (from..=to).contains(&interval);
                     uses.fact(participant.unwrap_or_default(), fact, within);
                 }
@@ -178,38 +194,33 @@ impl GreenUse {
         let points = holders.points();
         uses.owners = points.map(|(id, held)| (id, held.participant)).collect();
         uses.names = holders.names();
+        uses.restatements = opening.restatements(&books, (from, to));
+        if let Some(point) = point {
+            let at_points = uses
+                .restatements
+                .iter()
+                .flat_map(|change| change.at_points(&uses.owners));
+            let own = at_points.filter_map(|(at, change)| (at == point).then_some(change));
+            uses.restatements = own.collect();
+        }
         Ok(uses)
     }
 
     fn fact(&mut self, whom: ParticipantId, fact: Fact, within: impl Fn(DeliveryInterval) -> bool) {
-        match fact {
-            Fact::PointSettled {
-                interval,
-                point,
-                line,
-                ..
-            }
-            | Fact::PointAdjusted {
-                interval,
-                point,
-                line,
-                ..
-            } if within(interval) && self.counts(point) => {
-                let cell = self.cells.entry((point, interval)).or_default();
-                let sent = i128::from(line.sent.0) - i128::from(cell.sent);
-                cell.settle(&line);
+        match Booking::of(&fact) {
+            Booking::Point(run) if within(run.interval) && self.counts(run.point) => {
+                let cell = self.cells.entry((run.point, run.interval)).or_default();
+                let sent = i128::from(run.line.sent.0) - i128::from(cell.sent);
+                cell.settle(run.line);
                 self.elsewhere.entry(whom).or_default().sent += sent;
             }
-            Fact::IntervalSettled {
-                interval, factor, ..
+            Booking::Interval(run) if within(run.interval) => {
+                self.factors.insert(run.interval, run.factor.clone());
             }
-            | Fact::IntervalAdjusted {
-                interval, factor, ..
-            } if within(interval) => {
-                self.factors.insert(interval, factor);
-            }
-            Fact::Certificate(what) => self.certificate(whom, what, within),
             _ => {}
+        }
+        if let Fact::Certificate(what) = fact {
+            self.certificate(whom, what, within);
         }
     }
 
@@ -274,6 +285,17 @@ impl GreenUse {
             let factor = self.factors.get(interval)?;
             cell.is_settled
                 .then(|| (*point, *interval, use_of(cell, factor)))
+        })
+    }
+
+    /// The true-ups and notes of the period, with what they add to the sums of [`GreenUse::rows`].
+    pub fn restatements(&self) -> impl Iterator<Item = (&Restatement, Use)> {
+        self.restatements.iter().map(|change| {
+            let factor = self.factors.range(..=change.last).next_back();
+            (
+                change,
+                Use::restated(change, factor.map_or(0, |(_, it)| it.milligrams_per_kwh)),
+            )
         })
     }
 

@@ -1,5 +1,6 @@
 //! The state that an export starts from: its genesis, or the snapshot of a cut.
 
+use wattle_formats::books::{Books, Restatement};
 use wattle_formats::derived::Fact;
 use wattle_formats::entry::Entry;
 use wattle_formats::export::{self, Entries, EntriesError, IndexedEntry, Source};
@@ -58,9 +59,13 @@ impl<'a> Opening<'a> {
         &self,
         (from, to): (DeliveryInterval, DeliveryInterval),
     ) -> Result<Coverage, EntriesError> {
-        let mut coverage = Coverage::default();
+        let (mut coverage, mut books) = (Coverage::default(), Books::default());
         for entry in self.entries()? {
-            if let Entry::Derived { fact, .. } = entry?.entry {
+            if let Entry::Derived {
+                participant, fact, ..
+            } = entry?.entry
+            {
+                books.read(participant, &fact);
                 let interval = match fact {
                     Fact::RunHeld { interval, .. } => Some(interval),
                     _ => fact.place().interval,
@@ -70,7 +75,20 @@ impl<'a> Opening<'a> {
                 }
             }
         }
+        for change in self.restatements(&books, (from, to)) {
+            coverage.add(&change.energy());
+        }
         Ok(coverage)
+    }
+
+    /// The restatements of the part of a period that the export covers.
+    pub(crate) fn restatements(
+        &self,
+        books: &Books,
+        (from, to): (DeliveryInterval, DeliveryInterval),
+    ) -> Vec<Restatement> {
+        let from = from.max(self.complete_from().settlements);
+        books.restatements((from, to), self.ledger.genesis().body().utc_offset_minutes)
     }
 
     /// Fails if some settlements from `from` onward precede the export.

@@ -1,14 +1,18 @@
 //! The number and value of the office's corrections under the billing rules.
 
 use crate::coverage::Coverage;
-use serde::Serialize;
+use serde::ser::SerializeStruct as _;
+use serde::{Serialize, Serializer};
+use std::ops::RangeInclusive;
+use wattle_formats::books::Booking;
 use wattle_formats::derived::{Backdated, BillingFact, Dispute, Fact, IssuedNote};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::point::PointId;
 use wattle_ordered::Set;
+use wattle_state::State;
 
 /// Corrections and disputes in the verified entries. Amounts are nano-yuan and not negative.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct BillingRecord {
     /// Retroactive changes of prices, terms and tenancy.
@@ -23,10 +27,29 @@ pub struct BillingRecord {
     pub debited: i128,
     /// The total of credit notes.
     pub credited: i128,
-    /// What final settlement added to the energy cost of corrected point-intervals.
+    /// What corrections of open months added to the energy cost of the corrected points.
+    /// Read it through [`BillingRecord::value`].
     pub raised: i128,
-    /// What it deducted from it.
+    /// What they deducted from it.
     pub lowered: i128,
+    /// Whether final settlement also replaced estimates in the corrected intervals.
+    is_mixed: bool,
+}
+
+impl Serialize for BillingRecord {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let (raised, lowered) = self.value().unzip();
+        let mut record = serializer.serialize_struct("BillingRecord", 8)?;
+        record.serialize_field("backdated", &self.backdated)?;
+        record.serialize_field("notes", &self.notes)?;
+        record.serialize_field("disputes", &self.disputes)?;
+        record.serialize_field("unapproved", &self.unapproved)?;
+        record.serialize_field("debited", &self.debited)?;
+        record.serialize_field("credited", &self.credited)?;
+        record.serialize_field("raised", &raised)?;
+        record.serialize_field("lowered", &lowered)?;
+        record.end()
+    }
 }
 
 impl Coverage {
@@ -43,40 +66,65 @@ impl Coverage {
         self.billing.iter().flat_map(|record| &record.backdated)
     }
 
-    fn is_corrected(&self, point: PointId, at: DeliveryInterval) -> bool {
-        self.corrections
+    /// The intervals of each correction, and its point unless it applies to the whole park.
+    fn corrected(
+        &self,
+    ) -> impl Iterator<Item = (RangeInclusive<DeliveryInterval>, Option<PointId>)> {
+        // A main meter's correction has no point and changes no bill.
+        let metering = self
+            .corrections
             .iter()
             .flatten()
-            .any(|change| change.point == Some(point) && (change.first..=change.last).contains(&at))
-            || self.backdated().any(|change| {
-                change.point.is_none_or(|named| named == point)
-                    && (change.first..=change.last).contains(&at)
-            })
+            .filter(|it| it.point.is_some());
+        let metering = metering.map(|it| (it.first..=it.last, it.point));
+        metering.chain(self.backdated().map(|it| (it.first..=it.last, it.point)))
     }
 
     pub(crate) fn note_billing(&mut self, fact: &Fact) {
-        match fact {
-            Fact::Billing(fact) => self.billing.get_or_insert_default().note(fact),
-            Fact::PointAdjusted {
-                interval,
-                point,
-                postings,
-                ..
-            } if self.is_corrected(*point, *interval) => {
-                let credit: i128 = postings
-                    .iter()
-                    .map(|(_, amount)| i128::from(amount.0))
-                    .sum();
-                let record = self.billing.get_or_insert_default();
-                record.raised -= credit.min(0);
-                record.lowered += credit.max(0);
-            }
-            _ => {}
+        if let Fact::Billing(fact) = fact {
+            return self.billing.get_or_insert_default().note(fact);
+        }
+        let Booking::Point(run) = Booking::of(fact) else {
+            return;
+        };
+        let points = self
+            .corrected()
+            .filter(|(intervals, _)| intervals.contains(&run.interval));
+        let is_own = points
+            .map(|(_, point)| point.is_none_or(|it| it == run.point))
+            .max();
+        let (Some(is_own), true) = (is_own, run.is_adjustment) else {
+            return;
+        };
+        let record = self.billing.get_or_insert_default();
+        // Through the pool, a neighbor's late reading also changes this point's cost.
+        record.is_mixed |= run.before.is_none_or(|before| !before.actual);
+        if is_own {
+            let credit = run.change().credit;
+            record.raised -= credit.min(0);
+            record.lowered += credit.max(0);
+        }
+    }
+
+    /// Final settlement also replaces estimated spot prices.
+    pub(crate) fn exclude_spot_prices(&mut self, state: &State) {
+        let follows_spot = |at: &DeliveryInterval| state.registry.spot().at(*at).is_some();
+        if self
+            .corrected()
+            .any(|(at, _)| follows_spot(RangeInclusive::start(&at)) || follows_spot(at.end()))
+        {
+            self.billing.get_or_insert_default().is_mixed = true;
         }
     }
 }
 
 impl BillingRecord {
+    /// What corrections of open months added and deducted, as far as those months have closed.
+    /// `None` if the ledger does not separate this from the effect of late readings and prices.
+    pub fn value(&self) -> Option<(i128, i128)> {
+        (!self.is_mixed).then_some((self.raised, self.lowered))
+    }
+
     fn note(&mut self, fact: &BillingFact) {
         match fact {
             BillingFact::Backdated(change) => self.backdated.push(change.clone()),

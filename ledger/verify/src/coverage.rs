@@ -5,11 +5,11 @@ use crate::corrections::BillingRecord;
 use crate::summary::{Convicted, ConvictionSummary};
 use serde::Serialize;
 use std::collections::BTreeSet;
+use wattle_formats::books::{Booking, Energy, IntervalRun};
 use wattle_formats::derived::{Fact, Standing};
 use wattle_formats::limits::ORDER_HORIZON_INTERVALS;
 use wattle_formats::metering::{MeteringChange, MeteringCorrection};
 use wattle_market::interval::{DeliveryInterval, Timestamp};
-use wattle_market::settlement::PointSettlement;
 use wattle_state::State;
 
 /// The first delivery intervals for which all entries are available. Totals for earlier intervals
@@ -94,27 +94,29 @@ pub struct Coverage {
 impl Coverage {
     /// Counts a fact of the period.
     pub fn count(&mut self, fact: &Fact) {
-        match fact {
-            Fact::PointSettled { line, .. } => self.count_line(line, 1),
-            Fact::PointAdjusted { before, line, .. } => {
-                self.count_line(line, 1);
-                if let Some(before) = before {
-                    self.count_line(before, -1);
-                }
+        match (Booking::of(fact), fact) {
+            (Booking::Point(run), _) => self.add(&run.change()),
+            (Booking::Interval(IntervalRun { interval, .. }), _) => {
+                let (first, last) = self.settled.unwrap_or((interval, interval));
+                self.settled = Some((first.min(interval), last.max(interval)));
+                self.held.remove(&interval);
             }
-            Fact::IntervalSettled { interval, .. } | Fact::IntervalAdjusted { interval, .. } => {
-                let (first, last) = self.settled.unwrap_or((*interval, *interval));
-                self.settled = Some((first.min(*interval), last.max(*interval)));
-                self.held.remove(interval);
-            }
-            Fact::SettlementHeld { interval, .. } | Fact::RunHeld { interval, .. } => {
+            (_, Fact::SettlementHeld { interval, .. } | Fact::RunHeld { interval, .. }) => {
                 self.held.insert(*interval);
             }
             _ => {}
         }
     }
 
-    /// Collects corrections of any period, and follows the certificates that rest on them.
+    /// Counts a settlement or a restatement of the period.
+    pub fn add(&mut self, energy: &Energy) {
+        self.lines += energy.lines;
+        self.used += energy.used;
+        self.estimated_lines += energy.estimated_lines;
+        self.estimated_used += energy.estimated_used;
+    }
+
+    /// Collects the corrections of the period, and follows the certificates that rest on them.
     pub(crate) fn note_correction(&mut self, fact: &Fact) {
         self.note_billing(fact);
         let (interval, point, change) = match fact {
@@ -157,16 +159,6 @@ impl Coverage {
         }
     }
 
-    fn count_line(&mut self, line: &PointSettlement, sign: i128) {
-        let used = sign * i128::from(line.load.0);
-        self.lines += sign;
-        self.used += used;
-        if !line.actual {
-            self.estimated_lines += sign;
-            self.estimated_used += used;
-        }
-    }
-
     /// Adds what the verified closing state shows. `is_over` is false if a requested period extends
     /// beyond the last settlement.
     pub fn conclude(&mut self, state: &State, is_over: bool) {
@@ -186,6 +178,7 @@ impl Coverage {
         };
         self.complete_up_to = Some(state.clock().time);
         self.double_signing = double_signing(state);
+        self.exclude_spot_prices(state);
     }
 }
 

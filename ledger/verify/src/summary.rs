@@ -11,6 +11,9 @@ use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 use wattle_formats::batch::SignedHeader;
 use wattle_formats::bill::LineKind;
+use wattle_formats::books::{
+    Booking, Books, Cause, ChargeKind, Energy, View, Withheld, movements, narrow, withheld_by,
+};
 use wattle_formats::derived::{BillingFact, BundleState, Fact};
 use wattle_formats::entry::Entry;
 use wattle_formats::genesis::Genesis;
@@ -21,7 +24,7 @@ use wattle_formats::registration::{CarbonFactor, NodeId, ParticipantId, Role};
 use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
 use wattle_market::order::Side;
 use wattle_market::point::PointId;
-use wattle_market::settlement::{Account, PointSettlement, PostingKind};
+use wattle_market::settlement::{Account, PostingKind};
 use wattle_market::units::{Money, Price, WattHours};
 use wattle_ordered::Map;
 
@@ -88,6 +91,11 @@ pub struct Summary {
     pub estimates_refunded: i128,
     /// Refunds under the resale price cap. Deducted from `charges`.
     pub resale_refunded: i128,
+    /// The view that the energy totals show.
+    pub view: View,
+    /// The closed months, whose true-ups and notes restate the totals.
+    #[serde(skip)]
+    books: Books,
     /// Energy sold ahead, by delivery interval.
     #[serde(skip)]
     sold: Map<DeliveryInterval, i128>,
@@ -207,6 +215,11 @@ pub struct ParticipantSummary {
     pub residue: Money,
     /// Point-intervals settled on a substitute.
     pub substituted: u64,
+    /// The part of `charges` by which notes changed the energy cost.
+    pub noted: Money,
+    /// The energy totals that notes have made unknown.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub withheld: Option<Withheld>,
 }
 
 fn conviction(entry: u64, fact: &Fact) -> Option<ConvictionSummary> {
@@ -285,6 +298,37 @@ impl Summary {
         }
     }
 
+    /// Adds the true-ups and notes for the summed period, once all entries are read.
+    pub(crate) fn restate(&mut self) {
+        let (offset, period) = (
+            self.utc_offset_minutes,
+            (self.complete_from.settlements, DeliveryInterval(u64::MAX)),
+        );
+        for change in std::mem::take(&mut self.books).restatements(period, offset) {
+            if self
+                .month
+                .is_some_and(|month| month != LocalMonth::of(change.first, offset))
+            {
+                continue;
+            }
+            let (energy, sums) = (
+                change.energy(),
+                self.participants.entry(change.participant).or_default(),
+            );
+            sums.add_energy(&energy);
+            sums.withheld = sums.withheld.max(withheld_by([&change], false));
+            self.coverage.add(&energy);
+            if change.cause == Cause::TrueUp {
+                accumulate(&mut sums.credit.0, energy.credit);
+                self.estimates_refunded += energy.credit;
+                self.park_posting("grid", -energy.credit);
+            } else {
+                accumulate(&mut sums.noted.0, -energy.credit);
+            }
+        }
+        self.view = View::Restated;
+    }
+
     /// Sums over all participants.
     pub fn total<T: std::iter::Sum>(&self, of: impl Fn(&ParticipantSummary) -> T) -> T {
         self.participants.values().map(of).sum()
@@ -311,7 +355,10 @@ impl Summary {
                 } else {
                     self.has_left_out |= self.is_requested(fact);
                 }
-                self.coverage.note_correction(fact);
+                self.books.read(*participant, fact);
+                if self.is_correction_of_period(fact) {
+                    self.coverage.note_correction(fact);
+                }
                 self.convictions.extend(conviction(leaf.index, fact));
             }
             Entry::Genesis(_) | Entry::Seal { .. } | Entry::Voters { .. } | Entry::Recovery(_) => {}
@@ -372,7 +419,6 @@ impl Summary {
                 self.bundles.profitable += u64::from(*profitable);
                 self.bundles.left_out += u64::from(*left_out);
             }
-            Fact::PointSettled { .. } => {}
             Fact::IntervalSettled {
                 interval,
                 factor,
@@ -429,10 +475,6 @@ impl Summary {
             Fact::ResaleRepaid { amount, .. } => {
                 self.resale_refunded += i128::from(amount.0);
                 self.park_posting("residue", -i128::from(amount.0));
-            }
-            Fact::EstimateRepaid { amount, .. } => {
-                self.estimates_refunded += i128::from(amount.0);
-                self.park_posting("grid", -i128::from(amount.0));
             }
             Fact::DefaultCovered { from_balancing, .. } => {
                 self.park_posting("balancing", -i128::from(from_balancing.0));
@@ -504,27 +546,13 @@ impl Summary {
             if !self.is_counted(fact) {
                 continue;
             }
-            match fact {
-                Fact::PointSettled { interval, line, .. } => {
-                    *solar.entry(*interval).or_default() += solar_used(line);
+            match Booking::of(fact) {
+                Booking::Point(run) => {
+                    *solar.entry(run.interval).or_default() += run.change().solar_used()
                 }
-                Fact::PointAdjusted {
-                    interval,
-                    before,
-                    line,
-                    ..
-                } => {
-                    let before = before.as_deref().map_or(0, solar_used);
-                    *solar.entry(*interval).or_default() += solar_used(line) - before;
-                }
-                Fact::IntervalSettled {
-                    interval, factor, ..
-                }
-                | Fact::IntervalAdjusted {
-                    interval, factor, ..
-                } => {
-                    let used = solar.get(interval).copied().unwrap_or(0);
-                    self.carbon_avoided_ug += used * i128::from(factor.milligrams_per_kwh);
+                Booking::Interval(run) => {
+                    let used = solar.get(&run.interval).copied().unwrap_or(0);
+                    self.carbon_avoided_ug += used * i128::from(run.factor.milligrams_per_kwh);
                 }
                 _ => {}
             }
@@ -532,67 +560,40 @@ impl Summary {
     }
 }
 
-/// Certified generation used within the park: at the point itself or delivered to a neighbor.
-fn solar_used(line: &PointSettlement) -> i128 {
-    i128::from(line.certified().self_used.0) + i128::from(line.sent.0)
+fn accumulate(sum: &mut i64, value: i128) {
+    *sum = narrow(i128::from(*sum) + value);
 }
 
 impl ParticipantSummary {
     fn fact(&mut self, fact: &Fact) {
-        match fact {
-            Fact::PointSettled {
-                point,
-                substituted,
-                line,
-                ..
-            } => {
-                self.points.insert(*point);
-                self.substituted += u64::from(!substituted.is_empty());
-                self.line(line, 1);
+        match Booking::of(fact) {
+            Booking::Point(run) => {
+                let change = run.change();
+                self.points.insert(run.point);
+                self.substituted = self
+                    .substituted
+                    .saturating_add_signed(change.estimated_lines as i64);
+                self.add_energy(&change);
+                accumulate(&mut self.credit.0, change.credit);
+                accumulate(&mut self.grid_alone.0, change.grid_alone);
             }
-            Fact::PointAdjusted {
-                point,
-                substituted,
-                before,
-                line,
-                ..
-            } => {
-                self.points.insert(*point);
-                self.substituted += u64::from(!substituted.is_empty());
-                self.line(line, 1);
-                if let Some(before) = before {
-                    let was = u64::from(!before.actual);
-                    self.substituted = self.substituted.saturating_sub(was);
-                    self.line(before, -1);
-                }
-            }
-            Fact::FundsMoved { amount } => self.funds.0 = self.funds.0.saturating_add(amount.0),
-            Fact::MonthInvoiced { demand, fees, .. } => {
-                let sum = demand.0.saturating_add(fees.0);
-                self.charges.0 = self.charges.0.saturating_add(sum);
-            }
-            Fact::Billing(fact) => {
-                self.charges.0 = self.charges.0.saturating_add(fact.to_residue().0)
-            }
-            Fact::GainCut { cut, .. } => self.cut.0 = self.cut.0.saturating_add(cut.0),
-            Fact::DefaultCovered {
-                from_balancing,
-                from_gains,
-                ..
-            } => {
-                let sum = from_balancing.0.saturating_add(from_gains.0);
-                self.covered.0 = self.covered.0.saturating_add(sum);
-            }
-            Fact::EstimateRepaid { amount, .. } => {
-                self.credit.0 = self.credit.0.saturating_add(amount.0);
-            }
-            Fact::ResidueMoved { amount } => {
-                self.residue.0 = self.residue.0.saturating_add(amount.0);
-            }
-            Fact::ResaleRepaid { amount, .. } => {
-                self.charges.0 = self.charges.0.saturating_sub(amount.0);
-            }
+            Booking::Payment(amount) => accumulate(&mut self.funds.0, amount.0.into()),
             _ => {}
+        }
+        for (kind, amount) in movements(fact) {
+            let (sum, sign) = match kind {
+                ChargeKind::Demand
+                | ChargeKind::Fees
+                | ChargeKind::Resale
+                | ChargeKind::Billed
+                | ChargeKind::Note => (&mut self.charges, -1),
+                ChargeKind::Cut => (&mut self.cut, -1),
+                ChargeKind::Covered => (&mut self.covered, 1),
+                ChargeKind::Residue => (&mut self.residue, 1),
+                // `Summary::restate` counts a true-up in its months of use.
+                ChargeKind::Repaid => continue,
+            };
+            accumulate(&mut sum.0, sign * i128::from(amount.0));
         }
     }
 
@@ -603,34 +604,23 @@ impl ParticipantSummary {
         }
     }
 
-    /// Counts a line with a sign: one that a later run replaced is taken off again.
-    fn line(&mut self, line: &PointSettlement, sign: i64) {
-        let add = |sum: &mut WattHours, value: WattHours| {
-            sum.0 = sum.0.saturating_add(sign.saturating_mul(value.0))
-        };
-        let green = &line.green;
-        for part in [green.self_used, green.stored, green.surplus, green.lost] {
-            add(&mut self.generated, part);
+    fn add_energy(&mut self, energy: &Energy) {
+        for (sum, value) in [
+            (&mut self.generated, energy.generated),
+            (&mut self.used, energy.used),
+            (&mut self.self_used, energy.self_used),
+            (&mut self.pool_sold, energy.pool_sold),
+            (&mut self.pool_bought, energy.pool_bought),
+            (&mut self.received, energy.received),
+            (&mut self.exported, energy.exported),
+            (&mut self.imported, energy.imported),
+            (&mut self.certificates_sent, energy.certificates_sent),
+            (
+                &mut self.certificates_cancelled,
+                energy.certificates_received,
+            ),
+        ] {
+            accumulate(&mut sum.0, value);
         }
-        add(&mut self.used, line.load);
-        add(&mut self.self_used, green.self_used);
-        for part in [line.pool.green, line.pool.other, line.pool.long] {
-            add(&mut self.pool_sold, part);
-        }
-        for part in [line.pool.need, line.pool.short] {
-            add(&mut self.pool_bought, part);
-        }
-        add(&mut self.received, line.received);
-        add(&mut self.exported, line.unmatched.green);
-        add(&mut self.exported, line.unmatched.other);
-        add(&mut self.imported, line.unmatched.need);
-        add(&mut self.certificates_sent, line.sent);
-        add(&mut self.certificates_cancelled, line.cancelled);
-        // A leaf may say anything; that it says it is for others to find.
-        let signed = |sum: &mut Money, value: Money| {
-            sum.0 = sum.0.saturating_add(sign.saturating_mul(value.0))
-        };
-        signed(&mut self.credit, line.credit);
-        signed(&mut self.grid_alone, line.grid_alone);
     }
 }

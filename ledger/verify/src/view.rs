@@ -186,6 +186,7 @@ fn read_leaves(
         };
         pass.read((source, checkpoint, header), progress);
         pass.own.finish(pass.findings);
+        pass.summary.restate();
         pass.summary.name(pass.authors.holders());
         (pass.summary, pass.keys, pass.own.legs)
     });

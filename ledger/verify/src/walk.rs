@@ -98,6 +98,7 @@ pub(crate) fn walk(
     }
     match readers {
         Some(mut readers) => {
+            readers.summary.restate();
             readers.summary.name(readers.authors.holders());
             readers.summary.list_recovery(readers.authors.recovery());
             let ledger = readers.replay.into_ledger();

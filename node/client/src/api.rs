@@ -55,8 +55,8 @@ pub use market::{
 };
 pub use metering::{BillingReadings, InstalledMeter, RegisteredBilling};
 pub use months::{
-    Charge, ChargeKind, ClosedMonth, GridCharge, InDefault, Invoice, Invoices, Months, PointCharge,
-    Resale,
+    Charge, ChargeKind, ClosedMonth, GridCharge, InDefault, Invoice, Invoices, Months,
+    MonthsReport, PointCharge, Resale,
 };
 pub use notice::{MeterNotice, MeterNotices, NOTICE_BYTES_MAX};
 pub use problem::{Problem, TLS_ONLY};

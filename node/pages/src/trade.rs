@@ -23,7 +23,7 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::settlement::ParkTerms;
 use wattle_market::units::{Money, Price};
-use wattle_words::shown;
+use wattle_reports::balance::AccountSummary;
 
 use crate::assets::FORMS;
 use crate::frame::Content;
@@ -44,6 +44,8 @@ pub struct Account {
     pub limits: Option<BrowserLimits>,
     /// The funds available as collateral.
     pub available: Money,
+    /// The account after all usage so far. Only the main page shows it.
+    pub summary: Option<AccountSummary>,
     /// The tenant's current and future points.
     pub points: Vec<RegisteredPoint>,
     /// Their weekly schedules.
@@ -78,10 +80,11 @@ pub fn page(account: &Account, fields: &Fields, fills: &[Trade], mut ahead: Ahea
     for (later, price) in (0..).zip(&mut ahead.grid) {
         *price = account.retail(id, ahead.first.plus(later));
     }
-    let funds = match account.available > Money::ZERO {
-        true => tr!("Available for orders: {}", shown::amount(account.available)),
-        false => tr!("Top up your account to place orders."),
-    };
+    let funds = account
+        .summary
+        .as_ref()
+        .map(AccountSummary::order_funds)
+        .unwrap_or_default();
     let halted = html! { p { (tr!("The park office has suspended orders.")) } };
     let read_only = html! { p { (tr!("Only {} can trade for this account.", account.name)) } };
     let body = html! {

@@ -28,6 +28,9 @@ pub struct Customer {
     pub landlord: Party,
     /// Whether this is the landlord's own account.
     pub is_landlord: bool,
+    /// Whether the customer pays in advance. That is so in a park that issues no bills, and if the
+    /// customer's payment term, or else the park's, is zero days.
+    pub is_prepaid: bool,
     /// All documents in ledger order. Empty if the node is too old to report payments.
     pub entries: Vec<Entry>,
     /// The node's response.
@@ -118,7 +121,10 @@ impl Customer {
         let began = registry
             .month_close_from
             .map_or(today, |from| Date::of(from.start(), offset));
+        let term = |versions: &[(u64, Party)]| versions.last()?.1.payment_days;
+        let term = term(&history.details).or(term(&history.landlord_details));
         Customer {
+            is_prepaid: registry.month_close_from.is_none() || term == Some(0),
             id,
             name: name(Some(id)),
             party: latest(&history.details, name(Some(id))),

@@ -48,9 +48,9 @@ pub struct Alert {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Kind {
-    /// The credit is used up, or a bill is overdue.
+    /// A bill is overdue, or a prepaid tenant's credit is used up.
     Arrears,
-    /// The credit lasts fewer than [`LOW_DAYS`].
+    /// A prepaid tenant's credit lasts fewer than [`LOW_DAYS`].
     LowBalance,
     /// A meter has stopped reporting.
     MeterOffline,
@@ -196,9 +196,13 @@ pub struct Recipient {
 }
 
 impl Recipient {
-    /// Arrears or a low balance. The landlord's own account has neither.
+    /// Arrears or a low balance. A postpaid tenant is in arrears only with an overdue bill, and the
+    /// landlord's own account never is.
     pub fn balance(&self, customer: &Customer, credit: &Credit, today: Date) -> Option<Alert> {
-        let (name, event) = credit.event(money(Receivable::of(customer, today).overdue))?;
+        let overdue = money(Receivable::of(customer, today).overdue);
+        let (name, event) = credit
+            .event(overdue)
+            .filter(|_| customer.is_prepaid || overdue.0 > 0)?;
         let latest = customer.entries.last().map_or(0, |entry| entry.leaf);
         let id = format!("{name}/{}@{latest}", customer.id.0);
         (!customer.is_landlord).then(|| self.alert(id, None, event))

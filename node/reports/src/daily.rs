@@ -2,13 +2,15 @@
 
 use std::io::{self, Write};
 
-use serde::Serialize;
+use serde::ser::Error as _;
+use serde::{Serialize, Serializer};
 use tr::tr;
 use wattle_client::api::{Day, Days};
+use wattle_formats::books::{View, Withheld};
 use wattle_words::document::{Block, Document, Report};
 use wattle_words::message;
 use wattle_words::table::Table;
-use wattle_words::{csv, moment, shown};
+use wattle_words::{csv, moment, shown, view};
 
 use crate::labels::extent_text;
 
@@ -51,6 +53,12 @@ impl Measure {
         }
     }
 
+    /// The value, unless notes have made it unknown.
+    pub fn known(self, day: &Day) -> Option<i128> {
+        let is_metered = matches!(self, Measure::Used | Measure::Own);
+        (!is_metered || day.withheld < Some(Withheld::Consumption)).then(|| self.value(day))
+    }
+
     /// The label.
     pub fn label(self) -> String {
         match self {
@@ -70,7 +78,9 @@ impl Measure {
     pub fn cell(self, day: &Day) -> String {
         match self {
             Measure::Charges | Measure::GridOnly | Measure::Savings => shown::yuan(self.value(day)),
-            _ => shown::short_kwh(self.value(day)),
+            _ => self
+                .known(day)
+                .map_or(view::WITHHELD.into(), shown::short_kwh),
         }
     }
 
@@ -94,11 +104,43 @@ pub fn costs(total: &Day) -> Vec<(String, String)> {
 /// The share of consumption matched by on-site solar or delivered certificates, with its label.
 pub fn green_share(total: &Day) -> (String, String) {
     let green = total.green.min(total.used).0.max(0);
-    let share = shown::share(green.into(), total.used.0.into());
+    let share =
+        shown::share(green.into(), total.used.0.into()).filter(|_| withheld(total).is_none());
     (
         tr!("Certificate-matched green share"),
         shown::percent(share),
     )
+}
+
+/// The figures that notes have made unknown. Without any certificates, the green share stays zero.
+fn withheld(total: &Day) -> Option<Withheld> {
+    total
+        .withheld
+        .filter(|it| total.green.0 > 0 || *it == Withheld::Consumption)
+}
+
+/// States the view of a total, how much true-ups and notes changed it, and what is withheld.
+pub fn view_remark(view: View, total: &Day) -> String {
+    let explanation = view::explanation(view, withheld(total));
+    match total.restated.0 {
+        0 => explanation,
+        change => tr!(
+            "{0} They change the consumption by {1} kWh.",
+            explanation,
+            shown::kwh(change.into())
+        ),
+    }
+}
+
+/// Explains the units and signs of a table in a view.
+pub fn legend_of(view: View) -> String {
+    match view {
+        View::Restated => tr!(
+            "Energy is in kWh and cost in CNY. Energy cost excludes demand charges and fees; a \
+             negative cost is a credit."
+        ),
+        _ => legend(),
+    }
 }
 
 /// Explains the units and signs of a table of [`Measure::columns`].
@@ -132,12 +174,17 @@ pub(crate) fn table(rows: impl IntoIterator<Item = (String, Day)>, total: &Day) 
 }
 
 /// Appends that table with its notes.
-pub(crate) fn add_table(document: &mut Document, rows: Vec<(String, Day)>, total: &Day) {
+pub(crate) fn add_table(
+    document: &mut Document,
+    view: View,
+    rows: Vec<(String, Day)>,
+    total: &Day,
+) {
     if rows.is_empty() {
         return document.text(tr!("Nothing is settled in this period."));
     }
     document.table(table(rows, total));
-    document.notes([legend()]);
+    document.notes([legend_of(view), view_remark(view, total)]);
     document.notes((total.estimated > 0).then(|| tr!("~ includes estimated readings.")));
 }
 
@@ -145,10 +192,24 @@ pub(crate) fn add_table(document: &mut Document, rows: Vec<(String, Day)>, total
 #[derive(Debug, Serialize)]
 pub struct Daily {
     /// The node's response.
-    #[serde(flatten)]
+    #[serde(flatten, serialize_with = "without_withheld")]
     pub days: Days,
     /// The park's offset from UTC.
     pub utc_offset_minutes: i16,
+}
+
+/// Released clients need numbers in the response, but a report gives null for what is withheld.
+fn without_withheld<S: Serializer>(days: &Days, serializer: S) -> Result<S::Ok, S::Error> {
+    let mut value = serde_json::to_value(days).map_err(S::Error::custom)?;
+    for (index, day) in days.days.iter().enumerate() {
+        for key in ["used", "own"]
+            .into_iter()
+            .filter(|_| Measure::Used.known(day).is_none())
+        {
+            value["days"][index][key] = serde_json::Value::Null;
+        }
+    }
+    value.serialize(serializer)
 }
 
 impl Daily {
@@ -168,7 +229,10 @@ impl Report for Daily {
         document.push(Block::Figures(
             [costs(&total), vec![green_share(&total)]].concat(),
         ));
-        add_table(&mut document, self.rows().collect(), &total);
+        add_table(&mut document, self.days.view, self.rows().collect(), &total);
+        document.notes(self.days.is_drafted.then(|| {
+            tr!("Provisional: calculated from the readings so far, like your draft bill.")
+        }));
         document.notes([extent_text(&self.days.log)]);
         document
     }
@@ -176,16 +240,24 @@ impl Report for Daily {
     fn write_csv(&self, writer: &mut dyn Write) -> io::Result<()> {
         let mut csv = csv::Writer::crlf(writer);
         let header = "day,used_wh,own_wh,park_wh,grid_wh,stored_wh,given_wh,\
-                      credit_ncny,grid_alone_ncny,estimated";
-        csv.row(header.split(','))?;
+                      credit_ncny,grid_alone_ncny,estimated,restated_wh";
+        csv.row(header.split(',').chain(view::COLUMNS))?;
         for (date, day) in self.rows() {
-            let energy = [day.used, day.own, day.park, day.grid, day.stored, day.given];
-            let rest = [day.credit.0, day.grid_alone.0, day.estimated.into()];
-            let values = energy.into_iter().map(|energy| energy.0).chain(rest);
+            use Measure::{Grid, Own, Park, Sold, Stored, Used};
+            let mut row = vec![date];
+            row.extend(
+                [Used, Own, Park, Grid, Stored, Sold].map(|it| csv::optional(it.known(&day))),
+            );
+            let rest = [
+                day.credit.0,
+                day.grid_alone.0,
+                day.estimated.into(),
+                day.restated.0,
+            ];
+            row.extend(rest.map(|value| value.to_string()));
             csv.row(
-                [date]
-                    .into_iter()
-                    .chain(values.map(|value| value.to_string())),
+                row.into_iter()
+                    .chain(view::codes(self.days.view, day.withheld)),
             )?;
         }
         csv.finish().map(drop)

@@ -2,7 +2,8 @@
 
 use serde::Serialize;
 use wattle_client::api::{Posting, SettledLine};
-use wattle_market::settlement::{PointSettlement, PostingKind};
+use wattle_formats::books::traded_energy;
+use wattle_market::settlement::PostingKind;
 use wattle_market::units::Price;
 use wattle_ordered::Map;
 
@@ -53,26 +54,6 @@ impl Bought {
     }
 }
 
-/// What a point took and gave in a quarter of an hour, by kind of posting.
-fn moved(kind: PostingKind, line: &PointSettlement) -> (i128, i128) {
-    let (pool, rest) = (&line.pool, &line.unmatched);
-    let sum = |parts: &[i64]| parts.iter().map(|part| i128::from(*part)).sum();
-    match kind {
-        PostingKind::Forward => (
-            i128::from(line.contracted.0.min(0)).abs(),
-            i128::from(line.contracted.0.max(0)),
-        ),
-        PostingKind::Pool => (
-            sum(&[pool.need.0, pool.short.0]),
-            sum(&[pool.green.0, pool.other.0, pool.long.0]),
-        ),
-        PostingKind::Grid => (sum(&[rest.need.0]), sum(&[rest.green.0, rest.other.0])),
-        PostingKind::Balancing => (sum(&[rest.short.0]), sum(&[rest.long.0])),
-        PostingKind::Wheeling => (sum(&[line.received.0]), 0),
-        PostingKind::Replacement => (0, 0),
-    }
-}
-
 /// The energy of settled lines by kind of posting, so that its sums are those that were posted.
 pub fn of(lines: &[SettledLine], posted: &[Posting]) -> Map<PostingKind, BothWays> {
     let mut all: Map<PostingKind, BothWays> = Map::new();
@@ -84,7 +65,7 @@ pub fn of(lines: &[SettledLine], posted: &[Posting]) -> Map<PostingKind, BothWay
         }
         for kind in PostingKind::ALL {
             let amount = amounts.get(&kind).copied().unwrap_or(0);
-            let (taken, given) = moved(kind, &run.line);
+            let (taken, given) = traded_energy(kind, &run.line);
             if amount == 0 && taken == 0 && given == 0 {
                 continue;
             }

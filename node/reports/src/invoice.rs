@@ -17,6 +17,7 @@ use wattle_client::api::{
 };
 use wattle_formats::bill::Section;
 use wattle_formats::billing::Party;
+use wattle_formats::books::{Energy, View};
 use wattle_formats::derived::Backdated;
 use wattle_formats::genesis::GenesisBody;
 use wattle_formats::metering::MeteringCorrection;
@@ -58,6 +59,7 @@ pub struct Bill {
     /// Whether all the customer's points ended in or before the month.
     pub is_closing: bool,
     draft: Option<Provisional>,
+    view: View,
     date: Date,
     period: (DeliveryInterval, DeliveryInterval),
     utc_offset_minutes: i16,
@@ -204,6 +206,7 @@ impl Bill {
             is_own_use: customer.is_landlord,
             is_closing: end.is_some(),
             draft,
+            view: View::AsBilled,
             date: draft.map_or(issue_date(&invoice, offset), |it| {
                 Date::of(it.calculated_ms, offset)
             }),
@@ -335,6 +338,10 @@ impl Settled {
                     && line.last().is_some_and(|run| !run.substituted.is_empty())
             })
         };
+        let mut usage = Day::of_lines(first, &lines);
+        if let Some(details) = &invoice.billing {
+            usage.restate(&Energy::of_true_ups(&details.bill), None);
+        }
         Settled {
             estimates: Estimates::of(&lines, &registry.meters, offset),
             estimated_demand: invoice
@@ -344,7 +351,7 @@ impl Settled {
                 .map(|it| it.point)
                 .collect(),
             energy: energy::of(&lines, &invoice.postings),
-            usage: Day::of_lines(first, &lines),
+            usage,
         }
     }
 }

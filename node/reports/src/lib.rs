@@ -10,6 +10,7 @@
 pub mod account;
 pub mod accounting;
 pub mod alerts;
+pub mod balance;
 pub mod bands;
 pub mod closing;
 pub mod contracts;

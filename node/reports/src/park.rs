@@ -3,7 +3,8 @@
 pub mod disclosure;
 
 use wattle_client::api::{ClearedInterval, GreenPark};
-use wattle_formats::derived::{BillingFact, Fact};
+use wattle_formats::books::{Booking, Energy, narrow};
+use wattle_formats::derived::Fact;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
@@ -62,28 +63,21 @@ struct Part {
 
 impl Part {
     fn add(&mut self, line: &PointSettlement) {
-        let (split, load, net) = (&line.green, line.load.0, line.net.0);
-        let solar = split.self_used.0 + split.stored.0 + split.surplus.0 + split.lost.0;
-        let (battery, green) = (
-            net + load - solar,
-            line.certified().self_used.0 + line.sent.0,
-        );
+        let energy = Energy::of(line);
+        let (net, battery) = (i128::from(line.net.0), energy.discharged);
         let values = [
-            load,
-            solar,
+            energy.used,
+            energy.generated,
             -net,
             battery.max(0),
             battery.min(0),
             net.max(0),
-            green,
+            energy.solar_used(),
         ];
-        self.energy
-            .iter_mut()
-            .zip(values)
-            .for_each(|(sum, value)| *sum += value);
-        self.savings = self
-            .savings
-            .saturating_add(line.credit.0.saturating_sub(line.grid_alone.0));
+        for (sum, value) in self.energy.iter_mut().zip(values) {
+            *sum += narrow(value);
+        }
+        self.savings = self.savings.saturating_add(narrow(energy.savings()));
     }
 }
 
@@ -104,22 +98,21 @@ impl Totals {
             .iter()
             .filter(|(_, it)| it.place().interval == Some(cleared.interval))
         {
-            match fact {
-                Fact::PointSettled { point, line, .. } => {
-                    parts.entry(holders.get(point)).or_default().add(line);
-                    office.is_estimate |= !line.actual;
+            match Booking::of(fact) {
+                Booking::Point(run) if !run.is_adjustment => {
+                    parts
+                        .entry(holders.get(&run.point))
+                        .or_default()
+                        .add(run.line);
+                    office.is_estimate |= !run.line.actual;
                 }
-                Fact::Billing(BillingFact::Supplied {
-                    point, deliveries, ..
-                }) => {
+                Booking::Deliveries(_, ref point, deliveries) => {
                     for it in deliveries.iter().filter(|it| it.buyer == *point) {
                         parts.entry(holders.get(&it.plant)).or_default().sold += it.energy.0;
                         parts.entry(holders.get(point)).or_default().bought += it.energy.0;
                     }
                 }
-                Fact::IntervalSettled { factor, .. } => {
-                    office.milligrams_per_kwh = factor.milligrams_per_kwh
-                }
+                Booking::Interval(run) => office.milligrams_per_kwh = run.factor.milligrams_per_kwh,
                 _ => {}
             }
         }

@@ -6,7 +6,10 @@ mod document;
 use serde::ser::Error as _;
 use serde::{Serialize, Serializer};
 use serde_json::Value;
-use wattle_client::api::{ChargeKind, Day, Position, Posting, SettledLine, Standing, Statement};
+use wattle_client::api::{
+    ChargeKind, Day, Invoice, Position, Posting, SettledLine, Standing, Statement,
+};
+use wattle_formats::books::{Energy, View};
 use wattle_market::settlement::PostingKind;
 use wattle_market::units::Money;
 use wattle_ordered::Map;
@@ -76,6 +79,9 @@ pub struct Account {
     pub days: Map<String, Sums>,
     /// Over all days.
     pub total: Sums,
+    view: View,
+    /// The energy of the true-ups on the period's bills, which the total includes.
+    true_ups: Day,
     /// What of the total rests on estimates, by meter.
     pub estimates: Estimates,
     /// The current account position, under the billing rules.
@@ -106,9 +112,8 @@ impl Sums {
     /// the final run's to what its credit differs by.
     fn of(settled: &SettledLine) -> Option<Sums> {
         let run = settled.last()?;
-        let line = &run.line;
-        let (need, received) = (i128::from(line.need.0), i128::from(line.received.0));
-        let credit = i128::from(line.credit.0);
+        let energy = Energy::of(&run.line);
+        let credit = energy.credit;
         let of_initial = settled.initial.as_ref();
         let initial = of_initial.map_or(0, |run| posted(&run.postings));
         let claimed = of_initial.map_or(0, |run| i128::from(run.line.credit.0));
@@ -122,14 +127,14 @@ impl Sums {
             } else {
                 credit
             },
-            used: i128::from(line.load.0),
-            surplus: i128::from(line.surplus.0),
-            received,
-            from_grid: need - received,
+            used: energy.used,
+            surplus: energy.sold,
+            received: energy.received,
+            from_grid: energy.purchased - energy.received,
             initial,
             adjusted,
             credit,
-            grid_alone: i128::from(line.grid_alone.0),
+            grid_alone: energy.grid_alone,
             standings: Map::from([(settled.standing, 1)]),
             shown: Day::of_lines(settled.interval, std::slice::from_ref(settled)),
         };
@@ -221,8 +226,28 @@ impl Account {
             by_kind,
             days,
             total,
+            view: View::AsBilled,
+            true_ups: Day::default(),
             estimates,
             position: None,
         })
+    }
+
+    /// Adds the energy of the true-ups on the bills for months that end in the period.
+    pub fn add_true_ups(&mut self, invoices: &[Invoice]) {
+        let (period, offset) = (
+            self.statement.from..=self.statement.to,
+            self.utc_offset_minutes,
+        );
+        let ends_here = |it: &&Invoice| {
+            moment::of_month(it.month, offset).is_some_and(|(_, last)| period.contains(&last))
+        };
+        let bills = invoices.iter().filter(ends_here).flat_map(|it| &it.billing);
+        let energy: Energy = bills.map(|it| Energy::of_true_ups(&it.bill)).sum();
+        self.true_ups.restate(&energy, None);
+        self.total.shown.restate(&energy, None);
+        self.total.used += energy.used;
+        self.total.from_grid += energy.imported;
+        self.total.surplus += energy.sold;
     }
 }

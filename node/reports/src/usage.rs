@@ -7,10 +7,11 @@ use std::collections::BTreeMap;
 use std::io::{self, Write};
 
 use wattle_client::api::{Day, Invoice, Registry};
+use wattle_formats::books::View;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::Price;
-use wattle_words::{csv, shown};
+use wattle_words::{csv, shown, view};
 
 use crate::daily::Measure;
 use crate::invoice::band;
@@ -205,18 +206,29 @@ impl Usage {
         let mut csv = csv::Writer::crlf(writer);
         let header = "period,used_kwh,on_site_kwh,from_park_kwh,from_grid_kwh,to_battery_kwh,\
                       generated_kwh,sold_park_kwh,sold_grid_kwh,peak_demand_kw,\
-                      energy_cost_cny,grid_only_cost_cny,estimated_intervals";
-        csv.row(header.split(','))?;
+                      energy_cost_cny,grid_only_cost_cny,estimated_intervals,restated_kwh";
+        csv.row(header.split(',').chain(view::COLUMNS))?;
         for (period, it) in self.settled() {
             let (day, mut row) = (&it.day, vec![period.to_string()]);
-            let used = [day.used, day.own, day.park, day.grid, day.stored];
-            row.extend(used.map(|energy| shown::fixed(energy.0, 3)));
-            row.extend([it.generated, it.sold_park, it.sold_grid].map(|it| shown::fixed(it, 3)));
+            let kwh =
+                |energy: Option<i128>| energy.map(|it| shown::fixed(it, 3)).unwrap_or_default();
+            let used = [
+                Measure::Used,
+                Measure::Own,
+                Measure::Park,
+                Measure::Grid,
+                Measure::Stored,
+            ];
+            row.extend(used.map(|measure| kwh(measure.known(day))));
+            row.push(kwh(it.known_generation()));
+            row.extend([it.sold_park, it.sold_grid].map(|it| shown::fixed(it, 3)));
             row.push(shown::fixed(it.peak().map_or(0, Peak::watts), 3));
             row.extend(
                 [Measure::Charges, Measure::GridOnly].map(|it| shown::fixed(it.value(day), 9)),
             );
             row.push(it.estimated.to_string());
+            row.push(shown::fixed(day.restated.0, 3));
+            row.extend(view::codes(View::Restated, day.withheld));
             csv.row(row)?;
         }
         csv.finish().map(drop)

@@ -24,7 +24,7 @@ use super::market::read;
 use super::months::invoices_of;
 use super::private::facts;
 use super::registry::registry_of;
-use super::{Api, days, draft};
+use super::{Api, draft, usage};
 
 /// Each account's documents, and under `None` the park's.
 #[derive(Default)]
@@ -137,7 +137,7 @@ async fn documents(
     let (months, payments, recipient, today) = indexed.await?;
     let leaves = read(months.leaves())?;
     let payments = payments.map_or(Ok(Vec::new()), |found| read(found.leaves()))?;
-    let version = (today, days::mark(&[&leaves[..], &payments].concat()));
+    let version = (today, usage::mark(&[&leaves[..], &payments].concat()));
     let cached = api.alerts.0.lock().await.get(&id).cloned();
     if let Some(cached) = cached.filter(|it| it.version == version) {
         return Ok(cached);

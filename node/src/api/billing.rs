@@ -7,14 +7,12 @@ use wattle_client::api::{BillingStatus, Corrections, PendingNote};
 use wattle_formats::derived::BillingFact;
 use wattle_formats::derived::Fact;
 use wattle_formats::registration::ParticipantId;
-use wattle_market::interval::DeliveryInterval;
 
 use super::Api;
 use super::access::Reader;
+use super::books::fold_monthly_facts;
 use super::extent::extent;
 use super::failure::Failure;
-use super::market::read;
-use super::private::facts;
 use super::query::Parameters;
 
 /// Whose data a request is limited to. Only administrative roles get everyone's.
@@ -103,48 +101,13 @@ pub(super) async fn corrections(
         &Parameters::parse(query.as_deref(), &["participant"])?,
         reader,
     )?;
-    let indexed = api.ask(move |view| {
-        let all = view
-            .ledger()
-            .state()
-            .registry
-            .participants()
-            .iter()
-            .map(|(id, _)| *id);
-        let own = all.filter(|id| only.is_none_or(|only| only == *id));
-        let own = own.map(|id| {
-            view.index
-                .months_of(id, DeliveryInterval(0), DeliveryInterval(u64::MAX))
-        });
-        (
-            own.chain([view.index.months()]).collect::<Vec<_>>(),
-            view.history.open_bundle(),
-            extent(view),
-        )
+    let log = api.ask(extent).await?;
+    let all = fold_monthly_facts(&api, only, |all: &mut Corrections, _, fact| match fact {
+        Fact::MeteringCorrected(correction) => all.metering.push(correction),
+        Fact::Billing(BillingFact::Backdated(change)) => all.backdated.push(change),
+        Fact::Billing(BillingFact::NoteIssued(note)) => all.notes.push(*note),
+        Fact::Billing(BillingFact::Disputed(dispute)) => all.disputes.push(dispute),
+        _ => {}
     });
-    let (found, open, log) = indexed.await?;
-    let collect = tokio::task::spawn_blocking(move || {
-        let mut places = Vec::new();
-        for found in found {
-            places.extend(read(found.leaves())?);
-        }
-        places.sort_unstable();
-        let mut all = Corrections {
-            log,
-            ..Corrections::default()
-        };
-        for part in places.chunks(1_024) {
-            for (_, fact) in facts(&api, part, &open)? {
-                match fact {
-                    Fact::MeteringCorrected(correction) => all.metering.push(correction),
-                    Fact::Billing(BillingFact::Backdated(change)) => all.backdated.push(change),
-                    Fact::Billing(BillingFact::NoteIssued(note)) => all.notes.push(*note),
-                    Fact::Billing(BillingFact::Disputed(dispute)) => all.disputes.push(dispute),
-                    _ => {}
-                }
-            }
-        }
-        Ok(Json(all))
-    });
-    collect.await.map_err(|_| Failure::stopping())?
+    Ok(Json(Corrections { log, ..all.await? }))
 }

@@ -7,6 +7,7 @@
 
 use super::Api;
 use super::access::Reader;
+use super::books::restatements_of;
 use super::extent::extent;
 use super::failure::Failure;
 use super::log::OpenBundle;
@@ -22,11 +23,11 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{Mutex, watch};
 use wattle_client::api::{Extent, GreenMonth, GreenPark, GreenPoint, GreenSettings};
-use wattle_formats::derived::Fact;
+use wattle_formats::books::{Booking, Restatement, Withheld, narrow, restate_park};
 use wattle_formats::log::tiles::TILE_WIDTH;
 use wattle_formats::registration::ParticipantId;
 use wattle_formats::trace::TraceTerms;
-use wattle_market::green::{GreenSums, Settled};
+use wattle_market::green::{GreenSums, ParkUse, Settled};
 use wattle_market::interval::{DeliveryInterval, LocalMonth, LocalQuarter};
 use wattle_market::point::PointId;
 use wattle_market::points::Points;
@@ -113,6 +114,11 @@ pub(super) async fn green(
         let (month, range) = month_of(&api, &known, wanted, &reached).await?;
         answer.reached = answer.month;
         fill(&mut answer, &known, month, range);
+        answer.restatements = restatements_of(&api, None, range).await?;
+        answer.withheld = restate(&mut answer.park, &answer.restatements);
+        answer
+            .restatements
+            .retain(|change| change.participant == participant);
         Ok(Json(answer))
     });
     match tokio::time::timeout(PATIENCE, task).await {
@@ -124,7 +130,8 @@ pub(super) async fn green(
     }
 }
 
-/// The ratios for the year of the latest settlement. A slow calculation finishes in the background.
+/// The ratios for the year of the latest settlement, unless notes have made them unknown. A
+/// slow calculation finishes in the background.
 pub(super) async fn annual_ratios(api: &Api) -> Option<[Ratio; 3]> {
     let ratios = async {
         let (mut cached, api) = (Arc::clone(&api.green.year).lock_owned().await, api.clone());
@@ -150,12 +157,31 @@ async fn year_to_date(api: &Api, known: &Known) -> Result<Option<[Ratio; 3]>, Fa
     let (reached, _) = watch::channel(known.month_before_first());
     let mut at = known.settled.minus(1);
     let (year, mut months) = (year_of(at), Vec::new());
+    let changes = restatements_of(api, None, (known.first, at)).await?;
     while at >= known.first && year_of(at) == year {
-        let (month, (first, _)) = month_of(api, known, at, &reached).await?;
+        let (mut month, range) = month_of(api, known, at, &reached).await?;
+        let own: Vec<_> = changes
+            .iter()
+            .filter_map(|change| change.within(range))
+            .collect();
+        if restate(&mut month.park, &own).is_some() {
+            return Ok(None);
+        }
         months.push(month.park);
-        at = first.minus(1);
+        at = range.0.minus(1);
     }
     Ok(Ratio::of_year(year, &months))
+}
+
+/// Restates a month's totals, and returns those that cannot be restated.
+fn restate(totals: &mut GreenPark, changes: &[Restatement]) -> Option<Withheld> {
+    let mut park = ParkUse::default();
+    [park.generated, park.used, park.green, park.exported] =
+        [totals.generated, totals.used, totals.green, totals.exported].map(|it| it.0.into());
+    let withheld = restate_park(&mut park, changes);
+    [totals.generated, totals.used, totals.green, totals.exported] =
+        [park.generated, park.used, park.green, park.exported].map(|it| WattHours(narrow(it)));
+    withheld
 }
 
 /// Traces newly settled intervals until the node stops.
@@ -327,20 +353,8 @@ fn settled(api: &Api, found: Vec<Found>, open: &OpenBundle) -> Result<Settled, F
     let width = u64::from(TILE_WIDTH);
     for bundle in places.chunk_by(|a, b| a / width == b / width) {
         for (_, fact) in facts(api, bundle, open)? {
-            if let Fact::PointSettled {
-                interval,
-                point,
-                line,
-                ..
-            }
-            | Fact::PointAdjusted {
-                interval,
-                point,
-                line,
-                ..
-            } = fact
-            {
-                settled.take(interval, point, &line);
+            if let Booking::Point(run) = Booking::of(&fact) {
+                settled.take(run.interval, run.point, run.line);
             }
         }
     }
@@ -349,8 +363,7 @@ fn settled(api: &Api, found: Vec<Found>, open: &OpenBundle) -> Result<Settled, F
 
 impl Month {
     fn of(trace: &GreenSums, stocks: &Points<Stock>) -> Month {
-        // A month of any park fits.
-        let energy = |sum: i128| WattHours(i64::try_from(sum).unwrap_or(i64::MAX));
+        let energy = |sum: i128| WattHours(narrow(sum));
         let points = trace.points.iter().map(|(point, of)| GreenPoint {
             point: *point,
             used: energy(of.used),

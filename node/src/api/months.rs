@@ -2,6 +2,7 @@
 
 use super::Api;
 use super::access::Reader;
+use super::books::books_of;
 use super::extent::extent;
 use super::failure::Failure;
 use super::market::read;
@@ -12,7 +13,9 @@ use crate::event_loop::View;
 use axum::Json;
 use axum::extract::{RawQuery, State};
 use std::collections::BTreeMap;
-use wattle_client::api::{AccountHistory, Charge, ClosedMonth, InDefault, Invoices, Months};
+use wattle_client::api::{
+    AccountHistory, Charge, ClosedMonth, InDefault, Invoices, Months, MonthsReport,
+};
 use wattle_formats::billing::Party;
 use wattle_formats::derived::{BillingFact, Fact};
 use wattle_formats::registration::ParticipantId;
@@ -192,9 +195,24 @@ pub(super) async fn months(
     State(api): State<Api>,
     reader: Reader,
     RawQuery(query): RawQuery,
-) -> Result<Json<Months>, Failure> {
+) -> Result<Json<MonthsReport>, Failure> {
     reader.check_member()?;
     Parameters::parse(query.as_deref(), &[])?;
+    // The notes of a month would reveal a neighbor's corrections.
+    let restated = match reader.check_office() {
+        Ok(()) => books_of(&api, None)
+            .await?
+            .months(api.genesis.body().utc_offset_minutes),
+        Err(_) => Vec::new(),
+    };
+    Ok(Json(MonthsReport::new(
+        closed_months(&api, reader).await?,
+        restated,
+    )))
+}
+
+/// The months as they were closed.
+pub(super) async fn closed_months(api: &Api, reader: Reader) -> Result<Months, Failure> {
     let (mut months, exports, found, open) = api
         .ask(move |view| {
             let state = view.ledger().state();
@@ -228,11 +246,11 @@ pub(super) async fn months(
         })
         .await?;
     let places = read(found.leaves())?;
-    for (leaf, fact) in facts(&api, &places, &open)? {
+    for (leaf, fact) in facts(api, &places, &open)? {
         ClosedMonth::take(&mut months.months, leaf, &fact);
     }
     for closed in &mut months.months {
         closed.exports = exports.get(&closed.month).copied();
     }
-    Ok(Json(months))
+    Ok(months)
 }

@@ -3,12 +3,12 @@
 
 use super::Api;
 use super::access::Reader;
-use super::days::mark;
 use super::extent::extent;
 use super::failure::Failure;
 use super::market::{range, read};
 use super::private::{facts, participant};
 use super::query::Parameters;
+use super::usage::mark;
 use axum::Json;
 use axum::extract::{RawQuery, State};
 use wattle_client::api::{LoadProfile, MeasuredInterval, Standing, Statement};

@@ -76,7 +76,7 @@ pub(super) async fn statement_of(
 
 /// The leaves that settle a participant's points, and the park's latest leaves with the prices of
 /// the same intervals.
-pub(super) fn settlement_leaves(
+fn settlement_leaves(
     (own, park): (Found, FoundIntervals),
 ) -> Result<Map<u64, DeliveryInterval>, Failure> {
     let own = read(own.places())?.into_iter();

@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 use wattle_client::{Client, ClientError, Outcome};
 use wattle_defaults::park::{MONTH_TERMS, founding_rules};
 use wattle_formats::bill::{LineKind, Note, NoteLine};
+use wattle_formats::billing::Party;
 use wattle_formats::event::{Action, Reading};
 use wattle_formats::hash::Hash;
 use wattle_formats::keys::SigningKey;
@@ -181,6 +182,15 @@ fn each_kind_reaches_only_the_groups_that_may_see_it() {
     let mut site = Site::start(1, &[]);
     for (tenant, deposit) in [(1, 400), (2, 50), (3, 9_000)] {
         site.tenant(tenant, MeterKind::Load, deposit);
+        // Only prepaid tenants are told about their balance.
+        let party = Party {
+            payment_days: Some(0),
+            ..Party::default()
+        };
+        site.registrar(Action::RecordParty {
+            participant: ParticipantId(tenant),
+            party: Box::new(party),
+        });
     }
     site.registrar(Action::AmendMeter(Box::new(Amendment {
         meter: MeterId(3),

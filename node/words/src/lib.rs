@@ -34,6 +34,7 @@ pub mod shown;
 pub mod table;
 pub mod terminal;
 pub mod text;
+pub mod view;
 
 /// Lets this package's own texts be translated; what builds on it calls it, and does the same for
 /// its own: `tr::set_translator!(wattle_words::language::Spoken)`.

@@ -7,6 +7,7 @@ use std::ops::AddAssign;
 use bincode::{Decode, Encode};
 use serde::Serialize;
 use wattle_analysis::green_use::Use;
+use wattle_formats::books::Withheld;
 use wattle_formats::codec;
 use wattle_formats::hash::Hash;
 use wattle_formats::yearly::YearlyInput;
@@ -16,6 +17,12 @@ use crate::claims::{Asset, Inventory};
 
 /// The name of the part that holds a [`Summary`]. Each month's [`Interval`]s are another part.
 pub(crate) const SUMMARY: &str = "summary";
+
+/// The name of the part that holds [`WithheldMonths`]. Version 0.2 wrote none.
+pub(crate) const WITHHELD: &str = "withheld";
+
+/// The months with figures that notes have made unknown.
+pub(crate) type WithheldMonths = BTreeMap<LocalMonth, Withheld>;
 
 /// Change the version with any stored type, including the collector.
 const FORMAT: &[u8] = b"wattle/region-figures/v0\n";

@@ -7,13 +7,15 @@ use std::fmt;
 use std::ops::{Range, RangeInclusive};
 
 use serde::Serialize;
+use wattle_formats::books::Withheld;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_ordered::Set;
 use wattle_words::moment;
 
 use super::indicators::{DECLARED, Indicators, Outcome, Terms};
+use super::totals::PublishedSums;
 use super::{Options, privacy};
-use crate::collect::figures::{Month, Sums};
+use crate::collect::figures::Month;
 use crate::limits::{CURRENT_MS_MAX, PARK_PERIODS_MAX};
 use crate::status::Status;
 use crate::survey::{self, Survey};
@@ -54,6 +56,8 @@ pub(super) enum Exclusion {
     SplitView,
     DoubleClaim,
     FewParticipants,
+    /// Notes have made the consumption and generation unknown.
+    NotRestatable,
     Duplicate,
     NoData,
 }
@@ -66,11 +70,14 @@ pub(super) struct Figures {
     pub(super) counted: bool,
     /// Why any of its months is not.
     pub(super) excluded: Option<Exclusion>,
+    /// What notes have made unknown in any of its months.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) withheld: Option<Withheld>,
     /// Whether months are excluded or the verified data ends early.
     pub(super) partial: bool,
-    pub(super) sums: Option<Sums>,
+    pub(super) sums: Option<PublishedSums>,
     #[serde(skip)]
-    counted_sums: Sums,
+    counted_sums: PublishedSums,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) zero_carbon: Option<Indicators>,
 }
@@ -83,7 +90,7 @@ pub(super) struct Total {
     pub(super) provisional: usize,
     pub(super) partial: usize,
     pub(super) excluded: BTreeMap<Exclusion, usize>,
-    pub(super) sums: Option<Sums>,
+    pub(super) sums: Option<PublishedSums>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) zero_carbon: Option<IndicatorTotal>,
 }
@@ -236,8 +243,8 @@ impl Total {
             let total = self.zero_carbon.get_or_insert_default();
             total.parks += 1;
             total.terms += terms;
-            total.lines += figures.counted_sums.lines;
-            total.estimated_lines += figures.counted_sums.estimated_lines;
+            total.lines += figures.counted_sums.all.lines;
+            total.estimated_lines += figures.counted_sums.all.estimated_lines;
         }
     }
 }
@@ -245,7 +252,9 @@ impl Total {
 impl Figures {
     /// What the park adds to the regional indicators.
     pub(super) fn counted_terms(&self) -> Option<Terms> {
-        self.zero_carbon?.terms.filter(|_| self.excluded.is_none())
+        self.zero_carbon?
+            .terms
+            .filter(|_| self.excluded.is_none() && self.withheld.is_none())
     }
 }
 
@@ -307,6 +316,8 @@ impl<'a> Park<'a> {
             self.excluded
         } else if !privacy::is_public(month.contributors, self.options.protects_producers) {
             Some(Exclusion::FewParticipants)
+        } else if self.stored.withheld.get(&month.name) == Some(&Withheld::Consumption) {
+            Some(Exclusion::NotRestatable)
         } else {
             self.is_contested(Period::Month(month.name), true)
                 .then_some(Exclusion::DoubleClaim)
@@ -321,19 +332,29 @@ impl<'a> Park<'a> {
             .partition_point(|it| it.name < *range.start())..];
         let months = &months[..months.partition_point(|it| it.name <= *range.end())];
         let is_final = months.last()?.name == *range.end() && months.iter().all(|it| it.is_final);
-        let (mut sums, mut counted_sums, mut excluded) = (None::<Sums>, None::<Sums>, None);
+        let (mut sums, mut counted_sums, mut excluded) =
+            (None::<PublishedSums>, None::<PublishedSums>, None);
+        let mut withheld = None;
         for month in months {
             let exclusion = self.exclusion(month);
+            let unknown = self.stored.withheld.get(&month.name).copied();
+            let own = PublishedSums {
+                all: month.sums,
+                green: unknown.is_none().then_some(month.sums),
+            };
+            withheld =
+                withheld.max(unknown.filter(|_| exclusion != Some(Exclusion::FewParticipants)));
             excluded = excluded.into_iter().chain(exclusion).min();
             if matches!(exclusion, None | Some(Exclusion::DoubleClaim)) {
-                *sums.get_or_insert_default() += month.sums;
+                *sums.get_or_insert_default() += own;
             }
             if exclusion.is_none() {
-                *counted_sums.get_or_insert_default() += month.sums;
+                *counted_sums.get_or_insert_default() += own;
             }
         }
         let span = period.intervals(summary.offset);
-        let zero_carbon = sums.filter(|_| period.is_year()).map(|sums| {
+        let green = sums.and_then(|sums| sums.green);
+        let zero_carbon = green.filter(|_| period.is_year()).map(|sums| {
             let year = u16::try_from(range.start().0 / 12).unwrap_or(0);
             let is_whole =
                 is_final && sums.intervals == i128::from(span.end.0) - i128::from(span.start.0);
@@ -352,6 +373,7 @@ impl<'a> Park<'a> {
             settlement: settlement(is_final),
             counted: counted_sums.is_some(),
             excluded,
+            withheld,
             partial: excluded.is_some() || summary.settled_until < span.end.min(expected),
             sums,
             counted_sums: counted_sums.unwrap_or_default(),

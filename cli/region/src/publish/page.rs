@@ -12,8 +12,8 @@ use wattle_words::{moment, shown};
 use super::indicators::Terms;
 use super::model::{Park, Period, Region, Total, settlement};
 use super::text;
+use super::totals::PublishedSums;
 use crate::claims::{blind_spots, days};
-use crate::collect::figures::Sums;
 
 const STYLE: &str = include_str!("../../assets/region.css");
 const SCRIPTS: [&str; 3] = [
@@ -207,10 +207,11 @@ fn plain_totals(region: &Region<'_>) -> Markup {
     let mut table = Table::of(heads.map(|key| labels[key].clone()));
     for period in &region.periods {
         let total = region.total(None, *period);
-        let cells = total.sums.map_or(["–"; 4].map(String::from), |sums| {
+        let cells = total.sums.map_or(["–"; 4].map(String::from), |published| {
+            let sums = published.all;
             [
                 format!("{} MWh", shown::decimal(sums.generated_wh, 1_000_000, 3)),
-                shown::percent(shown::share(sums.green_wh, sums.consumed_wh)),
+                shown::percent(published.green_share()),
                 format!(
                     "{} t",
                     shown::decimal(sums.purchased_co2_ug, 1_000_000_000_000, 3)
@@ -300,18 +301,20 @@ fn estimated_bp(estimated: i128, lines: i128) -> i128 {
     10_000 - shown::share(lines - estimated, lines).unwrap_or(0)
 }
 
-fn amounts(sums: Sums) -> [i128; 10] {
+fn amounts(published: PublishedSums) -> [Option<i128>; 11] {
+    let (sums, green) = (published.all, published.green);
     [
-        sums.generated_wh,
-        shown::share(sums.green_wh, sums.consumed_wh).unwrap_or(0),
-        sums.purchased_co2_ug / 1_000_000,
-        sums.corrections + sums.notes,
-        estimated_bp(sums.estimated_lines, sums.lines),
-        sums.exported_wh,
-        sums.consumed_wh,
-        sums.uncovered_co2_ug / 1_000_000,
-        sums.notes,
-        sums.reversed_wh,
+        Some(sums.generated_wh),
+        published.green_share(),
+        Some(sums.purchased_co2_ug / 1_000_000),
+        Some(sums.corrections + sums.notes),
+        Some(estimated_bp(sums.estimated_lines, sums.lines)),
+        green.map(|sums| sums.exported_wh),
+        Some(sums.consumed_wh),
+        Some(sums.uncovered_co2_ug / 1_000_000),
+        Some(sums.notes),
+        Some(sums.reversed_wh),
+        Some(sums.consumed_wh - green.map_or(0, |sums| sums.consumed_wh)),
     ]
 }
 
@@ -321,7 +324,12 @@ fn ratios(terms: Terms) -> [Option<i128>; 2] {
 }
 
 fn total_row(total: Total) -> impl Serialize {
-    let electricity = total.sums.as_ref().map(Terms::of_electricity).map(ratios);
+    let electricity = total
+        .sums
+        .and_then(|sums| sums.green)
+        .as_ref()
+        .map(Terms::of_electricity)
+        .map(ratios);
     let complete = total.zero_carbon.map(|it| {
         (
             ratios(it.terms),
@@ -343,14 +351,17 @@ fn total_row(total: Total) -> impl Serialize {
 
 fn park_row(park: &Park<'_>, period: Period) -> Option<impl Serialize + use<>> {
     let figures = park.figures(period)?;
-    let indicators = figures.zero_carbon.zip(figures.sums).map(|(it, sums)| {
-        (
-            it.terms.map(ratios),
-            ratios(Terms::of_electricity(&sums)),
-            [it.carbon_per_energy, it.clean_share],
-            it.inputs.map(|source| source as u8),
-        )
-    });
+    let indicators = figures
+        .zero_carbon
+        .zip(figures.sums.and_then(|sums| sums.green))
+        .map(|(it, sums)| {
+            (
+                it.terms.map(ratios),
+                ratios(Terms::of_electricity(&sums)),
+                [it.carbon_per_energy, it.clean_share],
+                it.inputs.map(|source| source as u8),
+            )
+        });
     let is_final = figures.settlement == settlement(true);
     Some((
         figures.sums.map(amounts),

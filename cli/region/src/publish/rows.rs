@@ -11,9 +11,10 @@ use super::indicators::{INPUTS, Terms};
 use super::model::{Figures, Park, Period, Region, settlement};
 use super::output::File;
 use super::privacy;
+use super::totals::PublishedSums;
 use crate::Error;
 use crate::claims::days;
-use crate::collect::figures::{Head, Interval, Sums};
+use crate::collect::figures::{Head, Interval};
 use crate::limits::PARKS_PER_FILE_MAX;
 use crate::store::Store;
 use crate::survey::read_part;
@@ -245,12 +246,15 @@ fn months(region: &Region<'_>, month: Period) -> Vec<u8> {
         "months",
         STANDING
             .into_iter()
-            .chain(Sums::NAMES.iter().map(|name| wide(name, 0))),
+            .chain(PublishedSums::names().map(|name| wide(name, 0)))
+            .chain([label("withheld")]),
     );
     for park in &region.parks {
         if let Some(figures) = park.figures(month) {
-            let sums = amounts(figures.sums.as_ref().map(Sums::values));
-            table.row(park, standing(park, &figures, figures.counted).chain(sums));
+            let values = figures.sums.unwrap_or_default().values();
+            let sums = values.map(|value| figures.sums.and(value).map(Value::Wide));
+            let cells = standing(park, &figures, figures.counted).chain(sums);
+            table.row(park, cells.chain([code(figures.withheld)]));
         }
     }
     table.finish()

@@ -8,6 +8,8 @@ use tr::tr;
 use super::indicators::Outcome;
 use super::model::{Exclusion, UNCHECKED};
 use crate::status::Status;
+use wattle_formats::books::View;
+use wattle_words::view;
 
 #[derive(Serialize)]
 pub(super) struct StatusText {
@@ -89,18 +91,22 @@ pub(super) fn exclusion(reason: Exclusion) -> String {
         Exclusion::SplitView => Status::SplitView.label(),
         Exclusion::DoubleClaim => tr!("double-claimed generation"),
         Exclusion::FewParticipants => tr!("fewer than three participants"),
+        Exclusion::NotRestatable => tr!("corrected by notes that name no meter"),
         Exclusion::Duplicate => tr!("ledger listed twice"),
         Exclusion::NoData => tr!("no verified data"),
     }
 }
 
 pub(super) fn exclusions() -> BTreeMap<Exclusion, String> {
-    use Exclusion::{DoubleClaim, Duplicate, FewParticipants, Invalid, NoData, SplitView};
+    use Exclusion::{
+        DoubleClaim, Duplicate, FewParticipants, Invalid, NoData, NotRestatable, SplitView,
+    };
     [
         Invalid,
         SplitView,
         DoubleClaim,
         FewParticipants,
+        NotRestatable,
         Duplicate,
         NoData,
     ]
@@ -155,8 +161,13 @@ pub(super) fn labels() -> BTreeMap<&'static str, String> {
         ("notes", tr!("Credit and debit notes: {0}")),
         (
             "reversed",
+            tr!("Notes reversed {0} of solar sales whose certificates have not been withdrawn."),
+        ),
+        ("restated", view::meaning(View::Restated)),
+        (
+            "withheld",
             tr!(
-                "Notes reversed {0} of solar sales. The zero-carbon indicators deduct this, but the green share does not."
+                "The green share and exports leave out months with {0} of consumption, whose energy was corrected by notes."
             ),
         ),
         ("covered", tr!("{0} of {1} parks")),

@@ -26,7 +26,7 @@ use super::park::{FINAL_RULES, JULY, PLANT, Park, START, TENANT, TREASURER, fact
 /// Four tenants use 1 kWh per interval. The plant generates 6 kWh in each of July's intervals, and
 /// tenant 2 stores 2 kWh each time, to discharge them in August. The last generation reading is
 /// 2 kWh too low until the registrar corrects it, which changes August's green energy too.
-fn corrected(is_billing: bool) -> Park {
+fn corrected(is_billing: bool, noted_wh: i64) -> Park {
     let mut park = Park::new(1, &FINAL_RULES, &[1, 2, 3, 4]);
     park.meter(11, 2, MeterKind::Charge);
     park.meter(12, 2, MeterKind::Discharge);
@@ -108,7 +108,7 @@ fn corrected(is_billing: bool) -> Park {
     if is_billing {
         let lines = vec![NoteLine {
             kind: LineKind::FeedIn,
-            energy: WattHours(-1_000),
+            energy: WattHours(noted_wh),
             amount: Money(400_000_000),
             vat_bp: 0,
         }];
@@ -170,7 +170,7 @@ fn assert_equals_carbon_reports(park: &Park, district: &District) {
 #[test]
 fn a_split_at_every_seal_equals_a_full_replay_and_the_known_energy() {
     for is_billing in [false, true] {
-        let park = corrected(is_billing);
+        let park = corrected(is_billing, 0);
         let (full, mut stepped) = (District::of(&[&park]), District::of(&[]));
         let (id, mut generated) = (stepped.list(), BTreeMap::new());
         for ledger in park.seals.iter().chain([&park.ledger]) {
@@ -192,7 +192,7 @@ fn a_split_at_every_seal_equals_a_full_replay_and_the_known_energy() {
             "green_wh": 16_000, "exported_wh": 0, "purchased_wh": 20_000, "uncovered_wh": 19_600,
             "purchased_co2_ug": 11_000_000_000_i64, "uncovered_co2_ug": 10_800_000_000_i64,
             "lines": 16, "corrections": 1, "notes": i32::from(is_billing),
-            "reversed_wh": 1_000 * i32::from(is_billing), "root": park.ledger.root(),
+            "reversed_wh": 0, "root": park.ledger.root(),
         });
         let months = full.rows("months/");
         assert_has(&months[0], july);
@@ -212,6 +212,26 @@ fn a_split_at_every_seal_equals_a_full_replay_and_the_known_energy() {
             json!({"tree_size": seal.size(), "root": seal.root()}),
         );
     }
+}
+
+/// The note does not say whether its owner generated less or consumed more.
+#[test]
+fn a_month_that_a_note_leaves_unknown_is_excluded_with_the_reason() {
+    let park = corrected(true, -1_000);
+    let (full, mut stepped) = (District::of(&[&park]), District::of(&[]));
+    let id = stepped.list();
+    for ledger in park.seals.iter().chain([&park.ledger]) {
+        stepped.sync(&id, &park, ledger);
+    }
+    assert_eq!(stepped.summary(), full.summary());
+    assert!(stepped.files() == full.files());
+    let months = full.rows("months/");
+    let july = json!({
+        "counted": false, "excluded": "not_restatable", "withheld": "consumption",
+        "consumed_wh": null, "generated_wh": null, "green_wh": null,
+    });
+    assert_has(&months[0], july);
+    assert_has(&months[1], json!({"counted": true, "green_wh": 8_000}));
 }
 
 #[test]

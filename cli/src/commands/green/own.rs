@@ -122,6 +122,8 @@ fn add(trace: &mut GreenTrace, month: &GreenMonth) {
         more.not_measured = of.not_measured;
         *trace.points.entry(of.point).or_default() += more;
     }
+    trace.restatements.extend(&month.restatements);
+    trace.withheld = trace.withheld.max(month.withheld);
     trace.intervals += month.intervals;
     trace.provisional += month.provisional;
     if let Some((first, last)) = month.settled {

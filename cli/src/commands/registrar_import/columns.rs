@@ -187,11 +187,18 @@ impl Line {
                 address: read(row, "address", sentence)?.unwrap_or_default(),
                 bank: read(row, "bank", sentence)?.unwrap_or_default(),
                 bank_account: read(row, "bank account", identifier)?.unwrap_or_default(),
-                payment_days: read(row, "payment days", |text| {
-                    number(text.trim_end_matches('天'))
-                })?,
+                payment_days: read(row, "payment days", payment_term)?,
             },
         })
+    }
+}
+
+/// A number of days. Zero marks a prepaid account.
+fn payment_term(text: &str) -> Result<u16, String> {
+    match text.to_lowercase().trim_end_matches('费') {
+        "prepaid" | "预付" => Ok(0),
+        "postpaid" | "后付" => Ok(wattle_reports::account::PAYMENT_DAYS),
+        days => number(days.trim_end_matches('天')),
     }
 }
 

@@ -232,8 +232,7 @@ impl Page<'_, '_> {
             ),
         )?;
         let green = &line.green;
-        let parts = [green.self_used, green.stored, green.surplus, green.lost];
-        if parts.iter().any(|part| part.0 != 0) {
+        if green.total() != 0 {
             paragraph(
                 self.writer,
                 &tr!(

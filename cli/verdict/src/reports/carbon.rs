@@ -2,6 +2,7 @@
 
 use std::io::{self, Write};
 use tr::tr;
+use wattle_formats::books::{View, Withheld};
 use wattle_ordered::{Map, Set};
 
 use serde::Serialize;
@@ -11,10 +12,11 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_words::document::{Document, Report};
 use wattle_words::language::translated;
 use wattle_words::table::Table;
-use wattle_words::{csv, moment, shown};
+use wattle_words::{csv, moment, shown, view};
 
 use super::Basis;
 use super::factors::{FactorSet, Weight};
+use super::usage::RestatedUse;
 use crate::figures;
 
 /// What is counted, in every output.
@@ -50,7 +52,10 @@ pub struct Carbon<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     factor_set: Option<FactorSet>,
     participants: Vec<Row>,
-    park: Use,
+    park: RestatedUse,
+    view: View,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    withheld: Option<Withheld>,
     #[serde(skip_serializing_if = "Option::is_none")]
     park_weight: Option<Weight>,
 }
@@ -69,7 +74,7 @@ struct Row {
     participant: ParticipantId,
     name: String,
     #[serde(rename = "use")]
-    sums: Use,
+    sums: RestatedUse,
     /// What it weighs by published factors.
     #[serde(skip_serializing_if = "Option::is_none")]
     weight: Option<Weight>,
@@ -86,20 +91,30 @@ impl<'a> Carbon<'a> {
         intervals: Option<u64>,
         set: Option<FactorSet>,
     ) -> Option<Carbon<'a>> {
-        let mut sums: Map<ParticipantId, Use> = Map::new();
-        let (mut park, mut counted) = (Use::default(), Set::new());
+        let (mut sums, mut counted) = (Map::<ParticipantId, RestatedUse>::new(), Set::new());
         for (point, interval, of) in uses.rows() {
             let owner = uses.owners.get(&point).copied().unwrap_or_default();
-            *sums.entry(owner).or_default() += of;
-            park += of;
+            sums.entry(owner).or_default().sums += of;
             counted.insert(interval);
         }
+        for (change, added) in uses.restatements() {
+            sums.entry(change.participant)
+                .or_default()
+                .restate(change, added);
+        }
+        let mut park = RestatedUse::default();
+        for own in sums.values_mut() {
+            own.cap_coverage();
+            park.sums += own.sums;
+            park.restated += own.restated;
+            park.withheld = park.withheld.max(own.withheld);
+        }
         let (first, last) = (*counted.iter().next()?, *counted.iter().last()?);
-        let row = |(id, sums): (ParticipantId, Use)| Row {
+        let row = |(id, sums): (ParticipantId, RestatedUse)| Row {
             participant: id,
             name: uses.names.get(&id).cloned().unwrap_or_default(),
             sums,
-            weight: set.as_ref().map(|set| set.weigh(&sums)),
+            weight: set.as_ref().map(|set| set.weigh(&sums.sums)),
             elsewhere: uses.elsewhere.get(&id).copied().unwrap_or_default(),
         };
         let since = |(from, factor)| FactorSince { from, factor };
@@ -114,7 +129,9 @@ impl<'a> Carbon<'a> {
             factors: uses.factors().into_iter().map(since).collect(),
             participants: sums.into_iter().map(row).collect(),
             park,
-            park_weight: set.as_ref().map(|set| set.weigh(&park)),
+            view: View::Restated,
+            withheld: park.withheld,
+            park_weight: set.as_ref().map(|set| set.weigh(&park.sums)),
             factor_set: set,
         })
     }
@@ -122,7 +139,7 @@ impl<'a> Carbon<'a> {
     fn table<const N: usize>(
         &self,
         heads: [String; N],
-        cells: impl Fn(&Use) -> [String; N],
+        cells: impl Fn(&RestatedUse) -> [String; N],
     ) -> Table {
         let mut table = Table::of([tr!("participant")].into_iter().chain(heads));
         table.limit(0, 14);
@@ -135,14 +152,24 @@ impl<'a> Carbon<'a> {
     }
 }
 
-fn energies(of: &Use) -> [i128; 6] {
+fn energies(of: &RestatedUse) -> [Option<i128>; 6] {
+    let Use {
+        used,
+        own,
+        stored,
+        taken,
+        received,
+        claimed,
+        rest,
+        ..
+    } = of.sums;
     [
-        of.used,
-        of.own + of.stored,
-        of.taken,
-        of.received,
-        of.claimed,
-        of.rest,
+        of.metered(used),
+        of.metered(own + stored),
+        Some(taken),
+        Some(received),
+        Some(claimed),
+        Some(rest),
     ]
 }
 
@@ -158,10 +185,15 @@ impl Report for Carbon<'_> {
                 tr!(">claimed"),
                 tr!(">uncovered"),
             ];
-            document.table(self.table(heads, |of| energies(of).map(shown::short_kwh)));
+            let cell =
+                |energy: Option<i128>| energy.map_or(view::WITHHELD.into(), shown::short_kwh);
+            document.table(self.table(heads, |of| energies(of).map(cell)));
+            // This report prints no green share.
+            let withheld = self.withheld.filter(|it| *it == Withheld::Consumption);
+            document.notes([view::explanation(self.view, withheld)]);
             document.heading(tr!("Emissions, kg CO2"));
             let heads = [tr!(">purchased"), tr!(">uncovered"), tr!(">est. intervals")];
-            document.table(self.table(heads, |of| {
+            document.table(self.table(heads, |RestatedUse { sums: of, .. }| {
                 let [taken, rest] = [of.taken_ug, of.rest_ug].map(shown::kilograms);
                 [taken, rest, of.substituted.to_string()]
             }));
@@ -172,7 +204,7 @@ impl Report for Carbon<'_> {
             if let Some(set) = &self.factor_set {
                 document.table(
                     self.table([tr!(">location-based"), tr!(">market-based")], |of| {
-                        let weight = set.weigh(of);
+                        let weight = set.weigh(&of.sums);
                         [weight.location_ug, weight.market_ug].map(shown::kilograms)
                     }),
                 );
@@ -186,16 +218,21 @@ impl Report for Carbon<'_> {
         let mut csv = csv::Writer::crlf(writer);
         let header = "participant,name,used_wh,own_solar_wh,taken_wh,received_wh,claimed_wh,\
             uncovered_wh,taken_ug,uncovered_ug,location_ug,market_ug";
-        csv.row(header.split(',').chain(Basis::COLUMNS))?;
+        csv.row(header.split(',').chain(Basis::COLUMNS).chain(view::COLUMNS))?;
         for row in &self.participants {
             let mut fields = vec![row.participant.to_string(), csv::text(&row.name)];
             let values = energies(&row.sums)
                 .into_iter()
-                .chain([row.sums.taken_ug, row.sums.rest_ug]);
-            fields.extend(values.map(|value| value.to_string()));
+                .chain([row.sums.sums.taken_ug, row.sums.sums.rest_ug].map(Some));
+            fields.extend(values.map(csv::optional));
             fields.push(csv::optional(row.weight.map(|weight| weight.location_ug)));
             fields.push(csv::optional(row.weight.map(|weight| weight.market_ug)));
-            csv.row(fields.into_iter().chain(self.basis.fields()))?;
+            fields.extend(self.basis.fields());
+            csv.row(
+                fields
+                    .into_iter()
+                    .chain(view::codes(self.view, row.sums.withheld)),
+            )?;
         }
         csv.finish().map(drop)
     }

@@ -6,6 +6,7 @@ mod indicator;
 use serde::{Serialize, Serializer};
 use tr::tr;
 use wattle_analysis::green_trace::{Declared, GreenTrace, ParkUse, PointUse};
+use wattle_formats::books::{Restatement, View, Withheld};
 use wattle_formats::genesis::GenesisBody;
 use wattle_formats::registration::ParticipantId;
 use wattle_formats::trace::TraceTerms;
@@ -14,6 +15,7 @@ use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::point::PointId;
 use wattle_ordered::Map;
 use wattle_words::shown::{self, share};
+use wattle_words::view;
 
 use super::Basis;
 use super::factors::FactorSet;
@@ -41,14 +43,32 @@ pub fn sentences() -> Vec<&'static str> {
     texts.chain([MEANING, UNKNOWN, DECLARED]).collect()
 }
 
+/// The use of one or more points, with true-ups and notes.
+#[derive(Debug, Clone, Copy, Default)]
+struct RestatedPoint {
+    sums: PointUse,
+    withheld: Option<Withheld>,
+}
+
+impl RestatedPoint {
+    fn restate(&mut self, change: &Restatement) {
+        let sums = &mut self.sums;
+        sums.used += change.energy().used;
+        sums.green = sums.green.min(sums.used).max(0);
+        sums.green_not_measured = sums.green_not_measured.min(sums.green);
+        self.withheld = self.withheld.max(change.withheld);
+    }
+}
+
 /// Named energy totals in Wh. `None` is withheld.
 #[derive(Debug)]
 struct Totals(Vec<(&'static str, Option<i128>)>);
 
 impl Totals {
-    fn of_point(of: &PointUse, is_known: bool) -> Totals {
+    fn of_point(of: &RestatedPoint, is_known: bool) -> Totals {
+        let (is_metered, of) = (of.withheld < Some(Withheld::Consumption), &of.sums);
         Totals(vec![
-            ("used", Some(of.used)),
+            ("used", is_metered.then_some(of.used)),
             ("green", is_known.then_some(of.green)),
             (
                 "green_not_measured",
@@ -58,10 +78,11 @@ impl Totals {
         ])
     }
 
-    fn of_park(of: &ParkUse, is_known: bool) -> Totals {
+    fn of_park(of: &ParkUse, is_known: bool, withheld: Option<Withheld>) -> Totals {
+        let is_metered = withheld < Some(Withheld::Consumption);
         Totals(vec![
-            ("generated", Some(of.generated)),
-            ("used", Some(of.used)),
+            ("generated", is_metered.then_some(of.generated)),
+            ("used", is_metered.then_some(of.used)),
             ("green", is_known.then_some(of.green)),
             ("stored", is_known.then_some(of.stored)),
             ("returned", is_known.then_some(of.returned)),
@@ -149,7 +170,8 @@ pub struct Green {
     park: Totals,
     /// The green energy less outstanding over-issued certificates, if there are any.
     #[serde(skip_serializing_if = "Option::is_none")]
-    green_after_notes: Option<i128>,
+    green_after_notes: Option<Option<i128>>,
+    view: View,
     figures: Vec<Figure>,
     /// What the registrar declared for the year.
     declared: Vec<Declared>,
@@ -171,10 +193,8 @@ impl Green {
         (year, factors): (Option<u32>, Option<FactorSet>),
     ) -> Option<Green> {
         let ((first, last), offset) = (trace.range?, park.utc_offset_minutes);
-        let (rule_year, is_known) = (
-            LocalMonth::of(last, offset).0 / 12,
-            !trace.lacks_opening_stocks,
-        );
+        let rule_year = LocalMonth::of(last, offset).0 / 12;
+        let (unknown, is_known) = (trace.withheld, is_green_known(trace));
         // What is declared for a year says nothing of a month.
         let of_year = |declared: &&Declared| Some(u32::from(declared.year)) == year;
         let said = |whose: Option<ParticipantId>| -> Vec<Declared> {
@@ -184,14 +204,14 @@ impl Green {
         };
         let declared = said(None);
         let curtailed = quantities(&declared).get(&YearlyInput::Curtailed).copied();
-        let mut sums: Map<ParticipantId, PointUse> = Map::new();
-        let mut total = PointUse::default();
-        for (point, of) in &trace.points {
-            total += *of;
-            let owner = trace.owners.get(point).copied().unwrap_or_default();
-            *sums.entry(owner).or_default() += *of;
-        }
-        let row = |(participant, sums): (ParticipantId, PointUse)| {
+        let (points, sums) = restated(trace);
+        let mut total = RestatedPoint {
+            withheld: unknown,
+            ..RestatedPoint::default()
+        };
+        sums.values().for_each(|own| total.sums += own.sums);
+        let row = |(participant, restated): (ParticipantId, RestatedPoint)| {
+            let sums = restated.sums;
             let declared = said(Some(participant));
             let physical = sums.green - sums.green_not_measured;
             let figure = |name, value: Option<i128>| {
@@ -209,19 +229,25 @@ impl Green {
                     .map(|value| figure("non_fossil_share", value)),
                 carbon_per_energy: carbon.map(|value| figure("carbon_per_energy", value)),
                 declared,
-                sums: Totals::of_point(&sums, is_known),
+                sums: Totals::of_point(&restated, is_known),
             }
         };
         let mut withheld = Vec::new();
-        if !is_known {
+        withheld.extend(unknown.map(view::reason));
+        if trace.lacks_opening_stocks {
             withheld.push(tr!("Green energy figures are withheld because the opening battery stocks are unknown. Use the full export, or run this report on each finally settled month in order, with the same --resume file."));
         }
         if year.is_some() && trace.lacks_declarations {
             withheld.push(tr!("Yearly declarations are left out because some may precede this cut. Use the full export."));
         }
-        let green_after_notes = (is_known && trace.over_issued_wh > 0)
-            .then(|| (trace.park.green - trace.over_issued_wh).max(0));
-        if let Some(green) = green_after_notes {
+        let green_after_notes = (trace.over_issued_wh > 0)
+            .then(|| is_known.then(|| (trace.park.green - trace.over_issued_wh).max(0)));
+        if green_after_notes == Some(None) {
+            withheld.push(tr!(
+                "Notes reversed {} kWh of solar sales whose certificates have not been withdrawn.",
+                shown::kwh(trace.over_issued_wh)
+            ));
+        } else if let Some(Some(green)) = green_after_notes {
             withheld.push(tr!(
                 "Notes reversed {0} kWh of solar sales whose certificates have not been \
                  withdrawn. The park can claim {1} kWh of green energy after this deduction, \
@@ -230,7 +256,7 @@ impl Green {
                 shown::kwh(green)
             ));
         }
-        let point = |(id, of): (&PointId, &PointUse)| (*id, Totals::of_point(of, is_known));
+        let point = |(id, of): (&PointId, &RestatedPoint)| (*id, Totals::of_point(of, is_known));
         Some(Green {
             origin,
             park_name: park.name.clone(),
@@ -246,13 +272,14 @@ impl Green {
             },
             settings: settings(trace, (first, last)),
             connected_w: trace.connected_w,
-            park: Totals::of_park(&trace.park, is_known),
+            park: Totals::of_park(&trace.park, is_known, unknown),
             figures: figures(trace, curtailed, rule_year),
             declared,
             participants: sums.into_iter().map(row).collect(),
-            points: trace.points.iter().map(point).collect(),
+            points: points.iter().map(point).collect(),
             withheld,
             green_after_notes,
+            view: View::Restated,
             total: row((ParticipantId::default(), total)),
         })
     }
@@ -283,6 +310,40 @@ impl Green {
     }
 }
 
+fn is_green_known(trace: &GreenTrace) -> bool {
+    !trace.lacks_opening_stocks && trace.withheld.is_none()
+}
+
+/// The totals of each point and of each participant.
+fn restated(
+    trace: &GreenTrace,
+) -> (
+    Map<PointId, RestatedPoint>,
+    Map<ParticipantId, RestatedPoint>,
+) {
+    let (mut points, mut participants) = (
+        Map::<_, RestatedPoint>::new(),
+        Map::<_, RestatedPoint>::new(),
+    );
+    for (point, of) in &trace.points {
+        let owner = trace.owners.get(point).copied().unwrap_or_default();
+        points.entry(*point).or_default().sums = *of;
+        participants.entry(owner).or_default().sums += *of;
+    }
+    for change in &trace.restatements {
+        participants
+            .entry(change.participant)
+            .or_default()
+            .restate(change);
+        for (point, change) in change.at_points(&trace.owners) {
+            if let Some(own) = points.get_mut(&point) {
+                own.restate(&change);
+            }
+        }
+    }
+    (points, participants)
+}
+
 /// What was declared of each input.
 fn quantities(declared: &[Declared]) -> Map<YearlyInput, i128> {
     let said = declared.iter();
@@ -290,7 +351,7 @@ fn quantities(declared: &[Declared]) -> Map<YearlyInput, i128> {
 }
 
 fn figures(trace: &GreenTrace, curtailed: Option<i128>, year: u32) -> Vec<Figure> {
-    let (park, is_known) = (&trace.park, !trace.lacks_opening_stocks);
+    let (park, is_known) = (&trace.park, is_green_known(trace));
     let ratio =
         |name, part, whole| Figure::new(name, year, share(part, whole).filter(|_| is_known));
     let available = park.generated + curtailed.unwrap_or_default();

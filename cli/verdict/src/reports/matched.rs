@@ -1,6 +1,7 @@
 //! The share of a point's consumption that certificates and own generation cover, hour by hour.
 
 use tr::tr;
+use wattle_formats::books::{View, Withheld};
 use wattle_ordered::Map;
 
 use serde::Serialize;
@@ -9,12 +10,13 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_words::document::Document;
 use wattle_words::language::translated;
-use wattle_words::moment;
 use wattle_words::shown::{self, kilograms, percent, share};
 use wattle_words::table::Table;
+use wattle_words::{message, moment, view};
 
 use super::Basis;
 use super::factors::{FactorSet, Weight};
+use super::usage::RestatedUse;
 
 /// What the figures are, in every output.
 pub const MEANING: &str = "\
@@ -31,7 +33,11 @@ pub struct Matched {
     meaning: &'static str,
     point: PointId,
     hours: Vec<Hour>,
-    total: Use,
+    /// The hours, with the true-ups and notes of the period.
+    total: RestatedUse,
+    view: View,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    withheld: Option<Withheld>,
     /// Matched of used, in ten-thousandths; none without use.
     share_bp: Option<i128>,
     /// Hours with use, and those of them that are wholly matched.
@@ -77,11 +83,15 @@ impl Matched {
         set: Option<FactorSet>,
     ) -> Option<Matched> {
         let mut hours: Map<String, Use> = Map::new();
-        let mut total = Use::default();
+        let mut total = RestatedUse::default();
         for (_, interval, of) in uses.rows() {
             *hours.entry(hour(interval, basis.offset)).or_default() += of;
-            total += of;
+            total.sums += of;
         }
+        uses.restatements()
+            .for_each(|(change, added)| total.restate(change, added));
+        total.cap_coverage();
+        let is_known = total.withheld.is_none();
         if hours.is_empty() {
             return None;
         }
@@ -90,17 +100,21 @@ impl Matched {
             .clone()
             .map(|sums| carbon_free(sums, grid_clean_bp))
             .sum();
+        let free = (free + total.restated * i128::from(grid_clean_bp))
+            .clamp(0, total.sums.used.max(0) * 10_000);
         Some(Matched {
             basis,
             meaning: MEANING,
             point,
             total,
-            share_bp: share(total.matched, total.used),
+            view: View::Restated,
+            withheld: total.withheld,
+            share_bp: share(total.sums.matched, total.sums.used).filter(|_| is_known),
             hours_with_use: with_use.clone().count(),
             hours_wholly_matched: with_use.filter(|sums| sums.matched == sums.used).count(),
-            carbon_free_bp: (total.used > 0).then(|| free / total.used),
+            carbon_free_bp: (is_known && total.sums.used > 0).then(|| free / total.sums.used),
             grid_clean_bp,
-            weight: set.as_ref().map(|set| set.weigh(&total)),
+            weight: set.as_ref().map(|set| set.weigh(&total.sums)),
             factor_set: set,
             hours: hours
                 .into_iter()
@@ -146,22 +160,40 @@ fn add_content(document: &mut Document, matched: &Matched, hourly: bool) {
         &tr!(">matched"),
         &tr!(">share"),
     ]);
-    let sum = tr!("total");
-    let all = [(sum.as_str(), matched.total)];
-    for (name, sums) in rows.into_iter().chain(all) {
-        let mut cells = vec![name.to_owned()];
-        let parts = [
+    let energies = |sums: &Use| {
+        [
             sums.used,
             sums.own,
             sums.stored,
             sums.received,
             sums.claimed,
             sums.matched,
-        ];
-        cells.extend(parts.map(shown::short_kwh));
-        cells.push(percent(share(sums.matched, sums.used)));
-        table.row(cells);
+        ]
+    };
+    for (name, sums) in rows {
+        let cells = energies(&sums).map(shown::short_kwh).into_iter();
+        table.labeled(
+            name.to_owned(),
+            cells.chain([percent(share(sums.matched, sums.used))]),
+        );
     }
+    let total = &matched.total;
+    if total.restated != 0 {
+        let blank = std::iter::repeat_n(String::new(), 6);
+        table.labeled(
+            message!("view.restatements"),
+            [shown::short_kwh(total.restated)].into_iter().chain(blank),
+        );
+    }
+    let cells = energies(&total.sums).map(|it| {
+        total
+            .metered(it)
+            .map_or(view::WITHHELD.into(), shown::short_kwh)
+    });
+    table.labeled(
+        tr!("total"),
+        cells.into_iter().chain([percent(matched.share_bp)]),
+    );
     document.heading(tr!("Electricity, kWh"));
     document.table(table);
     let text = tr!(
@@ -172,7 +204,10 @@ fn add_content(document: &mut Document, matched: &Matched, hourly: bool) {
     );
     document.text(text);
     add_score(document, matched);
-    document.notes([translated(MEANING)]);
+    document.notes([
+        view::explanation(matched.view, matched.withheld),
+        translated(MEANING),
+    ]);
 }
 
 /// Appends the 24/7 score and the emissions.

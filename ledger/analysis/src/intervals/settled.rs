@@ -2,6 +2,7 @@
 
 use crate::intervals::{AdjustedInterval, AdjustedPoint};
 use std::collections::BTreeMap;
+use wattle_formats::books::Booking;
 use wattle_formats::derived::{BillingFact, Fact, Run};
 use wattle_formats::entry::Entry;
 use wattle_formats::export::IndexedEntry;
@@ -164,45 +165,26 @@ impl SettledIntervals {
     }
 
     fn point(&mut self, entry: u64, participant: Option<ParticipantId>, fact: &Fact) {
-        let (Fact::PointSettled {
-            point,
-            run,
-            terms,
-            substituted,
-            line,
-            postings,
-            ..
-        }
-        | Fact::PointAdjusted {
-            point,
-            run,
-            terms,
-            substituted,
-            line,
-            postings,
-            ..
-        }) = fact
-        else {
+        let Booking::Point(run) = Booking::of(fact) else {
             return;
         };
         let settled = SettledPoint {
             entry,
             participant,
-            run: *run,
-            terms: *terms,
-            substituted: substituted.clone(),
-            line: **line,
-            postings: postings.clone(),
+            run: run.run,
+            terms: *run.terms,
+            substituted: run.substituted.to_vec(),
+            line: *run.line,
+            postings: run.postings.to_vec(),
         };
-        if let Fact::PointAdjusted { before, .. } = fact {
-            let before = before.as_deref().copied();
+        if run.is_adjustment {
             let adjusted = AdjustedPoint {
-                before,
+                before: run.before.copied(),
                 found: settled,
             };
-            self.adjusted.insert(*point, adjusted);
+            self.adjusted.insert(run.point, adjusted);
         } else {
-            self.points.insert(*point, settled);
+            self.points.insert(run.point, settled);
         }
     }
 }
@@ -224,10 +206,7 @@ impl SettledPoint {
     pub fn restored_input(&self) -> Option<PointInput> {
         let line = &self.line;
         let green = &line.green;
-        let parts = [green.self_used, green.stored, green.surplus, green.lost];
-        let generation = parts
-            .iter()
-            .try_fold(WattHours::ZERO, |sum, part| sum.checked_add(*part))?;
+        let generation = WattHours(green.total().try_into().ok()?);
         let taken = generation.checked_sub(line.net)?.checked_sub(line.load)?;
         let is_all_stored = green.self_used.checked_add(green.stored)? == generation;
         let charge = if is_all_stored {

@@ -11,6 +11,7 @@ use crate::surveillance::{
 use crate::what_if::Period;
 use std::collections::BTreeSet;
 use wattle_formats::batch::SignedHeader;
+use wattle_formats::books::Booking;
 use wattle_formats::derived::{BundleState, Fact, TradeRole};
 use wattle_formats::entry::Entry;
 use wattle_formats::event::{Action, OrderId, OrderItem, SignedEvent};
@@ -138,19 +139,14 @@ impl Watch {
     }
 
     fn fact(&mut self, entry: u64, participant: Option<ParticipantId>, fact: &Fact) {
-        if let Fact::PointSettled { interval, line, .. }
-        | Fact::PointAdjusted { interval, line, .. } = fact
-            && let Some(participant) = participant.filter(|_| self.period.contains(*interval))
+        if let Booking::Point(run) = Booking::of(fact)
+            && let Some(participant) = participant.filter(|_| self.period.contains(run.interval))
         {
-            self.count_night(participant, fact);
+            self.count_night(participant, &run);
             let seller = self.sellers.entry(participant).or_default();
             seller.participant = participant;
-            seller.count(line, 1);
-            if let Fact::PointAdjusted {
-                before: Some(before),
-                ..
-            } = fact
-            {
+            seller.count(run.line, 1);
+            if let Some(before) = run.before {
                 seller.count(before, -1);
             }
         }

@@ -1,7 +1,7 @@
 //! Which facts belong in a summary, and which of its totals are complete.
 
 use super::Summary;
-use wattle_formats::derived::Fact;
+use wattle_formats::derived::{BillingFact, Fact};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 
 /// The time that a fact is attributed to.
@@ -48,6 +48,25 @@ impl Summary {
             Subject::Interval(interval) => self.month_of(interval) == wanted,
             Subject::Month(month) => month == wanted,
         })
+    }
+
+    /// Whether a correction, note or dispute concerns the requested month. Other facts pass.
+    pub(super) fn is_correction_of_period(&self, fact: &Fact) -> bool {
+        let Some(wanted) = self.month else {
+            return true;
+        };
+        let (first, last) = match fact {
+            Fact::MeteringCorrected(it) => (it.first, it.last),
+            Fact::Billing(BillingFact::Backdated(it)) => (it.first, it.last),
+            Fact::Billing(fact) => return fact.month().is_none_or(|month| month == wanted),
+            _ => {
+                return fact
+                    .place()
+                    .interval
+                    .is_none_or(|at| self.month_of(at) == wanted);
+            }
+        };
+        (self.month_of(first)..=self.month_of(last)).contains(&wanted)
     }
 
     fn month_of(&self, interval: DeliveryInterval) -> LocalMonth {

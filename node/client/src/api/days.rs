@@ -2,6 +2,7 @@
 
 use super::{Extent, SettledLine, Statement};
 use serde::{Deserialize, Serialize};
+use wattle_formats::books::{Energy, Restatement, View, Withheld, narrow};
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::{Money, Price, WattHours};
@@ -15,6 +16,19 @@ pub struct Days {
     pub participant: ParticipantId,
     /// Local days with settled intervals, in order.
     pub days: Vec<Day>,
+    /// The view that the days show. Older nodes omit it.
+    #[serde(default)]
+    pub view: View,
+    /// The true-ups and notes that the days include.
+    #[serde(default)]
+    pub restatements: Vec<Restatement>,
+    /// Whether open months include all readings so far, as the draft bill does. Otherwise they omit
+    /// readings that arrived after initial settlement.
+    #[serde(default)]
+    pub is_drafted: bool,
+    /// The `from` of the next request, if the range has more than 32 settled days.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub next: Option<DeliveryInterval>,
     /// The ledger position of this response.
     pub log: Extent,
 }
@@ -34,8 +48,8 @@ pub struct Day {
     pub park: WattHours,
     /// Usage supplied by the grid.
     pub grid: WattHours,
-    /// Usage matched to solar energy in the same interval, generated on site or delivered with a
-    /// certificate.
+    /// Usage matched in the same interval by certified solar energy, generated on site or delivered
+    /// with a purchase. Estimates earn no certificates.
     #[serde(default)]
     pub green: WattHours,
     /// Energy sold within the park and to the grid.
@@ -52,6 +66,12 @@ pub struct Day {
     /// Battery savings, if a battery was active.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub storage: Option<StorageGain>,
+    /// The part of the usage that true-ups and notes added.
+    #[serde(default)]
+    pub restated: WattHours,
+    /// The figures that notes have made unknown. Their values here omit those notes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub withheld: Option<Withheld>,
 }
 
 /// Daily battery savings against the same load and generation without a battery, at grid prices.
@@ -72,6 +92,10 @@ impl Days {
         Days {
             participant,
             days,
+            view: View::default(),
+            restatements: Vec::new(),
+            is_drafted: false,
+            next: None,
             log,
         }
     }
@@ -85,29 +109,55 @@ impl Day {
 
     /// Sums some lines of a statement.
     pub fn of_lines(first: DeliveryInterval, lines: &[SettledLine]) -> Day {
-        let mut day = Day {
-            first,
-            ..Day::default()
-        };
-        let add = |sum: &mut WattHours, part: i64| sum.0 = sum.0.saturating_add(part);
-        for run in lines.iter().filter_map(SettledLine::last) {
-            let line = &run.line;
-            // What comes from outside serves the load before the storage.
-            let outside = line.need.0.min(line.load.0);
-            let park = line.received.0.min(outside);
-            add(&mut day.used, line.load.0);
-            add(&mut day.own, line.load.0 - outside);
-            add(&mut day.park, park);
-            add(&mut day.grid, outside - park);
-            add(&mut day.stored, line.need.0 - outside);
-            add(&mut day.green, line.green.self_used.0);
-            add(&mut day.green, line.cancelled.0);
-            add(&mut day.given, line.surplus.0);
-            day.credit = Money(day.credit.0.saturating_add(line.credit.0));
-            day.grid_alone = Money(day.grid_alone.0.saturating_add(line.grid_alone.0));
-            day.estimated += u32::from(!run.substituted.is_empty());
+        let runs = || lines.iter().filter_map(SettledLine::last);
+        Day {
+            estimated: runs().filter(|run| !run.substituted.is_empty()).count() as u32,
+            ..Day::of_energy(first, &runs().map(|run| Energy::of(&run.line)).sum())
         }
-        day
+    }
+
+    /// The figures of settlements.
+    pub fn of_energy(first: DeliveryInterval, energy: &Energy) -> Day {
+        let [used, own, park, grid, green, given, stored] = [
+            energy.used,
+            energy.used_on_site,
+            energy.used_from_park,
+            energy.used_from_grid,
+            energy.matched,
+            energy.sold,
+            energy.stored(),
+        ]
+        .map(|value| WattHours(narrow(value)));
+        let [credit, grid_alone] =
+            [energy.credit, energy.grid_alone].map(|value| Money(narrow(value)));
+        Day {
+            first,
+            used,
+            own,
+            park,
+            grid,
+            green,
+            given,
+            stored,
+            credit,
+            grid_alone,
+            ..Day::default()
+        }
+    }
+
+    /// Adds the energy of true-ups or notes.
+    pub fn restate(&mut self, change: &Energy, withheld: Option<Withheld>) {
+        let added = Day::of_energy(self.first, change);
+        let added = Day {
+            restated: added.used,
+            withheld,
+            ..added
+        };
+        *self = Day {
+            first: self.first,
+            storage: self.storage,
+            ..[*self, added].iter().sum()
+        };
     }
 
     /// Adds what storages changed, where the grid paid `feed_in` for a kilowatt-hour of sun in an
@@ -126,8 +176,7 @@ impl Day {
             let Some(line) = run.map(|run| &run.line) else {
                 continue;
             };
-            let green = &line.green;
-            let generated = green.self_used.0 + green.stored.0 + green.surplus.0 + green.lost.0;
+            let generated = narrow(line.green.total());
             let left = generated.saturating_sub(line.load.0);
             was_used |= left != line.net.0;
             let (need, surplus) = ((-left).max(0), left.max(0));
@@ -156,6 +205,7 @@ impl<'a> std::iter::Sum<&'a Day> for Day {
                 (&mut sum.green, day.green),
                 (&mut sum.given, day.given),
                 (&mut sum.stored, day.stored),
+                (&mut sum.restated, day.restated),
             ];
             for (sum, part) in pairs {
                 sum.0 = sum.0.saturating_add(part.0);
@@ -163,6 +213,7 @@ impl<'a> std::iter::Sum<&'a Day> for Day {
             sum.credit = Money(sum.credit.0.saturating_add(day.credit.0));
             sum.grid_alone = Money(sum.grid_alone.0.saturating_add(day.grid_alone.0));
             sum.estimated = sum.estimated.saturating_add(day.estimated);
+            sum.withheld = sum.withheld.max(day.withheld);
             sum
         })
     }

@@ -2,6 +2,7 @@
 
 use super::Extent;
 use serde::{Deserialize, Serialize};
+use wattle_formats::books::{Restatement, View, Withheld};
 use wattle_formats::registration::ParticipantId;
 use wattle_formats::trace::TraceTerms;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
@@ -28,8 +29,17 @@ pub struct GreenMonth {
     pub provisional: u64,
     /// Park totals.
     pub park: GreenPark,
-    /// The participant's points.
+    /// The participant's points, without `restatements`.
     pub points: Vec<GreenPoint>,
+    /// The view that the park totals show. Older nodes omit it.
+    #[serde(default)]
+    pub view: View,
+    /// The participant's true-ups and notes for the month.
+    #[serde(default)]
+    pub restatements: Vec<Restatement>,
+    /// The park totals that notes have made unknown.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub withheld: Option<Withheld>,
     /// Grid connection capacity in watts, if configured.
     pub connected_w: Option<u32>,
     /// Settings by effective interval. If empty, all generation is shared across the park.
@@ -98,6 +108,9 @@ impl GreenMonth {
             provisional: 0,
             park: GreenPark::default(),
             points: Vec::new(),
+            view: View::Restated,
+            restatements: Vec::new(),
+            withheld: None,
             connected_w: None,
             settings: Vec::new(),
             log,

@@ -3,6 +3,8 @@
 use super::Extent;
 use serde::{Deserialize, Serialize};
 use wattle_formats::billing::{MonthCloseTerms, UtilityBill};
+pub use wattle_formats::books::ChargeKind;
+use wattle_formats::books::{MonthTotals, movements};
 use wattle_formats::derived::Fact;
 use wattle_formats::derived::{Backdated, BillingFact};
 use wattle_formats::metering::MeteringCorrection;
@@ -116,31 +118,6 @@ pub struct GridCharge {
     pub overrun: Money,
 }
 
-/// The category of a monthly charge or credit.
-#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum ChargeKind {
-    /// Demand charges of an invoice.
-    Demand,
-    /// Fixed fees of an invoice.
-    Fees,
-    /// The participant's unpaid debt, covered by others.
-    Covered,
-    /// The participant's share of another participant's unpaid debt.
-    Cut,
-    /// Residue allocated to the participant.
-    Residue,
-    /// A true-up of estimated usage.
-    Repaid,
-    /// A refund of grid charges above the resale cap.
-    Resale,
-    /// A bill's loss uplift, cap refund and rounding.
-    Billed,
-    /// A debit or credit note.
-    Note,
-}
-
 /// A charge or credit for a closed month, in addition to energy cost.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -156,37 +133,8 @@ pub struct Charge {
 impl Charge {
     /// What a leaf moves on its participant's account for a closed month.
     pub fn of(leaf: u64, fact: &Fact) -> Vec<Charge> {
-        let charge = |kind, amount| Charge { leaf, kind, amount };
-        let paid = |amount: &Money| Money(amount.0.saturating_neg());
-        let all = match fact {
-            Fact::MonthInvoiced { demand, fees, .. } => vec![
-                charge(ChargeKind::Demand, paid(demand)),
-                charge(ChargeKind::Fees, paid(fees)),
-            ],
-            Fact::DefaultCovered {
-                from_balancing,
-                from_gains,
-                ..
-            } => {
-                let covered = from_balancing.0.saturating_add(from_gains.0);
-                vec![charge(ChargeKind::Covered, Money(covered))]
-            }
-            Fact::GainCut { cut, .. } => vec![charge(ChargeKind::Cut, paid(cut))],
-            Fact::ResidueMoved { amount } => vec![charge(ChargeKind::Residue, *amount)],
-            Fact::EstimateRepaid { amount, .. } => vec![charge(ChargeKind::Repaid, *amount)],
-            Fact::ResaleRepaid { amount, .. } => vec![charge(ChargeKind::Resale, *amount)],
-            Fact::Billing(BillingFact::Billed(bill)) => {
-                vec![charge(ChargeKind::Billed, paid(&bill.to_residue))]
-            }
-            Fact::Billing(BillingFact::NoteIssued(it)) => {
-                vec![charge(ChargeKind::Note, paid(&it.note.total()))]
-            }
-            _ => Vec::new(),
-        };
-        let moved = all.into_iter();
-        moved
-            .filter(|charge| charge.amount != Money::ZERO)
-            .collect()
+        let charge = |(kind, amount)| Charge { leaf, kind, amount };
+        movements(fact).map(charge).collect()
     }
 }
 
@@ -317,6 +265,26 @@ pub struct Months {
     /// The ledger position of this response.
     #[serde(default)]
     pub log: Extent,
+}
+
+/// `GET /v1/months`, with the totals that only administrative roles see.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct MonthsReport {
+    /// The months as billed.
+    #[serde(flatten)]
+    pub billed: Months,
+    /// The same months restated. Empty for participants, and on older nodes.
+    #[serde(default)]
+    pub restated: Vec<MonthTotals>,
+}
+
+impl MonthsReport {
+    /// Combines both views.
+    pub fn new(billed: Months, restated: Vec<MonthTotals>) -> MonthsReport {
+        MonthsReport { billed, restated }
+    }
 }
 
 /// A participant in default, who cannot place orders.

@@ -2,6 +2,7 @@
 
 use super::{Extent, SettledLine};
 use serde::{Deserialize, Serialize};
+use wattle_formats::books::{Energy, narrow};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
 
@@ -36,13 +37,12 @@ impl MeasuredInterval {
             .last()
             .filter(|run| run.substituted.is_empty())?
             .line;
-        let green = &line.green;
-        let generation = green.self_used.0 + green.stored.0 + green.surplus.0 + green.lost.0;
+        let energy = Energy::of(line);
         Some(MeasuredInterval {
             interval: settled.interval,
             load: line.load,
-            generation: WattHours(generation),
-            stored: WattHours(generation - line.load.0 - line.net.0),
+            generation: WattHours(narrow(energy.generated)),
+            stored: WattHours(narrow(-energy.discharged)),
         })
     }
 

@@ -2,6 +2,7 @@
 
 use super::{Charge, Extent};
 use serde::{Deserialize, Serialize};
+use wattle_formats::books::{Booking, PointRun};
 use wattle_formats::derived::Fact;
 pub use wattle_formats::derived::Standing;
 use wattle_formats::registration::{MeterKind, ParticipantId};
@@ -136,47 +137,33 @@ impl Statement {
     /// What the final run found goes into the line of the initial run.
     /// The park's settlement leaf adds the feed-in price to the lines of its interval.
     pub fn take(&mut self, leaf: u64, fact: Fact, standing: impl Fn(DeliveryInterval) -> Standing) {
-        if let Fact::IntervalSettled {
-            interval, terms, ..
-        }
-        | Fact::IntervalAdjusted {
-            interval, terms, ..
-        } = fact
-        {
-            let first = self.lines.partition_point(|line| line.interval < interval);
-            let lines = self.lines[first..].iter_mut();
-            for line in lines.take_while(|line| line.interval == interval) {
-                line.feed_in = Some(terms.feed_in);
+        let found = match Booking::of(&fact) {
+            Booking::Point(run) => run,
+            Booking::Interval(run) => {
+                let first = self
+                    .lines
+                    .partition_point(|line| line.interval < run.interval);
+                let lines = self.lines[first..].iter_mut();
+                for line in lines.take_while(|line| line.interval == run.interval) {
+                    line.feed_in = Some(run.terms.feed_in);
+                }
+                return;
             }
-        }
-        let is_initial = matches!(fact, Fact::PointSettled { .. });
-        let (Fact::PointSettled {
-            interval,
-            point,
-            terms,
-            substituted,
-            line,
-            postings,
-            ..
-        }
-        | Fact::PointAdjusted {
-            interval,
-            point,
-            terms,
-            substituted,
-            line,
-            postings,
-            ..
-        }) = fact
-        else {
-            return;
+            _ => return,
         };
-        let posting = |(kind, amount)| Posting { kind, amount };
+        let PointRun {
+            interval,
+            point,
+            terms,
+            is_adjustment,
+            ..
+        } = found;
+        let posting = |&(kind, amount)| Posting { kind, amount };
         let run = Some(RunLine {
             leaf,
-            substituted,
-            line: *line,
-            postings: postings.into_iter().map(posting).collect(),
+            substituted: found.substituted.to_vec(),
+            line: *found.line,
+            postings: found.postings.iter().map(posting).collect(),
         });
         let key = (interval, point);
         let found = self
@@ -197,11 +184,11 @@ impl Statement {
             place
         });
         let line = &mut self.lines[place];
-        if is_initial {
-            line.initial = run;
-        } else {
+        if is_adjustment {
             line.retail = terms.retail;
             line.adjusted = run;
+        } else {
+            line.initial = run;
         }
     }
 }

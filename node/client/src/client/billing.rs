@@ -6,7 +6,7 @@ use serde::de::DeserializeOwned;
 use wattle_formats::registration::ParticipantId;
 
 use super::{Client, ClientError, PAUSE};
-use crate::api::{BillingStatus, Corrections, Draft, DraftResponse, Position};
+use crate::api::{BillingStatus, Corrections, Draft, DraftResponse, MonthsReport, Position};
 
 impl Client {
     /// Unclosed months, pending notes and solar contracts. `None` on an older node.
@@ -36,6 +36,11 @@ impl Client {
     /// Waits for a participant's current account position. `None` without the billing rules.
     pub fn position(&self, of: ParticipantId) -> Result<Option<Position>, ClientError> {
         Ok(self.draft(Some(of))?.and_then(|draft| draft.position(of)))
+    }
+
+    /// Closed months as billed and, for an administrative key, restated.
+    pub fn months_report(&self) -> Result<MonthsReport, ClientError> {
+        self.private("/v1/months")
     }
 
     fn if_served<T: DeserializeOwned>(

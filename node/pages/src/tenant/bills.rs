@@ -4,6 +4,7 @@ use maud::{Markup, html};
 use tr::tr;
 use wattle_client::api::Registry;
 use wattle_reports::account::{Customer, Entry, EntryKind, bill_number};
+use wattle_reports::balance::AccountSummary;
 use wattle_reports::invoice::{Bill, Line};
 use wattle_reports::overview::{BilledMonth, Dues, Status, adjustments};
 use wattle_reports::payment::Payment;
@@ -26,6 +27,8 @@ pub struct Bills<'a> {
     pub customer: &'a Customer,
     /// The park's registry.
     pub registry: &'a Registry,
+    /// Its balance and what is due.
+    pub summary: AccountSummary,
     /// What the tenant has to pay.
     pub dues: Dues,
     /// Bills and drafts, oldest first.
@@ -36,8 +39,14 @@ pub struct Bills<'a> {
     pub is_pending: bool,
 }
 
-/// Renders the list. `shortfall` is the overdraft including unbilled usage.
-pub fn list(page: &Bills<'_>, shortfall: i128) -> Content {
+/// Renders the list.
+#[deprecated(note = "use `overview`; the page's summary knows the shortfall")]
+pub fn list(page: &Bills<'_>, _shortfall: i128) -> Content {
+    overview(page)
+}
+
+/// Renders the account with its bills, notes and payments.
+pub fn overview(page: &Bills<'_>) -> Content {
     let (customer, links) = (page.customer, Links(page.customer.id));
     let billed = page
         .months
@@ -56,12 +65,7 @@ pub fn list(page: &Bills<'_>, shortfall: i128) -> Content {
         @if page.is_pending { (pending()) }
         div.split {
             @if !customer.is_landlord { section id="dues" {
-                h2 { (tr!("Unpaid bills")) }
-                (amount(page.dues.outstanding))
-                @if page.dues.prepaid > 0 { p.soft {
-                    (tr!("{} in your favor, before unbilled usage", shown::money(page.dues.prepaid)))
-                } }
-                (payment::request(&page.dues, shortfall))
+                (payment::account(&page.summary, |label| html! { h2 { (label) } }))
                 (payment::instructions(customer, &page.dues, page.dues.outstanding > 0))
             } }
             div {

@@ -8,6 +8,7 @@ use wattle_reports::bands;
 use wattle_reports::daily::{self, Measure};
 use wattle_reports::usage::{Peak, Period, Span, Totals, Usage};
 use wattle_words::shown;
+use wattle_words::view::WITHHELD;
 
 use super::{Links, kilo, percent};
 use crate::plot::{Plot, Series, Slot, Unit};
@@ -152,18 +153,20 @@ pub(super) fn stats(usage: &Usage) -> Markup {
         }
     });
     let change = change.unwrap_or_default();
-    let energy = |icon, color, label: String, wh: i64, note: &str| {
-        html! {
-            @if wh != 0 { (stat(icon, color, &label, &kilo(wh), "kWh", note)) }
-        }
+    let energy = |icon, color, label: String, wh: Option<i128>, note: &str| {
+        html! { @match wh {
+            Some(0) => {}
+            Some(wh) => (stat(icon, color, &label, &kilo(wh), "kWh", note)),
+            None => (stat(icon, color, &label, WITHHELD, "", "")),
+        } }
     };
     let (green, share) = daily::green_share(day);
     let local = tr!("{} within the park", percent(total.sold_park, day.given.0));
     html! { div.stats {
-        (energy(Icon::Bolt, "grid", Measure::Used.label(), day.used.0, &change))
-        (energy(Icon::Sun, "sun", tr!("Generated"), total.generated,
+        (energy(Icon::Bolt, "grid", Measure::Used.label(), Measure::Used.known(day), &change))
+        (energy(Icon::Sun, "sun", tr!("Generated"), total.known_generation(),
             if usage.is_generator() { &change } else { "" }))
-        (energy(Icon::Trade, "sold", Measure::Sold.label(), day.given.0, &local))
+        (energy(Icon::Trade, "sold", Measure::Sold.label(), Measure::Sold.known(day), &local))
         @if let Some(peak) = total.peak() {
             (stat(Icon::Meter, "storage", &tr!("Peak demand"), &kilo(peak.watts()), "kW",
                 &peak_time(peak, usage.period)))

@@ -3,12 +3,14 @@
 use maud::{Markup, html};
 use tr::tr;
 use wattle_client::api::Invoice;
+use wattle_formats::books::View;
 use wattle_market::interval::DeliveryInterval;
 use wattle_reports::daily::{self, Measure};
 use wattle_reports::usage::{Period, Span, Totals, Usage};
 use wattle_reports::{bands, invoice};
 use wattle_words::document::Block;
 use wattle_words::shown;
+use wattle_words::view::WITHHELD;
 
 use super::{Links, Stage, card_head, charts, content, kilo, percent};
 use crate::frame::Content;
@@ -101,6 +103,7 @@ fn chart(page: &Energy) -> Markup {
                 shown::grouped(total.estimated.into()), shown::grouped(total.intervals.into())))
         } }
         (page.stage.remark())
+        p.soft id="view" { (daily::view_remark(View::Restated, &total.day)) }
     }
 }
 
@@ -158,7 +161,9 @@ fn sources(total: &Totals) -> Markup {
         (tr!("Energy sold"), shares(&charts::sales().map(row))),
     ];
     html! { @for (title, list) in cards {
-        @if !list.0.is_empty() { section { h2 { (title) } (list) } }
+        @if !list.0.is_empty() && total.known_generation().is_some() {
+            section { h2 { (title) } (list) }
+        }
     } }
 }
 
@@ -187,7 +192,7 @@ fn cost(page: &Energy) -> Markup {
             None => h2 { (tr!("Cost")) },
         }
         (Block::Figures(figures.collect()).html())
-        p.soft { (daily::legend()) }
+        p.soft { (daily::legend_of(View::Restated)) }
         @if page.is_price_estimated {
             p.soft { (tr!("Prices are estimates until the actual spot prices are recorded.")) }
         }
@@ -214,7 +219,9 @@ fn table(usage: &Usage, links: Links) -> Markup {
     );
     let cells = |totals: &Totals| {
         html! {
-            @if has_solar { td.number { (shown::short_kwh(totals.generated.into())) } }
+            @if has_solar {
+                td.number { (totals.known_generation().map_or(WITHHELD.into(), shown::short_kwh)) }
+            }
             @for measure in &columns { td.number { (measure.cell(&totals.day)) } }
         }
     };

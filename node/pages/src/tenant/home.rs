@@ -5,8 +5,9 @@ use tr::tr;
 use wattle_client::api::MeasuredInterval;
 use wattle_reports::account::Customer;
 use wattle_reports::alerts::{Alert, Credit, Kind};
+use wattle_reports::balance::AccountSummary;
 use wattle_reports::daily::Measure;
-use wattle_reports::overview::{Dues, MonthCost, shortfall};
+use wattle_reports::overview::{Dues, MonthCost};
 use wattle_reports::usage::{Period, Span, Usage};
 use wattle_words::shown;
 
@@ -20,6 +21,8 @@ use crate::ui::{Icon, Tone, badge, empty, heading, icon};
 pub struct Home {
     /// The tenant's account.
     pub customer: Customer,
+    /// Its balance and what is due.
+    pub summary: AccountSummary,
     /// What the tenant has to pay.
     pub dues: Dues,
     /// The account position, and how long it will last.
@@ -84,11 +87,12 @@ pub fn home(page: &Home) -> Content {
 }
 
 fn account(page: &Home, links: Links) -> Markup {
-    let (credit, is_tenant) = (&page.credit, !page.customer.is_landlord);
+    let (credit, summary) = (&page.credit, &page.summary);
+    let has_credit = summary.is_prepaid && !page.customer.is_landlord && summary.shortfall() == 0;
     let is_low = page.alerts.iter().any(|it| it.kind() == Kind::LowBalance);
     let days = credit
         .days_left()
-        .filter(|_| is_tenant && !page.is_pending && shortfall(credit) == 0);
+        .filter(|_| has_credit && !page.is_pending);
     let days = days.map(|days| match days {
         0 => tr!("Less than a day of credit left"),
         1 => tr!("About 1 day of credit left"),
@@ -96,24 +100,19 @@ fn account(page: &Home, links: Links) -> Markup {
         _ => tr!("More than a year of credit left"),
     });
     html! { section id="account" {
-        (card_head(&tr!("Account balance"), &links.page("bills"), &tr!("Bills")))
-        (amount(credit.position.0.into()))
+        (payment::account(summary, |label| card_head(label, &links.page("bills"), &tr!("Bills"))))
         p.soft { @match page.stage {
-            Stage::Initial if !page.has_bill => (tr!("Before this month's demand charge and fees")),
-            _ => (tr!("After all usage so far")),
+            Stage::Initial if !page.has_bill => {
+                (tr!("The balance excludes this month's demand charge and fees."))
+            }
+            _ => (tr!("The balance includes all usage so far.")),
         } }
         @if let Some(days) = days {
             p id="days-left" { (badge(if is_low { Tone::Warn } else { Tone::Good }, &days)) }
         }
-        @if is_tenant { (payment::request(&page.dues, shortfall(credit))) }
-        dl.facts {
-            @if credit.daily_cost.0 > 0 && !page.is_pending {
-                dt { (tr!("Average daily cost")) } dd { (shown::amount(credit.daily_cost)) }
-            }
-            @if credit.limit.0 > 0 {
-                dt { (tr!("Credit limit")) } dd { (shown::amount(credit.limit)) }
-            }
-        }
+        @if credit.daily_cost.0 > 0 && !page.is_pending { dl.facts {
+            dt { (tr!("Average daily cost")) } dd { (shown::amount(credit.daily_cost)) }
+        } }
         (payment::instructions(&page.customer, &page.dues, false))
     } }
 }

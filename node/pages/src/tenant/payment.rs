@@ -3,33 +3,29 @@
 use maud::{Markup, html};
 use tr::tr;
 use wattle_reports::account::Customer;
+use wattle_reports::balance::AccountSummary;
 use wattle_reports::overview::Dues;
 use wattle_words::shown;
 use wattle_words::text::one_line;
 
+use super::amount;
 use crate::ui::{Tone, notice};
 
-/// The most urgent request for payment. `shortfall` includes unbilled charges.
-pub(super) fn request(dues: &Dues, shortfall: i128) -> Markup {
-    let (tone, title, text) = match dues.due {
-        Some(due) if dues.overdue > 0 => (
-            Tone::Bad,
-            tr!("{} is overdue", shown::money(dues.overdue)),
-            tr!("Payment was due on {}. Please pay now.", due),
-        ),
-        _ if shortfall > dues.outstanding => (
-            Tone::Bad,
-            tr!("Your account is {} in arrears", shown::money(shortfall)),
-            tr!("This includes unbilled usage. Please top up."),
-        ),
-        Some(due) => (
-            Tone::Warn,
-            tr!("{} is due", shown::money(dues.outstanding)),
-            tr!("Please pay by {}.", due),
-        ),
-        None => return html! {},
-    };
-    notice(tone, html! { b { (title) } p { (text) } })
+/// The account's main amount with its label, the request for payment and the other figures.
+pub(super) fn account(summary: &AccountSummary, head: impl FnOnce(&str) -> Markup) -> Markup {
+    let figures = summary.figures();
+    let (label, main) = &figures[0];
+    html! {
+        (head(label))
+        (amount(*main))
+        @if let Some(request) = summary.request() {
+            @let tone = if request.is_late { Tone::Bad } else { Tone::Warn };
+            (notice(tone, html! { b { (request.title) } p { (request.text) } }))
+        }
+        @if figures.len() > 1 { dl.facts { @for (label, value) in &figures[1..] {
+            dt { (label) } dd { (shown::money(*value)) }
+        } } }
+    }
 }
 
 pub(super) fn instructions(customer: &Customer, dues: &Dues, is_open: bool) -> Markup {

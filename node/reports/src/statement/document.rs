@@ -40,7 +40,13 @@ impl Report for Account {
             .days
             .iter()
             .map(|(day, sums)| (day.clone(), sums.shown));
-        daily::add_table(&mut document, days.collect(), &self.total.shown);
+        let true_ups = (self.true_ups != Day::default()).then(|| (tr!("True-ups"), self.true_ups));
+        daily::add_table(
+            &mut document,
+            self.view,
+            days.chain(true_ups).collect(),
+            &self.total.shown,
+        );
         document.notes(self.estimates.sentence(-self.estimates.credit));
         document.notes(provisional(self));
         document.heading(tr!("Account movements"));
@@ -112,7 +118,7 @@ impl Account {
                 Day::of_lines(line.interval, std::slice::from_ref(line)),
             )
         });
-        daily::table(rows, &self.total.shown)
+        daily::table(rows, &self.days.values().map(|day| &day.shown).sum())
     }
 }
 

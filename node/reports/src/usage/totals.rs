@@ -5,13 +5,15 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use wattle_client::api::{Day, SettledLine, Standing, Statement, StorageGain};
 use wattle_formats::bill::LineKind;
-use wattle_formats::derived::{BillingFact, Fact};
+use wattle_formats::books::{Booking, Energy, Restatement, bill_lines, narrow};
+use wattle_formats::derived::Fact;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
-use wattle_market::settlement::PostingKind;
 use wattle_market::settlement::supply::SupplyDelivery;
 use wattle_market::units::{Price, WattHours};
+
+use crate::daily::Measure;
 
 /// A contribution to a line of a bill.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -89,16 +91,10 @@ impl Settled {
             Statement::empty(ParticipantId(0), DeliveryInterval(0), DeliveryInterval(0));
         let mut supplied = BTreeMap::new();
         for (leaf, fact) in facts {
-            match fact {
-                Fact::Billing(BillingFact::Supplied {
-                    interval,
-                    point,
-                    deliveries,
-                }) => {
-                    supplied.insert((interval, point), deliveries);
-                }
-                fact => statement.take(leaf, fact, |_| Standing::Only),
+            if let Booking::Deliveries(interval, point, deliveries) = Booking::of(&fact) {
+                supplied.insert((interval, point), deliveries.to_vec());
             }
+            statement.take(leaf, fact, |_| Standing::Only);
         }
         let settled = |line: SettledLine| Settled {
             deliveries: supplied
@@ -111,96 +107,33 @@ impl Settled {
 
     /// Its postings as lines of a bill. They add up to its energy cost.
     pub fn charges(&self) -> Vec<Charge> {
-        use LineKind as Kind;
-        let Some(run) = self.line.last() else {
+        let (settled, Some(run)) = (&self.line, self.line.last()) else {
             return Vec::new();
         };
-        let (line, pool, rest) = (&run.line, &run.line.pool, &run.line.unmatched);
-        let paid = |kind| -> i128 {
-            let postings = self.line.postings().filter(|it| it.kind == kind);
+        let paid = |kind| {
+            let postings = settled.postings().filter(|it| it.kind == kind);
             postings.map(|it| -i128::from(it.amount.0)).sum()
         };
-        let net = |bought, sold, energy: i128, amount: i128| {
-            (
-                if (energy, amount) < (0, 0) {
-                    sold
-                } else {
-                    bought
-                },
-                energy.abs(),
-                amount,
-            )
+        let prices = [settled.retail, settled.feed_in.unwrap_or_default()];
+        let charge = |(kind, energy, amount)| Charge {
+            kind,
+            price: (kind == LineKind::GridEnergy).then_some(settled.retail),
+            energy,
+            amount,
         };
-        let mut forward = (-i128::from(line.contracted.0), paid(PostingKind::Forward));
-        let mut all = Vec::new();
-        for delivery in &self.deliveries {
-            let (energy, amount) = delivery.sold_by(self.line.point);
-            forward = (forward.0 + energy, forward.1 + amount);
-            all.push(net(Kind::SupplyBought, Kind::SupplySold, -energy, -amount));
-        }
-        let pooled = pool.need.0 + pool.short.0 - pool.green.0 - pool.other.0 - pool.long.0;
-        let imbalance = rest.short.0 - rest.long.0;
-        let retail = i128::from(rest.need.0) * i128::from(self.line.retail.0);
-        let feed_in =
-            -i128::from(rest.green.0) * i128::from(self.line.feed_in.unwrap_or_default().0);
-        all.extend([
-            (Kind::GridEnergy, rest.need.0.into(), retail),
-            (Kind::FeedIn, rest.green.0.into(), feed_in),
-            (
-                Kind::Export,
-                rest.other.0.into(),
-                paid(PostingKind::Grid) - retail - feed_in,
-            ),
-            net(Kind::ForwardBought, Kind::ForwardSold, forward.0, forward.1),
-            net(
-                Kind::PoolBought,
-                Kind::PoolSold,
-                pooled.into(),
-                paid(PostingKind::Pool),
-            ),
-            net(
-                Kind::Shortfall,
-                Kind::Excess,
-                imbalance.into(),
-                paid(PostingKind::Balancing),
-            ),
-            (
-                Kind::Wheeling,
-                line.received.0.into(),
-                paid(PostingKind::Wheeling),
-            ),
-            (Kind::Other, 0, paid(PostingKind::Replacement)),
-        ]);
-        all.retain(|(_, energy, amount)| (*energy, *amount) != (0, 0));
-        all.sort_unstable();
-        let charge = |(kind, energy, amount)| {
-            let price = (kind == Kind::GridEnergy).then_some(self.line.retail);
-            Charge {
-                kind,
-                price,
-                energy,
-                amount,
-            }
-        };
-        all.into_iter().map(charge).collect()
+        let lines = bill_lines((settled.point, &run.line), prices, &self.deliveries, paid);
+        lines.into_iter().map(charge).collect()
     }
 
     fn totals(&self) -> Option<Totals> {
         let (run, at) = (self.line.last()?, self.line.interval);
-        let (line, green, lines) = (&run.line, &run.line.green, std::slice::from_ref(&self.line));
-        let generated = green.self_used.0 + green.stored.0 + green.surplus.0 + green.lost.0;
-        let sold_grid = line.unmatched.green.0 + line.unmatched.other.0;
+        let (line, lines) = (&run.line, std::slice::from_ref(&self.line));
         let is_estimate = !run.substituted.is_empty();
-        Some(Totals {
+        let mut totals = Totals {
             day: Day::of_lines(at, lines)
                 .with_storage(lines, |_| self.line.feed_in.unwrap_or_default()),
             intervals: 1,
             estimated: is_estimate.into(),
-            generated,
-            discharged: line.net.0 + line.load.0 - generated,
-            received: line.received.0,
-            sold_park: line.surplus.0 - sold_grid,
-            sold_grid,
             retail: Some(self.line.retail),
             peaks: vec![Peak {
                 point: self.line.point,
@@ -209,7 +142,10 @@ impl Settled {
                 is_estimate,
             }],
             charges: self.charges(),
-        })
+            ..Totals::default()
+        };
+        totals.add_flows(&Energy::of(line));
+        Some(totals)
     }
 }
 
@@ -227,6 +163,71 @@ impl Totals {
             }
         };
         intervals.map(sum).collect()
+    }
+
+    /// Adds a restatement to consecutive totals that cover its whole period, in proportion to their
+    /// energy. A day on which nothing was used therefore stays at zero. Returns the parts.
+    pub fn restate(all: &mut [Totals], change: &Restatement) -> Vec<Restatement> {
+        let overlap = |totals: &Totals| {
+            let (first, last) = totals.period();
+            (first.max(change.first), last.min(change.last))
+        };
+        let mut affected: Vec<_> = all
+            .iter_mut()
+            .filter(|it| overlap(it).0 <= overlap(it).1)
+            .collect();
+        let weights = |energy: &dyn Fn(&Totals) -> i64| -> Vec<_> {
+            let weighed = affected.iter().map(|totals| {
+                let period @ (first, last) = overlap(totals);
+                let weight = energy(totals)
+                    .max(0)
+                    .unsigned_abs()
+                    .saturating_mul(last.0 - first.0 + 1);
+                (period, weight.div_ceil(totals.intervals.max(1).into()))
+            });
+            weighed.collect()
+        };
+        let by_energy = weights(&|it| match (change.used.0, change.generated.0) {
+            (0, 0) => it.day.used.0.saturating_add(it.generated),
+            (0, _) => it.generated,
+            _ => it.day.used.0,
+        });
+        let parts = match by_energy.iter().any(|(_, weight)| *weight > 0) {
+            true => change.divide(&by_energy),
+            false => change.divide(&weights(&|it| it.intervals.into())),
+        };
+        for (totals, part) in affected.iter_mut().zip(&parts) {
+            totals.day.restate(&part.energy(), part.withheld);
+            totals.add_flows(&part.energy());
+        }
+        parts
+    }
+
+    /// The first and last interval, assuming that none in between is missing.
+    fn period(&self) -> (DeliveryInterval, DeliveryInterval) {
+        (
+            self.day.first,
+            self.day.first.plus(self.intervals.into()).minus(1),
+        )
+    }
+
+    fn add_flows(&mut self, energy: &Energy) {
+        for (sum, added) in [
+            (&mut self.generated, energy.generated),
+            (&mut self.discharged, energy.discharged),
+            (&mut self.received, energy.received),
+            (&mut self.sold_park, energy.sold - energy.exported),
+            (&mut self.sold_grid, energy.exported),
+        ] {
+            *sum = sum.saturating_add(narrow(added));
+        }
+    }
+
+    /// The generation, unless notes have made it unknown.
+    pub fn known_generation(&self) -> Option<i128> {
+        Measure::Used
+            .known(&self.day)
+            .map(|_| self.generated.into())
     }
 
     /// Net purchases from other participants.

@@ -1,10 +1,9 @@
 //! A tenant's Home, Energy and Bills pages.
 
-mod account;
+pub(super) mod account;
 pub(super) mod bills;
 pub(super) mod energy;
 pub(super) mod home;
-mod usage;
 
 use super::super::Api;
 use super::super::access::Reader;

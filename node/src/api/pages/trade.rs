@@ -15,6 +15,7 @@ use wattle_pages::ticket::{self, Outcome};
 use wattle_pages::trade::{self, Account, Fields};
 use wattle_words::language::translated;
 
+use super::tenant::account::Account as TenantAccount;
 use super::tenant::{ahead, participant, points};
 use super::{Asked, framed};
 use crate::api::Api;
@@ -35,8 +36,14 @@ pub(super) async fn page(
     Path(id): Path<String>,
     Query(pairs): Pairs,
 ) -> Result<Response, Failure> {
-    let account = account(&api, who, &id).await?;
+    let mut account = account(&api, who, &id).await?;
     let (participant, next) = (account.participant, account.now.next_open);
+    account.summary = Some(
+        TenantAccount::load(&api, participant, None)
+            .await?
+            .summary()
+            .await?,
+    );
     let period = (
         next.minus(DeliveryInterval::PER_WEEK),
         next.plus(ORDER_HORIZON_INTERVALS),
@@ -134,6 +141,7 @@ async fn account(
             is_office: reader == Reader::Office,
             limits: grant.map(|it| it.terms.limits.clone()),
             available,
+            summary: None,
             contracts: state
                 .billing
                 .contracts()

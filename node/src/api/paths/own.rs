@@ -10,7 +10,7 @@ use axum::routing::{get, post};
 use schemars::json_schema;
 use wattle_client::api::{
     Balance, BillingStatus, BrowserKeys, Bundles, CertificateRecord, Certificates, Corrections,
-    Days, DraftResponse, Entries, GreenMonth, Invoices, MeterReading, MeterRegisters, Months,
+    Days, DraftResponse, Entries, GreenMonth, Invoices, MeterReading, MeterRegisters, MonthsReport,
     OpenOrders, References, SessionTicket, Statement, Trades, UnconfirmedDeposits,
 };
 use wattle_formats::certificate::CertificateId;
@@ -69,9 +69,11 @@ pub(super) fn participants() -> Vec<Route> {
             get(days::days),
             own(
                 "List daily totals",
-                "Energy by source and net amount for each local day with settled intervals.",
+                "Energy by source and net amount for each local day with settled intervals. \
+                 Closed months are restated, and open months use the latest draft.",
             )
-            .period()
+            .query::<DeliveryInterval>("from", "The first interval.")
+            .query::<DeliveryInterval>("to", "The last interval. After 32 days, `next` continues.")
             .json::<Days>(),
         ),
         route(
@@ -230,7 +232,7 @@ pub(super) fn offices() -> Vec<Route> {
                  default.",
             )
             .signed("The key does not belong to a participant or an administrative role.")
-            .json::<Months>(),
+            .json::<MonthsReport>(),
         ),
         route(
             "/v1/browser-keys",

@@ -6,7 +6,7 @@ use tr::tr;
 use wattle_words::document::{Block, Document, Report};
 use wattle_words::language::translated;
 use wattle_words::table::Table;
-use wattle_words::{csv, moment, shown};
+use wattle_words::{csv, moment, shown, view};
 
 use super::indicator::{Figure, Unit};
 use super::{Basis, Declared, Green, Origin, Row, SettingsSince, YearlyInput};
@@ -61,12 +61,23 @@ impl Report for Green {
             Origin::Node { .. } => ["false", "unverified", "", ""].map(str::to_owned),
         };
         let header = "participant,name,figure,value,unit,bound,formula,source";
-        csv.row(header.split(',').chain(Basis::COLUMNS))?;
+        csv.row(
+            header
+                .split(',')
+                .chain(Basis::COLUMNS)
+                .chain([view::COLUMNS[0]]),
+        )?;
+        let [view, _] = view::codes(self.view, None);
         let mut line = |row: Option<&Row>, name: &str, value: Option<i128>, more: [&str; 4]| {
             let id = csv::optional(row.map(|row| row.participant));
             let whose = csv::optional(row.map(|row| csv::text(&row.name)));
             let first = [id, whose, name.to_owned(), csv::optional(value)];
-            csv.row([first, more.map(csv::text), basis.clone()].concat())
+            csv.row(
+                [first, more.map(csv::text), basis.clone()]
+                    .into_iter()
+                    .flatten()
+                    .chain([view.clone()]),
+            )
         };
         let rows = || self.participants.iter();
         let totals = rows().map(|row| (Some(row), &row.sums));
@@ -132,6 +143,7 @@ impl Green {
             table.labeled(tr!("park"), self.total.cells());
         }
         document.table(table);
+        document.notes([view::meaning(self.view)]);
         document.notes(declarations(self));
         document.heading(tr!("Method"));
         let mut seen = wattle_ordered::Set::new();

@@ -48,10 +48,7 @@ impl FromRequestParts<Api> for Desk {
         let status = billing::status(State(api.clone()), reader, RawQuery(None))
             .await?
             .0;
-        let closed = months::months(State(api.clone()), reader, RawQuery(None))
-            .await?
-            .0
-            .months;
+        let closed = months::closed_months(api, reader).await?.months;
         let fields = Fields::decode(parts.uri.query().unwrap_or_default().as_bytes());
         Ok(Desk {
             api: api.clone(),

@@ -5,18 +5,20 @@ use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::DeliveryInterval;
 use wattle_pages::tenant::Stage;
 use wattle_reports::account::Customer;
+use wattle_reports::balance::AccountSummary;
 use wattle_reports::invoice::{Bill, Provisional};
 use wattle_reports::payment::Date;
 use wattle_reports::usage::{Period, Span, Usage};
 
-use super::usage::{Range, Source};
 use crate::api::Api;
 use crate::api::draft::{OwnDraft, own_draft};
 use crate::api::failure::Failure;
 use crate::api::months::invoices_of;
+use crate::api::private::balance_of;
 use crate::api::registry::registry_of;
+use crate::api::usage::{Range, Source};
 
-pub(super) struct Account {
+pub(in crate::api::pages) struct Account {
     pub(super) source: Source,
     pub(super) registry: Registry,
     pub(super) customer: Customer,
@@ -32,7 +34,7 @@ pub(super) struct Account {
 
 impl Account {
     /// Loads the account. A page about a closed `period` needs no draft.
-    pub(super) async fn load(
+    pub(in crate::api::pages) async fn load(
         api: &Api,
         id: ParticipantId,
         period: Option<Period>,
@@ -68,6 +70,20 @@ impl Account {
             settled: unsettled.minus(1),
             open,
         })
+    }
+
+    /// The balance and what is due. It needs an account that was loaded with its draft.
+    pub(in crate::api::pages) async fn summary(&self) -> Result<AccountSummary, Failure> {
+        let id = self.customer.id;
+        let position = self.draft.as_ref().and_then(|draft| draft.position(id));
+        let unbilled = position.map(|it| it.unbilled).unwrap_or_default();
+        let posted = balance_of(&self.source.api, id).await?;
+        Ok(AccountSummary::new(
+            &self.customer,
+            &posted,
+            unbilled,
+            self.today,
+        ))
     }
 
     /// The tenant's past, present and future points.
@@ -128,9 +144,9 @@ impl Account {
         );
         Ok(self
             .source
-            .totals(period.span, range)
+            .restated(period.span, range)
             .await?
-            .map(|mut totals| {
+            .map(|(mut totals, _)| {
                 // A backdated move-out leaves empty settlements behind.
                 let (_, end) = self.tenancy();
                 totals.retain(|it| it.day.first <= end || !it.charges.is_empty());

@@ -16,7 +16,6 @@ use super::account::Account;
 use super::{Options, csv, participant, period, preparing};
 use crate::api::Api;
 use crate::api::access::Reader;
-use crate::api::alerts::credit_of;
 use crate::api::failure::Failure;
 use crate::api::pages::{Asked, framed};
 
@@ -29,10 +28,10 @@ pub(in crate::api::pages) async fn list(
     Query(options): Query<Options>,
 ) -> Result<Response, Failure> {
     let (id, _) = participant(&api, reader, &id).await?;
-    let (account, credit) = tokio::try_join!(Account::load(&api, id, None), credit_of(&api, id))?;
+    let account = Account::load(&api, id, None).await?;
     let Some(number) = options.note else {
-        let content = || bills::list(&all(&account), overview::shortfall(&credit));
-        return Ok(framed(&api, &asked, Part::Mine, content));
+        let page = all(&account).await?;
+        return Ok(framed(&api, &asked, Part::Mine, || bills::overview(&page)));
     };
     let note = account
         .customer
@@ -85,18 +84,23 @@ pub(in crate::api::pages) async fn page(
                 line(bill, item, &usage, &account.registry)
             })
         }
-        _ => framed(&api, &asked, Part::Mine, || {
-            bills::bill(&all(&account), month, bill.as_ref())
-        }),
+        _ => {
+            let page = all(&account).await?;
+            framed(&api, &asked, Part::Mine, || {
+                bills::bill(&page, month, bill.as_ref())
+            })
+        }
     })
 }
 
-fn all(account: &Account) -> Bills<'_> {
+async fn all(account: &Account) -> Result<Bills<'_>, Failure> {
+    let summary = account.summary().await?;
     let months = overview::months(&account.customer, account.draft.as_ref(), account.today);
     let (first, last) = account.tenancy();
     let start = (first <= last).then(|| account.source.period(Span::Month, first));
     let tenancy = std::iter::successors(start, |month| (month.last < last).then(|| month.next()));
-    Bills {
+    Ok(Bills {
+        summary,
         customer: &account.customer,
         registry: &account.registry,
         dues: Dues::of(&account.customer, account.today),
@@ -105,5 +109,5 @@ fn all(account: &Account) -> Bills<'_> {
             .collect(),
         months,
         is_pending: account.is_pending,
-    }
+    })
 }

@@ -61,6 +61,7 @@ pub(in crate::api::pages) async fn page(
     });
     let (kinds, measured) = meters.await?;
     let page = Home {
+        summary: account.summary().await?,
         dues: Dues::of(&account.customer, account.today),
         credit,
         is_pending: account.is_pending,

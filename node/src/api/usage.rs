@@ -8,13 +8,14 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use tokio::sync::Semaphore;
+use wattle_formats::books::Restatement;
 use wattle_formats::hash::{Hash, sha256};
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::DeliveryInterval;
 use wattle_reports::usage::{Period, Settled, Span, Totals};
 
 use crate::api::Api;
-use crate::api::days::mark;
+use crate::api::books::restatements_of;
 use crate::api::draft::Intervals;
 use crate::api::failure::Failure;
 use crate::api::log::OpenBundle;
@@ -69,6 +70,39 @@ impl Source {
             first = step.last.next();
         }
         Ok(Some(all))
+    }
+
+    /// The same totals with the true-ups and notes of the range, which are also returned.
+    pub(super) async fn restated(
+        &self,
+        span: Span,
+        range: Range,
+    ) -> Result<Option<(Vec<Totals>, Vec<Restatement>)>, Failure> {
+        let Some(mut totals) = self.totals(span, range).await? else {
+            return Ok(None);
+        };
+        // A day's share depends on the energy of its whole month.
+        let months = (
+            self.period(Span::Month, range.0).first,
+            self.period(Span::Month, range.1).last,
+        );
+        let mut applied = Vec::new();
+        for change in restatements_of(&self.api, Some(self.participant), months).await? {
+            if change.within(range).is_none() {
+                continue;
+            }
+            let month = self.period(Span::Month, change.first);
+            let Some(mut days) = self.totals(Span::Month, (month.first, month.last)).await? else {
+                return Ok(None);
+            };
+            for day in Totals::restate(&mut days, &change) {
+                if let Some(part) = day.within(range) {
+                    Totals::restate(&mut totals, &part);
+                }
+            }
+            applied.push(change);
+        }
+        Ok(Some((totals, applied)))
     }
 
     pub(super) fn period(&self, span: Span, at: DeliveryInterval) -> Period {
@@ -135,7 +169,7 @@ impl Reader {
             .parts()
             .filter(|day| first <= day.last && day.first <= last)
             .collect();
-        let key = |day: &Period| format!("usage1/{id}/{}", day.first.0).into_bytes();
+        let key = |day: &Period| format!("usage2/{id}/{}", day.first.0).into_bytes();
         let mut all = Vec::new();
         for (day, cached) in days.iter().zip(sums.get(days.iter().map(key).collect())) {
             let version = self.version(*day);
@@ -207,4 +241,13 @@ impl Reader {
         all.retain(|it| (self.range.0..=self.range.1).contains(&it.line.interval));
         Ok(all)
     }
+}
+
+/// Identifies the entries from which a cached value was calculated.
+pub(super) fn mark(entries: &[u64]) -> Hash {
+    let bytes: Vec<u8> = entries
+        .iter()
+        .flat_map(|entry| entry.to_le_bytes())
+        .collect();
+    sha256(&[&bytes])
 }

@@ -1,0 +1,173 @@
+//! A tenant's account balance and what is due, as every page and command shows them.
+
+use serde::Serialize;
+use tr::tr;
+use wattle_client::api::Balance;
+use wattle_market::units::Money;
+use wattle_words::shown;
+
+use crate::account::{Customer, fen};
+use crate::overview::Dues;
+use crate::payment::Date;
+
+/// One account after all usage so far. Amounts are nano-yuan in whole fen.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct AccountSummary {
+    /// Whether the tenant pays in advance.
+    pub is_prepaid: bool,
+    /// Payments less all charges, billed or not.
+    pub balance: i128,
+    /// Billed and unpaid.
+    pub amount_due: i128,
+    /// The earliest due date of that amount.
+    pub due_date: Option<Date>,
+    /// The part of it that is past its due date.
+    pub overdue: i128,
+    /// What remains of the payments after all bills.
+    pub paid_in_advance: i128,
+    /// The charges of months that are not closed.
+    pub not_billed: i128,
+    /// The overdraft that the office allows.
+    pub credit_limit: i128,
+    /// The collateral of open orders and unsettled trades.
+    pub collateral: i128,
+    /// What new orders may use as collateral.
+    pub available: i128,
+    #[serde(skip)]
+    is_landlord: bool,
+}
+
+impl AccountSummary {
+    /// `unbilled` is what the draft adds to the posted charges.
+    pub fn new(
+        customer: &Customer,
+        posted: &Balance,
+        unbilled: Money,
+        today: Date,
+    ) -> AccountSummary {
+        let (dues, unbilled) = (Dues::of(customer, today), i128::from(unbilled.0));
+        let balance = fen(i128::from(posted.balance.0) - unbilled);
+        AccountSummary {
+            is_prepaid: customer.is_prepaid,
+            balance,
+            amount_due: dues.outstanding,
+            due_date: dues.due,
+            overdue: dues.overdue,
+            paid_in_advance: dues.prepaid,
+            not_billed: dues.prepaid - dues.outstanding - balance,
+            credit_limit: fen(posted.credit_limit.0.into()),
+            collateral: fen(posted.reserved.0.into()),
+            // The ledger does not know the draft, so it cannot accept orders on a drafted credit.
+            available: fen(i128::from(posted.available.0) - unbilled.max(0)).max(0),
+            is_landlord: customer.is_landlord,
+        }
+    }
+
+    /// Whether the tenant pays bills after receiving them.
+    pub fn is_postpaid(&self) -> bool {
+        !self.is_prepaid && !self.is_landlord
+    }
+
+    /// How far a prepaid account is overdrawn beyond its credit limit.
+    pub fn shortfall(&self) -> i128 {
+        if self.is_prepaid && !self.is_landlord {
+            (-self.balance - self.credit_limit).max(0)
+        } else {
+            0
+        }
+    }
+
+    /// Labeled amounts, starting with the most important. Each total is explained by the others.
+    pub fn figures(&self) -> Vec<(String, i128)> {
+        let nonzero = |label: String, amount: i128| (amount != 0).then_some((label, amount));
+        let balance = Some((tr!("Account balance"), self.balance));
+        let figures = if self.is_postpaid() {
+            [
+                Some((tr!("Amount due"), self.amount_due)),
+                nonzero(tr!("Paid in advance"), self.paid_in_advance),
+                nonzero(tr!("Charges not billed yet"), self.not_billed),
+                balance,
+            ]
+        } else {
+            let remaining = (
+                tr!("Remaining credit"),
+                (self.balance + self.credit_limit).max(0),
+            );
+            let limit = nonzero(tr!("Credit limit"), self.credit_limit);
+            [balance, limit.clone(), limit.and(Some(remaining)), None]
+        };
+        figures.into_iter().flatten().collect()
+    }
+
+    /// The most urgent request for payment, as a title and an instruction.
+    pub fn request(&self) -> Option<PaymentRequest> {
+        let (is_late, title, text) = match self.due_date {
+            Some(due) if self.overdue > 0 => (
+                true,
+                tr!("{} is overdue", shown::money(self.overdue)),
+                tr!("Payment was due on {}. Please pay now.", due),
+            ),
+            _ if self.shortfall() > self.amount_due => (
+                true,
+                tr!(
+                    "Your account is {} in arrears",
+                    shown::money(self.shortfall())
+                ),
+                tr!("This includes unbilled usage. Please top up."),
+            ),
+            Some(due) => (
+                false,
+                tr!("{} is due", shown::money(self.amount_due)),
+                tr!("Please pay by {}.", due),
+            ),
+            None => return None,
+        };
+        Some(PaymentRequest {
+            is_late,
+            title,
+            text,
+        })
+    }
+
+    /// What is available for orders, and why.
+    pub fn order_funds(&self) -> String {
+        let [available, balance, limit, collateral] = [
+            self.available,
+            self.balance,
+            self.credit_limit,
+            self.collateral,
+        ]
+        .map(shown::money);
+        if self.available == 0 && self.is_postpaid() {
+            tr!(
+                "Orders need an advance payment or a credit limit. Automatic trading needs neither."
+            )
+        } else if self.available == 0 {
+            tr!("Top up your account to place orders.")
+        } else if (self.credit_limit, self.collateral) == (0, 0) && self.available == self.balance {
+            tr!("Available for orders: {}", available)
+        } else {
+            tr!(
+                "Available for orders: {0}, from an account balance of {1} and a credit limit of \
+                 {2}, less {3} of collateral.",
+                available,
+                balance,
+                limit,
+                collateral
+            )
+        }
+    }
+}
+
+/// A request to pay.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct PaymentRequest {
+    /// Whether the account is in arrears.
+    pub is_late: bool,
+    /// What is owed.
+    pub title: String,
+    /// What to do.
+    pub text: String,
+}
