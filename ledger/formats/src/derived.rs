@@ -15,6 +15,7 @@ use crate::metering::MeteringCorrection;
 use crate::registration::{CarbonFactor, MeterId, MeterKind, NodeId, ParticipantId, Role};
 use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
+use strum::IntoStaticStr;
 use wattle_market::capacity::CapacityPrices;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::joint::Leg;
@@ -23,8 +24,9 @@ use wattle_market::settlement::{Account, ParkTerms, PointSettlement, PointTerms,
 use wattle_market::units::{Money, Price, WattHours};
 
 /// One derived fact. Variants are only ever appended.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, IntoStaticStr)]
 #[serde(tag = "fact", rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
 pub enum Fact {
     /// Park: the call auction of an interval that had orders.
     IntervalCleared {
@@ -722,55 +724,9 @@ impl Fact {
     /// The fact's name in snake case.
     pub fn name(&self) -> &'static str {
         match self {
-            Fact::IntervalCleared { .. } => "interval_cleared",
-            Fact::OrderClosed { .. } => "order_closed",
-            Fact::PointSettled { .. } => "point_settled",
-            Fact::IntervalSettled { .. } => "interval_settled",
-            Fact::SettlementHeld { .. } => "settlement_held",
-            Fact::CertificateIssued { .. } => "certificate_issued",
-            Fact::CertificateDelivered { .. } => "certificate_delivered",
-            Fact::FundsMoved { .. } => "funds_moved",
-            Fact::PointAdjusted { .. } => "point_adjusted",
-            Fact::IntervalAdjusted { .. } => "interval_adjusted",
-            Fact::CertificateAdjusted { .. } => "certificate_adjusted",
-            Fact::DeliveryAdjusted { .. } => "delivery_adjusted",
-            Fact::RunHeld { .. } => "run_held",
-            Fact::MonthClosed { .. } => "month_closed",
-            Fact::ReadingCorrected { .. } => "reading_corrected",
-            Fact::KeyFrozen { .. } => "key_frozen",
-            Fact::RegisterRestarted { .. } => "register_restarted",
-            Fact::MinimumMissed { .. } => "minimum_missed",
-            Fact::AuctionHalted { .. } => "auction_halted",
-            Fact::OrdersCancelled { .. } => "orders_cancelled",
-            Fact::DayPriced { .. } => "day_priced",
             Fact::Certificate(fact) => fact.name(),
-            Fact::OrderMatched { .. } => "order_matched",
-            Fact::RemainderCancelled { .. } => "remainder_cancelled",
-            Fact::ContinuousClosed { .. } => "continuous_closed",
-            Fact::PointCharged { .. } => "point_charged",
-            Fact::MonthInvoiced { .. } => "month_invoiced",
-            Fact::MonthBalanced { .. } => "month_balanced",
-            Fact::MonthHeld { .. } => "month_held",
-            Fact::UtilityBilled { .. } => "utility_billed",
-            Fact::UtilityBillReversed { .. } => "utility_bill_reversed",
-            Fact::ResidueMoved { .. } => "residue_moved",
-            Fact::DefaultCovered { .. } => "default_covered",
-            Fact::GainCut { .. } => "gain_cut",
-            Fact::DefaultCleared => "default_cleared",
-            Fact::JointCleared { .. } => "joint_cleared",
-            Fact::BundleClosed { .. } => "bundle_closed",
-            Fact::JointFilled { .. } => "joint_filled",
-            Fact::KeyConvicted { .. } => "key_convicted",
-            Fact::NodesConvicted { .. } => "nodes_convicted",
-            Fact::EstimateRepaid { .. } => "estimate_repaid",
-            Fact::EstimatesStand { .. } => "estimates_stand",
-            Fact::CapacityShared { .. } => "capacity_shared",
-            Fact::GridCharged { .. } => "grid_charged",
-            Fact::ResaleCapped { .. } => "resale_capped",
-            Fact::ResaleRepaid { .. } => "resale_repaid",
-            Fact::MeteringCorrected(_) => "metering_corrected",
-            Fact::PartyRecorded(_) => "party_recorded",
             Fact::Billing(fact) => fact.name(),
+            other => other.into(),
         }
     }
 }

@@ -32,6 +32,7 @@ use crate::yearly::YearlyInput;
 use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
+use strum::IntoStaticStr;
 use wattle_market::calendar::Calendar;
 use wattle_market::capacity::CapacityPrices;
 use wattle_market::grid_bill::{GridLines, GridTerms};
@@ -68,7 +69,8 @@ pub struct EventBody {
 }
 
 /// One thing to be done. Variants are only ever appended.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, IntoStaticStr)]
+#[strum(serialize_all = "snake_case")]
 pub enum Action {
     /// Registrar: a new participant with an empty account.
     RegisterParticipant(Participant),
@@ -657,100 +659,7 @@ impl Action {
 
     /// The action's name in snake case, as the API and the audit trail print it.
     pub fn name(&self) -> &'static str {
-        match self {
-            Action::RegisterParticipant(_) => "register_participant",
-            Action::RegisterPoint(_) => "register_point",
-            Action::RegisterMeter(_) => "register_meter",
-            Action::AddKey { .. } => "add_key",
-            Action::RotateKey { .. } => "rotate_key",
-            Action::RevokeKey { .. } => "revoke_key",
-            Action::SetTariff { .. } => "set_tariff",
-            Action::SetTerms { .. } => "set_terms",
-            Action::SetFactor { .. } => "set_factor",
-            Action::Deposit { .. } => "deposit",
-            Action::Withdraw { .. } => "withdraw",
-            Action::SetCreditLimit { .. } => "set_credit_limit",
-            Action::SubmitReadings(_) => "submit_readings",
-            Action::PlaceOrders(_) => "place_orders",
-            Action::CancelOrders(_) => "cancel_orders",
-            Action::SetStandingInstruction { .. } => "set_standing_instruction",
-            Action::ActivateRules { .. } => "activate_rules",
-            Action::CorrectReading { .. } => "correct_reading",
-            Action::LiftFreeze { .. } => "lift_freeze",
-            Action::ResetRegister { .. } => "reset_register",
-            Action::ReplaceMeter { .. } => "replace_meter",
-            Action::SetRatio { .. } => "set_ratio",
-            Action::EndPoint { .. } => "end_point",
-            Action::AssignMeter { .. } => "assign_meter",
-            Action::PlaceOrdersWith(_) => "place_orders_with",
-            Action::ChangeOrders(_) => "change_orders",
-            Action::CancelAll { .. } => "cancel_all",
-            Action::SetAffiliates { .. } => "set_affiliates",
-            Action::HaltMarket { .. } => "halt_market",
-            Action::ResumeMarket { .. } => "resume_market",
-            Action::SetPriceBounds { .. } => "set_price_bounds",
-            Action::Delegate { .. } => "delegate",
-            Action::RevokeDelegate { .. } => "revoke_delegate",
-            Action::SetSchedule { .. } => "set_schedule",
-            Action::TransferCertificates(_) => "transfer_certificates",
-            Action::CancelCertificates(_) => "cancel_certificates",
-            Action::WithdrawCertificate(_) => "withdraw_certificate",
-            Action::LinkCertificates(_) => "link_certificates",
-            Action::SetCertificatePolicy { .. } => "set_certificate_policy",
-            Action::SetMarketMode { .. } => "set_market_mode",
-            Action::PlaceImmediate(_) => "place_immediate",
-            Action::RegisterBoundaryMeter(_) => "register_boundary_meter",
-            Action::SetMonthClose { .. } => "set_month_close",
-            Action::RecordUtilityBill { .. } => "record_utility_bill",
-            Action::ReverseUtilityBill { .. } => "reverse_utility_bill",
-            Action::MoveResidue { .. } => "move_residue",
-            Action::DeclareDefault { .. } => "declare_default",
-            Action::ClearDefault { .. } => "clear_default",
-            Action::PlaceBundle { .. } => "place_bundle",
-            Action::CancelBundle { .. } => "cancel_bundle",
-            Action::RegisterNode(_) => "register_node",
-            Action::SetNodeStanding { .. } => "set_node_standing",
-            Action::FollowLog { .. } => "follow_log",
-            Action::RecordCheckpoint { .. } => "record_checkpoint",
-            Action::RecordEvidence { .. } => "record_evidence",
-            Action::ExcuseGap { .. } => "excuse_gap",
-            Action::Register(_) => "register",
-            Action::SetCalendar(_) => "set_calendar",
-            Action::SetCalendarTariff { .. } => "set_calendar_tariff",
-            Action::SetSpotTerms { .. } => "set_spot_terms",
-            Action::SetSpotPrices { .. } => "set_spot_prices",
-            Action::SetCapacity { .. } => "set_capacity",
-            Action::SetContract { .. } => "set_contract",
-            Action::SetTrace { .. } => "set_trace",
-            Action::SetGridTerms { .. } => "set_grid_terms",
-            Action::SetGridLines { .. } => "set_grid_lines",
-            Action::DeclareYearly { .. } => "declare_yearly",
-            Action::InstallMeter { .. } => "install_meter",
-            Action::AmendMeter(_) => "amend_meter",
-            Action::SubmitBillingReads(_) => "submit_billing_reads",
-            Action::SubmitEnergy(_) => "submit_energy",
-            Action::ReviseReadings(_) => "revise_readings",
-            Action::SetDemand { .. } => "set_demand",
-            Action::SetBillingTerms { .. } => "set_billing_terms",
-            Action::ApproveMonth { .. } => "approve_month",
-            Action::WithdrawApproval { .. } => "withdraw_approval",
-            Action::Backdate { .. } => "backdate",
-            Action::IssueNote(_) => "issue_note",
-            Action::CountersignNotes(_) => "countersign_notes",
-            Action::CancelNote { .. } => "cancel_note",
-            Action::Dispute { .. } => "dispute",
-            Action::OfferSupply(_) => "offer_supply",
-            Action::AcceptSupply { .. } => "accept_supply",
-            Action::EndSupply { .. } => "end_supply",
-            Action::ReversePayment { .. } => "reverse_payment",
-            Action::RecordParty { .. } => "record_party",
-            Action::Recovery(_) => "recovery",
-            Action::SetEdition(_) => "set_edition",
-            Action::GrantBrowserKey(_) => "grant_browser_key",
-            Action::EnterReadings { .. } => "enter_readings",
-            Action::ConfirmDeposits(_) => "confirm_deposits",
-            Action::SetIdentifiers(_) => "set_identifiers",
-        }
+        self.into()
     }
 }
 

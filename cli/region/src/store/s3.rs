@@ -4,6 +4,7 @@ use super::Version;
 use crate::Error;
 use crate::limits::ATTEMPTS_MAX;
 use rusty_s3::{Bucket, Credentials, S3Action, UrlStyle};
+use serde::{Deserialize, de::DeserializeOwned};
 use std::time::Duration;
 use tr::tr;
 use wattle_client::Trust;
@@ -28,7 +29,9 @@ struct Response {
 
 impl Response {
     fn code(&self) -> String {
-        elements(&self.body, "Code").pop().unwrap_or_default()
+        xml::<ErrorBody>(&self.body)
+            .map(|it| it.code)
+            .unwrap_or_default()
     }
 
     fn is_missing_key(&self) -> bool {
@@ -170,7 +173,7 @@ impl S3 {
     pub(super) fn list(&self, prefix: &str) -> Result<Vec<String>, Error> {
         let (mut keys, mut token) = (Vec::new(), None::<String>);
         loop {
-            // ListObjectsV2 is a GET of the bucket. rusty-s3's own action needs an XML library.
+            // ListObjectsV2 is a GET of the bucket.
             let mut action = self.bucket.get_object(Some(&self.credentials), "");
             action.query_mut().insert("list-type", "2");
             action
@@ -182,15 +185,20 @@ impl S3 {
             let url = action.sign(TRANSFER_TIMEOUT);
             let response = self.send(prefix, || self.agent.get(url.as_str()).call())?;
             let body = self.success(prefix, response)?.body;
-            let page = elements(&body, "Key");
-            let objects = page.iter().filter(|key| !key.ends_with('/'));
+            let page: Listing =
+                xml(&body).map_err(|error| Error::access(self.place(prefix), error.to_string()))?;
+            let objects = page
+                .contents
+                .iter()
+                .map(|it| &it.key)
+                .filter(|key| !key.ends_with('/'));
             keys.extend(
                 objects
                     .filter_map(|key| key.strip_prefix(&self.prefix))
                     .map(str::to_owned),
             );
-            token = elements(&body, "NextContinuationToken")
-                .pop()
+            token = page
+                .next_continuation_token
                 .filter(|token| !token.is_empty());
             if token.is_none() {
                 return Ok(keys);
@@ -248,28 +256,30 @@ fn content_type(key: &str) -> &'static str {
     }
 }
 
-/// The text of each element with this name in an S3 response.
-fn elements(xml: &[u8], name: &str) -> Vec<String> {
-    const ENTITIES: [(&str, &str); 7] = [
-        ("&lt;", "<"),
-        ("&gt;", ">"),
-        ("&quot;", "\""),
-        ("&#34;", "\""),
-        ("&apos;", "'"),
-        ("&#39;", "'"),
-        ("&amp;", "&"),
-    ];
-    let unescape = |text: &str| {
-        ENTITIES
-            .iter()
-            .fold(text.to_owned(), |text, (from, to)| text.replace(from, to))
-    };
-    String::from_utf8_lossy(xml)
-        .split(&format!("<{name}>"))
-        .skip(1)
-        .filter_map(|rest| rest.split('<').next())
-        .map(unescape)
-        .collect()
+/// The body of a failed request.
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct ErrorBody {
+    code: String,
+}
+
+/// One page of a bucket's objects.
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct Listing {
+    #[serde(default)]
+    contents: Vec<ListedObject>,
+    next_continuation_token: Option<String>,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct ListedObject {
+    key: String,
+}
+
+fn xml<T: DeserializeOwned>(body: &[u8]) -> Result<T, quick_xml::DeError> {
+    quick_xml::de::from_reader(body)
 }
 
 #[cfg(test)]

@@ -5,6 +5,7 @@ use crate::registration::ParticipantId;
 use crate::supply::SupplyContract;
 use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
+use strum::IntoStaticStr;
 use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
 use wattle_market::point::PointId;
 use wattle_market::resale::BillingTerms;
@@ -13,10 +14,12 @@ use wattle_market::units::{Money, Price};
 
 /// A fact of the billing rules.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize, IntoStaticStr)]
 #[serde(tag = "billing", rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
 pub enum BillingFact {
     /// Park: a month's inputs are frozen.
+    #[strum(serialize = "month_locked")]
     Locked {
         /// The month.
         month: LocalMonth,
@@ -26,6 +29,7 @@ pub enum BillingFact {
         closes_at: Timestamp,
     },
     /// Park: the treasurer withdrew the approval.
+    #[strum(serialize = "month_reopened")]
     Reopened {
         /// The month.
         month: LocalMonth,
@@ -35,6 +39,7 @@ pub enum BillingFact {
     /// Participant: a meter's readings and energy for the bill.
     MeterBilled(Box<BilledMeter>),
     /// Participant: the share of the month for which a point pays demand charges and fees.
+    #[strum(serialize = "point_prorated")]
     Prorated {
         /// The month.
         month: LocalMonth,
@@ -50,12 +55,14 @@ pub enum BillingFact {
     /// Participant: the final bill.
     Billed(Box<Bill>),
     /// Park: the last entry of a month close.
+    #[strum(serialize = "billing_closed")]
     Closed(MonthSummary),
     /// Participant: a note was posted.
     NoteIssued(Box<IssuedNote>),
     /// Participant: they dispute a bill or note.
     Disputed(Dispute),
     /// Participant: their orders are suspended for arrears. No money moves.
+    #[strum(serialize = "orders_suspended")]
     Suspended {
         /// The month that the treasurer named.
         month: LocalMonth,
@@ -147,20 +154,7 @@ pub struct Dispute {
 impl BillingFact {
     /// The fact's name in snake case.
     pub fn name(&self) -> &'static str {
-        match self {
-            BillingFact::Locked { .. } => "month_locked",
-            BillingFact::Reopened { .. } => "month_reopened",
-            BillingFact::Backdated(_) => "backdated",
-            BillingFact::MeterBilled(_) => "meter_billed",
-            BillingFact::Prorated { .. } => "point_prorated",
-            BillingFact::Billed(_) => "billed",
-            BillingFact::Closed(_) => "billing_closed",
-            BillingFact::NoteIssued(_) => "note_issued",
-            BillingFact::Disputed(_) => "disputed",
-            BillingFact::Suspended { .. } => "orders_suspended",
-            BillingFact::SupplyChanged(_) => "supply_changed",
-            BillingFact::Supplied { .. } => "supplied",
-        }
+        self.into()
     }
 
     /// The billing month that the fact names.
