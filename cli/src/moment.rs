@@ -7,6 +7,7 @@ use jiff::civil::{Date, DateTime, Time};
 use jiff::tz::Offset;
 use tr::tr;
 use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
+use wattle_words::moment;
 pub(crate) use wattle_words::moment::{
     day_and_time, interval_text, minute_text, plain_text, seconds_text, time_text,
 };
@@ -63,9 +64,7 @@ impl FromStr for Day {
             "today" | "今天" | "今日" => 0,
             "tomorrow" | "明天" | "明日" => 1,
             "后天" => 2,
-            // A date's parser also takes a time behind it, and forgets it.
-            date if date.len() != 10 => return Err(()),
-            date => return date.parse().map(Day::Date).map_err(|_| ()),
+            date => return moment::date(date).map(Day::Date).map_err(|_| ()),
         };
         Ok(Day::Near(days))
     }
@@ -75,7 +74,7 @@ impl FromStr for Moment {
     type Err = String;
 
     fn from_str(typed: &str) -> Result<Moment, String> {
-        let text = plain(typed);
+        let text = moment::standardized(typed);
         let quoted = format!("{typed:?}");
         let wrong = || {
             tr!(
@@ -271,7 +270,7 @@ impl FromStr for Month {
     fn from_str(text: &str) -> Result<Month, String> {
         let quoted = format!("{text:?}");
         let wrong = || tr!("invalid month {}; use YYYY-MM, such as 2026-11", quoted);
-        let text = plain(text);
+        let text = moment::month(text)?.to_string();
         if text.len() != 7 || !text.is_ascii() {
             return Err(wrong());
         }

@@ -23,7 +23,7 @@ pub(crate) enum BillingCommand {
     /// Review the draft and approve it; the month closes 72 hours later
     Approve {
         /// Billing month [default: the oldest unclosed month]
-        #[arg(long)]
+        #[arg(long, value_parser = wattle_words::moment::month)]
         month: Option<LocalMonth>,
         /// Proceed despite warnings
         #[arg(long)]
@@ -32,7 +32,7 @@ pub(crate) enum BillingCommand {
     /// Withdraw an approval to correct the month before it closes
     Withdraw {
         /// Billing month [default: the oldest unclosed month]
-        #[arg(long)]
+        #[arg(long, value_parser = wattle_words::moment::month)]
         month: Option<LocalMonth>,
     },
     #[command(flatten)]
@@ -59,7 +59,7 @@ pub(crate) enum BillingCommand {
     /// Record an objection to a bill or note, for the office and the regulator
     Dispute {
         /// Billing month, such as 2026-07
-        #[arg(long)]
+        #[arg(long, value_parser = wattle_words::moment::month)]
         month: LocalMonth,
         /// Note number
         #[arg(long, value_name = "NUMBER")]
@@ -92,7 +92,7 @@ pub(crate) struct ReviewArgs {
 #[derive(Debug, ClapArgs)]
 pub(crate) struct DraftArgs {
     /// Billing month [default: the oldest unclosed month]
-    #[arg(long)]
+    #[arg(long, value_parser = wattle_words::moment::month)]
     pub(crate) month: Option<LocalMonth>,
     #[command(flatten)]
     pub(crate) who: WhoArgs,
@@ -139,7 +139,7 @@ pub(crate) enum CorrectCommand {
         #[arg(long, value_name = "PRICE", value_parser = demand)]
         demand: Price,
         /// First corrected month
-        #[arg(long)]
+        #[arg(long, value_parser = wattle_words::moment::month)]
         month: LocalMonth,
         #[command(flatten)]
         options: CorrectArgs,
@@ -160,7 +160,7 @@ pub(crate) enum CorrectCommand {
     /// Apply the average price of a utility bill that was recorded after the close
     UtilityBill {
         /// Closed month, such as 2026-07
-        #[arg(long)]
+        #[arg(long, value_parser = wattle_words::moment::month)]
         month: LocalMonth,
         #[command(flatten)]
         options: CorrectArgs,
@@ -170,7 +170,7 @@ pub(crate) enum CorrectCommand {
 #[derive(Debug, ClapArgs)]
 pub(crate) struct CorrectArgs {
     /// Last corrected month [default: as long as the wrong value applied]
-    #[arg(long, value_name = "MONTH")]
+    #[arg(long, value_name = "MONTH", value_parser = wattle_words::moment::month)]
     pub(crate) through: Option<LocalMonth>,
     /// The reason, which tenants and the regulator see
     #[arg(long)]
@@ -228,7 +228,7 @@ pub(crate) struct NoteArgs {
     #[arg(long, value_name = "NAME|ID")]
     pub(crate) participant: String,
     /// Closed month, such as 2026-07
-    #[arg(long)]
+    #[arg(long, value_parser = wattle_words::moment::month)]
     pub(crate) month: LocalMonth,
     /// Amount to charge, including VAT
     #[arg(long, value_name = "CNY", value_parser = amount::money, group = "amount")]

@@ -79,7 +79,7 @@ pub(crate) struct DeliveriesArgs {
     pub(crate) export: ExportArgs,
 
     /// Calendar month, in park time
-    #[arg(long, value_name = "YYYY-MM")]
+    #[arg(long, value_name = "YYYY-MM", value_parser = wattle_words::moment::month)]
     pub(crate) month: LocalMonth,
 
     /// Plant's national registry code, such as 3=A1234; repeat for each point

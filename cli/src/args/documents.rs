@@ -48,7 +48,7 @@ pub(crate) enum DocumentCommand {
 #[derive(Debug, ClapArgs)]
 pub(crate) struct FilesArgs {
     /// Billing month, such as 2026-07 [default: the latest closed month]
-    #[arg(long, value_name = "MONTH")]
+    #[arg(long, value_name = "MONTH", value_parser = wattle_words::moment::month)]
     pub(crate) month: Option<LocalMonth>,
     /// Output directory; files of the same name are replaced [default: bills-MONTH]
     #[arg(long, value_name = "DIRECTORY")]

@@ -42,7 +42,7 @@ pub(crate) enum MeteringCommand {
     /// Compare the main meter with all other meters
     Losses {
         /// Billing month, such as 2026-07
-        #[arg(long)]
+        #[arg(long, value_parser = wattle_words::moment::month)]
         month: LocalMonth,
     },
 }
@@ -149,7 +149,7 @@ pub(crate) struct DemandArgs {
     #[arg(long, value_name = "ID")]
     pub(crate) point: u32,
     /// Billing month, such as 2026-07
-    #[arg(long)]
+    #[arg(long, value_parser = wattle_words::moment::month)]
     pub(crate) month: LocalMonth,
     /// Primary power: the maximum-demand register times the ratio, such as 77kW
     #[arg(long, value_parser = amount::power)]

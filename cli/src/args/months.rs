@@ -2,7 +2,6 @@
 //! invoices after they closed.
 
 use clap::{Args as ClapArgs, Subcommand, ValueEnum};
-use tr::tr;
 use wattle_formats::keys::PublicKey;
 use wattle_market::interval::LocalMonth;
 use wattle_market::units::{Money, Price, WattHours};
@@ -10,6 +9,7 @@ use wattle_market::units::{Money, Price, WattHours};
 use super::billing::ReviewArgs;
 use super::tenant::WhoArgs;
 use crate::amount;
+pub(super) use crate::amount::percent;
 use crate::moment::Moment;
 use crate::output::ReportFormat;
 
@@ -125,7 +125,7 @@ pub(crate) enum BillCommand {
     /// Reverse the postings of an incorrectly recorded bill
     Reverse {
         /// Billing month, such as 2026-07
-        #[arg(long, value_name = "MONTH")]
+        #[arg(long, value_name = "MONTH", value_parser = wattle_words::moment::month)]
         month: LocalMonth,
         /// Reason, 1 to 64 bytes
         #[arg(long)]
@@ -137,7 +137,7 @@ pub(crate) enum BillCommand {
 #[derive(Debug, ClapArgs)]
 pub(crate) struct BillRecordArgs {
     /// Billing month, such as 2026-07
-    #[arg(long, value_name = "MONTH")]
+    #[arg(long, value_name = "MONTH", value_parser = wattle_words::moment::month)]
     pub(crate) month: LocalMonth,
 
     /// Imported energy as metered by the utility
@@ -177,7 +177,7 @@ pub(crate) struct BillRecordArgs {
 #[derive(Debug, ClapArgs)]
 pub(crate) struct BillLinesArgs {
     /// Billing month, such as 2026-07
-    #[arg(long, value_name = "MONTH")]
+    #[arg(long, value_name = "MONTH", value_parser = wattle_words::moment::month)]
     pub(crate) month: LocalMonth,
 
     /// Power factor adjustment, in CNY; negative for a credit
@@ -229,7 +229,7 @@ pub(crate) enum DefaultCommand {
         #[arg(long, value_name = "NAME|ID")]
         participant: String,
         /// Closed month, such as 2026-07
-        #[arg(long, value_name = "MONTH")]
+        #[arg(long, value_name = "MONTH", value_parser = wattle_words::moment::month)]
         month: LocalMonth,
     },
     /// Allow a defaulted participant to place orders again
@@ -244,7 +244,7 @@ pub(crate) enum DefaultCommand {
 #[derive(Debug, ClapArgs)]
 pub(crate) struct InvoiceArgs {
     /// Billing month, such as 2026-07 [default: the latest closed month]
-    #[arg(long, value_name = "MONTH")]
+    #[arg(long, value_name = "MONTH", value_parser = wattle_words::moment::month)]
     pub(crate) month: Option<LocalMonth>,
 
     /// Show the draft of an open month, by default the latest
@@ -262,25 +262,6 @@ pub(crate) struct InvoiceArgs {
 /// CNY per kW, in micro-yuan.
 pub(super) fn demand(text: &str) -> Result<Price, String> {
     amount::price(text.trim_end_matches("CNY/kW"))
-}
-
-/// `13`, `13%` or `13.25%`, in basis points.
-pub(super) fn percent(text: &str) -> Result<u32, String> {
-    let wrong = || {
-        tr!(
-            "invalid percentage {}; use a format such as 13% or 13.25%",
-            format!("{text:?}")
-        )
-    };
-    let digits = text.trim().trim_end_matches('%').trim_end();
-    let (whole, fraction) = digits.split_once('.').unwrap_or((digits, "0"));
-    if fraction.is_empty() || fraction.len() > 2 {
-        return Err(wrong());
-    }
-    let whole: u32 = whole.parse().map_err(|_| wrong())?;
-    let fraction: u32 = format!("{fraction:0<2}").parse().map_err(|_| wrong())?;
-    let whole = whole.checked_mul(100).ok_or_else(wrong)?;
-    whole.checked_add(fraction).ok_or_else(wrong)
 }
 
 #[cfg(test)]

@@ -79,6 +79,7 @@ pub(super) fn run(
 
 /// The date is required, because the node's own date is what is being checked.
 fn parse(text: &str, offset_minutes: i16) -> Option<Timestamp> {
+    let text = wattle_words::moment::standardized(text);
     let local = || {
         let time: DateTime = text.parse().ok().filter(|_| text.contains(':'))?;
         Offset::from_seconds(i32::from(offset_minutes) * 60)

@@ -261,10 +261,8 @@ impl<'a> Layout<'a> {
 
     /// An amount in nano-yuan.
     fn money(&self, row: &ListRow, role: Role) -> Result<Option<i64>, Reason> {
-        let text = self
-            .text(row, role)
-            .replace("CNY", "")
-            .replace(['¥', '元'], "");
+        let text = wattle_words::amount::without_currency_sign(&self.text(row, role));
+        let text = text.replace("CNY", "").replace(['¥', '元'], "");
         let shift = match self.header(role) {
             header if header.contains("万元") => 4,
             header if words::split_brackets(header).1 == "分" => -2,

@@ -1,13 +1,11 @@
 //! Dates and times as people and programs write them.
 
-use std::borrow::Cow;
-
 use jiff::civil::Date;
-use unicode_normalization::UnicodeNormalization;
 
 use crate::clock::DAY;
 use crate::limits::YEARS;
 use crate::options::DateOrder;
+use wattle_words::moment::simplified;
 
 mod clock_time;
 mod order;
@@ -206,36 +204,6 @@ fn of_day(hour: i64, minute: i64, second: i64) -> Option<i64> {
     let is_end = (hour, minute, second) == (24, 0, 0);
     let exists = is_end || (0..24).contains(&hour) && (0..60).contains(&minute);
     (exists && (0..60).contains(&second)).then_some(hour * 60 + minute)
-}
-
-/// Wide signs made narrow, and Chinese and German words replaced by the signs they stand for.
-fn simplified(text: &str) -> Cow<'_, str> {
-    if text.is_ascii() {
-        return Cow::Borrowed(text);
-    }
-    let narrow: String = text.nfkc().collect();
-    let mut simple = narrow;
-    for (word, sign) in [
-        ("年", "-"),
-        ("月", "-"),
-        ("日", " "),
-        ("号", " "),
-        ("时", ":"),
-        ("點", ":"),
-        ("点", ":"),
-        ("分", ":"),
-        ("秒", ""),
-        ("上午", " am "),
-        ("下午", " pm "),
-        ("–", "-"),
-        ("—", "-"),
-        ("\u{2212}", "-"),
-    ] {
-        if simple.contains(word) {
-            simple = simple.replace(word, sign);
-        }
-    }
-    Cow::Owned(simple)
 }
 
 /// Excel's number of a day since 1900, with the time as a fraction.

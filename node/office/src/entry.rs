@@ -10,7 +10,8 @@ use tr::tr;
 use wattle_formats::event::Action;
 use wattle_formats::registration::Role;
 use wattle_formats::rejection::Rejection;
-use wattle_market::units::{Money, WattHours};
+use wattle_market::units::Money;
+use wattle_words::amount::{kw, kwh};
 use wattle_words::language::translated;
 use wattle_words::{amount, shown};
 
@@ -207,25 +208,6 @@ pub(crate) fn frozen() -> String {
 
 fn text(text: &str) -> Result<String, String> {
     Ok(text.to_owned())
-}
-
-/// Kilowatt-hours, unless the text has another unit.
-fn kwh(text: &str) -> Result<WattHours, String> {
-    amount::energy(&with_unit(text, "kWh"))
-}
-
-fn kw(text: &str) -> Result<u32, String> {
-    amount::power(&with_unit(text, "kW"))
-}
-
-/// A bare number may have thousands separators, like an amount of money.
-fn with_unit(text: &str, unit: &str) -> String {
-    let text = amount::plain(text);
-    match text.ends_with(char::is_alphabetic) {
-        true => text,
-        false if amount::money(&text).is_ok() => text.replace(',', "") + unit,
-        false => text + unit,
-    }
 }
 
 fn yuan(text: &str) -> Result<Money, String> {

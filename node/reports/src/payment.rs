@@ -54,9 +54,7 @@ impl FromStr for Date {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Date, String> {
-        let date = text.parse().ok().filter(|_| text.len() == 10);
-        date.map(Date)
-            .ok_or_else(|| tr!("expected a date such as 2027-01-05"))
+        wattle_words::moment::date(text).map(Date)
     }
 }
 

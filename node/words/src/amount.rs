@@ -88,17 +88,56 @@ pub fn price(text: &str) -> Result<Price, String> {
     Ok(Price(value))
 }
 
-/// `1000`, `1,000.50CNY` or `1000元`, with at most nine decimals.
+/// `1000`, `¥ 1,000.50` or `1000元`, with at most nine decimals.
 pub fn money(text: &str) -> Result<Money, String> {
-    let text = plain(text);
+    let text = without_currency_sign(text);
     let text = ungrouped(&text).unwrap_or(text);
     let value = with_unit(&text, &MONEY).expect("the empty unit ends every text")?;
     Ok(Money(value))
 }
 
+/// Energy in a field that is labeled kWh, so that the unit can be omitted.
+pub fn kwh(text: &str) -> Result<WattHours, String> {
+    energy(&with_default_unit(text, "kWh"))
+}
+
+/// Watts in a field that is labeled kW, so that the unit can be omitted.
+pub fn kw(text: &str) -> Result<u32, String> {
+    power(&with_default_unit(text, "kW"))
+}
+
+/// `13` or `13.25%`, in basis points.
+pub fn percent(text: &str) -> Result<u32, String> {
+    let value = with_unit(text, &[(&["%", ""], 2)]).and_then(Result::ok);
+    value.and_then(|it| u32::try_from(it).ok()).ok_or_else(|| {
+        tr!(
+            "invalid percentage {}; use a format such as 13% or 13.25%",
+            quoted(text)
+        )
+    })
+}
+
+fn with_default_unit(text: &str, unit: &str) -> String {
+    let text = plain(text);
+    match text.ends_with(char::is_alphabetic) {
+        true => text,
+        false => ungrouped(&text).unwrap_or(text) + unit,
+    }
+}
+
+/// Plain text without a leading `¥`, `CNY` or `RMB`, which a minus sign can precede or follow.
+pub fn without_currency_sign(text: &str) -> String {
+    let text = plain(text);
+    let (sign, rest) = text.split_at(text.starts_with('-').into());
+    let number = ["¥", "CNY", "RMB"]
+        .iter()
+        .find_map(|it| rest.strip_prefix(it));
+    format!("{sign}{}", number.map_or(rest, str::trim_start))
+}
+
 /// The text without its commas, if all of them separate thousands.
 fn ungrouped(text: &str) -> Option<String> {
-    let number = text.trim_start_matches(['¥', '-']);
+    let number = text.trim_start_matches('-');
     let end = number.find(|next: char| !next.is_ascii_digit() && next != ',');
     let (whole, rest) = number.split_at(end.unwrap_or(number.len()));
     let value = whole.replace(',', "").parse().ok()?;
@@ -136,7 +175,11 @@ pub fn share(text: &str) -> Result<u16, String> {
 
 /// Text from a keyboard in its plain form: wide digits, letters and signs become narrow ones.
 pub fn plain(text: &str) -> String {
-    text.trim().nfkc().collect::<String>().replace('。', ".")
+    text.trim()
+        .nfkc()
+        .collect::<String>()
+        .replace('。', ".")
+        .replace('\u{2212}', "-")
 }
 
 /// What was typed, in quotes.
@@ -147,8 +190,10 @@ fn quoted(text: &str) -> String {
 /// The number before the first unit that ends the text, scaled by the unit's decimals; none where
 /// no unit does.
 fn with_unit(text: &str, units: &[Unit]) -> Option<Result<i64, String>> {
-    let text = plain(text).to_lowercase();
-    let text = text.strip_prefix('¥').unwrap_or(&text);
+    let text = without_currency_sign(text).to_lowercase();
+    // A single comma, as in 5,000kWh, could be a decimal comma.
+    let is_unambiguous = text.contains('.') || text.matches(',').count() > 1;
+    let text = ungrouped(&text).filter(|_| is_unambiguous).unwrap_or(text);
     let named = units
         .iter()
         .flat_map(|(names, decimals)| names.iter().map(move |name| (*name, *decimals)));
@@ -325,5 +370,39 @@ mod tests {
         assert!(power("-1W").is_err());
         assert_eq!(carbon("0.42"), Ok(420_000));
         assert_eq!(carbon("0.42 kg/kWh"), Ok(420_000));
+    }
+
+    #[test]
+    fn amounts_are_read_as_they_are_printed_and_pasted() {
+        for text in [
+            "¥ 1,234.50",
+            "￥１，２３４．５０",
+            "CNY 1234.5",
+            "RMB1,234.5",
+            "1,234.50 元",
+        ] {
+            assert_eq!(money(text), Ok(Money(1_234_500_000_000)), "{text}");
+        }
+        for text in ["-¥1,234.50", "¥ -1,234.50", "\u{2212}1234.5"] {
+            assert_eq!(money(text), Ok(Money(-1_234_500_000_000)), "{text}");
+        }
+        assert!(money("-¥-5").is_err() && money("¥").is_err());
+        assert_eq!(price("¥ 0.65"), Ok(Price(650_000)));
+        for text in ["1,234.5kWh", "１２３４．５度", "1,234,500 Wh"] {
+            assert_eq!(
+                (energy(text), kwh(text)),
+                (Ok(WattHours(1_234_500)), energy(text))
+            );
+        }
+        assert_eq!(
+            (kwh("5,000"), kw("1,250")),
+            (Ok(WattHours(5_000_000)), Ok(1_250_000))
+        );
+        assert_eq!((percent("８５％"), percent("2.55")), (Ok(8_500), Ok(255)));
+        assert!(
+            ["1%%", "-1", "1.234", ""]
+                .iter()
+                .all(|it| percent(it).is_err())
+        );
     }
 }

@@ -1,7 +1,11 @@
-//! Times as people read them, in the park's clock.
+//! Times as people read and type them, in the park's clock.
+
+use std::borrow::Cow;
 
 use jiff::civil::Date;
 use jiff::tz::Offset;
+use tr::tr;
+use unicode_normalization::UnicodeNormalization as _;
 use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
 
 /// An interval's start as a date and as a time of day in the park's clock.
@@ -58,11 +62,77 @@ fn local_text(time: Timestamp, utc_offset_minutes: i16, form: &str) -> Option<St
     ))
 }
 
-/// The first interval of a local day like `2026-11-24`.
-pub fn first_of_day(text: &str, utc_offset_minutes: i16) -> Option<DeliveryInterval> {
+/// Replaces full-width signs and Chinese date and time words with their ASCII equivalents.
+pub fn simplified(text: &str) -> Cow<'_, str> {
+    if text.is_ascii() {
+        return Cow::Borrowed(text);
+    }
+    let narrow: String = text.nfkc().collect();
+    let mut simple = narrow;
+    for (word, sign) in [
+        ("年", "-"),
+        ("月", "-"),
+        ("日", " "),
+        ("号", " "),
+        ("时", ":"),
+        ("點", ":"),
+        ("点", ":"),
+        ("分", ":"),
+        ("秒", ""),
+        ("上午", " am "),
+        ("下午", " pm "),
+        ("–", "-"),
+        ("—", "-"),
+        ("\u{2212}", "-"),
+    ] {
+        if simple.contains(word) {
+            simple = simple.replace(word, sign);
+        }
+    }
+    Cow::Owned(simple)
+}
+
+/// Rewrites a typed date with an optional time, such as `2027年2月7日8时15分` or `2027/2/7 8:15`, as
+/// `2027-02-07 8:15`. Text that does not start with a year is only made plain.
+pub fn standardized(text: &str) -> String {
+    let text = crate::amount::plain(text);
+    if text.bytes().take_while(u8::is_ascii_digit).count() != 4 {
+        return text;
+    }
+    let simple = simplified(&text);
+    let end = simple.find([' ', 'T', 't']).unwrap_or(simple.len());
+    let parts = simple[..end]
+        .split(['-', '/', '.'])
+        .map(|part| format!("{part:0>2}"));
+    let parts: Vec<_> = parts
+        .take(if text.ends_with('月') { 2 } else { 4 })
+        .collect();
+    let time = simple[end..].trim_start_matches([' ', 'T', 't']).trim_end();
+    let time = match time.strip_suffix(':').filter(|_| !text.ends_with(':')) {
+        Some(hour) if !hour.contains(':') => format!("{hour}:00"),
+        other => other.unwrap_or(time).to_owned(),
+    };
+    format!("{} {time}", parts.join("-")).trim_end().to_owned()
+}
+
+/// A typed day, such as `2027-02-07`, `2027/2/7` or `2027年2月7日`.
+pub fn date(text: &str) -> Result<Date, String> {
     // A date's parser also takes a time behind it, and forgets it.
-    let date: Date = text.parse().ok().filter(|_| text.len() == 10)?;
-    first_of(date, utc_offset_minutes)
+    let text = Some(standardized(text)).filter(|it| it.len() == 10);
+    text.and_then(|it| it.parse().ok())
+        .ok_or_else(|| tr!("expected a date such as 2027-01-05"))
+}
+
+/// A typed month, such as `2027-02` or `2027年2月`.
+pub fn month(text: &str) -> Result<LocalMonth, String> {
+    let quoted = format!("{text:?}");
+    let month = standardized(text).parse();
+    month.map_err(|_| tr!("invalid month {}; use YYYY-MM, such as 2026-11", quoted))
+}
+
+/// The first interval of a typed day.
+pub fn first_of_day(text: &str, utc_offset_minutes: i16) -> Option<DeliveryInterval> {
+    first_of(date(text).ok()?, utc_offset_minutes)
 }
 
 /// First and last interval of a local month.
@@ -88,6 +158,41 @@ fn first_of(date: Date, utc_offset_minutes: i16) -> Option<DeliveryInterval> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn dates_are_read_in_the_usual_chinese_forms() {
+        for text in [
+            "2027-02-07",
+            "2027年2月7日",
+            "２０２７年０２月０７号",
+            "2027/2/7",
+            " 2027.2.7 ",
+        ] {
+            assert_eq!(date(text), Ok(jiff::civil::date(2027, 2, 7)), "{text}");
+        }
+        for text in [
+            "2027年2月30日",
+            "2027年2月",
+            "2/7/2027",
+            "27年2月7日",
+            "2027-2-7-1",
+            "2027年",
+        ] {
+            assert!(date(text).is_err(), "{text}");
+        }
+        for text in ["2027-02", "2027年2月", "2027/2", "２０２７－０２"] {
+            assert_eq!(month(text).ok(), LocalMonth::new(2027, 2), "{text}");
+        }
+        assert!(month("2027年2月7日").is_err() && month("2027年13月").is_err());
+        for (text, standard) in [
+            ("2027年2月7日8时15分", "2027-02-07 8:15"),
+            ("2027年2月7日 8点", "2027-02-07 8:00"),
+            ("2027-02-07T08:15:00-05:00", "2027-02-07 08:15:00-05:00"),
+            ("明天１２：００", "明天12:00"),
+        ] {
+            assert_eq!(standardized(text), standard);
+        }
+    }
 
     #[test]
     fn days_and_months_begin_at_local_midnight() {

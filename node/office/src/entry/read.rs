@@ -412,10 +412,13 @@ impl<'a> MeterRead<'a> {
 
     /// Rounds down to the start of an interval.
     fn time(&self, text: &str) -> Result<DeliveryInterval, String> {
-        let at = text.parse::<jiff::civil::DateTime>().ok().and_then(|time| {
-            let day = moment::first_of_day(&time.date().to_string(), self.park.offset())?;
-            Some(day.plus((time.hour() * 4 + time.minute() / 15).unsigned_abs().into()))
-        });
+        let at = moment::standardized(text)
+            .parse::<jiff::civil::DateTime>()
+            .ok()
+            .and_then(|time| {
+                let day = moment::first_of_day(&time.date().to_string(), self.park.offset())?;
+                Some(day.plus((time.hour() * 4 + time.minute() / 15).unsigned_abs().into()))
+            });
         match at.ok_or_else(|| tr!("expected a date such as 2027-01-05"))? {
             at if at > self.park.now => Err(tr!("{} is in the future", self.park.time(at))),
             at if at <= self.park.now.minus(HISTORY) => Err(rejected(Rejection::ReadingTooOld)),

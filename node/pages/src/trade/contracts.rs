@@ -67,7 +67,9 @@ pub(super) fn review(account: &Account, fields: &Fields) -> Result<Content, Stri
     let price = match fields.text("pricing") {
         "fixed" => SupplyPrice::Fixed(fields.price("price")?),
         _ => SupplyPrice::TariffShare(
-            basis_points(fields.text("percent"))
+            amount::percent(fields.text("percent"))
+                .ok()
+                .filter(|it| *it <= 10_000)
                 .ok_or_else(|| tr!("Enter a percentage from 0 to 100."))?,
         ),
     };
@@ -248,15 +250,6 @@ fn buyers(fields: &Fields) -> Result<(Sharing, Vec<(PointId, u32)>), String> {
             "Give every buyer a weight above zero, or leave all weights empty."
         )),
     }
-}
-
-/// A percentage with at most two decimals.
-fn basis_points(text: &str) -> Option<u32> {
-    let text = amount::plain(text);
-    let number = text.trim_end_matches(['%', ' ']);
-    let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
-    let value = format!("{whole}{fraction:0<2}").parse().ok()?;
-    (!whole.is_empty() && fraction.len() <= 2 && value <= 10_000).then_some(value)
 }
 
 /// The first start that leaves time to read the review.

@@ -32,13 +32,7 @@ impl Fields {
 
     /// Energy, in kWh unless it has a unit.
     pub(super) fn energy(&self, name: &str) -> Result<WattHours, String> {
-        let text = amount::plain(self.text(name));
-        let unit = if text.ends_with(char::is_alphabetic) {
-            ""
-        } else {
-            "kWh"
-        };
-        amount::energy(&(text + unit))
+        amount::kwh(self.text(name))
     }
 
     pub(super) fn price(&self, name: &str) -> Result<Price, String> {
