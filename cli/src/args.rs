@@ -57,8 +57,8 @@ pub(crate) use efficiency::{EfficiencyCommand, EfficiencyRecordArgs, EfficiencyR
 pub(crate) use evidence::{CompareArgs, EvidenceCommand};
 pub(crate) use exports::{LeavesArgs, TableFormat, TablesArgs, ViewArgs};
 pub(crate) use months::{
-    BillCommand, BillRecordArgs, BoundaryAddArgs, BoundaryCommand, BoundaryKindArg, DefaultCommand,
-    InvoiceArgs, MonthCloseCommand, MonthCloseSetArgs, ResidueCommand, TreasurerMonthCommand,
+    BillCommand, BoundaryAddArgs, BoundaryCommand, BoundaryKindArg, DefaultCommand, InvoiceArgs,
+    MonthCloseCommand, MonthCloseSetArgs, ResidueCommand, TreasurerMonthCommand,
 };
 pub(crate) use node::{
     ConfirmTimeArgs, NODE_DAYS, NodeCertificateArgs, NodeCommand, NodeIdArgs, NodeInitArgs,
@@ -89,7 +89,7 @@ pub(crate) use tenant::{
 pub(crate) use trading::{
     CancelAllArgs, ChangeArgs, DelegateAddArgs, DelegateCommand, PoolScheduleArgs,
 };
-pub(crate) use treasurer::TreasurerCommand;
+pub(crate) use treasurer::{TransferArgs, TreasurerCommand};
 pub(crate) use witness::{CheckpointCommand, WitnessCommand, WitnessViewArgs};
 
 use crate::language::Language;

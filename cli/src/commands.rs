@@ -64,8 +64,10 @@ mod registrar_start;
 mod statement;
 mod surveillance;
 mod trades;
+mod transfer;
 mod treasurer;
 mod treasurer_month;
+mod typed_reading;
 mod what_if;
 mod witness;
 

@@ -168,6 +168,30 @@ impl From<Rejection> for Failure {
     }
 }
 
+impl From<wattle_office::plan::Refusal> for Failure {
+    fn from(refusal: wattle_office::plan::Refusal) -> Failure {
+        match (refusal.rule, refusal.remedy) {
+            (Some(rule), None) => rule.into(),
+            (Some(rule), Some(remedy)) if refusal.what == translated(rule.sentence()) => {
+                Failure::from(rule).with_next(remedy)
+            }
+            (Some(rule), Some(remedy)) => {
+                let what = tr!(
+                    "rejected, {0} ({1}): {2}",
+                    rule.name(),
+                    rule.code(),
+                    refusal.what
+                );
+                Failure::new(Exit::Refused, what, remedy)
+            }
+            (None, remedy) => Failure::usage(
+                refusal.what,
+                remedy.unwrap_or_else(|| tr!("correct the arguments")),
+            ),
+        }
+    }
+}
+
 impl From<ClientError> for Failure {
     fn from(error: ClientError) -> Failure {
         match &error {

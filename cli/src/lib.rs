@@ -34,6 +34,7 @@ use std::ffi::OsString;
 use std::process::ExitCode;
 use std::sync::OnceLock;
 
+mod accounts;
 mod args;
 mod authority;
 mod commands;
@@ -59,6 +60,7 @@ mod point;
 mod promises;
 mod published;
 mod question;
+mod records;
 #[cfg(test)]
 mod registered;
 mod review;

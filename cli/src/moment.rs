@@ -430,7 +430,7 @@ mod tests {
         let december: Month = "2026-12".parse().unwrap();
         let (from, to) = december.intervals(0).unwrap();
         assert_eq!(to.0 - from.0 + 1, 31 * 96);
-        for text in ["2026-13", "2026-7", "2026", "2026-07-01", "202607", "July"] {
+        for text in ["2026-13", "2026-0", "2026", "2026-07-01", "202607", "July"] {
             assert!(text.parse::<Month>().is_err(), "{text}");
         }
     }

@@ -4,6 +4,7 @@ use std::io::{self, Write};
 
 use serde::Serialize;
 use tr::tr;
+use wattle_office::plan::Doubt;
 use wattle_words::document::{Document, Report};
 pub(crate) use wattle_words::table::Table;
 pub(crate) use wattle_words::terminal::{line, paragraph, shortened};
@@ -35,13 +36,19 @@ pub(crate) enum PageFormat {
 pub(crate) struct Output<'a> {
     json: bool,
     writer: Box<dyn Write + 'a>,
+    /// The doubts that did not stop the command.
+    pub(crate) doubts: Vec<Doubt>,
 }
 
 impl<'a> Output<'a> {
     /// Writes to `writer`.
     pub(crate) fn new(json: bool, writer: impl Write + 'a) -> Output<'a> {
         let writer = Box::new(writer);
-        Output { json, writer }
+        Output {
+            json,
+            writer,
+            doubts: Vec::new(),
+        }
     }
 
     /// Whether `--json` was given.
@@ -60,13 +67,20 @@ impl<'a> Output<'a> {
         }
     }
 
-    /// Prints `value` with `--json`, and what `text` makes without.
+    /// Prints `value` with `--json`, and otherwise the text. A JSON object includes any doubts.
     pub(crate) fn print<T: Serialize + ?Sized>(
         &mut self,
         value: &T,
         text: impl FnOnce(&mut dyn Write) -> io::Result<()>,
     ) -> Result<(), Failure> {
-        if self.json {
+        if self.json && !self.doubts.is_empty() {
+            let mut value = serde_json::to_value(value).map_err(io::Error::from)?;
+            let doubts = serde_json::json!(std::mem::take(&mut self.doubts));
+            if let Some(object) = value.as_object_mut() {
+                object.insert("doubts".to_owned(), doubts);
+            }
+            writeln!(self.writer, "{value:#}")?;
+        } else if self.json {
             serde_json::to_writer_pretty(&mut self.writer, value).map_err(io::Error::from)?;
             writeln!(self.writer)?;
         } else {

@@ -14,6 +14,7 @@ use wattle_formats::limits::EVENT_BYTES_MAX;
 use wattle_formats::registration::{MeterId, ParticipantId, Role};
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::{DeliveryInterval, LocalQuarter};
+use wattle_reports::payment::Date;
 use wattle_state::joint::BEFORE_DAY_MS;
 
 use crate::args::{PeriodArgs, WhoArgs};
@@ -101,6 +102,11 @@ impl<'a> Park<'a> {
             registry,
             now: DeliveryInterval::containing(self.status.park_time_ms),
         }
+    }
+
+    /// The current day in park time.
+    pub(crate) fn today(&self) -> Date {
+        Date::of(self.status.park_time_ms, self.offset())
     }
 
     /// The park's clock, minutes ahead of UTC.
@@ -342,11 +348,11 @@ impl<'a> Park<'a> {
 const INTERVALS_AT_ONCE: u64 = 32 * DeliveryInterval::PER_DAY;
 
 /// Asks for a long period in parts, and joins the answers.
-pub(crate) fn parts<T>(
+pub(crate) fn parts<T, E>(
     (from, to): (DeliveryInterval, DeliveryInterval),
-    ask: impl Fn(DeliveryInterval, DeliveryInterval) -> Result<T, Failure>,
+    ask: impl Fn(DeliveryInterval, DeliveryInterval) -> Result<T, E>,
     join: impl Fn(&mut T, T),
-) -> Result<T, Failure> {
+) -> Result<T, E> {
     let end = |from: DeliveryInterval| from.plus(INTERVALS_AT_ONCE - 1).min(to);
     let mut all = ask(from, end(from))?;
     let mut next = end(from).next();

@@ -13,12 +13,16 @@ pub(crate) fn confirmed(settings: &Settings, question: &str) -> Option<bool> {
 
 /// The line that the user types, if there is a terminal.
 pub(crate) fn answer(settings: &Settings, question: &str) -> Option<String> {
-    let (input, errors) = (io::stdin(), io::stderr());
-    if settings.no_input || !input.is_terminal() || !errors.is_terminal() {
+    if !is_possible(settings) {
         return None;
     }
     eprint!("{} ", printable(question));
     let mut answer = String::new();
-    input.read_line(&mut answer).ok()?;
+    io::stdin().read_line(&mut answer).ok()?;
     Some(answer.trim().to_owned())
+}
+
+/// Whether someone at a terminal can be asked.
+pub(crate) fn is_possible(settings: &Settings) -> bool {
+    !settings.no_input && io::stdin().is_terminal() && io::stderr().is_terminal()
 }

@@ -2,6 +2,7 @@
 
 use std::io;
 
+use crate::settings::Settings;
 use tr::tr;
 use wattle_checks::billing::time_argument;
 use wattle_checks::price_change::PriceChange;
@@ -9,7 +10,9 @@ use wattle_client::api::Registry;
 use wattle_formats::event::Action;
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::LocalMonth;
+use wattle_office::plan::{Doubt, DoubtCode, Plan, prices};
 use wattle_words::moment::of_month;
+use wattle_words::terminal;
 
 use crate::args::billing::ReviewArgs;
 use crate::failure::Failure;
@@ -17,17 +20,84 @@ use crate::output::{Output, printable};
 use crate::park::{Park, REGISTRAR_KEY, Recorded};
 use crate::question;
 
-/// Stops at a probable mistake, unless the user confirms it or passed `--yes`.
-pub(crate) fn confirm(park: &Park<'_>, yes: bool, doubt: &str) -> Result<(), Failure> {
-    if yes {
-        warn(doubt);
-    } else if question::confirmed(park.settings, &tr!("{}. Continue?", doubt)) != Some(true) {
-        return Err(Failure::usage(
-            doubt,
-            tr!("check this, and add --yes if it is correct"),
-        ));
+/// Shows a plan and settles its doubts. A rejection that it foresees stops the command, except
+/// that a program gets the ledger's own outcome.
+pub(crate) fn plan(
+    plan: &Plan,
+    park: &Park<'_>,
+    yes: bool,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    match &plan.obstacle {
+        Some(refusal) if refusal.rule.is_some() && !output.is_json() => {
+            return Err(refusal.clone().into());
+        }
+        _ => show(plan),
     }
+    doubts(&plan.doubts, park.settings, yes)?;
+    output.doubts.extend(plan.doubts.iter().cloned());
     Ok(())
+}
+
+/// Like [`plan`], and a terminal is asked `question` even if nothing is in doubt.
+pub(crate) fn binding_plan(
+    planned: &Plan,
+    park: &Park<'_>,
+    (yes, question): (bool, &str),
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    plan(planned, park, yes, output)?;
+    agree(park, yes || !planned.doubts.is_empty(), question)
+}
+
+fn show(plan: &Plan) {
+    let width = plan
+        .preview
+        .iter()
+        .map(|(label, _)| terminal::width(label))
+        .max();
+    for (label, value) in &plan.preview {
+        let padding = " ".repeat(width.unwrap_or(0) - terminal::width(label));
+        eprintln!("{}{padding}  {}", printable(label), printable(value));
+    }
+    for note in &plan.notes {
+        eprintln!("{}", tr!("note: {}", printable(note)));
+    }
+    if let Some(refusal) = plan.obstacle.as_ref().filter(|it| it.rule.is_none()) {
+        warn(&refusal.what);
+    }
+}
+
+/// Asks a terminal about any doubt. A script stops only if its input is probably wrong.
+pub(crate) fn doubts(doubts: &[Doubt], settings: &Settings, yes: bool) -> Result<(), Failure> {
+    let text = |doubt: &Doubt| format!("{} [{}]", doubt.text, doubt.code.name());
+    let can_ask = !yes && question::is_possible(settings);
+    let stop = doubts
+        .iter()
+        .find(|it| it.is_probably_wrong && !yes && !can_ask);
+    doubts
+        .iter()
+        .filter(|it| Some(*it) != stop)
+        .for_each(|it| warn(&text(it)));
+    let declined = || {
+        doubts
+            .first()
+            .filter(|_| can_ask && question::confirmed(settings, &tr!("Continue?")) != Some(true))
+    };
+    let Some(doubt) = stop.or_else(declined) else {
+        return Ok(());
+    };
+    let remedy = match doubt.code {
+        DoubtCode::RepeatedReference => {
+            tr!("check the bank statement, and add --again if this is a separate transfer")
+        }
+        DoubtCode::BidTooHigh | DoubtCode::OfferTooLow => tr!(
+            "enter the price in CNY/kWh, such as 0.55 for 55 fen, or confirm this price \
+             with --yes"
+        ),
+        _ => tr!("check this, and add --yes if it is correct"),
+    };
+    Err(Failure::usage(text(doubt), remedy))
 }
 
 /// Lets the user at a terminal decline what was just shown. Scripts proceed.
@@ -51,8 +121,9 @@ pub(crate) fn prices(
     park: &Park<'_>,
     registry: &Registry,
     yes: bool,
+    output: &mut Output<'_>,
 ) -> Result<Option<PriceChange>, Failure> {
-    let Some(change) = PriceChange::of(action, registry, &park.genesis) else {
+    let Some((change, doubted)) = prices::review(action, park.office(registry)) else {
         return Ok(None);
     };
     change
@@ -84,9 +155,8 @@ pub(crate) fn prices(
             );
         }
     }
-    if let Some(doubt) = change.doubt() {
-        confirm(park, yes, &doubt)?;
-    }
+    doubts(&doubted, park.settings, yes)?;
+    output.doubts.extend(doubted);
     Ok(Some(change))
 }
 
@@ -97,7 +167,7 @@ pub(crate) fn submit(
     (park, registry): (&Park<'_>, &Registry),
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let change = prices(&action, park, registry, args.yes || args.dry_run)?;
+    let change = prices(&action, park, registry, args.yes || args.dry_run, output)?;
     if args.dry_run {
         return output.print(&change, |writer| {
             writeln!(writer, "{}", tr!("nothing was signed"))

@@ -116,6 +116,9 @@ pub(crate) struct ReadArgs {
     /// Accept time-of-use registers that do not add up to the total
     #[arg(long)]
     pub(crate) allow_mismatch: bool,
+    /// Proceed despite warnings
+    #[arg(long)]
+    pub(crate) yes: bool,
 }
 
 #[derive(Debug, ClapArgs)]

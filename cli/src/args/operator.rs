@@ -129,6 +129,10 @@ pub(crate) struct ParkInitArgs {
     /// Store the private keys unencrypted; for testing only
     #[arg(long)]
     pub(crate) no_passphrase: bool,
+
+    /// Proceed despite warnings
+    #[arg(long)]
+    pub(crate) yes: bool,
 }
 
 /// `wattle registrar …`.

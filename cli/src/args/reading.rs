@@ -56,6 +56,10 @@ pub(crate) struct WatchArgs {
     /// Import the files already present, then exit
     #[arg(long)]
     pub(crate) once: bool,
+
+    /// Proceed despite warnings
+    #[arg(long)]
+    pub(crate) yes: bool,
 }
 
 /// `wattle reading import`.
@@ -92,6 +96,10 @@ pub(crate) struct ImportArgs {
     /// Preview the import without signing anything
     #[arg(long)]
     pub(crate) dry_run: bool,
+
+    /// Proceed despite warnings
+    #[arg(long)]
+    pub(crate) yes: bool,
 }
 
 /// Names may have `=` in them, ids have none.
@@ -116,4 +124,8 @@ pub(crate) struct SubmitArgs {
     /// Time of the reading, on a 15-minute boundary [default: the latest]
     #[arg(long, value_name = "TIME")]
     pub(crate) at: Option<Moment>,
+
+    /// Proceed despite warnings
+    #[arg(long)]
+    pub(crate) yes: bool,
 }

@@ -20,7 +20,7 @@ pub(crate) enum TreasurerCommand {
         #[command(flatten)]
         args: TransferArgs,
         /// Pay out money that unbilled energy and accrued charges will need
-        #[arg(long, alias = "yes")]
+        #[arg(long)]
         allow_unbilled: bool,
     },
     /// Set a participant's credit limit for trading
@@ -55,4 +55,7 @@ pub(crate) struct TransferArgs {
     /// Record a separate transfer even though its reference was used before
     #[arg(long)]
     pub(crate) again: bool,
+    /// Proceed despite warnings
+    #[arg(long)]
+    pub(crate) yes: bool,
 }

@@ -11,7 +11,6 @@ use wattle_reports::balance::AccountSummary;
 use wattle_reports::draft::calculated;
 use wattle_words::document::Block;
 
-use super::documents::today;
 use crate::args::WhoArgs;
 use crate::failure::Failure;
 use crate::output::{Output, paragraph, printable};
@@ -68,12 +67,12 @@ impl AccountReport {
         let customer = Customer::new(
             client.invoices(participant)?,
             registry,
-            (today(park), park.offset()),
+            (park.today(), park.offset()),
         );
         let posted = client.balance(participant)?;
         let unbilled = position.map(|it| it.unbilled).unwrap_or_default();
         Ok(AccountReport {
-            account: AccountSummary::new(&customer, &posted, unbilled, today(park)),
+            account: AccountSummary::new(&customer, &posted, unbilled, park.today()),
             stale_ms: client.stale_ms(),
             position: position.map(|it| it.with_balance(posted.balance)),
             posted,

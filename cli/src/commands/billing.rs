@@ -6,7 +6,6 @@ mod correct;
 mod draft;
 mod note;
 mod terms;
-pub(super) mod utility_bill;
 
 use tr::tr;
 use wattle_checks::billing::{inactive, stage, tasks};

@@ -1,20 +1,19 @@
 //! `wattle bundle …`: orders over several intervals, for the day-ahead joint auction.
 
+use crate::review;
 use serde::Serialize;
 use tr::tr;
-use wattle_checks::price::dearest_grid_price;
 use wattle_client::api::{ClosedBundle, EventOutcome};
 use wattle_formats::derived::BundleState;
-use wattle_formats::event::{Action, OrderId, OrderItem};
+use wattle_formats::event::{Action, OrderId};
 use wattle_market::collateral::bundle_collateral;
 use wattle_market::interval::{DeliveryInterval, LocalQuarter};
 use wattle_market::joint::Leg;
 use wattle_market::order::Side;
-use wattle_market::point::PointId;
-use wattle_market::units::{Money, Price, WattHours};
+use wattle_market::units::{Money, WattHours};
+use wattle_office::plan::order::block;
 use wattle_state::joint::joint_auction_due;
 
-use super::order;
 use crate::args::{BundleCommand, BundlePlaceArgs, RangeArgs};
 use crate::failure::Failure;
 use crate::leg;
@@ -55,49 +54,6 @@ struct Placed<'a> {
     bundle: Option<String>,
 }
 
-/// A bundle that only buys is paid for. A limit above zero has the wrong sign, and one far above
-/// the grid's price probably the wrong unit.
-fn check(
-    args: &BundlePlaceArgs,
-    (point, legs): (PointId, &[Leg]),
-    (park, settings): (&Park<'_>, &Settings),
-) -> Result<(), Failure> {
-    let volume = legs
-        .iter()
-        .map(|leg| leg.quantity.0)
-        .fold(0, i64::saturating_add);
-    if volume <= 0 {
-        return Ok(());
-    }
-    let only_buys = legs.iter().all(|leg| leg.side == Side::Buy);
-    if only_buys && args.limit > Money::ZERO {
-        return Err(Failure::usage(
-            tr!(
-                "this order only buys, but its limit requires that you receive {}",
-                shown::amount(args.limit)
-            ),
-            tr!("enter the most that you will pay as a negative amount: --limit -10"),
-        ));
-    }
-    let registry = park.client.registry()?;
-    let mut limit = Price(args.limit.0 / volume);
-    if only_buys {
-        limit = Price(limit.0.saturating_neg());
-        let grid = |leg: &Leg| dearest_grid_price(point, leg.interval, (&registry, &park.genesis));
-        let highest = legs.iter().filter_map(grid).max();
-        order::check::sensible((limit, highest), args.yes, settings)?;
-    }
-    let item = |leg: &Leg| OrderItem {
-        point,
-        interval: leg.interval,
-        side: leg.side,
-        quantity: leg.quantity,
-        limit,
-    };
-    let items: Vec<OrderItem> = legs.iter().map(item).collect();
-    order::check::warn([&items[..]], args.yes, (&registry, park, settings))
-}
-
 fn place(
     args: &BundlePlaceArgs,
     (park, settings): (&Park<'_>, &Settings),
@@ -109,17 +65,18 @@ fn place(
     };
     let legs = leg::spread(&typed, park.clock())?;
     let point = own_point(args.point, settings)?;
-    check(args, (point, &legs), (park, settings))?;
+    let mut plan = block(
+        point,
+        &legs,
+        args.limit,
+        park.office(&park.client.registry()?),
+    )?;
+    review::plan(&plan, park, args.yes, output)?;
     if args.dry_run {
         return worst_case(&legs, args.limit, park, output);
     }
     let day = legs.first().map(|leg| day_of(leg.interval, park.offset()));
-    let action = Action::PlaceBundle {
-        point,
-        legs,
-        limit: args.limit,
-    };
-    let recorded = park.submit(&park.key(TENANT_KEY)?, action)?;
+    let recorded = park.submit(&park.key(TENANT_KEY)?, plan.actions.remove(0))?;
     let body = recorded.event.body();
     let id = OrderId {
         key: body.author,

@@ -29,7 +29,7 @@ pub(super) fn run(
     }
     let days = parts(
         period,
-        |from, to| Ok(client.days(participant, from, to)?),
+        |from, to| client.days(participant, from, to),
         |all, mut more| {
             all.days.append(&mut more.days);
             more.restatements

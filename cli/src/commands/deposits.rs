@@ -4,12 +4,10 @@ use std::io::{self, Write};
 
 use tr::tr;
 use wattle_client::api::Registry;
-use wattle_client::{Client, ClientError};
 use wattle_formats::browser::UnconfirmedDeposit;
 use wattle_formats::event::Action;
 use wattle_formats::limits::ITEMS_MAX;
-use wattle_formats::registration::ParticipantId;
-use wattle_market::units::Money;
+use wattle_office::plan::{self, payout};
 use wattle_reports::payment::{self, Date};
 use wattle_words::shown;
 
@@ -76,29 +74,6 @@ pub(super) fn run(
     output.print(&outcomes, |writer| write!(writer, "{lines}"))
 }
 
-/// The unconfirmed deposits that a client may see. An older node has none.
-pub(super) fn unconfirmed(client: &Client) -> Result<Vec<UnconfirmedDeposit>, Failure> {
-    match client.unconfirmed_deposits() {
-        Err(ClientError::Problem(problem)) if problem.status == 404 => Ok(Vec::new()),
-        other => Ok(other?.deposits),
-    }
-}
-
-/// What a payout must leave in an account until the treasurer has checked the deposits.
-pub(super) fn withheld(client: &Client, payee: ParticipantId) -> Result<Money, Failure> {
-    let mut deposits = unconfirmed(client)?;
-    deposits.retain(|it| it.traded || it.participant == payee);
-    Ok(total(&deposits))
-}
-
-pub(super) fn total(deposits: &[UnconfirmedDeposit]) -> Money {
-    Money(
-        deposits
-            .iter()
-            .fold(0, |sum, it| sum.saturating_add(it.amount.0)),
-    )
-}
-
 fn select(
     mut deposits: Vec<UnconfirmedDeposit>,
     entries: &[u64],
@@ -120,7 +95,10 @@ fn confirmation(deposits: &[UnconfirmedDeposit]) -> (Action, String) {
     let action = Action::ConfirmDeposits(deposits.iter().map(UnconfirmedDeposit::id).collect());
     (
         action,
-        tr!("confirmed deposits of {}", shown::amount(total(deposits))),
+        tr!(
+            "confirmed deposits of {}",
+            shown::amount(payout::total(deposits))
+        ),
     )
 }
 
@@ -142,13 +120,8 @@ fn reversal(deposit: &UnconfirmedDeposit, offset: i16) -> (Action, String) {
             )
         );
     }
-    let reference = payment::reversal(entry, date(deposit, offset));
     (
-        Action::ReversePayment {
-            participant,
-            amount,
-            reference,
-        },
+        plan::payment::reversal(participant, amount, entry, date(deposit, offset)),
         tr!("reversed {0} of entry {1}", shown::amount(amount), entry),
     )
 }

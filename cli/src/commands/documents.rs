@@ -3,18 +3,18 @@
 mod bank;
 mod files;
 mod payments;
-pub(super) mod payout;
 
-use tr::tr;
 use wattle_client::Client;
+use wattle_client::api::Draft;
 use wattle_client::api::Registry;
 use wattle_formats::keys::SigningKey;
+use wattle_market::interval::LocalMonth;
 use wattle_reports::account::Customer;
-use wattle_reports::payment::Date;
+use wattle_reports::invoice::Bill;
 use wattle_reports::receivables::Receivables;
 
 use crate::args::documents::DocumentCommand;
-use crate::failure::{Exit, Failure};
+use crate::failure::Failure;
 use crate::output::{Output, ReportFormat};
 use crate::park::Park;
 use crate::settings::Settings;
@@ -37,46 +37,11 @@ pub(super) fn run(
         DocumentCommand::Receivables { on, format } => {
             output.check_format(*format != ReportFormat::Text)?;
             output.report(
-                &Receivables::of(&books()?.customers, on.unwrap_or(today(&park))),
+                &Receivables::of(&books()?.customers, on.unwrap_or(park.today())),
                 *format,
             )
         }
     }
-}
-
-pub(super) fn today(park: &Park<'_>) -> Date {
-    Date::of(park.status.park_time_ms, park.offset())
-}
-
-pub(super) fn check_date(date: Option<Date>, park: &Park<'_>) -> Result<(), Failure> {
-    match date.filter(|date| *date > today(park)) {
-        Some(date) => Err(Failure::usage(
-            tr!("the value date {} is in the future", date),
-            tr!("correct --date"),
-        )),
-        None => Ok(()),
-    }
-}
-
-/// Fetches every participant's account with an administrative key.
-pub(super) fn customers(
-    client: &Client,
-    registry: &Registry,
-    (today, offset): (Date, i16),
-) -> Result<Vec<Customer>, Failure> {
-    let mut all = Vec::new();
-    for participant in &registry.participants {
-        let invoices = client.invoices(participant.id)?;
-        if invoices.account.is_none() {
-            return Err(Failure::new(
-                Exit::Failure,
-                tr!("the node runs an older version that does not list payments"),
-                tr!("upgrade the node, or choose another with --url"),
-            ));
-        }
-        all.push(Customer::new(invoices, registry, (today, offset)));
-    }
-    Ok(all)
 }
 
 /// All accounts of a park.
@@ -90,12 +55,21 @@ struct Books<'a> {
 impl<'a> Books<'a> {
     fn fetch(park: &'a Park<'a>, key: SigningKey) -> Result<Books<'a>, Failure> {
         let (client, registry) = (park.private_client(key)?, park.client.registry()?);
-        let customers = customers(&client, &registry, (today(park), park.offset()))?;
+        let customers = crate::accounts::customers(&client, park.office(&registry))?;
         Ok(Books {
             park,
             client,
             registry,
             customers,
         })
+    }
+
+    /// The bills of a closed month, or its draft bills.
+    fn bills(&self, month: LocalMonth, draft: Option<&Draft>) -> Result<Vec<Bill>, Failure> {
+        let park = self.park.office(&self.registry);
+        let bill = |customer| {
+            crate::accounts::bill(&self.client, (customer, month), (draft, false), park).transpose()
+        };
+        self.customers.iter().filter_map(bill).collect()
     }
 }

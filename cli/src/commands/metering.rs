@@ -3,23 +3,24 @@
 pub(super) mod file;
 mod reports;
 
+use super::typed_reading;
 use tr::tr;
 use wattle_client::api::{InstalledMeter, RegisteredBilling, Registry};
 use wattle_formats::event::Action;
-use wattle_formats::metering::{Amendment, BillingRead, MeterSetup};
+use wattle_formats::metering::{Amendment, MeterSetup};
 use wattle_formats::registration::{MeterId, Ratio};
 use wattle_formats::rejection::Rejection;
 use wattle_market::point::PointId;
-use wattle_office::readings::check_bands;
+use wattle_office::plan::demand;
 use wattle_verdict::corrections::ratio_text;
 
 use super::billing::rules;
 use crate::args::billing::ReviewArgs;
-use crate::args::metering::{AmendArgs, MeteringCommand, ReadArgs, ReadingMode, SetupArgs};
+use crate::args::metering::{AmendArgs, MeteringCommand, ReadingMode, SetupArgs};
 use crate::args::{MeterArgs, MeterRatioArgs};
 use crate::failure::Failure;
 use crate::output::Output;
-use crate::park::{Park, meter_key};
+use crate::park::Park;
 use crate::review;
 use crate::settings::Settings;
 
@@ -30,19 +31,25 @@ pub(super) fn run(
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
     let registry = park.client.registry()?;
+    if let MeteringCommand::Read(args) = command {
+        return typed_reading::read(args, (&park, &registry), output);
+    }
     let billing = rules(&registry)?;
     let action = match command {
         MeteringCommand::Install(args) => return install(args, &park, &registry, output),
         MeteringCommand::Amend(args) => amend(args, installed(billing, args.meter)?, &park)?,
-        MeteringCommand::Demand(args) => Action::SetDemand {
-            point: PointId(args.point),
-            month: args.month,
-            watts: args.power,
-            reason: args.reason.clone(),
-        },
-        MeteringCommand::Read(args) => {
-            return read(args, installed(billing, args.meter)?, &park, output);
+        MeteringCommand::Demand(args) => {
+            let mut plan = demand::plan(
+                PointId(args.point),
+                args.month,
+                args.power,
+                &args.reason,
+                park.office(&registry),
+            );
+            review::plan(&plan, &park, false, output)?;
+            plan.actions.remove(0)
         }
+        MeteringCommand::Read(_) => unreachable!("it also works without the billing rules"),
         MeteringCommand::Revise(args) => {
             return file::revise(args, (&park, &registry), output);
         }
@@ -176,26 +183,4 @@ fn amend(args: &AmendArgs, meter: &InstalledMeter, park: &Park<'_>) -> Result<Ac
         setup: changed(old, &args.setup)?,
         reason: args.reason.clone(),
     })))
-}
-
-fn read(
-    args: &ReadArgs,
-    meter: &InstalledMeter,
-    park: &Park<'_>,
-    output: &mut Output<'_>,
-) -> Result<(), Failure> {
-    let mut read = BillingRead {
-        interval: args.at.interval(park.clock())?.minus(1),
-        register: args.register,
-        bands: None,
-    };
-    for (band, register) in &args.band {
-        read.bands.get_or_insert_default()[*band] = *register;
-    }
-    if !args.allow_mismatch {
-        check_bands(meter, &read)?;
-    }
-    let key = park.key(&meter_key(meter.meter))?;
-    park.submit(&key, Action::SubmitBillingReads(vec![read]))?
-        .print(output)
 }

@@ -1,16 +1,19 @@
 //! `wattle order …`: place, change, cancel and list orders.
 
 mod change;
-pub(in crate::commands) mod check;
 mod worst_case;
 
+use crate::review;
 use serde::Serialize;
 use tr::tr;
+use wattle_checks::order::Now;
 use wattle_client::api::{EventOutcome, ItemOutcome, OpenOrder, Trade};
-use wattle_formats::event::{Action, OrderId, OrderItem, OrderWithMinimum};
+use wattle_formats::event::{OrderId, OrderItem};
 use wattle_formats::keys::{PublicKey, SigningKey};
+use wattle_formats::registration::ParticipantId;
 use wattle_market::order::Side;
-use wattle_market::units::WattHours;
+use wattle_market::units::Money;
+use wattle_office::plan::order::{self as planner, Execution, Trader};
 
 use crate::args::{CancelArgs, OrderCommand, OrderOptions, PlaceArgs, SideArg, TradeArgs, WhoArgs};
 use crate::commands::trades;
@@ -32,10 +35,10 @@ pub(super) fn run(
     match command {
         OrderCommand::Place(args) => {
             let items = items(args, &park, settings)?;
-            place(&items, &args.options, (&park, settings), output)
+            place(&items, &args.options, &park, output)
         }
         OrderCommand::Cancel(args) => cancel(args, &park, output),
-        OrderCommand::Change(args) => change::change(args, (&park, settings), output),
+        OrderCommand::Change(args) => change::change(args, &park, output),
         OrderCommand::CancelAll(args) => change::cancel_all(args, &park, output),
         OrderCommand::List(args) => list(args, &park, output),
     }
@@ -66,7 +69,7 @@ pub(super) fn trade(
         limit: args.price,
     };
     let items: Vec<OrderItem> = (0..).zip(quantities).map(item).collect();
-    place(&items, &args.options, (&park, settings), output)
+    place(&items, &args.options, &park, output)
 }
 
 /// A side as people say it.
@@ -92,7 +95,7 @@ struct Placed<'a> {
 fn place(
     items: &[OrderItem],
     args: &OrderOptions,
-    (park, settings): (&Park<'_>, &Settings),
+    park: &Park<'_>,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let registry = park.client.registry()?;
@@ -100,22 +103,35 @@ fn place(
         true => None,
         false => Some(park.key(TENANT_KEY)?),
     };
-    // A program gets the ledger's own outcome, refused or not.
-    if !output.is_json() {
-        let whose = match &key {
-            Some(key) => Some(park.holder(&key.public())?),
-            None => park.holder_unasked()?,
-        };
-        check::possible(items, whose, (&registry, park))?;
-        if let Some(key) = &key {
-            check::fits(items, None, (&registry, park, key))?;
-        }
-    }
-    check::limits(items, args.yes, (&registry, park, settings))?;
+    let participant = match &key {
+        // A program gets the ledger's own outcome for an unknown key.
+        _ if output.is_json() => None,
+        Some(key) => Some(park.holder(&key.public())?),
+        None => park.holder_unasked()?,
+    };
+    let funds = key
+        .as_ref()
+        .zip(participant)
+        .map(|(key, id)| funds(park, key, id))
+        .transpose()?
+        .flatten();
+    let now = now(park);
+    let mut trader = Trader::new(&now, participant);
+    trader.funds = funds
+        .as_ref()
+        .map(|(open, available)| (&open[..], *available));
+    let mut execution = Execution::default();
+    (
+        execution.minimum,
+        execution.is_all_or_nothing,
+        execution.is_immediate,
+    ) = (args.minimum, args.fill_or_kill, args.immediate);
+    let mut plan = planner::place(items, execution, trader, park.office(&registry));
+    review::plan(&plan, park, args.yes, output)?;
     let Some(key) = key else {
         return worst_case::print(items, park, output);
     };
-    let recorded = park.submit(&key, action(args, items))?;
+    let recorded = park.submit(&key, plan.actions.remove(0))?;
     report(args, (items, &recorded, &key), park, output)
 }
 
@@ -225,23 +241,27 @@ fn items(
     Ok((0..args.intervals).map(item).collect())
 }
 
-/// Uses the plain action unless an execution condition requires another.
-fn action(args: &OrderOptions, items: &[OrderItem]) -> Action {
-    if args.minimum.is_none() && !args.fill_or_kill && !args.immediate {
-        return Action::PlaceOrders(items.to_vec());
+fn now(park: &Park<'_>) -> Now {
+    Now {
+        first: park.genesis.body().first_interval,
+        time: park.status.park_time_ms,
+        next_open: park.status.next_open(),
+        utc_offset_minutes: park.offset(),
     }
-    let with_minimum = |order: &OrderItem| OrderWithMinimum {
-        order: *order,
-        minimum: match args.fill_or_kill {
-            true => order.quantity,
-            false => args.minimum.unwrap_or(WattHours::ZERO),
-        },
-    };
-    let items = items.iter().map(with_minimum).collect();
-    match args.immediate {
-        true => Action::PlaceImmediate(items),
-        false => Action::PlaceOrdersWith(items),
-    }
+}
+
+/// A participant's open orders and available funds, if the key may read them.
+fn funds(
+    park: &Park<'_>,
+    key: &SigningKey,
+    participant: ParticipantId,
+) -> Result<Option<(Vec<OpenOrder>, Money)>, Failure> {
+    let client = park.private_client(key.clone())?;
+    let funds = client
+        .orders(participant)
+        .ok()
+        .zip(client.balance(participant).ok());
+    Ok(funds.map(|(open, balance)| (open.orders, balance.available)))
 }
 
 pub(super) fn cancel(
@@ -263,7 +283,7 @@ pub(super) fn cancel(
             }
         }
     }
-    let action = Action::CancelOrders(orders);
+    let action = planner::cancel(orders);
     park.submit(&key, action)?.print(output)
 }
 

@@ -5,6 +5,7 @@ mod settings_file;
 use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
+use crate::review;
 use serde::Serialize;
 use tr::tr;
 use wattle_client::keyfile;
@@ -19,6 +20,7 @@ use wattle_formats::registration::{CarbonFactor, RuleSet};
 use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
 use wattle_market::settlement::ParkTerms;
 use wattle_market::tariff::Tariff;
+use wattle_office::plan::prices::review_new_park;
 use wattle_words::display_name;
 use zeroize::Zeroizing;
 
@@ -91,6 +93,9 @@ pub(super) fn run(
     let draft = draft(args, &file, (name, nodes, &rules))?;
     let regulator = args.regulator_key.or(file.regulator_key);
     check_draft(&draft, &rules, regulator)?;
+    let doubts = review_new_park(&draft, &defaults::TERMS, &defaults::tariff().workdays());
+    review::doubts(&doubts, settings, args.yes)?;
+    output.doubts.extend(doubts);
     let passphrase = secret::new_passphrase(settings, args.no_passphrase)?;
     folder::create(folder)?;
     let keys = [REGISTRAR_KEY, TREASURER_KEY, REGULATOR_KEY];

@@ -20,7 +20,7 @@ pub(super) fn run(
     let park = Park::open(settings)?;
     let index = parts(
         park.period(args)?,
-        |from, to| Ok(park.client.price_index(from, to)?),
+        |from, to| park.client.price_index(from, to),
         |all, mut more| {
             all.days.append(&mut more.days);
             all.log = more.log;

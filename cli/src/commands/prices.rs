@@ -19,7 +19,7 @@ pub(super) fn run(
     let park = Park::open(settings)?;
     let prices = parts(
         park.period(args)?,
-        |from, to| Ok(park.client.prices(from, to)?),
+        |from, to| park.client.prices(from, to),
         |all, mut more| {
             all.intervals.append(&mut more.intervals);
             all.log = more.log;

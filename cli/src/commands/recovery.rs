@@ -310,11 +310,7 @@ fn payout(
     let reference = reference.to_owned();
     park.submit(
         &key,
-        Action::Withdraw {
-            participant,
-            amount,
-            reference,
-        },
+        wattle_office::plan::payout::action(participant, amount, reference),
     )?
     .print(output)
 }

@@ -11,6 +11,7 @@ use wattle_market::point::{BuildingId, PointId};
 use wattle_market::settlement::ParkTerms;
 use wattle_market::tariff::{CalendarTariff, Tariff};
 use wattle_market::units::Price;
+use wattle_office::plan::prices::Prices;
 
 use super::{
     billing, metering, registrar_import, registrar_rules, registrar_spot, registrar_start,
@@ -91,14 +92,12 @@ pub(super) fn run(
             let lowest = export_price::lowest(&registry.tariffs, park.status.next_gate);
             let lowest = export_price::bound(lowest, from, registry.fair_from);
             export_price::check(args.export, lowest, args.allowed)?;
-            Action::SetTerms {
-                from,
-                terms: ParkTerms {
-                    feed_in: args.feed_in,
-                    export: args.export,
-                    wheeling: args.wheeling,
-                },
-            }
+            Prices::Terms(ParkTerms {
+                feed_in: args.feed_in,
+                export: args.export,
+                wheeling: args.wheeling,
+            })
+            .action(from)
         }
         RegistrarCommand::Factor(command) => factor(command, &park)?,
         RegistrarCommand::Rules(RegistrarRulesCommand::Rules(RulesCommand::Activate {
@@ -214,20 +213,20 @@ fn set_tariff(
     registry: &Registry,
 ) -> Result<Action, Failure> {
     let from = park.next_open(args.from)?;
-    let (lowest, action) = tariff_action(&args.source, from, park, registry)?;
+    let (lowest, prices) = tariff_prices(&args.source, from, park, registry)?;
     let lowest = export_price::bound(lowest, from, registry.fair_from);
     let terms = registry.price_schedule(&park.genesis).uncapped_terms(from);
     export_price::check(terms.export, lowest, args.allowed)?;
-    Ok(action)
+    Ok(prices.action(from))
 }
 
-/// A tariff's lowest price, and the action that sets the tariff.
-pub(super) fn tariff_action(
+/// A tariff's lowest price, and all its prices.
+pub(super) fn tariff_prices(
     args: &TariffPrices,
     from: DeliveryInterval,
     park: &Park<'_>,
     registry: &Registry,
-) -> Result<(Option<Price>, Action), Failure> {
+) -> Result<(Option<Price>, Prices), Failure> {
     let tariff = TariffId(args.tariff);
     Ok(if args.has_calendar() {
         let prices = calendar_tariff(args, LocalMonth::of(from, park.offset()))?;
@@ -237,25 +236,11 @@ pub(super) fn tariff_action(
             eprintln!("warning: {}; run {}", wrong.what, wrong.mend);
         }
         let lowest = prices.price_min();
-        (
-            lowest,
-            Action::SetCalendarTariff {
-                tariff,
-                from,
-                prices,
-            },
-        )
+        (lowest, Prices::CalendarTariff(tariff, prices))
     } else {
         let prices = plain_tariff(args)?;
         let lowest = prices.price_min();
-        (
-            lowest,
-            Action::SetTariff {
-                tariff,
-                from,
-                prices,
-            },
-        )
+        (lowest, Prices::Tariff(tariff, prices))
     })
 }
 

@@ -213,7 +213,7 @@ fn open_bands(work: &Work, keys: &Keys<'_>, park: &Park<'_>) -> Result<(), Failu
         };
         match keys.find(&meter_key(*meter))?.filter(is_own) {
             Some(key) => park
-                .submit(&key, Action::SubmitBillingReads(vec![*read]))?
+                .submit(&key, wattle_office::plan::reading::opening(*read))?
                 .check()?,
             None => eprintln!(
                 "{}",

@@ -7,12 +7,15 @@ use wattle_defaults::park::OPERATOR;
 use wattle_formats::billing::MonthCloseTerms;
 use wattle_formats::certificate::{CertificatePolicy, ExternalLink, LocalMonth, Withdrawal};
 use wattle_formats::event::Action;
+use wattle_formats::event::Reading;
 use wattle_formats::registration::{
     AffiliateGroupId, BoundaryMeter, MarketMode, MeterId, MeterKind, RuleSet,
 };
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::invoice::MonthPrices;
 use wattle_market::point::PointId;
+use wattle_office::plan::prices::Prices;
+use wattle_office::plan::reading::replace_register;
 
 use super::registrar_capacity;
 use crate::args::billing::ReviewArgs;
@@ -48,12 +51,13 @@ pub(super) fn action(
                 },
             }
         }
-        RegistrarRulesCommand::Reading(ReadingCommand::Correct(args)) => Action::CorrectReading {
-            meter: MeterId(args.meter),
-            interval: named(args.interval)?,
-            register: args.register,
-            reason: args.reason.clone(),
-        },
+        RegistrarRulesCommand::Reading(ReadingCommand::Correct(args)) => {
+            let reading = Reading {
+                interval: named(args.interval)?,
+                register: args.register,
+            };
+            replace_register(MeterId(args.meter), reading, &args.reason)
+        }
         RegistrarRulesCommand::Reading(ReadingCommand::Excuse(args)) => Action::ExcuseGap {
             meter: MeterId(args.meter),
             from: named(args.from)?,
@@ -154,10 +158,7 @@ fn activate_month_close(from: DeliveryInterval, park: &Park<'_>, registry: &Regi
     match registry.month_terms.iter().rfind(|row| row.from <= from) {
         Some(row) if (is_active || registry.billing.is_some()) && by_start => {
             eprintln!("month close is already active; its terms are unchanged");
-            Action::SetMonthClose {
-                from,
-                terms: row.terms,
-            }
+            Prices::Monthly(row.terms).action(from)
         }
         _ => Action::ActivateRules {
             rules: RulesArg::MonthClose.into(),
@@ -201,7 +202,7 @@ fn month_terms(
             tr!("specify --demand, --fee, --vat and --residue-owner"),
         )
     })?;
-    Ok(Action::SetMonthClose { from, terms })
+    Ok(Prices::Monthly(terms).action(from))
 }
 
 fn boundary(

@@ -54,7 +54,7 @@ pub(super) fn run(
         if matches!(action, Action::SetMonthClose { .. })
             && (args.demand.is_some() || args.fee.is_some())
         {
-            crate::review::prices(action, park, registry, args.yes || args.dry_run)?;
+            crate::review::prices(action, park, registry, args.yes || args.dry_run, output)?;
         }
     }
     let has_work = planned.iter().any(|(_, action)| action.is_some());

@@ -4,20 +4,19 @@ mod explain;
 
 use tr::tr;
 use wattle_client::Client;
-use wattle_client::api::{SettledLine, Statement};
+use wattle_client::api::Statement;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::DeliveryInterval;
 use wattle_reports::estimates::Estimates;
 use wattle_reports::statement::{Account, moved};
 
+use crate::accounts::statements;
 use crate::args::{StatementArgs, StatementCommand};
 use crate::failure::{Exit, Failure};
 use crate::output::{Output, ReportFormat};
 use crate::park::Park;
 use crate::settings::Settings;
 
-/// Intervals per request, which bounds the response for participants with many points.
-const INTERVALS_AT_ONCE: u64 = DeliveryInterval::PER_DAY;
 /// How often to read a statement again if the balance changed meanwhile.
 const ATTEMPTS: usize = 10;
 
@@ -70,7 +69,7 @@ fn fetch(
     for _ in 0..ATTEMPTS {
         let balance = client.balance(participant)?.balance;
         let mut statement = Statement::empty(participant, from, to);
-        each(client, participant, (from, to), |one| {
+        statements(client, participant, (from, to), |one| {
             statement.log = one.log;
             statement.lines.extend(one.lines);
             statement.funds.extend(one.funds);
@@ -78,7 +77,7 @@ fn fetch(
         })?;
         let now = DeliveryInterval::containing(client.status()?.park_time_ms);
         let mut after = 0;
-        each(client, participant, (to.next(), now), |one| {
+        statements(client, participant, (to.next(), now), |one| {
             after += moved(&one)
         })?;
         if client.balance(participant)?.balance == balance {
@@ -87,31 +86,4 @@ fn fetch(
     }
     let what = tr!("the balance kept changing while the statement was read");
     Err(Failure::new(Exit::Failure, what, tr!("try again")))
-}
-
-/// A participant's settled lines of a longer time.
-pub(super) fn lines(
-    client: &Client,
-    participant: ParticipantId,
-    period: (DeliveryInterval, DeliveryInterval),
-) -> Result<Vec<SettledLine>, Failure> {
-    let mut lines = Vec::new();
-    each(client, participant, period, |one| lines.extend(one.lines))?;
-    Ok(lines)
-}
-
-/// Statements of a longer time, a day at a time.
-fn each(
-    client: &Client,
-    participant: ParticipantId,
-    (from, to): (DeliveryInterval, DeliveryInterval),
-    mut take: impl FnMut(Statement),
-) -> Result<(), Failure> {
-    let mut first = from;
-    while first <= to {
-        let last = to.min(first.plus(INTERVALS_AT_ONCE - 1));
-        take(client.statement(participant, first, last)?);
-        first = last.next();
-    }
-    Ok(())
 }

@@ -23,7 +23,7 @@ pub(super) fn run(
     let (client, participant) = park.private_of(&args.who)?;
     let trades = parts(
         period,
-        |from, to| Ok(client.trades(participant, from, to)?),
+        |from, to| client.trades(participant, from, to),
         |all, mut more| {
             all.trades.append(&mut more.trades);
             all.log = more.log;

@@ -7,12 +7,14 @@ use serde::Serialize;
 use tr::tr;
 use wattle_client::api::Registry;
 use wattle_formats::event::Action;
-use wattle_formats::genesis::Genesis;
+use wattle_formats::genesis::{Genesis, GenesisBody};
 use wattle_formats::registration::TariffId;
 use wattle_formats::spot::SpotTerms;
 use wattle_market::grid_bill::GridTerms;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::limits::PRICE_MAX;
+use wattle_market::settlement::ParkTerms;
+use wattle_market::tariff::Tariff;
 use wattle_market::units::Price;
 use wattle_words::document::Document;
 use wattle_words::table::Table;
@@ -113,22 +115,7 @@ impl PriceChange {
                 let old = change
                     .replaces(*from, rows.collect())
                     .or(Some(registry.terms));
-                let pair = [old, Some(*terms)];
-                change.add(
-                    tr!("feed-in price, CNY/kWh"),
-                    pair.map(|it| Some(it?.feed_in.0)),
-                    &FEED_IN,
-                );
-                change.add(
-                    tr!("export price, CNY/kWh"),
-                    pair.map(|it| Some(it?.export.0)),
-                    &FEED_IN,
-                );
-                change.add(
-                    tr!("wheeling charge, CNY/kWh"),
-                    pair.map(|it| Some(it?.wheeling.0)),
-                    &SURCHARGE,
-                );
+                change.terms([old, Some(*terms)]);
             }
             Action::SetSpotTerms { from, terms } => {
                 let rows = registry.spot.iter().flat_map(|spot| &spot.terms);
@@ -139,6 +126,35 @@ impl PriceChange {
             _ => change.monthly_terms(action, registry, offset)?,
         }
         Some(change)
+    }
+
+    /// Compares a new park's prices with the default terms and tariff.
+    pub fn of_new_park(park: &GenesisBody, terms: &ParkTerms, tariff: &Tariff) -> PriceChange {
+        let mut change = PriceChange {
+            effective: park.first_interval,
+            ..PriceChange::default()
+        };
+        change.terms([Some(*terms), Some(park.terms)]);
+        let mean = |tariff: &Tariff| {
+            let period =
+                (0..4 * DeliveryInterval::PER_WEEK).map(|step| park.first_interval.plus(step));
+            let sum: i128 = period
+                .map(|at| i128::from(tariff.price(at, park.utc_offset_minutes).0))
+                .sum();
+            i64::try_from(sum / i128::from(4 * DeliveryInterval::PER_WEEK)).ok()
+        };
+        for (_, prices) in park
+            .tariffs
+            .iter()
+            .filter(|(_, prices)| prices.check().is_ok())
+        {
+            change.add(
+                tr!("four-week average, CNY/kWh"),
+                [tariff, prices].map(mean),
+                &AVERAGE,
+            );
+        }
+        change
     }
 
     /// A sentence about the first implausible value.
@@ -171,6 +187,24 @@ impl PriceChange {
                 .map(|at| tr!("The version that starts at {} is not replaced.", time(at))),
         );
         document
+    }
+
+    fn terms(&mut self, pair: [Option<ParkTerms>; 2]) {
+        self.add(
+            tr!("feed-in price, CNY/kWh"),
+            pair.map(|it| Some(it?.feed_in.0)),
+            &FEED_IN,
+        );
+        self.add(
+            tr!("export price, CNY/kWh"),
+            pair.map(|it| Some(it?.export.0)),
+            &FEED_IN,
+        );
+        self.add(
+            tr!("wheeling charge, CNY/kWh"),
+            pair.map(|it| Some(it?.wheeling.0)),
+            &SURCHARGE,
+        );
     }
 
     fn monthly_terms(&mut self, action: &Action, registry: &Registry, offset: i16) -> Option<()> {

@@ -223,7 +223,13 @@ fn summary(file: &MeterFile) -> Vec<String> {
             watts / 100 % 10
         ));
     }
-    lines.extend(file.series.iter().map(|series| {
+    // A single register has no total. Its energy depends on the previous reading in the ledger.
+    let has_total = |series: &&crate::Series| {
+        matches!(series.values, crate::Values::Energy(_))
+            || series.values.readings().len() > 1
+            || series.total().0 != 0
+    };
+    lines.extend(file.series.iter().filter(has_total).map(|series| {
         let ratio = series
             .multiplier
             .map(|ratio| tr!(" (multiplier {0})", ratio_text(ratio)));

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::plan::payment::PaymentRequest;
 use serde::Serialize;
 use tr::tr;
 use unicode_normalization::UnicodeNormalization as _;
@@ -11,7 +12,7 @@ use wattle_formats::hash::sha256;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::units::Money;
 use wattle_reports::account::{Customer, bill_number};
-use wattle_reports::payment::{self, Date, Payment};
+use wattle_reports::payment::{Date, Payment};
 use wattle_words::shown;
 
 /// Shorter transaction numbers may restart every day.
@@ -239,11 +240,10 @@ impl Index {
 impl Row {
     /// The action that records a new payment.
     pub fn deposit(&self) -> Option<Action> {
-        Some(Action::Deposit {
-            participant: self.participant.filter(|_| self.status == Status::New)?,
-            amount: self.amount,
-            reference: payment::reference(&self.reference, Some(self.date)),
-        })
+        let participant = self.participant.filter(|_| self.status == Status::New)?;
+        let mut request = PaymentRequest::new(participant, self.amount, &self.reference);
+        request.date = Some(self.date);
+        Some(request.deposit())
     }
 
     /// Whether the user must assign or ignore the row.

@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 
 use tr::tr;
+use wattle_client::api::RegisteredPoint;
 use wattle_formats::event::Reading;
-use wattle_formats::metering::MeterSetup;
 use wattle_formats::registration::{MeterId, MeterKind};
 use wattle_market::interval::DeliveryInterval;
+use wattle_market::point::PointId;
 use wattle_words::moment::of_month;
 
 use crate::{Park, Records};
@@ -37,45 +38,23 @@ impl Listed {
 
 /// All meters by ID.
 pub fn meters(park: Park<'_>, records: &dyn Records) -> BTreeMap<MeterId, Listed> {
-    let registry = park.registry;
-    let points: BTreeMap<_, _> = registry
-        .points
-        .iter()
-        .map(|row| (row.point.id, row))
-        .collect();
     // Month-end readings can be taken from a week before the month's end.
     let month = of_month(park.today().plus(7).month(), park.offset());
     let due = month
         .map_or(park.now, |(first, _)| first)
         .minus(DeliveryInterval::PER_WEEK);
-    let own = registry
-        .meters
-        .iter()
-        .map(|it| (it.id, it.kind, Some(it.point)));
-    let main = registry.boundary.iter().map(|it| (it.id, it.kind, None));
-    let all = own.chain(main).filter_map(|(id, kind, point)| {
-        let (installed, latest) = (park.installed(id), records.latest(id)?);
-        let MeterSetup {
-            asset, periodic, ..
-        } = installed.map(|it| it.setup(park.now)).unwrap_or_default();
-        let row = installed
-            .and_then(|it| it.point(park.now))
-            .or(point)
-            .and_then(|id| points.get(&id));
-        let owner = row.and_then(|row| park.name(row.point.participant));
-        let details: Vec<_> = asset
-            .into_iter()
-            .chain([format!("#{id}"), kind_name(kind)])
-            .collect();
-        let is_manual = periodic || point.is_none();
-        let due = row
-            .and_then(|row| row.until)
-            .filter(|until| *until <= park.now)
-            .unwrap_or(due);
+    let all = devices(park).filter_map(|(id, _, point)| {
+        let latest = records.latest(id)?;
+        let is_manual = point.is_none()
+            || park
+                .installed(id)
+                .is_some_and(|it| it.setup(park.now).periodic);
+        let moved_out = point_at(id, park.now, park).and_then(|row| row.until);
+        let due = moved_out.filter(|until| *until <= park.now).unwrap_or(due);
         let listed = Listed {
             id,
-            owner: owner.map_or_else(|| tr!("Main meter"), str::to_owned),
-            details: details.join(" · "),
+            owner: owner(id, park.now, park),
+            details: details(id, park.now, park),
             latest,
             is_manual,
             is_due: is_manual && latest.interval.next() < due,
@@ -83,6 +62,47 @@ pub fn meters(park: Park<'_>, records: &dyn Records) -> BTreeMap<MeterId, Listed
         Some((id, listed))
     });
     all.collect()
+}
+
+/// The tenant whom a meter bills in an interval, or "Main meter".
+pub(crate) fn owner(meter: MeterId, at: DeliveryInterval, park: Park<'_>) -> String {
+    let name = point_at(meter, at, park).and_then(|row| park.name(row.point.participant));
+    name.map_or_else(|| tr!("Main meter"), str::to_owned)
+}
+
+/// A meter's owner, asset number, ID and direction.
+pub(crate) fn label(meter: MeterId, at: DeliveryInterval, park: Park<'_>) -> String {
+    format!("{} · {}", owner(meter, at, park), details(meter, at, park))
+}
+
+fn details(meter: MeterId, at: DeliveryInterval, park: Park<'_>) -> String {
+    let asset = park.installed(meter).and_then(|it| it.setup(at).asset);
+    let kind = devices(park)
+        .find(|it| it.0 == meter)
+        .map(|it| kind_name(it.1));
+    let parts = asset.into_iter().chain([format!("#{meter}")]).chain(kind);
+    parts.collect::<Vec<_>>().join(" · ")
+}
+
+/// Tenants' meters with the points where they were registered, and the main meters.
+fn devices(park: Park<'_>) -> impl Iterator<Item = (MeterId, MeterKind, Option<PointId>)> {
+    let own = park
+        .registry
+        .meters
+        .iter()
+        .map(|it| (it.id, it.kind, Some(it.point)));
+    own.chain(
+        park.registry
+            .boundary
+            .iter()
+            .map(|it| (it.id, it.kind, None)),
+    )
+}
+
+fn point_at(meter: MeterId, at: DeliveryInterval, park: Park<'_>) -> Option<&RegisteredPoint> {
+    let assigned = park.installed(meter).and_then(|it| it.point(at));
+    let id = assigned.or_else(|| devices(park).find(|it| it.0 == meter)?.2)?;
+    park.registry.points.iter().find(|row| row.point.id == id)
 }
 
 pub(crate) fn kind_name(kind: MeterKind) -> String {

@@ -1,4 +1,4 @@
-//! Values that the office types in. Each form lists its inputs and reviews what was entered.
+//! Values that the office types in. Each form lists its inputs, and asks a planner about them.
 
 pub mod demand;
 pub mod payment;
@@ -6,6 +6,7 @@ pub mod read;
 pub mod tariff;
 pub mod utility_bill;
 
+use crate::plan::{DoubtCode, Plan};
 use tr::tr;
 use wattle_formats::event::Action;
 use wattle_formats::registration::Role;
@@ -79,6 +80,8 @@ pub struct Review {
     pub facts: Vec<(String, String)>,
     /// Probable mistakes, which the user can override.
     pub doubts: Vec<String>,
+    /// The stable names of the doubts, in the same order.
+    pub codes: Vec<DoubtCode>,
     /// Remarks.
     pub notes: Vec<String>,
     /// The actions, in order.
@@ -179,11 +182,22 @@ impl Input {
 }
 
 impl Review {
-    /// Adds an action if the ledger would accept it.
-    fn add(&mut self, role: Role, action: Action, records: &mut dyn Records) -> Result<(), String> {
-        records.rehearse(role, &action).map_err(rejected)?;
-        self.actions.push(action);
-        Ok(())
+    /// Accepts a plan if the ledger would accept all its actions.
+    fn of(plan: Plan, role: Role, records: &mut dyn Records) -> Result<Review, String> {
+        if let Some(obstacle) = plan.obstacle {
+            return Err(obstacle.what);
+        }
+        for action in &plan.actions {
+            records.rehearse(role, action).map_err(rejected)?;
+        }
+        let (codes, doubts) = plan.doubts.into_iter().map(|it| (it.code, it.text)).unzip();
+        Ok(Review {
+            facts: plan.preview,
+            doubts,
+            codes,
+            notes: plan.notes,
+            actions: plan.actions,
+        })
     }
 }
 

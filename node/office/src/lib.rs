@@ -1,5 +1,5 @@
-//! The billing office's work, shared by the CLI and the web pages: it turns files and typed values
-//! into the actions to sign.
+//! The work that the CLI and the web pages share: it turns files and typed values into the actions
+//! to sign.
 //!
 //! ```
 //! let settings = wattle_office::documents::settings("markup_limit_bp = 800")?;
@@ -8,6 +8,7 @@
 //! ```
 //!
 //! # Layout
+//! * [`plan`] has one planner for each task that ends in a signature.
 //! * [`readings`], [`bank`] and [`utility_bill`] compare inputs with the ledger.
 //! * [`upload`] previews a file from a browser, and [`entry`] reviews a form.
 //! * [`checklist`], [`bills`] and [`directory`] are the models of the office's lists.
@@ -26,6 +27,7 @@ pub mod entry;
 mod fields;
 pub mod limits;
 mod park;
+pub mod plan;
 pub mod readings;
 pub mod upload;
 pub mod utility_bill;

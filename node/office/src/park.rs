@@ -1,6 +1,6 @@
 //! What the office's checks know about a park.
 
-use wattle_client::api::{InstalledMeter, MeterRegisters, Registry};
+use wattle_client::api::{ClosedMonth, DraftMonth, InstalledMeter, MeterRegisters, Registry};
 use wattle_formats::event::{Action, Reading};
 use wattle_formats::genesis::Genesis;
 use wattle_formats::registration::{MeterId, ParticipantId, Role};
@@ -52,6 +52,14 @@ impl<'a> Park<'a> {
         )
     }
 
+    /// Whether the billing rules apply to an interval.
+    pub(crate) fn has_billing_at(self, at: DeliveryInterval) -> bool {
+        self.registry
+            .billing
+            .as_ref()
+            .is_some_and(|it| it.from <= at)
+    }
+
     /// A meter's attributes under the billing rules.
     pub fn installed(self, meter: MeterId) -> Option<&'a InstalledMeter> {
         self.registry
@@ -63,7 +71,7 @@ impl<'a> Park<'a> {
     }
 }
 
-/// A private copy of the ledger, on which actions can be tried before anyone signs them.
+/// What planners look up. A node answers from a copy of its ledger, and the CLI asks a node.
 pub trait Records {
     /// A meter's values in a period.
     fn registers(&self, meter: MeterId, period: Period) -> Option<MeterRegisters>;
@@ -71,6 +79,14 @@ pub trait Records {
     fn latest(&self, meter: MeterId) -> Option<Reading>;
     /// The entered maximum demand, in watts.
     fn demand(&self, month: LocalMonth, point: PointId) -> Option<u32>;
-    /// Applies an action to the copy.
+    /// The closed months.
+    fn closed_months(&self) -> Vec<ClosedMonth> {
+        Vec::new()
+    }
+    /// An open month's draft, if it is available.
+    fn draft(&self, _month: LocalMonth) -> Option<DraftMonth> {
+        None
+    }
+    /// Tries an action before anyone signs it, if there is a copy of the ledger to try it on.
     fn rehearse(&mut self, role: Role, action: &Action) -> Result<(), Rejection>;
 }

@@ -3,9 +3,10 @@
 use maud::{Markup, html};
 use tr::tr;
 use wattle_client::api::RegisteredPoint;
-use wattle_formats::event::{Action, OrderItem};
+use wattle_formats::event::OrderItem;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::units::Money;
+use wattle_office::plan::order::{Execution, placement};
 
 use crate::frame::Content;
 use crate::month::Ahead;
@@ -70,7 +71,7 @@ pub fn ticket(ticket: &Ticket) -> Content {
         Ok(worst) => html! {
             (trade::order::summary(&items, *worst, ticket.utc_offset_minutes))
             @if let Some(doubt) = &ticket.doubt { p.verdict { (doubt) } }
-            (Sign::new(&[Action::PlaceOrders(items.to_vec())], tr!("Place order"), &back).form())
+            (Sign::new(&[placement(&items, Execution::default())], tr!("Place order"), &back).form())
         },
     };
     Content {

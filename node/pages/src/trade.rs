@@ -23,6 +23,8 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::settlement::ParkTerms;
 use wattle_market::units::{Money, Price};
+use wattle_office::Park;
+use wattle_office::plan::order::Trader;
 use wattle_reports::balance::AccountSummary;
 
 use crate::assets::FORMS;
@@ -146,6 +148,20 @@ pub fn invalid(account: &Account, problem: &str) -> Content {
 impl Account {
     fn offset(&self) -> i16 {
         self.now.utc_offset_minutes
+    }
+
+    fn park(&self) -> Park<'_> {
+        Park {
+            genesis: &self.genesis,
+            registry: &self.registry,
+            now: DeliveryInterval::containing(self.now.time),
+        }
+    }
+
+    fn trader(&self) -> Trader<'_> {
+        let mut trader = Trader::new(&self.now, Some(self.participant));
+        trader.funds = Some((&self.orders, self.available));
+        trader
     }
 
     fn path(&self, rest: &str) -> String {

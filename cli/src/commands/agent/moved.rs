@@ -6,13 +6,13 @@ use std::io::{self, Write};
 use serde::{Deserialize, Serialize};
 use tr::tr;
 use wattle_agent::prelude::*;
-use wattle_formats::event::Action;
 use wattle_formats::registration::{Role, RuleSet};
 use wattle_market::interval::{LocalQuarter, Timestamp};
 use wattle_market::joint::Leg;
 use wattle_market::limits::BUNDLE_LEGS_MAX;
 use wattle_market::order::Side;
 use wattle_market::point::PointId;
+use wattle_office::plan::order::block_placement;
 use wattle_state::joint::joint_auction_due;
 
 use super::past::Past;
@@ -248,11 +248,8 @@ impl Wanted {
             side: Side::Buy,
             quantity: WattHours(*energy),
         };
-        let action = Action::PlaceBundle {
-            point: PointId(point),
-            legs: self.asked.needed.iter().map(leg).collect(),
-            limit: Money(-self.cents * CENT),
-        };
+        let legs: Vec<_> = self.asked.needed.iter().map(leg).collect();
+        let action = block_placement(PointId(point), &legs, Money(-self.cents * CENT));
         let recorded = park.submit(&key, action)?;
         let energy: i64 = self.asked.needed.values().sum();
         let text = tr!(

@@ -12,8 +12,8 @@ use wattle_market::schedule::{PriceRecords, PriceSchedule};
 use wattle_market::settlement::supply::Supply;
 use wattle_ordered::Map;
 
+use crate::accounts::lines;
 use crate::args::AgentPointArgs;
-use crate::commands::statement::lines;
 use crate::failure::Failure;
 use crate::park::Park;
 use crate::point::point_of;

@@ -5,10 +5,11 @@ use serde::{Deserialize, Serialize};
 use tr::tr;
 use wattle_agent::forecast::Quantiles;
 use wattle_agent::prelude::*;
-use wattle_formats::event::{Action, OrderItem};
+use wattle_formats::event::OrderItem;
 use wattle_market::order::Side;
 use wattle_market::point::PointId;
 use wattle_market::settlement::supply::{Sharing, Supply};
+use wattle_office::plan::order::{Execution, placement};
 
 use super::past::Past;
 use crate::failure::Failure;
@@ -114,7 +115,7 @@ impl Order {
             quantity: self.quantity,
             limit: self.limit,
         };
-        let action = Action::PlaceOrders(vec![item]);
+        let action = placement(&[item], Execution::default());
         let recorded = park.submit(&park.key(TENANT_KEY)?, action)?;
         let (energy, limit) = (shown::kwh(self.quantity.0.into()), shown::price(self.limit));
         let at = moment::plain_text(self.interval, offset);

@@ -3,14 +3,13 @@
 use std::io;
 
 use tr::tr;
-use wattle_checks::advice::is_usual_contract_price;
-use wattle_formats::event::Action;
 use wattle_formats::keys::SigningKey;
 use wattle_formats::rejection::Rejection;
-use wattle_formats::supply::{SupplyContract, SupplyOffer};
+use wattle_formats::supply::SupplyContract;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
-use wattle_market::settlement::supply::{Sharing, SupplyPrice};
+use wattle_market::settlement::supply::SupplyPrice;
+use wattle_office::plan::contract::{self, OfferRequest};
 use wattle_reports::contracts;
 
 use super::{Context, reader, rules};
@@ -33,12 +32,10 @@ pub(super) fn run(
         ContractCommand::Offer(ref args) => offer(args, context, output),
         ContractCommand::Accept { id, yes } => {
             let key = park.first_key(&[TENANT_KEY, REGISTRAR_KEY, TENANT_KEY])?;
-            let contract = find(id, &key, park)?.ok_or(Rejection::UnknownSupply)?;
-            contracts::offer(&contract.offer, registry, park.offset())
-                .write_text(&mut io::stderr())?;
+            let offer = find(id, &key, park)?.ok_or(Rejection::UnknownSupply)?.offer;
+            contracts::offer(&offer, registry, park.offset()).write_text(&mut io::stderr())?;
             review::agree(park, yes, &tr!("Sign this contract?"))?;
-            park.submit(&key, Action::AcceptSupply { contract: id })?
-                .print(output)
+            park.submit(&key, contract::accept(id))?.print(output)
         }
         ContractCommand::End { id, point } => {
             let key = park.key(TENANT_KEY)?;
@@ -46,14 +43,7 @@ pub(super) fn run(
             let is_party =
                 |id| id == offer.plant || offer.buyers.iter().any(|(buyer, _)| *buyer == id);
             let point = own_point((point, "--point"), &is_party, &key, context)?;
-            park.submit(
-                &key,
-                Action::EndSupply {
-                    contract: id,
-                    point,
-                },
-            )?
-            .print(output)?;
+            park.submit(&key, contract::end(id, point))?.print(output)?;
             let ended = contracts::list(find(id, &key, park)?.as_slice(), registry, park.offset());
             Ok(ended.write_text(&mut io::stderr())?)
         }
@@ -72,57 +62,31 @@ fn offer(
     context @ (park, registry): Context<'_>,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let sharing = match args
-        .buyer
-        .iter()
-        .filter(|(_, weight)| weight.is_some())
-        .count()
-    {
-        0 => Sharing::ByUse,
-        count if count == args.buyer.len() => Sharing::Static,
-        _ => {
-            return Err(Failure::usage(
-                tr!("only some buyers have a weight"),
-                tr!("give one to every buyer, or to none"),
-            ));
-        }
-    };
-    let mut buyers: Vec<_> = args
-        .buyer
-        .iter()
-        .map(|(point, weight)| (PointId(*point), weight.unwrap_or(1)))
-        .collect();
-    buyers.sort_unstable();
     let key = park.key(TENANT_KEY)?;
     let earliest = park.status.next_open().max(rules(registry)?.from);
     let from = args
         .from
         .map_or(Ok(earliest), |from| from.first(park.clock()))?;
-    let offer = SupplyOffer {
-        plant: own_point((args.plant, "--plant"), &|_| true, &key, context)?,
-        buyers,
-        from,
-        until: args
-            .until
-            .map_or(Ok(from.plus(TERM)), |until| until.first(park.clock()))?,
-        notice_days: args.notice_days,
-        sharing,
-        price: args.price.map_or(
-            SupplyPrice::TariffShare(args.tariff_share.unwrap_or_default()),
-            SupplyPrice::Fixed,
-        ),
-        wheeling: args.wheeling,
-    };
+    let plant = own_point((args.plant, "--plant"), &|_| true, &key, context)?;
+    let until = args
+        .until
+        .map_or(Ok(from.plus(TERM)), |until| until.first(park.clock()))?;
+    let share = SupplyPrice::TariffShare(args.tariff_share.unwrap_or_default());
+    let mut request = OfferRequest::new(
+        plant,
+        (from, until),
+        args.price.map_or(share, SupplyPrice::Fixed),
+    );
+    request.buyers = args
+        .buyer
+        .iter()
+        .map(|(point, weight)| (PointId(*point), *weight))
+        .collect();
+    (request.notice_days, request.wheeling) = (args.notice_days, args.wheeling);
+    let (offer, mut plan) = contract::offer(&request)?;
     contracts::offer(&offer, registry, park.offset()).write_text(&mut io::stderr())?;
-    match is_usual_contract_price(offer.price) {
-        true => review::agree(park, args.yes, &tr!("Sign this contract?"))?,
-        false => review::confirm(
-            park,
-            args.yes,
-            &tr!("the contract price looks like a typing error"),
-        )?,
-    }
-    let recorded = park.submit(&key, Action::OfferSupply(offer))?;
+    review::binding_plan(&plan, park, (args.yes, &tr!("Sign this contract?")), output)?;
+    let recorded = park.submit(&key, plan.actions.remove(0))?;
     recorded.print(output)?;
     eprintln!(
         "{}",

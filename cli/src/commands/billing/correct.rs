@@ -1,34 +1,26 @@
 //! `wattle billing correct`: prices a correction of closed months and issues its notes.
-//!
-//! `replay` finds the state in which each month was locked, `input` applies corrected inputs to
-//! it, and `pricing` compares the resulting bills with what was charged.
 
-mod input;
-mod pricing;
 mod replay;
 
 use std::path::Path;
 
 use tr::tr;
-use wattle_formats::bill::{LineKind, Note};
-use wattle_formats::event::Action;
+use wattle_formats::bill::Note;
 use wattle_formats::hash::{Hash, sha256};
 use wattle_formats::registration::MeterId;
 use wattle_formats::rejection::Rejection;
-use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_office::plan::correction::{Correction, Input, Pricing, undeducted};
+use wattle_office::plan::prices::Prices;
 use wattle_ordered::Set;
-use wattle_state::State;
 
 use super::note::{self, Office};
 use super::{Context, period, rules};
 use crate::args::billing::{CorrectArgs, CorrectCommand};
 use crate::commands::metering::{file, installed};
-use crate::commands::registrar::tariff_action;
+use crate::commands::registrar::tariff_prices;
 use crate::failure::Failure;
 use crate::output::Output;
 use crate::{folder, review};
-use input::{Correction, Input};
-use pricing::Pricing;
 
 /// Holds each correction's inputs, in a file named after the evidence hash of its notes.
 const DIRECTORY: &str = "corrections";
@@ -41,7 +33,7 @@ pub(super) fn run(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let office = Office::open(context)?;
-    let (new, args) = correction(command, &office, context)?;
+    let (new, args) = correction(command, &office, context, output)?;
     let evidence = serde_json::to_vec_pretty(&new).expect("a correction has no map keys");
     let (hash, yes) = (sha256(&[&evidence]), args.yes || args.dry_run);
     let mut months = office.client.months()?.months;
@@ -57,31 +49,26 @@ pub(super) fn run(
     let mut notes = office.notes.standing();
     notes.retain(|note| months.iter().any(|month| month.month == note.month));
     let (mut corrections, unknown) = earlier(&notes, hash, &directory)?;
-    if let Some(note) = notes
+    let manual = notes
         .iter()
-        .find(|note| unknown.contains(&note.evidence) && concerns_energy(note))
-    {
-        let doubt = tr!(
-            "a note for {0} ({1}) is not deducted, because it is manual or its inputs \
-             are not in {2}",
-            note.month,
-            note.reason,
-            directory.display()
-        );
-        review::confirm(park, yes, &doubt)?;
-    }
+        .copied()
+        .filter(|note| unknown.contains(&note.evidence));
+    let doubts = Vec::from_iter(undeducted(manual, &directory.display().to_string()));
+    review::doubts(&doubts, park.settings, yes)?;
+    output.doubts.extend(doubts);
     notes.retain(|note| !unknown.contains(&note.evidence));
     corrections.push(new);
 
     let lines = office.client.billing(None)?.unwrap_or_default().bill_lines;
     let mut pricing = Pricing::new(corrections, months, lines);
     let ledger = replay::run(&office.client, &park.genesis, &mut |month, locked| {
-        pricing.add_month(month, locked)
+        Ok(pricing.add_month(month, locked)?)
     })?;
     let notes = pricing.notes(ledger.state(), &notes, (&args.reason, hash));
-    let open = open_months(pricing.newest(), ledger.state(), &args.reason)?;
-    if let Some((from, _)) = &open {
-        let from = park.interval_text(*from);
+    let (from, open) = pricing.open_months(ledger.state(), &args.reason)?;
+    open.notes.iter().for_each(|note| review::warn(note));
+    if let Some(from) = from {
+        let from = park.interval_text(from);
         review::warn(&match office.registrar {
             Some(_) => tr!(
                 "the error continues in the open months, which are corrected from {}",
@@ -93,7 +80,7 @@ pub(super) fn run(
             ),
         });
     }
-    office.preview(&notes, yes)?;
+    let plan = office.review(&notes, yes, output)?;
     if args.dry_run {
         return note::print(&notes, None, &tr!("nothing was signed"), output);
     }
@@ -102,23 +89,30 @@ pub(super) fn run(
         folder::create(&directory)?;
         folder::write_new(&path, &evidence, true)?;
     }
-    if let Some(((_, actions), key)) = open.zip(office.registrar.as_ref()) {
-        for action in actions {
+    if let Some(key) = &office.registrar {
+        for action in open.actions {
             park.submit(key, action)?.check()?;
         }
     }
-    office.issue(&notes, Some(hash), output)
+    office.issue(&notes, plan, Some(hash), output)
 }
 
 fn correction<'a>(
     command: &'a CorrectCommand,
     office: &Office<'_>,
     (park, registry): Context<'_>,
+    output: &mut Output<'_>,
 ) -> Result<(Correction, &'a CorrectArgs), Failure> {
     let billing = rules(registry)?;
     let start = |month| period(month, park).map(|(first, last)| first.max(billing.from.min(last)));
-    let show = |action: &Action, args: &CorrectArgs| {
-        review::prices(action, park, registry, args.yes || args.dry_run)
+    let mut show = |prices: Prices, from, args: &CorrectArgs| {
+        review::prices(
+            &prices.action(from),
+            park,
+            registry,
+            args.yes || args.dry_run,
+            output,
+        )
     };
     let (from, input, args) = match command {
         CorrectCommand::Ratio {
@@ -144,14 +138,12 @@ fn correction<'a>(
             options,
         } => {
             let from = from.first(park.clock())?;
-            let (_, action) = tariff_action(prices, from, park, registry)?;
-            show(&action, options)?;
-            let input = match action {
-                Action::SetTariff { tariff, prices, .. } => Input::Tariff(tariff, prices),
-                Action::SetCalendarTariff { tariff, prices, .. } => {
-                    Input::CalendarTariff(tariff, prices)
-                }
-                _ => unreachable!("a tariff is set by one of these actions"),
+            let (_, prices) = tariff_prices(prices, from, park, registry)?;
+            show(prices.clone(), from, options)?;
+            let input = match prices {
+                Prices::Tariff(tariff, prices) => Input::Tariff(tariff, prices),
+                Prices::CalendarTariff(tariff, prices) => Input::CalendarTariff(tariff, prices),
+                _ => unreachable!("a tariff has one of these forms"),
             };
             (from, input, options)
         }
@@ -164,7 +156,7 @@ fn correction<'a>(
             let row = registry.month_terms.iter().rfind(|row| row.from <= from);
             let mut terms = row.ok_or(Rejection::MonthNotClosed)?.terms;
             terms.prices.demand = demand.0;
-            show(&Action::SetMonthClose { from, terms }, options)?;
+            show(Prices::Monthly(terms), from, options)?;
             (
                 from,
                 Input::DemandPrice {
@@ -199,14 +191,7 @@ fn correction<'a>(
             (start(*month)?, Input::UtilityBill(*month), options)
         }
     };
-    Ok((
-        Correction {
-            from,
-            through: args.through,
-            input,
-        },
-        args,
-    ))
+    Ok((Correction::new(from, args.through, input), args))
 }
 
 /// The inputs of the other corrections behind these notes, and the evidence that has none.
@@ -235,50 +220,4 @@ fn earlier(
         }
     }
     Ok((known, unknown))
-}
-
-/// Whether a note may already compensate for the error.
-fn concerns_energy(note: &Note) -> bool {
-    note.lines.iter().any(|line| {
-        !matches!(
-            line.kind,
-            LineKind::Fee | LineKind::LateFee | LineKind::WriteOff
-        )
-    })
-}
-
-/// The start of the open months and the actions that correct them, if the error reaches them.
-fn open_months(
-    correction: &Correction,
-    state: &State,
-    reason: &str,
-) -> Result<Option<(DeliveryInterval, Vec<Action>)>, Failure> {
-    let Some(first) = state.runs.course().map(|course| course.month) else {
-        return Ok(None);
-    };
-    let month = LocalMonth::of(first, state.registry.utc_offset_minutes());
-    if !correction.applies(state, month, first) {
-        if correction.concerns(month, first)
-            && correction
-                .actions(state, first, reason)
-                .is_ok_and(|all| !all.is_empty())
-        {
-            review::warn(&tr!(
-                "{} has a value that was entered later, which is kept",
-                month
-            ));
-        }
-        return Ok(None);
-    }
-    let last_closed = LocalMonth(month.0 - 1);
-    let actions = correction
-        .actions(state, first, reason)
-        .map_err(|failure| {
-            failure.with_next(tr!(
-                "submit the opening reading of {0}, or add --through {1}",
-                month,
-                last_closed
-            ))
-        })?;
-    Ok((!actions.is_empty()).then_some((first, actions)))
 }

@@ -7,10 +7,9 @@ use tr::tr;
 use wattle_checks::billing::stage;
 use wattle_checks::draft::calculate;
 use wattle_client::api::{Draft, DraftMonth, Extent, MonthState};
-use wattle_formats::event::Action;
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::LocalMonth;
-use wattle_reports::account::Customer;
+use wattle_office::plan::approval;
 use wattle_reports::closing::Closing;
 use wattle_reports::draft::DraftReport;
 use wattle_words::document::Report as _;
@@ -18,12 +17,10 @@ use wattle_words::document::Report as _;
 use super::{Context, reader};
 use crate::args::WhoArgs;
 use crate::args::billing::DraftArgs;
-use crate::commands::documents::today;
-use crate::commands::invoice::draft_bill;
 use crate::failure::{Exit, Failure};
 use crate::output::{Output, PageFormat, ReportFormat};
 use crate::park::TREASURER_KEY;
-use crate::{participant, review, verified};
+use crate::{accounts, participant, review, verified};
 
 pub(super) fn show(
     args: &DraftArgs,
@@ -96,15 +93,9 @@ pub(super) fn approve(
     }
     let report = DraftReport::new(&draft, shown, &registry.participants, offset);
     report.document().write_text(&mut io::stderr())?;
-    match shown.flags.iter().filter(|flag| flag.is_warning()).count() {
-        0 => review::agree(park, yes, &tr!("Approve these bills?"))?,
-        count => review::confirm(
-            park,
-            yes,
-            &tr!("unresolved warnings in the draft: {}", count),
-        )?,
-    }
-    let recorded = park.submit(&key, Action::ApproveMonth { month })?;
+    let mut plan = approval::approve(shown);
+    review::binding_plan(&plan, park, (yes, &tr!("Approve these bills?")), output)?;
+    let recorded = park.submit(&key, plan.actions.remove(0))?;
     recorded.print(output)?;
 
     // Readings can arrive between the review and the signature.
@@ -136,8 +127,7 @@ pub(super) fn withdraw(
         .unwrap_or_default();
     let month = month.or(status.months.first().map(|oldest| oldest.month));
     let month = month.ok_or(Rejection::MonthNotLocked)?;
-    park.submit(&key, Action::WithdrawApproval { month })?
-        .print(output)
+    park.submit(&key, approval::withdraw(month))?.print(output)
 }
 
 pub(super) fn closing(
@@ -151,14 +141,13 @@ pub(super) fn closing(
     let draft = client.draft(Some(participant))?.ok_or_else(no_draft)?;
     let closing = Closing::new(&draft, participant, registry, park.offset())
         .ok_or_else(no_draft)?
-        .withholding(crate::commands::deposits::withheld(&client, participant)?);
-    let customer = Customer::new(
-        client.invoices(participant)?,
-        registry,
-        (today(park), park.offset()),
-    );
+        .withholding(accounts::withheld(&client, participant)?);
+    let office = park.office(registry);
+    let customer = accounts::customer(&client, participant, office)?;
     let months = draft.months.iter().map(|month| month.status.month);
-    let bills = months.filter_map(|month| draft_bill((park, registry), &customer, &draft, month));
+    let bills = months.filter_map(|month| {
+        accounts::bill(&client, (&customer, month), (Some(&draft), false), office).transpose()
+    });
     let bills = bills.collect::<Result<Vec<_>, _>>()?;
     output.document(&closing, &closing.document(&bills), format)
 }

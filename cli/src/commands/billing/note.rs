@@ -1,5 +1,6 @@
 //! Debit and credit notes. The treasurer signs them and the registrar countersigns.
 
+use std::collections::BTreeSet;
 use std::io;
 
 use serde::Serialize;
@@ -7,25 +8,26 @@ use serde_json::json;
 use tr::tr;
 use wattle_client::Client;
 use wattle_client::api::{Extent, PendingNote};
-use wattle_formats::bill::{LineKind, Note, NoteLine};
+use wattle_formats::bill::{LineKind, Note};
 use wattle_formats::derived::IssuedNote;
-use wattle_formats::event::Action;
 use wattle_formats::hash::{Hash, sha256};
 use wattle_formats::keys::SigningKey;
-use wattle_formats::limits::ITEMS_MAX;
 use wattle_formats::registration::ParticipantId;
 use wattle_formats::rejection::Rejection;
-use wattle_market::units::{Money, WattHours};
+use wattle_market::units::Money;
+use wattle_office::plan::Plan;
+use wattle_office::plan::note::{self as planner, NoteRequest};
+use wattle_reports::account::Customer;
 use wattle_reports::notes::append;
 use wattle_words::document::Document;
 
-use super::{Context, reader, rules};
+use super::{Context, reader};
 use crate::args::billing::{NoteArgs, NoteCommand, NoteKind};
 use crate::failure::Failure;
 use crate::output::{Output, PageFormat};
 use crate::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
 use crate::stage::extent_text;
-use crate::{folder, participant, review, secret};
+use crate::{accounts, folder, participant, question, review, secret};
 
 /// The largest supporting document.
 const EVIDENCE_BYTES_MAX: u64 = 256 << 20;
@@ -58,21 +60,8 @@ impl Notes {
 
     /// The notes that no opposite note has reversed, oldest first.
     pub(super) fn standing(&self) -> Vec<&Note> {
-        let mut standing: Vec<&Note> = Vec::new();
-        for note in self
-            .posted
-            .iter()
-            .map(|own| &own.note)
-            .chain(self.pending.iter().map(|own| &own.note))
-        {
-            let is_reversed =
-                |old: &&Note| old.evidence == note.evidence && opposite(old, &note.reason) == *note;
-            match standing.iter().position(is_reversed) {
-                Some(index) => _ = standing.remove(index),
-                None => standing.push(note),
-            }
-        }
-        standing
+        let posted = self.posted.iter().map(|own| &own.note);
+        planner::standing(posted.chain(self.pending.iter().map(|own| &own.note)))
     }
 
     fn document(&self, (_, registry): Context<'_>) -> Document {
@@ -109,12 +98,9 @@ pub(super) fn run(
     match command {
         NoteCommand::Issue(args) => {
             let office = Office::open(context)?;
-            let note = manual(args, &office.client, context)?;
-            if office.notes.standing().contains(&&note) {
-                review::confirm(park, args.yes, &tr!("an identical note already exists"))?;
-            }
-            office.preview(std::slice::from_ref(&note), args.yes)?;
-            office.issue(&[note], None, output)
+            let notes = [manual(args, &office.client, context)?];
+            let plan = office.review(&notes, args.yes, output)?;
+            office.issue(&notes, plan, None, output)
         }
         NoteCommand::Reverse { number, reason } => {
             let office = Office::open(context)?;
@@ -124,31 +110,14 @@ pub(super) fn run(
                 .iter()
                 .find(|own| own.number == *number)
                 .ok_or(Rejection::UnknownNote)?;
-            if posted.event.is_none() {
-                let next = format!(
-                    "wattle treasurer bill reverse --month {} --reason TEXT",
-                    posted.note.month
-                );
-                return Err(Failure::usage(
-                    tr!("this automatic refund is reversed with its utility bill"),
-                    next,
-                ));
-            }
-            if !office.notes.standing().contains(&&posted.note) {
-                return Err(Failure::usage(
-                    tr!("this note is already reversed, or is a reversal"),
-                    "wattle billing note list",
-                ));
-            }
-            let notes = [opposite(&posted.note, reason)];
-            office.preview(&notes, false)?;
-            office.issue(&notes, None, output)
+            let notes = [planner::reversal(posted, &office.notes.standing(), reason)?];
+            let plan = office.review(&notes, false, output)?;
+            office.issue(&notes, plan, None, output)
         }
         NoteCommand::Countersign { entries, yes } => countersign(entries, *yes, context, output),
         NoteCommand::Cancel { entry } => {
             let key = park.first_key(&[REGISTRAR_KEY, TREASURER_KEY])?;
-            park.submit(&key, Action::CancelNote { event: *entry })?
-                .print(output)
+            park.submit(&key, planner::cancel(*entry))?.print(output)
         }
         NoteCommand::List { who, format } => {
             output.check_format(*format != PageFormat::Text)?;
@@ -187,17 +156,32 @@ impl<'a> Office<'a> {
     }
 
     /// Shows notes before any is signed.
-    pub(super) fn preview(&self, notes: &[Note], yes: bool) -> Result<(), Failure> {
+    pub(super) fn review(
+        &self,
+        notes: &[Note],
+        yes: bool,
+        output: &mut Output<'_>,
+    ) -> Result<Plan, Failure> {
         let (park, registry) = self.context;
-        if !notes.iter().all(Note::is_valid) {
-            return Err(Rejection::NoteInvalid.into());
-        }
+        let customers = customers(notes, &self.client, self.context)?;
+        let plan = planner::issue(
+            notes,
+            &self.notes.standing(),
+            &customers,
+            park.office(registry),
+        )?;
         let mut document = Document::new(tr!("Debit and credit notes: {}", notes.len()));
         for note in notes {
             append(&mut document, &tr!("New note"), note, registry);
         }
         document.write_text(&mut io::stderr())?;
-        review::agree(park, yes || notes.is_empty(), &tr!("Sign these notes?"))
+        review::binding_plan(
+            &plan,
+            park,
+            (yes || notes.is_empty(), &tr!("Sign these notes?")),
+            output,
+        )?;
+        Ok(plan)
     }
 
     /// Signs notes and, with the registrar's key, posts them. That includes notes with the
@@ -205,6 +189,7 @@ impl<'a> Office<'a> {
     pub(super) fn issue(
         &self,
         notes: &[Note],
+        plan: Plan,
         resumed: Option<Hash>,
         output: &mut Output<'_>,
     ) -> Result<(), Failure> {
@@ -215,8 +200,8 @@ impl<'a> Office<'a> {
             .iter()
             .filter(|own| Some(own.note.evidence) == resumed);
         let mut entries: Vec<u64> = left.map(|own| own.event).collect();
-        for note in notes {
-            let recorded = park.submit(&self.treasurer, Action::IssueNote(note.clone()))?;
+        for action in plan.actions {
+            let recorded = park.submit(&self.treasurer, action)?;
             recorded.check()?;
             entries.push(recorded.outcome.leaf);
         }
@@ -263,11 +248,12 @@ pub(super) fn print(
 fn countersign(
     entries: &[u64],
     yes: bool,
-    context @ (park, _): Context<'_>,
+    context @ (park, registry): Context<'_>,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let key = park.key(REGISTRAR_KEY)?;
-    let mut notes = Notes::fetch(&park.private_client(key.clone())?, None)?;
+    let client = park.private_client(key.clone())?;
+    let mut notes = Notes::fetch(&client, None)?;
     notes.posted.clear();
     notes
         .pending
@@ -277,84 +263,79 @@ fn countersign(
         return Err(Rejection::UnknownNote.into());
     }
     notes.document(context).write_text(&mut io::stderr())?;
-    if entries.is_empty() && !found.is_empty() && !yes {
-        review::confirm(park, false, &tr!("this posts all the notes above"))?;
+    let notes: Vec<Note> = notes.pending.into_iter().map(|own| own.note).collect();
+    let plan = planner::review(
+        &notes,
+        &customers(&notes, &client, context)?,
+        park.office(registry),
+    );
+    review::plan(&plan, park, yes, output)?;
+    let what = tr!("this posts all the notes above");
+    if entries.is_empty()
+        && !found.is_empty()
+        && !yes
+        && question::confirmed(park.settings, &tr!("{}. Continue?", what)) != Some(true)
+    {
+        return Err(Failure::usage(
+            what,
+            tr!("check this, and add --yes if it is correct"),
+        ));
     }
     let outcome = post(&found, &key, park)?;
-    let notes: Vec<Note> = notes.pending.into_iter().map(|own| own.note).collect();
     print(&notes, Some(&[]), &outcome, output)
 }
 
 /// Countersigns pending notes and describes the outcome.
 fn post(entries: &[u64], key: &SigningKey, park: &Park<'_>) -> Result<String, Failure> {
     let mut outcome = tr!("no notes to post");
-    for part in entries.chunks(ITEMS_MAX) {
-        let recorded = park.submit(key, Action::CountersignNotes(part.to_vec()))?;
+    for action in planner::countersignatures(entries) {
+        let recorded = park.submit(key, action)?;
         recorded.check()?;
         outcome = recorded.staged_text();
     }
     Ok(outcome)
 }
 
-fn manual(args: &NoteArgs, client: &Client, (_, registry): Context<'_>) -> Result<Note, Failure> {
+/// The accounts that some notes concern.
+fn customers(
+    notes: &[Note],
+    client: &Client,
+    (park, registry): Context<'_>,
+) -> Result<Vec<Customer>, Failure> {
+    let ids: BTreeSet<_> = notes.iter().map(|note| note.participant).collect();
+    let all = ids
+        .into_iter()
+        .map(|id| accounts::customer(client, id, park.office(registry)));
+    Ok(all.collect::<Result<_, _>>()?)
+}
+
+fn manual(
+    args: &NoteArgs,
+    client: &Client,
+    (park, registry): Context<'_>,
+) -> Result<Note, Failure> {
     let month = client
         .months()?
         .months
         .into_iter()
         .find(|own| own.month == args.month);
     let month = month.ok_or(Rejection::MonthNotClosed)?;
-    let amount = args
-        .debit
-        .or(args.credit)
-        .filter(|amount| amount.0 > 0)
-        .ok_or(Rejection::AmountInvalid)?;
-    let rate = month.terms.prices.vat_basis_points;
-    let (kind, rate) = match args.kind {
-        NoteKind::Adjustment => (LineKind::Other, rate),
-        NoteKind::Fee => (
-            LineKind::Fee,
-            rules(registry)?
-                .terms_at(month.last)
-                .fee_vat_bp
-                .unwrap_or(rate),
-        ),
-        NoteKind::LateFee => (LineKind::LateFee, rate),
-        NoteKind::WriteOff => (LineKind::WriteOff, 0),
+    let amount = args.debit.or(args.credit).ok_or(Rejection::AmountInvalid)?;
+    let kind = match args.kind {
+        NoteKind::Adjustment => LineKind::Other,
+        NoteKind::Fee => LineKind::Fee,
+        NoteKind::LateFee => LineKind::LateFee,
+        NoteKind::WriteOff => LineKind::WriteOff,
     };
     let document = args
         .evidence
         .as_ref()
         .map(|path| folder::read_at_most(path, EVIDENCE_BYTES_MAX))
         .transpose()?;
-    let note = Note {
-        participant: participant::find(registry, &args.participant)?,
-        month: args.month,
-        lines: vec![NoteLine {
-            kind,
-            energy: args.energy,
-            amount,
-            vat_bp: args.vat.unwrap_or(rate),
-        }],
-        reason: args.reason.clone(),
-        evidence: sha256(&[document.as_deref().unwrap_or(args.reason.as_bytes())]),
-    };
-    Ok(if args.credit.is_some() {
-        opposite(&note, &args.reason)
-    } else {
-        note
-    })
-}
-
-/// A reversal keeps the evidence, which links it to the original.
-fn opposite(note: &Note, reason: &str) -> Note {
-    let negated = |line: &NoteLine| NoteLine {
-        energy: WattHours(-line.energy.0),
-        amount: Money(-line.amount.0),
-        ..*line
-    };
-    Note {
-        lines: note.lines.iter().map(negated).collect(),
-        reason: reason.to_owned(),
-        ..*note
-    }
+    let evidence = sha256(&[document.as_deref().unwrap_or(args.reason.as_bytes())]);
+    let participant = participant::find(registry, &args.participant)?;
+    let mut request = NoteRequest::new(participant, (kind, amount), &args.reason, evidence);
+    (request.is_credit, request.energy, request.vat_bp) =
+        (args.credit.is_some(), args.energy, args.vat);
+    Ok(request.note(&month, park.office(registry))?)
 }

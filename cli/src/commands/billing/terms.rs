@@ -5,6 +5,7 @@ use wattle_formats::event::Action;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::resale::{AveragePricing, BillingTerms};
 use wattle_market::units::Price;
+use wattle_office::plan::prices::review_uplift;
 use wattle_words::document::Document;
 
 use super::{Context, rules};
@@ -28,14 +29,13 @@ pub(super) fn run(
         None if billing.from >= next => billing.from,
         None => next.minus(1).last_of_month(park.offset()).next(),
     };
-    if let Some(uplift) = uplift.filter(|uplift| *uplift > args.limit) {
-        let doubt = tr!(
-            "an uplift of {0} exceeds the limit of {1} (--limit)",
-            percent(uplift),
-            percent(args.limit)
-        );
-        review::confirm(park, args.review.yes || args.review.dry_run, &doubt)?;
-    }
+    let doubts = Vec::from_iter(uplift.and_then(|uplift| review_uplift(uplift, args.limit)));
+    review::doubts(
+        &doubts,
+        park.settings,
+        args.review.yes || args.review.dry_run,
+    )?;
+    output.doubts.extend(doubts);
     let average = args
         .average_uplift
         .zip(args.ceiling)

@@ -10,8 +10,7 @@ use wattle_market::interval::Timestamp;
 use wattle_reports::receivables::Receivables;
 
 use super::{Check, Seen};
-use crate::commands::deposits;
-use crate::commands::documents::{customers, today};
+use crate::accounts::customers;
 use crate::failure::Failure;
 use crate::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
 use crate::settings::Settings;
@@ -69,10 +68,7 @@ fn office_work(registry: &Registry, settings: &Settings) -> Result<Option<Vec<Pr
     let Some(status) = status else {
         return Ok(Some(browsers));
     };
-    let all = Receivables::of(
-        &customers(&client, registry, (today(&park), park.offset()))?,
-        today(&park),
-    );
+    let all = Receivables::of(&customers(&client, park.office(registry))?, park.today());
     let arrears = all
         .accounts
         .iter()
@@ -99,9 +95,9 @@ fn office_work(registry: &Registry, settings: &Settings) -> Result<Option<Vec<Pr
 /// Unconfirmed deposits, and office browsers that are about to expire.
 fn browser_work(client: &Client, now: Timestamp) -> Vec<Problem> {
     let mut problems = Vec::new();
-    let unconfirmed = deposits::unconfirmed(client).unwrap_or_default();
+    let unconfirmed = crate::accounts::unconfirmed(client).unwrap_or_default();
     if !unconfirmed.is_empty() {
-        let total = shown::amount(deposits::total(&unconfirmed));
+        let total = shown::amount(wattle_office::plan::payout::total(&unconfirmed));
         problems.push(Problem::new(
             tr!(
                 "deposits of {} were entered in a browser and await confirmation",

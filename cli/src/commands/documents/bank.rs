@@ -2,13 +2,13 @@
 
 use tr::tr;
 use wattle_files::limits::LIST_BYTES_MAX;
-use wattle_formats::event::Action;
 use wattle_formats::keys::SigningKey;
 use wattle_office::bank::{self, Assigned, Row, Status};
+use wattle_office::plan::payment::reversal;
 use wattle_reports::payment;
 use wattle_words::shown;
 
-use super::{Books, today};
+use super::Books;
 use crate::args::documents::BankArgs;
 use crate::failure::{Exit, Failure};
 use crate::output::{Output, Table, printable};
@@ -46,7 +46,12 @@ pub(super) fn run(
         let id = (name != "ignore").then(|| participant::find(&books.registry, name));
         assigned.insert(*line, id.transpose()?);
     }
-    let mut rows = bank::rows(&file.transactions, &books.customers, &assigned, today(park));
+    let mut rows = bank::rows(
+        &file.transactions,
+        &books.customers,
+        &assigned,
+        park.today(),
+    );
     let payments = books
         .customers
         .iter()
@@ -96,17 +101,9 @@ fn record(
         .iter()
         .find(|it| it.leaf < leaf && it.amount == amount && !known.contains(&it.leaf))
     {
-        let reference = payment::reversal(leaf, row.date);
         books
             .park
-            .submit(
-                key,
-                Action::ReversePayment {
-                    participant,
-                    amount,
-                    reference,
-                },
-            )?
+            .submit(key, reversal(participant, amount, leaf, row.date))?
             .check()?;
         (row.status, row.entry) = (Status::Duplicate, Some(first.leaf));
     }

@@ -6,7 +6,7 @@ use std::{fs, io};
 use serde::Serialize;
 use tr::tr;
 use wattle_market::interval::LocalMonth;
-use wattle_office::{documents, xlsx};
+use wattle_office::{documents, plan, xlsx};
 use wattle_reports::accounting::{self, Journal};
 use wattle_reports::invoice::{self, Bill};
 use wattle_reports::labels::extent_text;
@@ -16,9 +16,8 @@ use wattle_reports::sheet::Sheet;
 use wattle_words::document::Report as _;
 use wattle_words::shown;
 
-use super::{Books, today};
+use super::Books;
 use crate::args::documents::FilesArgs;
-use crate::commands::invoice::{closed_bill, draft_bill, fetch_draft};
 use crate::failure::{Exit, Failure};
 use crate::folder;
 use crate::output::{Output, printable};
@@ -41,7 +40,7 @@ pub(super) fn drafts(
     books: &Books<'_>,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let draft = fetch_draft(&books.client, None)?;
+    let draft = crate::accounts::draft(&books.client, None)?;
     let mut open = draft.months.iter().map(|month| month.status.month);
     let month = open
         .find(|month| args.month.is_none_or(|wanted| wanted == *month))
@@ -52,11 +51,7 @@ pub(super) fn drafts(
                 tr!("list the open months: wattle billing status"),
             )
         })?;
-    let bills = books
-        .customers
-        .iter()
-        .filter_map(|customer| draft_bill((books.park, &books.registry), customer, &draft, month));
-    let bills = bills.collect::<Result<Vec<Bill>, _>>()?;
+    let bills = books.bills(month, Some(&draft))?;
     let mut written = Written::start(args, month)?;
     written.add_bills("draft-", &bills)?;
     written.print(books, output)
@@ -75,7 +70,7 @@ pub(super) fn write(
     let month = args
         .month
         .or(months.last().map(|it| it.month))
-        .unwrap_or(today(park).month());
+        .unwrap_or(park.today().month());
     let closed = months.iter().find(|it| it.month == month);
     // A month that closed while the accounts were being fetched would be incomplete.
     let closed = closed.filter(|it| {
@@ -93,25 +88,14 @@ pub(super) fn write(
             },
         ));
     }
-    let mut bills = Vec::new();
-    for customer in customers {
-        if let Some(invoice) = customer
-            .invoices
-            .invoices
-            .iter()
-            .find(|it| it.month == month)
-        {
-            let source = invoice.billing.is_none().then_some(&books.client);
-            bills.push(closed_bill(
-                (park, &books.registry),
-                customer,
-                invoice,
-                source,
-            )?);
-        }
-    }
-    let period = documents::period(month, &months, &books.registry, park.offset());
-    let journal = Journal::of(customers, &bills, &period, &settings);
+    let bills = books.bills(month, None)?;
+    let journal = plan::documents::journal(
+        month,
+        (customers, &bills),
+        &months,
+        &settings,
+        park.office(&books.registry),
+    );
     let mut written = Written::start(args, month)?;
     written.sheet("vouchers", &journal.voucher_sheet())?;
     written.sheet("vat-invoices", &journal.vat_sheet())?;
@@ -122,11 +106,8 @@ pub(super) fn write(
     }
     written.journal = Some(journal);
     if let Some(closed) = closed.filter(|_| with_bills) {
-        let utility = closed
-            .bill
-            .as_ref()
-            .map(|bill| (bill, closed.exports.unwrap_or_default()));
-        if utility.is_some_and(|(bill, exports)| bill.exported.0 > 0 && exports.0 == 0) {
+        let has_exports = closed.bill.as_ref().is_some_and(|bill| bill.exported.0 > 0);
+        if has_exports && closed.exports.unwrap_or_default().0 == 0 {
             eprintln!(
                 "{}",
                 tr!(
@@ -135,12 +116,12 @@ pub(super) fn write(
                 )
             );
         }
-        let markup = Markup::of(customers, &bills, utility, settings.markup_limit_bp);
+        let markup = plan::documents::markup(closed, (customers, &bills), &settings);
         written.add_bills("", &bills)?;
         written.sheet("markup", &markup.sheet())?;
         written.sheet(
             "receivables",
-            &Receivables::of(customers, today(park)).sheet(),
+            &Receivables::of(customers, park.today()).sheet(),
         )?;
         warn(books, &markup);
         written.markup = Some(markup);

@@ -2,12 +2,10 @@
 
 use serde::Serialize;
 use tr::tr;
-use wattle_formats::event::Action;
-use wattle_formats::limits::TREASURY_AMOUNT_MAX;
 use wattle_formats::registration::ParticipantId;
-use wattle_market::units::Money;
+use wattle_office::plan::payment::{Replacement, correction};
 use wattle_reports::labels::extent_text;
-use wattle_reports::payment::{self, Payment};
+use wattle_reports::payment::Payment;
 use wattle_words::shown;
 
 use super::Books;
@@ -15,7 +13,7 @@ use crate::args::documents::{PaymentChange, PaymentCommand};
 use crate::failure::Failure;
 use crate::output::{Output, Table, printable};
 use crate::park::{Park, TREASURER_KEY};
-use crate::participant::{self, Whose};
+use crate::participant;
 
 #[derive(Serialize)]
 struct Listed<'a> {
@@ -93,80 +91,29 @@ fn correct(
     let key = park.key(TREASURER_KEY)?;
     park.send_waiting(&key)?;
     let books = Books::fetch(park, key.clone())?;
-    let all = all(&books);
-    let unusable = |what| {
-        Failure::usage(
-            what,
-            tr!("find the payment with: wattle billing payment list"),
-        )
-    };
-    // `treasurer deposit` prints the entry of its event, which directly precedes the payment's.
-    let found = all
-        .iter()
-        .find(|one| [one.payment.leaf, one.payment.leaf.saturating_sub(1)].contains(&entry));
-    let &Listed {
-        participant: owner,
-        payment: old,
-        ..
-    } = found
-        .filter(|one| one.payment.reverses.is_none())
-        .ok_or_else(|| unusable(tr!("entry {} is not a payment", entry)))?;
-    // Repeating an interrupted correction records only the missing replacement.
-    let is_replaced = all
-        .iter()
-        .any(|one| one.payment.is_effective() && one.payment.reference == old.reference);
-    if old.reversed && (is_replaced || change.is_none()) {
-        return Err(unusable(tr!("entry {} is already reversed", entry)));
-    }
-    let mut steps = Vec::new();
-    if !old.reversed {
-        steps.push((owner, -old.amount.0, payment::reversal(old.leaf, old.date)));
-    }
-    if let Some(change) = change {
-        super::check_date(change.date, park)?;
-        let size = change.amount.map_or(old.amount.0.abs(), |amount| amount.0);
-        if !(1..=TREASURY_AMOUNT_MAX).contains(&size) {
-            return Err(Failure::usage(
-                tr!("the amount is out of range"),
-                tr!("give a positive amount, or use wattle billing payment reverse"),
-            ));
-        }
+    let replacement = change.map(|change| {
+        let mut new = Replacement::default();
         let named = change
             .participant
             .as_ref()
             .map(|name| participant::find(&books.registry, name));
-        let reference = payment::reference(&old.reference, change.date.or(Some(old.date)));
-        steps.push((
-            named.unwrap_or(Ok(owner))?,
-            size * old.amount.0.signum(),
-            reference,
-        ));
-    }
+        (new.participant, new.amount, new.date) = (named.transpose()?, change.amount, change.date);
+        Ok::<_, Failure>(new)
+    });
+    let plan = correction(
+        entry,
+        replacement.transpose()?,
+        &books.customers,
+        park.office(&books.registry),
+    )?;
     let (mut outcomes, mut lines) = (Vec::new(), Vec::new());
-    for (participant, signed, reference) in steps {
-        let whose = Whose::of(&books.registry, participant);
-        let what = printable(&format!(
-            "{whose}, {}, {reference}",
-            shown::money(signed.into())
-        ));
-        let amount = Money(signed.abs());
-        let recorded = park.submit(
-            &key,
-            match signed {
-                ..0 => Action::ReversePayment {
-                    participant,
-                    amount,
-                    reference,
-                },
-                _ => Action::Deposit {
-                    participant,
-                    amount,
-                    reference,
-                },
-            },
-        )?;
+    for (action, (account, change)) in plan.actions.into_iter().zip(plan.preview) {
+        let recorded = park.submit(&key, action)?;
         recorded.check()?;
-        lines.push(format!("{}: {what}", recorded.staged_text()));
+        lines.push(printable(&format!(
+            "{}: {account}, {change}",
+            recorded.staged_text()
+        )));
         outcomes.push(recorded.outcome);
     }
     output.print(&outcomes, |writer| writeln!(writer, "{}", lines.join("\n")))

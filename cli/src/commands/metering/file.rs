@@ -3,9 +3,9 @@
 use wattle_client::Client;
 use wattle_client::api::{InstalledMeter, Registry};
 use wattle_files::Zone;
-use wattle_formats::event::Action;
 use wattle_formats::limits::READING_AGE_INTERVALS_MAX;
 use wattle_market::interval::DeliveryInterval;
+use wattle_office::plan::import::revision;
 use wattle_office::readings::{self, Converted, Known};
 
 use crate::args::metering::ReviseArgs;
@@ -43,8 +43,7 @@ pub(super) fn revise(
     }
 
     let old = client.registers(meter.meter, first, last)?;
-    let (revision, removed) = file.revision((first, last), old, &args.reason);
-    let added = revision.intervals().count();
+    let (action, added, removed) = revision(file, (first, last), old, &args.reason);
     let (from, until) = (park.interval_text(first), park.interval_text(last.next()));
     eprintln!(
         "meter {}, {from} to {until}: {added} values replace {removed}",
@@ -55,7 +54,7 @@ pub(super) fn revise(
             serde_json::json!({ "first": first, "last": last, "removed": removed, "added": added });
         return output.print(&plan, |writer| writeln!(writer, "nothing was signed"));
     }
-    let recorded = park.submit(&key, Action::ReviseReadings(revision))?;
+    let recorded = park.submit(&key, action)?;
     crate::review::print(&recorded, (park, registry), output)
 }
 

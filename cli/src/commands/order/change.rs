@@ -1,21 +1,21 @@
 //! `wattle order change` and `wattle order cancel-all`.
 
 use tr::tr;
-use wattle_formats::event::{Action, OrderChange, OrderItem};
-use wattle_market::order::Side;
+use wattle_formats::event::OrderChange;
 use wattle_market::point::PointId;
+use wattle_office::plan::order::{self as planner, Trader};
 
-use super::{check, not_open, open_orders};
+use super::{not_open, now, open_orders};
 use crate::args::{CancelAllArgs, ChangeArgs};
 use crate::failure::Failure;
 use crate::output::Output;
 use crate::park::{Park, TENANT_KEY};
-use crate::settings::Settings;
+use crate::review;
 
 /// Another quantity or limit for an open order; what is not named stays.
 pub(super) fn change(
     args: &ChangeArgs,
-    (park, settings): (&Park<'_>, &Settings),
+    park: &Park<'_>,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let key = park.key(TENANT_KEY)?;
@@ -23,8 +23,8 @@ pub(super) fn change(
         .order
         .resolve(&key.public(), || open_orders(park, &key))?;
     let name = order.to_string();
-    let open = open_orders(park, &key)?;
-    let open = open.iter().find(|open| open.order == name);
+    let orders = open_orders(park, &key)?;
+    let open = orders.iter().find(|open| open.order == name);
     let (quantity, limit) = match (args.quantity, args.limit, open) {
         (Some(quantity), Some(limit), _) => (quantity, limit),
         (_, _, None) => return Err(not_open(&args.order.to_string())),
@@ -33,35 +33,23 @@ pub(super) fn change(
             limit.unwrap_or(open.limit),
         ),
     };
-    if let Some(open) = open {
-        let registry = park.client.registry()?;
-        let item = OrderItem {
-            point: open.point,
-            interval: open.interval,
-            side: open.side,
+    let (registry, now) = (park.client.registry()?, now(park));
+    let balance = park
+        .private_client(key.clone())?
+        .balance(park.holder(&key.public())?)?;
+    let mut trader = Trader::new(&now, None);
+    trader.funds = Some((&orders, balance.available));
+    let mut plan = planner::change(
+        vec![OrderChange {
+            order,
             quantity,
             limit,
-        };
-        let is_riskier = match open.side {
-            Side::Buy => limit > open.limit,
-            Side::Sell => limit < open.limit,
-        };
-        check::limits(
-            &[item],
-            args.yes || !is_riskier,
-            (&registry, park, settings),
-        )?;
-        if !output.is_json() {
-            check::possible(&[item], None, (&registry, park))?;
-            check::fits(&[item], Some(&name), (&registry, park, &key))?;
-        }
-    }
-    let action = Action::ChangeOrders(vec![OrderChange {
-        order,
-        quantity,
-        limit,
-    }]);
-    park.submit(&key, action)?.print(output)
+        }],
+        trader,
+        park.office(&registry),
+    );
+    review::plan(&plan, park, args.yes, output)?;
+    park.submit(&key, plan.actions.remove(0))?.print(output)
 }
 
 /// All open orders that are not firm, of one point or interval where it is named.
@@ -85,7 +73,7 @@ pub(super) fn cancel_all(
         Ok(meant.count())
     };
     let before = count()?;
-    park.submit(&key, Action::CancelAll { point, interval })?
+    park.submit(&key, planner::cancel_all(point, interval))?
         .print(output)?;
     let stay = count()?;
     let taken = before.saturating_sub(stay);

@@ -16,7 +16,12 @@ use wattle_office::readings::{Counts, Import};
 
 use super::profile::Profile;
 use super::remedy::remedy;
-use super::{demand, meters, waiting};
+use super::{demand, meters};
+use crate::commands::typed_reading::waiting;
+use crate::records::{self, with_records};
+use crate::review;
+use wattle_office::plan::import::{self as planner, ImportPreview};
+
 use crate::args::ImportArgs;
 use crate::failure::{Exit, Failure};
 use crate::meter_file;
@@ -33,6 +38,8 @@ struct Imported {
     series: String,
     /// Its total energy, with the file's multiplier applied.
     total_wh: i64,
+    #[serde(flatten)]
+    preview: ImportPreview,
     #[serde(flatten)]
     counts: Counts,
     /// New readings that the park recorded.
@@ -142,12 +149,35 @@ fn record(
             key,
         ));
     }
+    let (mut previews, mut doubts) = (Vec::new(), Vec::new());
     for (import, key) in &all {
-        import.check(
-            &reported(import, key, park).map_err(go_on)?,
-            &waiting(park, key)?,
-        )?;
+        let (known, pending) = (
+            reported(import, key, park).map_err(go_on)?,
+            waiting(park, key)?,
+        );
+        let preview = with_records((park, &registry), key, |records| {
+            planner::review(
+                import,
+                &profile.options,
+                (&known, &pending),
+                park.office(&registry),
+                records,
+            )
+        });
+        let preview = preview.map_err(go_on)??;
+        for mut doubt in preview.doubts.iter().cloned() {
+            doubt.text = tr!(
+                "meter {0} ({1}): {2}",
+                import.meter,
+                preview.owner,
+                doubt.text
+            );
+            doubts.push(doubt);
+        }
+        previews.push(preview);
     }
+    show_usage(all.iter().map(|(import, _)| import.meter).zip(&previews))?;
+    review::doubts(&doubts, park.settings, args.yes || args.dry_run)?;
     if let Some(path) = &args.save_profile {
         profile.save(
             path,
@@ -164,8 +194,8 @@ fn record(
         problems: Vec::new(),
     };
     let mut shown = progress(if args.dry_run { "compared" } else { "imported" });
-    for (done, (import, key)) in all.iter().enumerate() {
-        let imported = report.import(import, key, park).map_err(go_on)?;
+    for (done, ((import, key), preview)) in all.iter().zip(previews).enumerate() {
+        let imported = report.import((import, preview), key, park).map_err(go_on)?;
         report.meters.push(imported);
         let (done, of) = (done as u64 + 1, all.len() as u64);
         shown(Progress { done, of });
@@ -177,6 +207,22 @@ fn record(
     let clean = clean.map(|((import, key), _)| (import.meter, import.series, key));
     report.demands = demand::enter(clean, args.dry_run, (park, &registry))?;
     Ok(report)
+}
+
+/// Shows the energy that each meter's values will bill, beside the period before.
+fn show_usage<'a>(previews: impl Iterator<Item = (MeterId, &'a ImportPreview)>) -> io::Result<()> {
+    let mut table = Table::of([
+        tr!("meter"),
+        tr!("Tenant"),
+        tr!(">Energy to bill"),
+        tr!(">Previous period"),
+    ]);
+    for (meter, preview) in previews {
+        let [usage, previous] = [preview.usage, preview.previous]
+            .map(|it| it.map_or_else(|| "-".to_owned(), |it| it.text()));
+        table.row([meter.to_string(), preview.owner.clone(), usage, previous]);
+    }
+    table.write(&mut io::stderr(), "")
 }
 
 /// Reads the file. Times without a zone are park time.
@@ -205,7 +251,7 @@ impl Report {
     /// Sends what one meter has still to report.
     fn import(
         &mut self,
-        import: &Import<'_>,
+        (import, preview): (&Import<'_>, ImportPreview),
         key: &SigningKey,
         park: &Park<'_>,
     ) -> Result<Imported, Failure> {
@@ -221,6 +267,7 @@ impl Report {
             meter: import.meter,
             series: import.series.title(),
             total_wh: import.series.total().0,
+            preview,
             counts: plan.counts,
             recorded: 0,
             refused: 0,
@@ -328,20 +375,9 @@ fn reported(
             .registers(import.meter, now, now)
             .map(|known| known.open_from)
     };
-    crate::park::parts(
+    Ok(records::registers(
+        &client,
+        import.meter,
         import.period(open_from)?,
-        |from, to| Ok(client.registers(import.meter, from, to)?),
-        join,
-    )
-}
-
-fn join(all: &mut MeterRegisters, next: MeterRegisters) {
-    all.registers.extend(next.registers);
-    all.segments.extend(next.segments);
-    all.segments
-        .dedup_by_key(|it| (it.last, it.start, it.numerator, it.denominator));
-    if let (Some(all), Some(next)) = (&mut all.billing, next.billing) {
-        all.reads.extend(next.reads);
-        all.energies.extend(next.energies);
-    }
+    )?)
 }

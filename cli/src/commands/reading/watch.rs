@@ -47,6 +47,7 @@ pub(super) fn run(args: &WatchArgs, settings: &Settings) -> Result<(), Failure> 
         map: args.map.clone(),
         words: args.words.clone(),
         profile: args.profile.clone(),
+        yes: args.yes,
         ..ImportArgs::default()
     };
     let profile = Profile::load(&each)?;

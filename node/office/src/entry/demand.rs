@@ -1,13 +1,12 @@
 //! The maximum demand of a point whose intervals are estimated.
 
 use tr::tr;
-use wattle_formats::event::Action;
 use wattle_formats::registration::{Point, Role};
 use wattle_words::shown;
 
 use super::{Form, Input, InputKind, Review, frozen, kw, text};
 use crate::checklist::Month;
-use crate::{Fields, Park, Records};
+use crate::{Fields, Park, Records, plan};
 
 /// The form.
 pub fn form(
@@ -42,20 +41,10 @@ pub fn form(
             return Err(frozen());
         }
         let (watts, reason) = (form.required("demand", kw)?, form.required("reason", text)?);
-        let mut review = Review {
-            facts: vec![(tr!("Maximum demand, kW"), shown::kwh(watts.into()))],
-            ..Review::default()
-        };
-        review.add(
+        Review::of(
+            plan::demand::plan(point.id, month, watts, &reason, park),
             Role::Registrar,
-            Action::SetDemand {
-                point: point.id,
-                month,
-                watts,
-                reason,
-            },
             records,
-        )?;
-        Ok(review)
+        )
     })
 }

@@ -1,15 +1,12 @@
 //! A payment that is on no bank statement, such as cash.
 
 use tr::tr;
-use wattle_formats::event::Action;
 use wattle_formats::registration::Role;
 use wattle_reports::account::Customer;
-use wattle_reports::payment::{self, Date};
-use wattle_reports::receivables::Receivable;
-use wattle_words::shown;
+use wattle_reports::payment::Date;
 
 use super::{Form, Input, InputKind, Review, text, yuan};
-use crate::bank::TYPING_DELAY_DAYS;
+use crate::plan::payment::{PaymentRequest, deposit, deposits_numbered};
 use crate::{Fields, Park, Records};
 
 /// The form.
@@ -54,50 +51,10 @@ pub fn form(
             form.required("date", str::parse::<Date>)?,
             form.required("reference", text)?,
         );
-        if date > park.today() {
-            return Err(tr!("the value date {} is in the future", date));
-        }
-        let owed = Receivable::of(customer, park.today()).outstanding;
-        let facts = vec![
-            (tr!("Tenant"), customer.party.legal_name.clone()),
-            (tr!("Amount"), shown::amount(amount)),
-            (tr!("Date"), date.to_string()),
-            (tr!("Transaction or receipt number"), number.clone()),
-            (tr!("Unpaid bills"), shown::money(owed)),
-        ];
-        let mut review = Review {
-            facts,
-            ..Review::default()
-        };
-        for other in customers {
-            for it in other.payments().filter(|it| it.is_effective()) {
-                let is_similar = other.id == customer.id
-                    && it.amount == amount
-                    && it.date.since(date).abs() <= TYPING_DELAY_DAYS;
-                match (is_similar, it.reference == number) {
-                    (true, true) => return Err(tr!("This payment is already recorded.")),
-                    (false, false) => {}
-                    _ => review.doubts.push(tr!(
-                        "A similar payment is recorded: {0}, {1} on {2}, number {3}.",
-                        other.name,
-                        shown::amount(it.amount),
-                        it.date,
-                        it.reference
-                    )),
-                }
-            }
-        }
-        let reference = payment::reference(&number, Some(date));
-        review.add(
-            Role::Treasurer,
-            Action::Deposit {
-                participant: customer.id,
-                amount,
-                reference,
-            },
-            records,
-        )?;
-        Ok(review)
+        let mut request = PaymentRequest::new(customer.id, amount, &number);
+        (request.date, request.earlier_uses) = (Some(date), deposits_numbered(&number, customers));
+        let plan = deposit(&request, Some(customer), park).map_err(|it| it.what)?;
+        Review::of(plan, Role::Treasurer, records)
     })
 }
 

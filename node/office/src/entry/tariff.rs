@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use crate::plan::Plan;
+use crate::plan::prices::{Prices, review};
 use tr::tr;
-use wattle_checks::price_change::PriceChange;
 use wattle_client::api::RegisteredTariff;
-use wattle_formats::event::Action;
 use wattle_formats::registration::{Role, TariffId};
 use wattle_market::calendar::DayKind;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
@@ -69,27 +69,24 @@ pub fn form(
         );
     }
     form.submit(fields, |form| {
-        let (mut review, mut prices) = (Review::default(), BTreeMap::new());
+        let (mut plan, mut prices) = (Plan::default(), BTreeMap::new());
         for old in hours.keys().rev() {
             let new = form.required(&field(old), amount::price)?;
-            review.facts.push((
+            plan.show(
                 label(old),
                 format!("{} → {}", shown::price(*old), shown::price(new)),
-            ));
+            );
             prices.insert(*old, new);
         }
-        if !prices.values().is_sorted_by(|a, b| a < b) {
-            review.doubts.push(tr!(
-                "A cheaper period now costs as much as a more expensive one, or more."
-            ));
-        }
-        if let Some(action) = repriced(tariff, from, &prices) {
-            review.doubts.extend(
-                PriceChange::of(&action, park.registry, park.genesis).and_then(|it| it.doubt()),
+        if let Some(action) = repriced(tariff, &prices).map(|it| it.action(from)) {
+            plan.doubts.extend(
+                review(&action, park)
+                    .into_iter()
+                    .flat_map(|(_, doubts)| doubts),
             );
-            review.add(Role::Registrar, action, records)?;
+            plan.actions.push(action);
         }
-        Ok(review)
+        Review::of(plan, Role::Registrar, records)
     })
 }
 
@@ -121,11 +118,7 @@ fn hours(tariff: &RegisteredTariff, month: LocalMonth) -> BTreeMap<Price, String
     all
 }
 
-fn repriced(
-    old: &RegisteredTariff,
-    from: DeliveryInterval,
-    new: &BTreeMap<Price, Price>,
-) -> Option<Action> {
+fn repriced(old: &RegisteredTariff, new: &BTreeMap<Price, Price>) -> Option<Prices> {
     let replace = |price: &mut Price| *price = *new.get(price).unwrap_or(price);
     if let Some(mut prices) = old.by_calendar.clone() {
         prices
@@ -133,11 +126,7 @@ fn repriced(
             .iter_mut()
             .flatten()
             .for_each(|it| replace(&mut it.price));
-        return Some(Action::SetCalendarTariff {
-            tariff: old.id,
-            from,
-            prices,
-        });
+        return Some(Prices::CalendarTariff(old.id, prices));
     }
     let mut prices = old.prices.clone()?;
     prices
@@ -145,9 +134,5 @@ fn repriced(
         .iter_mut()
         .flat_map(|it| &mut it.prices)
         .for_each(|it| replace(&mut it.price));
-    Some(Action::SetTariff {
-        tariff: old.id,
-        from,
-        prices,
-    })
+    Some(Prices::Tariff(old.id, prices))
 }

@@ -1,25 +1,18 @@
 //! The utility's bill to the park, or its correction.
 
+use crate::plan::utility_bill::{UtilityBillRequest, facts, item_labels, plan};
 use tr::tr;
 use wattle_client::api::BillingStatus;
 use wattle_formats::billing::UtilityBill;
-use wattle_formats::event::Action;
 use wattle_formats::registration::Role;
-use wattle_market::units::Money;
 use wattle_words::shown;
 
 use super::{Form, Input, InputKind, Review, frozen, kwh, rejected, text, typed, yuan};
 use crate::checklist::Month;
 use crate::{Fields, Park, Records, utility_bill};
 
-/// The names and labels of a bill's optional items.
-fn items() -> [(&'static str, String); 3] {
-    [
-        ("power_factor", tr!("Power factor adjustment, CNY")),
-        ("overrun", tr!("Excess demand charge, CNY")),
-        ("exports", tr!("Feed-in revenue, CNY")),
-    ]
-}
+/// The field names of a bill's optional items.
+const ITEMS: [&str; 3] = ["power_factor", "overrun", "exports"];
 
 /// The form. If a bill is recorded, it replaces that bill.
 pub fn form(
@@ -73,8 +66,9 @@ pub fn form(
             .hint(exported),
     ];
     let lines = utility_bill::items(status, month.month);
-    for ((name, label), amount) in items()
+    for ((name, label), amount) in ITEMS
         .into_iter()
+        .zip(item_labels())
         .zip([lines.power_factor, lines.overrun, lines.exports])
         .rev()
     {
@@ -85,33 +79,13 @@ pub fn form(
         );
     }
     form.inputs.extend(old.map(|_| Input::reason()));
-    form.submit(fields, |form| {
-        review(form, month, status.clone(), park, records)
-    })
-}
-
-fn facts(bill: &UtilityBill) -> Vec<(String, String)> {
-    vec![
-        (tr!("Number of the utility bill"), bill.reference.clone()),
-        (
-            tr!("Imported energy, kWh"),
-            shown::kwh(bill.imported.0.into()),
-        ),
-        (
-            tr!("Exported energy, kWh"),
-            shown::kwh(bill.exported.0.into()),
-        ),
-        (
-            tr!("Amount payable, CNY"),
-            shown::yuan(bill.amount.0.into()),
-        ),
-    ]
+    form.submit(fields, |form| review(form, month, status, park, records))
 }
 
 fn review(
     form: &Form,
     stage: Month<'_>,
-    mut status: BillingStatus,
+    status: &BillingStatus,
     park: Park<'_>,
     records: &mut dyn Records,
 ) -> Result<Review, String> {
@@ -122,48 +96,18 @@ fn review(
         reference: form.required("reference", text)?,
     };
     bill.check().map_err(rejected)?;
-    let mut review = Review {
-        facts: facts(&bill),
-        ..Review::default()
-    };
-    let mut amounts = [Money::ZERO; 3];
-    for ((name, label), amount) in items().into_iter().zip(&mut amounts) {
-        if let Some(typed) = form.optional(name, yuan)? {
-            *amount = typed;
-            review.facts.push((label, shown::yuan(typed.0.into())));
-        }
+    let mut request = UtilityBillRequest::new(stage.month, bill);
+    // The form shows the recorded items, so an empty field clears one.
+    for (name, item) in ITEMS.into_iter().zip(&mut request.items) {
+        *item = Some(form.optional(name, yuan)?.unwrap_or_default());
     }
-    let (month, mut closed) = (stage.month, Vec::from_iter(stage.closed.cloned()));
-    if stage.utility_bill().is_some() {
-        let reason = form.required("reason", text)?;
-        review.add(
-            Role::Treasurer,
-            Action::ReverseUtilityBill { month, reason },
-            records,
-        )?;
-        status
-            .months
-            .iter_mut()
-            .for_each(|it| it.utility_bill = None);
-        closed.iter_mut().for_each(|it| it.bill = None);
-    }
-    let checked = utility_bill::check((month, &bill), amounts.map(Some), (&status, &closed), park)
-        .unwrap_or_default();
-    review.doubts = checked.doubts;
-    review
-        .notes
-        .extend(checked.average.into_iter().chain(checked.warnings));
-    if checked.lacks_credit {
-        review.notes.push(tr!(
-            "If the amount is net of an export credit, enter that credit too."
-        ));
-    }
-    for action in checked
-        .items
-        .into_iter()
-        .chain([Action::RecordUtilityBill { month, bill }])
-    {
-        review.add(Role::Treasurer, action, records)?;
-    }
-    Ok(review)
+    request.reason = stage
+        .utility_bill()
+        .map(|_| form.required("reason", text))
+        .transpose()?;
+    Review::of(
+        plan(&request, status, park, records),
+        Role::Treasurer,
+        records,
+    )
 }

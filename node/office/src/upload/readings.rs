@@ -1,19 +1,20 @@
 //! The preview of a file of readings. A meter is imported only if the ledger takes all its values.
 
+use crate::plan::demand::DemandEntry;
+use crate::plan::{self, Doubt, Usage};
 use tr::tr;
 use wattle_client::api::MeterRegisters;
 use wattle_files::{ReadOptions, Series, Values};
 use wattle_formats::codec;
 use wattle_formats::event::Action;
 use wattle_formats::limits::EVENT_BYTES_MAX;
-use wattle_formats::registration::{MeterId, Ratio, Role};
-use wattle_market::units::WattHours;
+use wattle_formats::registration::{MeterId, Role};
 
 use super::question::Question;
 use super::{Parsed, SKIP, options};
 use crate::entry::rejected;
 use crate::readings::meters::{Claims, Mapping, drop_idle_exports, find};
-use crate::readings::{Cause, Counts, Import, Problem, demand, is_primary};
+use crate::readings::{Cause, Counts, Import, Problem, demand};
 use crate::{Fields, Park, Period, Records};
 
 /// Room for an event's header and signature.
@@ -34,6 +35,10 @@ pub struct Row {
     pub period: Option<Period>,
     /// Primary energy. Registers count from the previous recorded one.
     pub energy: Option<i128>,
+    /// The energy of the month or reading period before it.
+    pub previous: Option<Usage>,
+    /// Possible mistakes, which the field `checked:TITLE` overrides.
+    pub doubts: Vec<Doubt>,
     /// How its values compare with the ledger.
     pub counts: Counts,
     /// Whether the user can keep the recorded values that differ.
@@ -157,10 +162,16 @@ impl Planner<'_> {
         );
         let period = import.period(|| self.registers(meter, (now, now)).map(|it| it.open_from))?;
         let known = self.registers(meter, period)?;
-        import.check(&known, &[])?;
+        let preview = plan::import::review(
+            &import,
+            self.options,
+            (&known, &[]),
+            self.park,
+            self.records,
+        )?;
         let mut planned = import.plan(&known, &[])?;
-        (row.counts, row.notes, row.energy) =
-            (planned.counts, planned.notes, self.energy(series, &known));
+        (row.counts, row.notes) = (planned.counts, planned.notes);
+        (row.energy, row.previous) = (preview.usage.map(|it| it.energy_wh), preview.previous);
         for problem in planned.problems {
             match problem.cause {
                 Cause::Differing(_) | Cause::DifferingRegister(..) | Cause::DifferingRange => {
@@ -192,7 +203,13 @@ impl Planner<'_> {
                 (intervals[0], intervals[intervals.len() - 1]),
             )?;
         }
-        self.add_demand(row, meter, series)
+        self.add_demand(row, meter, series)?;
+        row.doubts = preview.doubts;
+        let is_checked = self.fields.get(&format!("checked:{}", row.title)).is_some();
+        match row.doubts.first().filter(|_| !is_checked) {
+            Some(doubt) => Err(Question::of(&doubt.text)),
+            None => Ok(()),
+        }
     }
 
     fn rehearse(
@@ -228,14 +245,13 @@ impl Planner<'_> {
             .min()
             .zip(file.intervals().max())
             .ok_or_else(|| Question::of(&crate::entry::frozen()))?;
-        let (revision, removed) =
-            file.revision(period, self.registers(import.meter, period)?, reason);
+        let (action, added, removed) =
+            plan::import::revision(file, period, self.registers(import.meter, period)?, reason);
         let text = tr!(
             "{0} values will replace {1} recorded values.",
-            revision.intervals().count(),
+            added,
             removed
         );
-        let action = Action::ReviseReadings(revision);
         if codec::encode(&action).len() + ENVELOPE_BYTES > EVENT_BYTES_MAX {
             return Err(Question::of(&tr!("Replace one month at a time.")));
         }
@@ -250,11 +266,10 @@ impl Planner<'_> {
         meter: MeterId,
         series: &Series,
     ) -> Result<(), Question> {
-        for mut demand in demand::by_month(demand::registers(series), meter, self.park) {
-            let point = demand.locate(&self.registers(meter, demand.period)?, self.park);
-            if let Some(action) =
-                point.and_then(|it| demand.enter(it.id, self.records.demand(demand.month, it.id)))
-            {
+        let entries =
+            plan::demand::of_registers(demand::registers(series), meter, self.park, self.records);
+        for DemandEntry { demand, action, .. } in entries {
+            if let Some(action) = action {
                 self.rehearse(row, action, demand.period)?;
             }
             match demand.status.outcome() {
@@ -265,25 +280,6 @@ impl Planner<'_> {
             }
         }
         Ok(())
-    }
-
-    /// `None` if the register restarted, or if there is nothing to subtract from.
-    fn energy(&self, series: &Series, known: &MeterRegisters) -> Option<i128> {
-        let segment = known.segments.last()?;
-        let ratio = Ratio {
-            numerator: segment.numerator,
-            denominator: segment.denominator,
-        };
-        match &series.values {
-            Values::Energy(_) if is_primary(series, self.options) => Some(series.total().0.into()),
-            Values::Energy(_) => Some(ratio.primary(series.total())),
-            Values::Register(all) => {
-                let (first, last) = (all.iter().next()?, all.iter().next_back()?);
-                let start = first.min((known.latest.interval, known.latest.register));
-                let is_continuous = segment.last == segment.start && start.0 < last.0;
-                is_continuous.then(|| ratio.primary(WattHours(last.1.0 - start.1.0)))
-            }
-        }
     }
 }
 

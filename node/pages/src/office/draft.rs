@@ -4,9 +4,9 @@ use maud::{Markup, html};
 use tr::tr;
 use wattle_checks::billing::stage;
 use wattle_client::api::{Draft, DraftMonth, MonthState};
-use wattle_formats::event::Action;
 use wattle_market::interval::LocalMonth;
 use wattle_office::bills::{BillList, fingerprint};
+use wattle_office::plan::approval;
 use wattle_office::{Fields, Park};
 use wattle_reports::account::Customer;
 use wattle_reports::draft::DraftReport;
@@ -94,7 +94,7 @@ fn decision(draft: &DraftMonth, fields: &Fields) -> Markup {
     let reviewed = Fields::default()
         .with("month", month)
         .with("reviewed", current);
-    let count = warnings::count(draft);
+    let (plan, count) = (approval::approve(draft), warnings::count(draft));
     let is_confirmed = fields.get("step") == Some("sign")
         && is_same == Some(true)
         && count <= fields.parse("warnings").unwrap_or(0);
@@ -118,12 +118,12 @@ fn decision(draft: &DraftMonth, fields: &Fields) -> Markup {
         @match draft.status.state {
             MonthState::Open if is_confirmed => {
                 @let then = reviewed.with("saved", 1).address("/office/draft");
-                (Sign::new(&[Action::ApproveMonth { month }], label, &then).direct().form())
+                (Sign::new(&plan.actions, label, &then).direct().form())
             }
             MonthState::Open => { form.form data-direct action="/office/draft#approval" {
                 (hidden(&reviewed.with("step", "sign")))
                 p.soft { (effect) }
-                @if count > 0 { label.check {
+                @for doubt in &plan.doubts { label.check data-doubt=(doubt.code.name()) {
                     input type="checkbox" name="warnings" value=(count) required;
                     (tr!("Approve despite the warnings"))
                 } }
@@ -138,7 +138,7 @@ fn decision(draft: &DraftMonth, fields: &Fields) -> Markup {
 
 fn withdrawal(month: LocalMonth) -> Markup {
     Sign::new(
-        &[Action::WithdrawApproval { month }],
+        &[approval::withdraw(month)],
         tr!("Withdraw approval"),
         "/office?saved=1",
     )

@@ -87,7 +87,11 @@ fn review(review: &Review, fields: &Fields, back: &str) -> Markup {
     html! { section data-review {
         h2 { (tr!("Check before saving")) }
         (facts(&review.facts))
-        @for doubt in &review.doubts { (message(Tone::Warn, doubt)) }
+        @for (index, doubt) in review.doubts.iter().enumerate() {
+            div data-doubt=[review.codes.get(index).map(|it| it.name())] {
+                (message(Tone::Warn, doubt))
+            }
+        }
         @for note in &review.notes { p.soft { (sentence(note)) } }
         @if is_confirmed && fields.get("step") == Some("sign") {
             (Sign::new(&review.actions, label, &format!("{back}?saved=1")).direct().form())

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use maud::{Markup, html};
 use tr::tr;
 use wattle_formats::browser::UnconfirmedDeposit;
-use wattle_formats::event::Action;
+use wattle_office::plan::payment::reversal;
 use wattle_office::{Fields, Park};
 use wattle_reports::payment::{self, Date};
 use wattle_words::shown;
@@ -77,11 +77,7 @@ fn row(deposit: &UnconfirmedDeposit, is_repeated: bool, park: Park<'_>) -> Marku
         date.unwrap_or(Date::of(deposit.time, park.offset())),
         park.name(participant).unwrap_or_default(),
     );
-    let action = Action::ReversePayment {
-        participant,
-        amount,
-        reference: payment::reversal(entry, date),
-    };
+    let action = reversal(participant, amount, entry, date);
     let reverse = Sign::new(&[action], tr!("Reverse"), "/office/payments?saved=1")
         .class("secondary small")
         .confirm(tr!(

@@ -2,15 +2,14 @@
 
 use maud::{Markup, html};
 use tr::tr;
-use wattle_checks::advice::is_usual_contract_price;
 use wattle_checks::participant::Whose;
 use wattle_client::api::RegisteredPoint;
-use wattle_formats::event::Action;
 use wattle_formats::limits::BROWSER_NOTICE_DAYS_MAX;
-use wattle_formats::supply::{SupplyContract, SupplyOffer, SupplyShare};
+use wattle_formats::supply::{SupplyContract, SupplyShare};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
-use wattle_market::settlement::supply::{Sharing, SupplyPrice};
+use wattle_market::settlement::supply::SupplyPrice;
+use wattle_office::plan::{self, contract::OfferRequest};
 use wattle_reports::contracts;
 use wattle_words::amount;
 use wattle_words::document::Block;
@@ -63,7 +62,7 @@ pub(super) fn proposals(account: &Account) -> Markup {
 
 pub(super) fn review(account: &Account, fields: &Fields) -> Result<Content, String> {
     let (plant, offset) = (account.point(fields)?.point.id, account.offset());
-    let (sharing, buyers) = buyers(fields)?;
+    let buyers = buyers(fields)?;
     let price = match fields.text("pricing") {
         "fixed" => SupplyPrice::Fixed(fields.price("price")?),
         _ => SupplyPrice::TariffShare(
@@ -78,21 +77,14 @@ pub(super) fn review(account: &Account, fields: &Fields) -> Result<Content, Stri
     if until <= from {
         return Err(fields::ends_too_early());
     }
-    let offer = SupplyOffer {
-        plant,
-        buyers,
-        from,
-        until,
-        notice_days: fields.number("notice")?,
-        sharing,
-        price,
-        wheeling: None,
-    };
+    let mut request = OfferRequest::new(plant, (from, until), price);
+    (request.buyers, request.notice_days) = (buyers, fields.number("notice")?);
+    let (offer, plan) = plan::contract::offer(&request).map_err(|it| it.what)?;
     let (terms, back) = (
         contracts::offer(&offer, &account.registry, offset),
         account.address(plant, "#contracts"),
     );
-    let sign = Sign::new(&[Action::OfferSupply(offer)], tr!("Send proposal"), &back);
+    let sign = Sign::new(&plan.actions, tr!("Send proposal"), &back);
     let typo =
         html! { p data-warning { (tr!("This price is unusual. Check it before you sign.")) } };
     Ok(review_page(
@@ -100,10 +92,10 @@ pub(super) fn review(account: &Account, fields: &Fields) -> Result<Content, Stri
         &back,
         html! {
             (terms.body())
-            @if is_usual_contract_price(price) { (sign.class("block").form()) } @else {
-                (notice(Tone::Warn, typo))
+            @if let Some(doubt) = plan.doubts.first() {
+                div data-doubt=(doubt.code.name()) { (notice(Tone::Warn, typo)) }
                 (sign.class("block danger").confirm(tr!("Is this price correct?")).form())
-            }
+            } @else { (sign.class("block").form()) }
         },
     ))
 }
@@ -145,18 +137,9 @@ fn contract(account: &Account, contract: &SupplyContract, point: PointId) -> Opt
         (false, false) => (tr!("Withdraw proposal"), tr!("Withdraw this proposal?")),
     };
     let here = account.address(point, "#contracts");
-    let end = Sign::new(
-        &[Action::EndSupply {
-            contract: contract.id,
-            point,
-        }],
-        label,
-        &here,
-    );
+    let end = Sign::new(&[plan::contract::end(contract.id, point)], label, &here);
     let accept = Sign::new(
-        &[Action::AcceptSupply {
-            contract: contract.id,
-        }],
+        &[plan::contract::accept(contract.id)],
         tr!("Accept contract"),
         &here,
     );
@@ -230,26 +213,15 @@ fn inputs(account: &Account, plant: PointId) -> Markup {
     }
 }
 
-fn buyers(fields: &Fields) -> Result<(Sharing, Vec<(PointId, u32)>), String> {
-    let weight = |id: &str| Some(fields.text(&format!("weight-{id}"))).filter(|it| !it.is_empty());
-    let mut buyers = Vec::new();
-    for id in fields.all("buyer") {
-        buyers.push((
+fn buyers(fields: &Fields) -> Result<Vec<(PointId, Option<u32>)>, String> {
+    let buyer = |id: &str| {
+        let weight = Some(fields.text(&format!("weight-{id}"))).filter(|it| !it.is_empty());
+        Ok((
             PointId(fields::number(id)?),
-            weight(id).map_or(Ok(1), fields::number)?,
-        ));
-    }
-    buyers.sort_unstable();
-    match fields.all("buyer").filter_map(weight).count() {
-        _ if buyers.is_empty() => Err(tr!("Select at least one buyer.")),
-        0 => Ok((Sharing::ByUse, buyers)),
-        count if count == buyers.len() && buyers.iter().all(|it| it.1 > 0) => {
-            Ok((Sharing::Static, buyers))
-        }
-        _ => Err(tr!(
-            "Give every buyer a weight above zero, or leave all weights empty."
-        )),
-    }
+            weight.map(fields::number).transpose()?,
+        ))
+    };
+    fields.all("buyer").map(buyer).collect()
 }
 
 /// The first start that leaves time to read the review.

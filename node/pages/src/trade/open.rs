@@ -5,9 +5,10 @@ use std::cmp::Reverse;
 use maud::{Markup, html};
 use tr::tr;
 use wattle_client::api::{OpenOrder, Trade};
-use wattle_formats::event::{Action, OrderChange, OrderId, OrderItem};
+use wattle_formats::event::{OrderChange, OrderId, OrderItem};
 use wattle_market::point::PointId;
 use wattle_market::units::WattHours;
+use wattle_office::plan::order::{cancel, cancel_all, change};
 use wattle_words::shown;
 
 use super::fields::{self, Fields};
@@ -34,10 +35,7 @@ pub(super) fn orders(account: &Account, point: PointId, done: &str) -> Markup {
         _ => None,
     };
     let then = account.address(point, "&done=cancelled#orders");
-    let all = Action::CancelAll {
-        point: Some(point),
-        interval: None,
-    };
+    let all = cancel_all(Some(point), None);
     let all = Sign::new(&[all], tr!("Cancel all"), &then)
         .class("plain")
         .confirm(tr!("Cancel all open orders of this point?"));
@@ -109,12 +107,8 @@ pub(super) fn review(account: &Account, fields: &Fields) -> Result<Content, Stri
         limit,
     });
     let then = account.address(point, "&done=amended#orders");
-    let sign = Sign::new(
-        &[Action::ChangeOrders(changes.collect())],
-        tr!("Amend order"),
-        &then,
-    );
-    let content = order::checked(account, &items, &range.0, sign)?;
+    let plan = change(changes.collect(), account.trader(), account.park());
+    let content = order::checked(account, &items, &plan, (tr!("Amend order"), &then))?;
     Ok(review_page(
         tr!("Review order"),
         &account.address(point, "#orders"),
@@ -137,11 +131,7 @@ impl Range<'_> {
 
     fn row(&self, account: &Account, then: &str) -> Markup {
         let (first, last) = (self.0[0], self.last());
-        let cancel = Sign::new(
-            &[Action::CancelOrders(self.ids().collect())],
-            tr!("Cancel order"),
-            then,
-        );
+        let cancel = Sign::new(&[cancel(self.ids().collect())], tr!("Cancel order"), then);
         let inputs = html! {
             input type="hidden" name="order" value=(last.order);
             input type="hidden" name="count" value=(self.0.len());

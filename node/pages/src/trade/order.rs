@@ -2,11 +2,9 @@
 
 use maud::{Markup, html};
 use tr::tr;
-use wattle_checks::advice::Warning;
-use wattle_checks::order::{self, Refused};
-use wattle_checks::price::dearest_grid_price;
-use wattle_client::api::{OpenOrder, RegisteredPoint};
-use wattle_formats::event::{Action, OrderItem};
+use wattle_checks::order;
+use wattle_client::api::RegisteredPoint;
+use wattle_formats::event::OrderItem;
 use wattle_formats::limits::ORDER_HORIZON_INTERVALS;
 use wattle_formats::registration::ParticipantId;
 use wattle_formats::rejection::Rejection;
@@ -14,9 +12,10 @@ use wattle_market::interval::{DeliveryInterval, LocalQuarter};
 use wattle_market::order::Side;
 use wattle_market::point::PointId;
 use wattle_market::units::{Money, WattHours};
+use wattle_office::plan::order::{Execution, place};
+use wattle_office::plan::{Plan, Refusal};
 use wattle_reports::quote::Quote;
 use wattle_reports::schedule::time;
-use wattle_words::language::translated;
 use wattle_words::moment::day_and_time;
 use wattle_words::shown;
 
@@ -112,12 +111,13 @@ pub(super) fn review(account: &Account, fields: &Fields) -> Result<Content, Stri
     };
     let items: Vec<_> = (0..).zip(split(total, count.into())?).map(item).collect();
     let then = account.address(point, "&done=placed#orders");
-    let sign = Sign::new(
-        &[Action::PlaceOrders(items.clone())],
-        tr!("Place order"),
-        &then,
+    let plan = place(
+        &items,
+        Execution::default(),
+        account.trader(),
+        account.park(),
     );
-    let content = match checked(account, &items, &[], sign) {
+    let content = match checked(account, &items, &plan, (tr!("Place order"), &then)) {
         Ok(content) => content,
         // The request is well-formed, so this route responds with 200.
         Err(problem) => return Ok(invalid(account, &problem)),
@@ -146,57 +146,38 @@ pub(super) fn split(total: WattHours, count: usize) -> Result<Vec<WattHours>, St
     }
 }
 
-/// Applies the same checks as the CLI to orders that take the place of `replaced`.
+/// Shows planned orders, with a button that signs them and then opens a page.
 pub(super) fn checked(
     account: &Account,
     items: &[OrderItem],
-    replaced: &[&OpenOrder],
-    sign: Sign,
+    plan: &Plan,
+    (label, then): (String, &str),
 ) -> Result<Markup, String> {
-    let park @ (registry, genesis) = (&account.registry, &account.genesis);
-    order::possible(items, Some(account.participant), (registry, &account.now))
-        .map_err(explained)?;
-    check_key_limits(account, &items[0])?;
-    let quote = Quote::of(items, registry, genesis)
+    // A price beyond the device's limit explains a lack of collateral better.
+    let lacks_funds = |it: &Refusal| it.rule == Some(Rejection::InsufficientCollateral);
+    if plan.obstacle.as_ref().is_none_or(lacks_funds) {
+        check_key_limits(account, &items[0])?;
+    }
+    if let Some(obstacle) = &plan.obstacle {
+        return Err(explained(obstacle));
+    }
+    let quote = Quote::of(items, &account.registry, &account.genesis)
         .ok_or_else(|| tr!("No grid price is set for this time."))?;
-    let others: Vec<_> = account
-        .orders
-        .iter()
-        .filter(|it| !replaced.contains(it))
-        .cloned()
-        .collect();
-    let released: i64 = replaced.iter().filter_map(|it| Some(it.reserved?.0)).sum();
-    // A tenant in arrears can still reduce an order.
-    let free = Money(account.available.0.max(0).saturating_add(released));
-    order::fits(items, &others, free, park).map_err(|refused| match refused.told {
-        // The other remedies name CLI commands.
-        Some((what, _)) if refused.rule != Rejection::InsufficientCollateral => {
-            sentence((what, tr!("check your open orders")))
-        }
-        _ => explained(refused),
-    })?;
-    let warnings = || {
-        items
-            .chunks(1)
-            .filter_map(|item| Warning::of(item, registry, genesis))
-    };
-    let typo = match items[0].side {
-        Side::Buy => items.iter().find_map(|it| {
-            order::too_dear(it.limit, dearest_grid_price(it.point, it.interval, park))
-        }),
-        Side::Sell => warnings().find(|it| it.is_likely_typo()).map(Warning::text),
-    };
-    let sign = match &typo {
-        Some(typo) => sign
-            .class("block danger")
-            .confirm(format!("{typo}\n{}", tr!("Is this price correct?"))),
+    let (sign, doubt) = (Sign::new(&plan.actions, label, then), plan.doubts.first());
+    let sign = match doubt {
+        Some(doubt) => sign.class("block danger").confirm(format!(
+            "{}\n{}",
+            doubt.text,
+            tr!("Is this price correct?")
+        )),
         None => sign.class("block"),
     };
-    let warning = typo.or_else(|| warnings().next().map(Warning::text));
     Ok(html! {
         (summary(items, quote.collateral, account.offset()))
         (comparison(&quote, items[0].side, account.offset()))
-        @if let Some(warning) = warning { (price_warning(&warning)) }
+        @if let Some(warning) = doubt.map(|it| &it.text).or(plan.notes.first()) {
+            div data-doubt=[doubt.map(|it| it.code.name())] { (price_warning(warning)) }
+        }
         (sign.form())
     })
 }
@@ -311,10 +292,16 @@ fn hours(first: DeliveryInterval, last: DeliveryInterval, offset: i16) -> String
     )
 }
 
-fn explained(refused: Refused) -> String {
-    refused
-        .told
-        .map_or_else(|| translated(refused.rule.sentence()), sentence)
+fn explained(refusal: &Refusal) -> String {
+    let what = refusal.what.clone();
+    match refusal.remedy.clone() {
+        // A page cannot run a command.
+        Some(remedy) if remedy.contains("wattle ") => {
+            sentence((what, tr!("check your open orders")))
+        }
+        Some(remedy) => sentence((what, remedy)),
+        None => what,
+    }
 }
 
 fn sentence((what, remedy): (String, String)) -> String {

@@ -76,7 +76,8 @@ fn item(row: &Row, meter: Option<&Listed>, fields: &Fields, park: Park<'_>) -> M
         _ if row.actions.is_empty() => ("known", Tone::Neutral, tr!("Already recorded")),
         _ => ("new", Tone::Good, tr!("Ready to import")),
     };
-    let [field, keep, reason] = ["meter", "keep", "reason"].map(|it| format!("{it}:{}", row.title));
+    let [field, keep, reason, checked] =
+        ["meter", "keep", "reason", "checked"].map(|it| format!("{it}:{}", row.title));
     let counts = row.counts;
     let outside = (counts.too_old + counts.to_come > 0 && row.stop.is_none()).then(|| {
         tr!(
@@ -98,6 +99,13 @@ fn item(row: &Row, meter: Option<&Listed>, fields: &Fields, park: Park<'_>) -> M
         @for it in row.stop.iter().chain(&row.warnings) {
             p.full.text-warn { (sentence(&it.text)) }
         }
+        @if let Some(previous) = row.previous {
+            p.full.soft { (tr!("Previous period: {}", previous.text())) }
+        }
+        @for doubt in &row.doubts { label.full.check data-doubt=(doubt.code.name()) {
+            input type="checkbox" name=(checked) checked[fields.get(&checked).is_some()];
+            (tr!("I have checked these values, and they are correct."))
+        } }
         @for note in row.notes.iter().chain(&outside) { p.full.soft { (sentence(note)) } }
         @if row.can_keep { div.full.choices {
             label.check {

@@ -2,7 +2,9 @@
 
 use axum::extract::{FromRequestParts, RawQuery, State};
 use axum::http::request::Parts;
-use wattle_client::api::{BillingStatus, ClosedMonth, Extent, MeterRegisters, Registry};
+use wattle_client::api::{
+    BillingStatus, ClosedMonth, DraftMonth, Extent, MeterRegisters, Registry,
+};
 use wattle_formats::event::{Action, Reading};
 use wattle_formats::keys::PublicKey;
 use wattle_formats::registration::{MeterId, Role};
@@ -82,7 +84,13 @@ impl Desk {
     }
 
     pub(super) fn records(&self) -> impl Records {
+        self.records_with(&Drafted::Unavailable)
+    }
+
+    pub(super) fn records_with<'a>(&'a self, drafted: &'a Drafted) -> impl Records {
         Scratch {
+            closed: &self.closed,
+            drafted,
             ledger: &self.ledger,
             rehearsal: Rehearsal::new(self.ledger.clone()),
         }
@@ -146,6 +154,8 @@ pub(super) fn not_found() -> Failure {
 /// Queries go to the unchanged ledger, because a rehearsal reopens a locked month.
 struct Scratch<'a> {
     ledger: &'a Ledger,
+    closed: &'a [ClosedMonth],
+    drafted: &'a Drafted,
     rehearsal: Rehearsal,
 }
 
@@ -161,6 +171,14 @@ impl Records for Scratch<'_> {
 
     fn demand(&self, month: LocalMonth, point: PointId) -> Option<u32> {
         self.ledger.state().billing.demand(month, point)
+    }
+
+    fn closed_months(&self) -> Vec<ClosedMonth> {
+        self.closed.to_vec()
+    }
+
+    fn draft(&self, month: LocalMonth) -> Option<DraftMonth> {
+        self.drafted.month(month).cloned()
     }
 
     fn rehearse(&mut self, role: Role, action: &Action) -> Result<(), Rejection> {

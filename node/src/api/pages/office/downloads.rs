@@ -6,12 +6,12 @@ use axum::http::header;
 use axum::response::{IntoResponse as _, Redirect};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use wattle_formats::hash::sha256;
+use wattle_office::plan::documents::{BillSource, journal, markup};
 use wattle_office::{documents, xlsx};
 use wattle_pages::office::draft::Drafted;
 use wattle_reports::account::Customer;
-use wattle_reports::accounting::{Journal, Settings};
-use wattle_reports::invoice::{self, Bill, Provisional};
-use wattle_reports::markup::Markup;
+use wattle_reports::accounting::Settings;
+use wattle_reports::invoice::{self, Bill};
 use wattle_reports::receivables::Receivables;
 use wattle_reports::sheet::Sheet;
 use wattle_words::{html, moment};
@@ -84,37 +84,23 @@ pub(super) async fn download(desk: Desk) -> Page {
 fn bills(desk: &Desk, customers: &[Customer], draft: &Drafted) -> Result<Vec<Bill>, Failure> {
     let (park, month, mut bills) = (desk.park(), desk.month().month, Vec::new());
     let period = moment::of_month(month, park.offset()).ok_or_else(not_found)?;
+    let draft = match draft {
+        Drafted::Ready(draft) => Some(draft),
+        _ => None,
+    };
     for customer in customers {
-        let source = match draft {
-            Drafted::Ready(draft) => {
-                Provisional::of(draft, customer, month, (park.registry, park.offset()))
-                    .map(|(invoice, it)| (invoice, Some(it)))
-            }
-            _ => customer
-                .invoices
-                .invoices
-                .iter()
-                .find(|it| it.month == month)
-                .map(|it| (it.clone(), None)),
+        let Some(source) = BillSource::select(customer, month, draft, park) else {
+            continue;
         };
-        let Some(source) = source else { continue };
-        // Before the billing rules, a bill takes its quantities from the settled intervals.
         let fetch = || {
             tokio::runtime::Handle::current().block_on(statement_of(&desk.api, customer.id, period))
         };
         let lines = source
-            .0
-            .billing
-            .is_none()
+            .needs_lines()
             .then(fetch)
             .transpose()?
             .map(|it| it.lines);
-        let bill = Bill::new(
-            (park.genesis.body(), park.registry),
-            customer,
-            source,
-            lines,
-        );
+        let bill = source.bill(lines, park);
         bills.push(
             bill.ok_or_else(|| Failure::internal("build a bill", &"its items do not add up"))?,
         );
@@ -129,21 +115,15 @@ fn sheet(
     bills: &[Bill],
 ) -> Result<Sheet, Failure> {
     let (park, month) = (desk.park(), desk.month());
-    let period = documents::period(month.month, &desk.closed, park.registry, park.offset());
-    let journal =
-        || settings(desk).map(|settings| Journal::of(customers, bills, &period, &settings));
+    let journal = || {
+        settings(desk).map(|it| journal(month.month, (customers, bills), &desk.closed, &it, park))
+    };
     Ok(match (name, month.closed) {
         ("receivables", _) => Receivables::of(customers, park.today()).sheet(),
         ("summary", Some(_)) => invoice::summary(bills),
         ("vouchers", Some(_)) => journal()?.voucher_sheet(),
         ("vat-invoices", Some(_)) => journal()?.vat_sheet(),
-        ("markup", Some(closed)) => {
-            let utility = closed
-                .bill
-                .as_ref()
-                .map(|bill| (bill, closed.exports.unwrap_or_default()));
-            Markup::of(customers, bills, utility, settings(desk)?.markup_limit_bp).sheet()
-        }
+        ("markup", Some(closed)) => markup(closed, (customers, bills), &settings(desk)?).sheet(),
         _ => return Err(not_found()),
     })
 }

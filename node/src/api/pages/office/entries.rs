@@ -3,6 +3,7 @@
 use wattle_formats::registration::{MeterId, TariffId};
 use wattle_office::{directory, entry};
 use wattle_pages::Markup;
+use wattle_pages::office::draft::Drafted;
 use wattle_pages::office::entry::{page, tariffs};
 use wattle_pages::office::meters;
 
@@ -48,13 +49,18 @@ pub(super) async fn demand(desk: Desk) -> Page {
 }
 
 pub(super) async fn utility_bill(desk: Desk) -> Page {
-    desk.page(|desk| {
+    // The review compares the bill with the draft's tariff prices.
+    let drafted = match desk.fields.get("step") {
+        None | Some("edit") => Drafted::Unavailable,
+        Some(_) => desk.draft(20).await?,
+    };
+    desk.page(move |desk| {
         let form = entry::utility_bill::form(
             desk.month(),
             &desk.status,
             &desk.fields,
             desk.park(),
-            &mut desk.records(),
+            &mut desk.records_with(&drafted),
         );
         Some(page(&form, &desk.fields, "/office", &Markup::default()))
     })

@@ -3,10 +3,12 @@
 use wattle_client::api::{Draft, Invoice, RegisteredPoint, Registry};
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::DeliveryInterval;
+use wattle_office::Park;
+use wattle_office::plan::documents::BillSource;
 use wattle_pages::tenant::Stage;
 use wattle_reports::account::Customer;
 use wattle_reports::balance::AccountSummary;
-use wattle_reports::invoice::{Bill, Provisional};
+use wattle_reports::invoice::Bill;
 use wattle_reports::payment::Date;
 use wattle_reports::usage::{Period, Span, Usage};
 
@@ -158,36 +160,26 @@ impl Account {
 
     /// A month's bill, or else its draft.
     pub(super) async fn bill(&self, month: Period) -> Result<Option<Bill>, Failure> {
-        let (customer, registry) = (&self.customer, &self.registry);
-        let closed = customer
-            .invoices
-            .invoices
-            .iter()
-            .find(|it| it.month == month.month());
-        let drafted = || {
-            let park = (registry, month.utc_offset_minutes);
-            let (invoice, draft) =
-                Provisional::of(self.draft.as_ref()?, customer, month.month(), park)?;
-            Some((invoice, Some(draft)))
+        let park = Park {
+            genesis: &self.source.api.genesis,
+            registry: &self.registry,
+            now: month.first,
         };
-        let Some(invoice) = closed.map(|it| (it.clone(), None)).or_else(drafted) else {
+        let Some(source) =
+            BillSource::select(&self.customer, month.month(), self.draft.as_ref(), park)
+        else {
             return Ok(None);
         };
-        // Before the billing rules, an invoice has no quantities.
-        let mut lines = invoice.0.billing.is_none().then(Vec::new);
+        let mut lines = source.needs_lines().then(Vec::new);
         if let Some(lines) = &mut lines {
             for day in month.parts() {
                 let settled = self.source.settled((day.first, day.last)).await?;
                 lines.extend(settled.into_iter().map(|it| it.line));
             }
         }
-        let bill = Bill::new(
-            (self.source.api.genesis.body(), registry),
-            customer,
-            invoice,
-            lines,
-        );
-        bill.map(Some)
+        source
+            .bill(lines, park)
+            .map(Some)
             .ok_or_else(|| Failure::not_found("the bill's line items do not sum to its total"))
     }
 }

@@ -1,5 +1,6 @@
 //! A corrected input, and the action that would have fixed it while a month was open.
 
+use crate::readings::Converted;
 use serde::{Deserialize, Serialize};
 use tr::tr;
 use wattle_checks::energy_balance::Period;
@@ -8,45 +9,65 @@ use wattle_formats::metering::{Amendment, Revision};
 use wattle_formats::registration::{MeterId, ParticipantId, Ratio, TariffId};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::tariff::{CalendarTariff, Tariff};
-use wattle_office::readings::Converted;
 use wattle_ordered::Set;
 use wattle_state::State;
 
-use crate::failure::Failure;
+use crate::plan::Refusal;
 
-/// The content of an evidence file.
-#[derive(Serialize, Deserialize)]
-pub(super) struct Correction {
+/// A corrected input of closed months. Its JSON is the content of an evidence file.
+#[derive(Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Correction {
     pub(super) from: DeliveryInterval,
     pub(super) through: Option<LocalMonth>,
     pub(super) input: Input,
 }
 
-/// `wrong` is the value that was billed at first. The correction lasts as long as that value did.
-#[derive(Serialize, Deserialize)]
+/// The right value. A correction lasts as long as the wrong value did.
+#[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(super) enum Input {
+#[non_exhaustive]
+pub enum Input {
+    /// A transformer ratio.
     Ratio {
+        /// The meter.
         meter: MeterId,
+        /// The right ratio.
         ratio: Ratio,
+        /// The ratio that was billed at first, which the replay finds.
         #[serde(skip)]
         wrong: Option<Ratio>,
     },
+    /// A tariff that is the same on every day.
     Tariff(TariffId, Tariff),
+    /// A tariff by kind of day.
     CalendarTariff(TariffId, CalendarTariff),
+    /// The demand price.
     DemandPrice {
+        /// The right price, in micro-yuan per kW.
         price: i64,
+        /// The price that was billed at first, which the replay finds.
         #[serde(skip)]
         wrong: Option<i64>,
     },
+    /// A meter's values.
     Readings(MeterId, Converted),
     /// Every recalculation uses the current utility bill, so this changes no other input.
     UtilityBill(LocalMonth),
 }
 
 impl Correction {
+    /// A correction from an interval, up to a month or for as long as the error lasted.
+    pub fn new(from: DeliveryInterval, through: Option<LocalMonth>, input: Input) -> Self {
+        Correction {
+            from,
+            through,
+            input,
+        }
+    }
+
     /// Whether a month, which ends with `last`, is in the requested period.
-    pub(super) fn concerns(&self, month: LocalMonth, last: DeliveryInterval) -> bool {
+    pub fn concerns(&self, month: LocalMonth, last: DeliveryInterval) -> bool {
         let through = match self.input {
             Input::UtilityBill(only) => self.through.or(Some(only)),
             _ => self.through,
@@ -108,7 +129,7 @@ impl Correction {
         state: &State,
         first: DeliveryInterval,
         reason: &str,
-    ) -> Result<Vec<Action>, Failure> {
+    ) -> Result<Vec<Action>, Refusal> {
         let from = first.max(self.from);
         let action = match &self.input {
             Input::Ratio { meter, ratio, .. } => {
@@ -157,7 +178,7 @@ impl Correction {
         &self,
         state: &State,
         last: DeliveryInterval,
-    ) -> Result<(), Failure> {
+    ) -> Result<(), Refusal> {
         if let Input::Readings(meter, values) = &self.input
             && let Some((latest, _)) = state.readings.latest(*meter)
             && latest < last
@@ -165,7 +186,7 @@ impl Correction {
                 .totals()
                 .any(|(at, _)| latest < at && at < DeliveryInterval::containing(state.clock().time))
         {
-            return Err(Failure::usage(
+            return Err(Refusal::new(
                 tr!(
                     "the file has readings after the last one billed, which the next bill \
                      settles by itself"
@@ -205,8 +226,8 @@ impl Correction {
     }
 }
 
-pub(super) fn under_old_rules() -> Failure {
-    Failure::usage(
+pub(super) fn under_old_rules() -> Refusal {
+    Refusal::new(
         tr!("this correction cannot be calculated for a month before the billing rules"),
         tr!("start it later, and settle that month with wattle billing note issue"),
     )
@@ -226,7 +247,7 @@ fn amendment(
     (meter, ratio): (MeterId, Ratio),
     from: DeliveryInterval,
     reason: &str,
-) -> Result<Vec<Action>, Failure> {
+) -> Result<Vec<Action>, Refusal> {
     let old = ratio_at(state, meter, from);
     let Some(device) = state.registry.device(meter).filter(|_| old != Some(ratio)) else {
         return Ok(Vec::new());

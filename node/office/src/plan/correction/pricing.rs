@@ -18,22 +18,24 @@ use wattle_state::billing::{Draft, Rehearsal};
 use wattle_state::ledger::Ledger;
 
 use super::input::{Correction, under_old_rules};
-use crate::failure::Failure;
-use crate::review;
+use crate::plan::Refusal;
 
 /// The reason of actions that are only rehearsed.
 const REHEARSAL: &str = "recalculation";
 
-pub(super) struct Pricing {
+/// The recalculation of closed months.
+#[derive(Debug)]
+pub struct Pricing {
     /// Oldest first, ending with the new one.
     corrections: Vec<Correction>,
     months: Vec<ClosedMonth>,
     bill_lines: Vec<(LocalMonth, GridLines)>,
     differences: Map<(LocalMonth, ParticipantId), Difference>,
+    pub(super) warnings: Vec<String>,
 }
 
 /// A corrected bill less the closed one.
-#[derive(Default)]
+#[derive(Debug, Default)]
 struct Difference {
     lines: Lines,
     is_liable: bool,
@@ -42,7 +44,7 @@ struct Difference {
 }
 
 /// Energy and amount by kind and VAT rate.
-#[derive(Clone, Default)]
+#[derive(Debug, Clone, Default)]
 struct Lines(Map<(LineKind, u32), (i64, i128)>);
 
 impl Lines {
@@ -69,7 +71,8 @@ impl Lines {
 }
 
 impl Pricing {
-    pub(super) fn new(
+    /// `corrections` has the earlier ones of these months, oldest first, and then the new one.
+    pub fn new(
         corrections: Vec<Correction>,
         months: Vec<ClosedMonth>,
         bill_lines: Vec<(LocalMonth, GridLines)>,
@@ -79,6 +82,7 @@ impl Pricing {
             months,
             bill_lines,
             differences: Map::new(),
+            warnings: Vec::new(),
         }
     }
 
@@ -89,7 +93,7 @@ impl Pricing {
     }
 
     /// Drafts a month twice from the ledger in which it was locked: as it was, and corrected.
-    pub(super) fn add_month(&mut self, month: LocalMonth, locked: Ledger) -> Result<(), Failure> {
+    pub fn add_month(&mut self, month: LocalMonth, locked: Ledger) -> Result<(), Refusal> {
         let state = locked.state();
         let first = state
             .runs
@@ -117,7 +121,14 @@ impl Pricing {
                 difference.lines.add(sign, [line]);
             }
         }
-        warn_of_true_ups(month, [&billed, &corrected]);
+        self.warnings
+            .extend(true_up_warning(month, [&billed, &corrected]));
+        if closed.resale.is_some() && !state.billing.covers(last) {
+            self.warnings.push(tr!(
+                "the resale cap of {} predates the billing rules and is not recalculated",
+                month
+            ));
+        }
         // No later month takes up a correction that ends here.
         let continues = |meter| {
             !self
@@ -170,7 +181,7 @@ impl Pricing {
         &self,
         closed: &ClosedMonth,
         locked: &Ledger,
-    ) -> Result<(Rehearsal, Set<ParticipantId>), Failure> {
+    ) -> Result<(Rehearsal, Set<ParticipantId>), Refusal> {
         let (
             state,
             ClosedMonth {
@@ -183,7 +194,7 @@ impl Pricing {
                 "check the corrected values for {}, or settle it with wattle billing note issue",
                 month
             );
-            Failure::from(rejection).with_next(next)
+            Refusal::from(rejection).with_remedy(next)
         };
         for correction in self
             .corrections
@@ -200,11 +211,6 @@ impl Pricing {
             for action in self.utility_bill(closed, state) {
                 rehearsal.apply(Role::Treasurer, action).map_err(rejected)?;
             }
-        } else if closed.resale.is_some() {
-            review::warn(&tr!(
-                "the resale cap of {} predates the billing rules and is not recalculated",
-                month
-            ));
         }
         if rehearsal.state().average_price(*last) != state.average_price(*last) {
             liable.extend(state.registry.participants().iter().map(|(id, _)| *id));
@@ -238,7 +244,7 @@ impl Pricing {
     }
 
     /// The differences less true-ups and `earlier` notes. Whoever is not liable is only credited.
-    pub(super) fn notes(
+    pub fn notes(
         &self,
         now: &State,
         earlier: &[&Note],
@@ -288,7 +294,7 @@ impl Pricing {
 }
 
 /// The ledger keeps the original price for a true-up, whose energy may not be known yet.
-fn warn_of_true_ups(month: LocalMonth, [billed, corrected]: [&Draft; 2]) {
+fn true_up_warning(month: LocalMonth, [billed, corrected]: [&Draft; 2]) -> Option<String> {
     let repriced = billed.carried.iter().filter(|(key, (_, old))| {
         corrected
             .carried
@@ -297,14 +303,14 @@ fn warn_of_true_ups(month: LocalMonth, [billed, corrected]: [&Draft; 2]) {
     });
     let meters: Set<MeterId> = repriced.map(|(key, _)| key.0).collect();
     let meters: Vec<String> = meters.iter().map(ToString::to_string).collect();
-    if !meters.is_empty() {
-        review::warn(&tr!(
+    (!meters.is_empty()).then(|| {
+        tr!(
             "any true-up of {0} for meters {1} keeps the old price; settle that difference with \
              wattle billing note issue",
             month,
             meters.join(", ")
-        ));
-    }
+        )
+    })
 }
 
 /// All bill lines of a month. Under the old rules, an invoice has only energy and demand totals.

@@ -1,0 +1,208 @@
+//! The planners: one for each task that ends in a signature.
+//!
+//! A planner takes a typed request and returns a [`Plan`]: what will happen, what looks wrong, and
+//! the actions to sign. Commands and pages only parse the request, show the plan and sign it, so a
+//! guard that is added here applies to both.
+
+pub mod approval;
+pub mod contract;
+#[cfg(feature = "correction")]
+pub mod correction;
+pub mod demand;
+pub mod documents;
+pub(crate) mod history;
+pub mod import;
+pub mod note;
+pub mod order;
+pub mod payment;
+pub mod payout;
+pub mod prices;
+pub mod reading;
+pub mod utility_bill;
+
+pub use history::Usage;
+
+use serde::Serialize;
+use wattle_formats::event::Action;
+use wattle_formats::rejection::Rejection;
+use wattle_words::language::translated;
+
+/// What a request would do.
+#[derive(Debug, Default)]
+#[non_exhaustive]
+pub struct Plan {
+    /// The request as it was understood and its consequence, as labeled values.
+    pub preview: Vec<(String, String)>,
+    /// Possible mistakes, which the user can override.
+    pub doubts: Vec<Doubt>,
+    /// Remarks that need no answer.
+    pub notes: Vec<String>,
+    /// Why the ledger is expected to reject the actions. A script may still submit them, in order
+    /// to get the ledger's own outcome.
+    pub obstacle: Option<Refusal>,
+    /// The actions to sign, in order.
+    pub actions: Vec<Action>,
+}
+
+/// A possible mistake. It is a question on a terminal or a page.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Doubt {
+    /// Its stable name.
+    pub code: DoubtCode,
+    /// What looks wrong, in the user's language.
+    pub text: String,
+    /// Whether the input is probably wrong, so that a script stops too.
+    pub is_probably_wrong: bool,
+}
+
+/// The kinds of doubts. Their names never change (docs/reference/doubts.md).
+#[derive(
+    Debug, Clone, Copy, PartialEq, Eq, Serialize, strum::IntoStaticStr, strum::VariantArray,
+)]
+#[serde(rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
+#[non_exhaustive]
+pub enum DoubtCode {
+    /// Daily use is several times that of the previous period.
+    UseJump,
+    /// Daily use is a fraction of that of the previous period.
+    UseDrop,
+    /// Time-of-use registers do not fit the meter or its total.
+    BandMismatch,
+    /// Time-of-use registers are missing.
+    BandsMissing,
+    /// A time-of-use register is below its previous reading.
+    BandDecrease,
+    /// A maximum demand cannot be entered.
+    DemandNotEntered,
+    /// The tenant recently paid the same amount.
+    SimilarPayment,
+    /// Another payment has the same reference.
+    RepeatedReference,
+    /// A payment is far above the debt.
+    PaymentAboveDebt,
+    /// A payment is dated more than a year ago.
+    OldPayment,
+    /// A utility bill's energy differs from the park's meters.
+    UtilityEnergy,
+    /// A utility bill's average price is implausible.
+    UtilityPrice,
+    /// A utility bill differs from the main meter's energy at tariff prices.
+    UtilityAmount,
+    /// A price looks mistyped.
+    ImplausiblePrice,
+    /// New prices change the order of a tariff's periods.
+    PriceOrder,
+    /// An uplift on the utility's price exceeds the legal limit.
+    UpliftAboveLimit,
+    /// A bid is many times the grid price.
+    BidTooHigh,
+    /// An offer is a fraction of the feed-in price.
+    OfferTooLow,
+    /// An identical note exists.
+    RepeatedNote,
+    /// A write-off exceeds the debt.
+    WriteOffAboveDebt,
+    /// An earlier note may already compensate for the error.
+    NoteNotDeducted,
+    /// The draft has unresolved warnings.
+    DraftWarnings,
+}
+
+impl DoubtCode {
+    /// The name in snake case.
+    pub fn name(self) -> &'static str {
+        self.into()
+    }
+}
+
+impl Doubt {
+    /// A doubt that only a person is asked about.
+    pub(crate) fn question(code: DoubtCode, text: String) -> Doubt {
+        Doubt {
+            code,
+            text,
+            is_probably_wrong: false,
+        }
+    }
+
+    /// A doubt that also stops a script.
+    pub(crate) fn probable(code: DoubtCode, text: String) -> Doubt {
+        Doubt {
+            code,
+            text,
+            is_probably_wrong: true,
+        }
+    }
+}
+
+/// Why a request cannot be carried out.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Refusal {
+    /// What is wrong.
+    pub what: String,
+    /// What to do on the command line, unless `what` says it.
+    pub remedy: Option<String>,
+    /// The ledger rule that it breaks, if any.
+    pub rule: Option<Rejection>,
+}
+
+impl Refusal {
+    pub(crate) fn new(what: String, remedy: String) -> Refusal {
+        Refusal {
+            what,
+            remedy: Some(remedy),
+            rule: None,
+        }
+    }
+
+    pub(crate) fn with_remedy(self, remedy: String) -> Refusal {
+        Refusal {
+            remedy: Some(remedy),
+            ..self
+        }
+    }
+}
+
+impl From<String> for Refusal {
+    fn from(what: String) -> Refusal {
+        Refusal {
+            what,
+            remedy: None,
+            rule: None,
+        }
+    }
+}
+
+impl From<Rejection> for Refusal {
+    fn from(rule: Rejection) -> Refusal {
+        Refusal {
+            what: translated(rule.sentence()),
+            remedy: None,
+            rule: Some(rule),
+        }
+    }
+}
+
+impl Plan {
+    pub(crate) fn show(&mut self, label: String, value: impl ToString) {
+        self.preview.push((label, value.to_string()));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use strum::VariantArray as _;
+
+    #[test]
+    fn the_reference_lists_every_doubt_by_its_name() {
+        let page = include_str!("../../../docs/reference/doubts.md");
+        let rows = page
+            .lines()
+            .filter_map(|line| line.strip_prefix("| `")?.split('`').next());
+        let codes = super::DoubtCode::VARIANTS.iter().map(|code| code.name());
+        assert_eq!(rows.collect::<Vec<_>>(), codes.collect::<Vec<_>>());
+    }
+}

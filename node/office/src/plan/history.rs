@@ -1,0 +1,179 @@
+//! A meter's recent readings, and the one comparison of new energy with them.
+
+use serde::Serialize;
+use tr::tr;
+use wattle_client::api::MeterRegisters;
+use wattle_formats::event::Reading;
+use wattle_formats::metering::BillingRead;
+use wattle_formats::registration::{MeterId, Ratio};
+use wattle_market::interval::DeliveryInterval;
+use wattle_words::shown;
+
+use super::{Doubt, DoubtCode};
+use crate::Records;
+
+const DAY: u64 = DeliveryInterval::PER_DAY;
+/// How far back the readings of a hand-read meter are compared.
+pub(crate) const HISTORY: u64 = 120 * DAY;
+/// The longest previous period, unless the readings are further apart.
+const MONTH: u64 = 31 * DAY;
+/// The shortest previous period.
+const PERIOD_MIN: u64 = 3 * DAY;
+/// Daily use that changes by this factor suggests a mistyped digit.
+const DOUBTFUL_FACTOR: i128 = 3;
+/// A typed rise by this factor is more likely a mistake than the end of a shutdown.
+pub(super) const TYPED_WRONG_FACTOR: i128 = 5;
+/// Values that a device logged have no typing errors, but they can have the wrong unit or ratio.
+pub(super) const LOGGED_WRONG_FACTOR: i128 = 50;
+
+/// Primary energy over a period.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Usage {
+    /// Watt-hours.
+    pub energy_wh: i128,
+    /// The length of the period.
+    pub intervals: u64,
+}
+
+impl Usage {
+    fn daily(self) -> i128 {
+        self.energy_wh * i128::from(DAY) / i128::from(self.intervals.max(1))
+    }
+
+    /// The energy and the length, such as `1,200.000 kWh in 31.0 days`.
+    pub fn text(self) -> String {
+        let days = shown::decimal(self.intervals.into(), DAY.into(), 1);
+        tr!("{0} kWh in {1} days", shown::kwh(self.energy_wh), days)
+    }
+
+    /// Compares daily use. Less than a day cannot be compared with an average of whole days.
+    pub(crate) fn doubt(self, previous: Usage, wrong_factor: i128) -> Option<Doubt> {
+        let (daily, usual) = (self.daily(), previous.daily());
+        let differs = daily.max(usual) > daily.min(usual) * DOUBTFUL_FACTOR;
+        (differs && daily >= 0 && self.intervals >= DAY).then(|| Doubt {
+            code: if daily > usual {
+                DoubtCode::UseJump
+            } else {
+                DoubtCode::UseDrop
+            },
+            text: tr!(
+                "That is {0} kWh a day, compared with {1} in the previous period.",
+                shown::short_kwh(daily),
+                shown::short_kwh(usual)
+            ),
+            // A meter that stood still was probably in a vacant unit.
+            is_probably_wrong: usual > 0 && daily > usual * wrong_factor,
+        })
+    }
+}
+
+/// A meter's readings up to an interval.
+#[derive(Debug)]
+pub(crate) struct History {
+    pub(crate) known: MeterRegisters,
+}
+
+impl History {
+    /// Loads a month of an interval meter, or the last four months of any other.
+    pub(crate) fn load(
+        meter: MeterId,
+        until: DeliveryInterval,
+        records: &dyn Records,
+    ) -> Option<History> {
+        let known = records.registers(meter, (until.minus(MONTH), until))?;
+        match known.registers.len() as u64 > PERIOD_MIN {
+            true => Some(History { known }),
+            false => History::whole(meter, until, records),
+        }
+    }
+
+    pub(crate) fn whole(
+        meter: MeterId,
+        until: DeliveryInterval,
+        records: &dyn Records,
+    ) -> Option<History> {
+        let mut known = records.registers(meter, (until.minus(HISTORY), until))?;
+        if known.registers.is_empty() && known.latest.interval <= until {
+            known.registers.push(known.latest);
+        }
+        Some(History { known })
+    }
+
+    /// The energy between two readings, unless the register restarted in between.
+    pub(crate) fn usage(&self, from: Reading, to: Reading) -> Option<Usage> {
+        let period = from.interval.next()..=to.interval;
+        let mut breaks = self
+            .known
+            .segments
+            .iter()
+            .skip(1)
+            .filter(|it| period.contains(&it.from));
+        let is_continuous = breaks.all(|it| (it.last, it.start) == (from.register, from.register));
+        let ratio = self.ratio(to.interval);
+        (is_continuous && from.interval < to.interval).then(|| Usage {
+            energy_wh: ratio.primary(to.register) - ratio.primary(from.register),
+            intervals: to.interval.0 - from.interval.0,
+        })
+    }
+
+    /// The month or the reading period that ends at or before an interval.
+    pub(crate) fn previous(&self, until: DeliveryInterval) -> Option<Usage> {
+        let registers = &self.known.registers;
+        let by_registers = registers
+            .iter()
+            .rfind(|it| it.interval <= until)
+            .and_then(|end| {
+                let earlier = || {
+                    registers
+                        .iter()
+                        .filter(|it| it.interval.plus(PERIOD_MIN) <= end.interval)
+                };
+                let start = earlier().find(|it| end.interval <= it.interval.plus(MONTH));
+                self.usage(*start.or(earlier().next_back())?, *end)
+            });
+        by_registers.or_else(|| {
+            let energies = self.known.billing.iter().flat_map(|it| &it.energies);
+            let energies =
+                energies.filter(|it| it.interval <= until && until < it.interval.plus(MONTH));
+            let usage = Usage {
+                energy_wh: energies
+                    .clone()
+                    .map(|it| self.ratio(it.interval).primary(it.energy))
+                    .sum(),
+                intervals: energies.count() as u64,
+            };
+            (usage.intervals >= PERIOD_MIN).then_some(usage)
+        })
+    }
+
+    pub(crate) fn ratio(&self, at: DeliveryInterval) -> Ratio {
+        let segments = &self.known.segments;
+        let segment = segments
+            .iter()
+            .rfind(|it| it.from <= at)
+            .or(segments.first());
+        segment.map_or(Ratio::ONE, |it| Ratio {
+            numerator: it.numerator,
+            denominator: it.denominator,
+        })
+    }
+
+    pub(crate) fn before(&self, at: DeliveryInterval) -> Option<BillingRead> {
+        let Reading { interval, register } =
+            *self.known.registers.iter().rfind(|it| it.interval < at)?;
+        let mut reads = self.known.billing.iter().flat_map(|it| &it.reads);
+        let bands = reads
+            .find(|it| it.interval == interval)
+            .and_then(|it| it.bands);
+        Some(BillingRead {
+            interval,
+            register,
+            bands,
+        })
+    }
+
+    pub(crate) fn recorded(&self, at: DeliveryInterval) -> Option<BillingRead> {
+        self.before(at.next()).filter(|it| it.interval == at)
+    }
+}

@@ -1,0 +1,113 @@
+//! One meter's values in a file of readings.
+
+use serde::Serialize;
+use wattle_client::api::MeterRegisters;
+use wattle_files::{ReadOptions, Values};
+use wattle_formats::event::{Action, Reading};
+use wattle_market::interval::DeliveryInterval;
+
+use super::history::{History, LOGGED_WRONG_FACTOR, TYPED_WRONG_FACTOR};
+use super::{Doubt, Usage};
+use crate::readings::{Converted, Import, Problem, is_primary};
+use crate::{Park, Period, Records, directory};
+
+/// What importing a meter's values would bill.
+#[derive(Debug, Default, Serialize)]
+#[non_exhaustive]
+pub struct ImportPreview {
+    /// Whose meter it is.
+    pub owner: String,
+    /// The energy in the file. Registers count from the previous recorded one. `None` if the
+    /// register restarted, or if there is nothing to subtract from.
+    pub usage: Option<Usage>,
+    /// The energy of the month or reading period before it.
+    pub previous: Option<Usage>,
+    /// Possible mistakes in values that are not recorded yet.
+    pub doubts: Vec<Doubt>,
+}
+
+/// Checks a meter's values before any are signed. [`Import::plan`] then gives their actions.
+/// `known` covers [`Import::period`], and `waiting` is signed but not recorded.
+pub fn review(
+    import: &Import<'_>,
+    options: &ReadOptions,
+    (known, waiting): (&MeterRegisters, &[Reading]),
+    park: Park<'_>,
+    records: &dyn Records,
+) -> Result<ImportPreview, Problem> {
+    import.check(known, waiting)?;
+    let (series, readings) = (import.series, import.series.values.readings());
+    let (Some(first), Some(last)) = (readings.first(), readings.last()) else {
+        return Ok(ImportPreview::default());
+    };
+    let in_file = History {
+        known: known.clone(),
+    };
+    let (start, usage, is_new) = match &series.values {
+        Values::Register(all) => {
+            let reading = |(interval, register)| Reading { interval, register };
+            let start = all
+                .iter()
+                .next()
+                .map(reading)
+                .filter(|it| it.interval < known.latest.interval);
+            let (start, end) = (
+                start.unwrap_or(known.latest),
+                all.iter().next_back().map(reading),
+            );
+            let is_continuous = known
+                .segments
+                .last()
+                .is_some_and(|it| it.last == it.start || it.from <= start.interval.next());
+            let usage = end
+                .filter(|_| is_continuous)
+                .and_then(|end| in_file.usage(start, end));
+            (start.interval, usage, known.latest.interval < last)
+        }
+        Values::Energy(_) => {
+            let energy_wh = match is_primary(series, options) {
+                true => series.total().0.into(),
+                false => in_file.ratio(last).primary(series.total()),
+            };
+            let mut recorded = known.billing.iter().flat_map(|it| &it.energies);
+            let is_new = known.latest.interval < last && !recorded.any(|it| it.interval == last);
+            (
+                first.minus(1),
+                Some(Usage {
+                    energy_wh,
+                    intervals: readings.len() as u64,
+                }),
+                is_new,
+            )
+        }
+    };
+    let previous = History::load(import.meter, start, records).and_then(|it| it.previous(start));
+    let is_logged = readings.len() as u64 > 2 + (last.0 - first.0) / DeliveryInterval::PER_DAY;
+    let factor = if is_logged {
+        LOGGED_WRONG_FACTOR
+    } else {
+        TYPED_WRONG_FACTOR
+    };
+    let doubt = usage
+        .zip(previous)
+        .and_then(|(usage, previous)| usage.doubt(previous, factor));
+    Ok(ImportPreview {
+        owner: directory::owner(import.meter, last, park),
+        usage,
+        previous,
+        doubts: Vec::from_iter(doubt.filter(|_| is_new)),
+    })
+}
+
+/// Replaces a meter's values in a period with those of a file. Also returns how many values are
+/// added and how many are removed.
+pub fn revision(
+    file: Converted,
+    period: Period,
+    old: MeterRegisters,
+    reason: &str,
+) -> (Action, usize, usize) {
+    let (revision, removed) = file.revision(period, old, reason);
+    let added = revision.intervals().count();
+    (Action::ReviseReadings(revision), added, removed)
+}

@@ -1,0 +1,319 @@
+//! A payment from a tenant, and the correction or reversal of any payment.
+
+use tr::tr;
+use wattle_formats::event::Action;
+use wattle_formats::limits::TREASURY_AMOUNT_MAX;
+use wattle_formats::registration::ParticipantId;
+use wattle_market::units::Money;
+use wattle_reports::account::Customer;
+use wattle_reports::payment::{self, Date, Payment};
+use wattle_reports::receivables::Receivable;
+use wattle_words::shown;
+
+use super::{Doubt, DoubtCode, Plan, Refusal};
+use crate::Park;
+use crate::bank::TYPING_DELAY_DAYS;
+
+/// A payment of this many times the debt and the last bill suggests a slipped decimal point.
+const ABOVE_DEBT_FACTOR: i128 = 10;
+/// An older value date suggests a mistyped year.
+const AGE_DAYS_MAX: i64 = 366;
+/// Scripts repeat top-ups below this amount on purpose, and give them no value date.
+const TOP_UP_MAX: Money = Money(1_000 * Money::YUAN.0);
+
+/// A transfer between a participant and the park.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct PaymentRequest {
+    /// Whose account it is.
+    pub participant: ParticipantId,
+    /// The amount, which is positive.
+    pub amount: Money,
+    /// The transaction or receipt number.
+    pub reference: String,
+    /// The value date; by default today.
+    pub date: Option<Date>,
+    /// Descriptions of the transfers in the same direction that have this number.
+    pub earlier_uses: Vec<String>,
+    /// Whether the user has stated that it is a separate transfer.
+    pub is_separate: bool,
+}
+
+impl PaymentRequest {
+    /// A transfer of today with a new number.
+    pub fn new(participant: ParticipantId, amount: Money, reference: &str) -> Self {
+        let reference = reference.to_owned();
+        PaymentRequest {
+            participant,
+            amount,
+            reference,
+            date: None,
+            earlier_uses: Vec::new(),
+            is_separate: false,
+        }
+    }
+
+    pub(crate) fn deposit(&self) -> Action {
+        let reference = payment::reference(&self.reference, self.date);
+        Action::Deposit {
+            participant: self.participant,
+            amount: self.amount,
+            reference,
+        }
+    }
+
+    /// The preview and doubts that deposits and payouts share.
+    pub(super) fn review(&self, park: Park<'_>) -> Result<Plan, Refusal> {
+        check_date(self.date, park)?;
+        let (date, mut plan) = (self.date.unwrap_or(park.today()), Plan::default());
+        plan.show(
+            tr!("Tenant"),
+            park.name(self.participant).unwrap_or_default(),
+        );
+        plan.show(tr!("Amount"), shown::amount(self.amount));
+        plan.show(tr!("Date"), date);
+        plan.show(tr!("Transaction or receipt number"), &self.reference);
+        if !self.earlier_uses.is_empty() && !self.is_separate {
+            plan.doubts.push(Doubt::probable(
+                DoubtCode::RepeatedReference,
+                self.repetition(),
+            ));
+        }
+        if park.today().since(date) > AGE_DAYS_MAX {
+            let text = tr!("the value date {} is more than a year ago", date);
+            plan.doubts
+                .push(Doubt::probable(DoubtCode::OldPayment, text));
+        }
+        Ok(plan)
+    }
+
+    fn repetition(&self) -> String {
+        tr!(
+            "reference {reference} has already been used: {found}",
+            reference = format!("{:?}", self.reference),
+            found = self.earlier_uses.join("; ")
+        )
+    }
+}
+
+/// Describes the deposits with a number, for [`PaymentRequest::earlier_uses`].
+pub fn deposits_numbered(reference: &str, customers: &[Customer]) -> Vec<String> {
+    let all = customers
+        .iter()
+        .flat_map(|customer| customer.payments().map(move |it| (customer, it)));
+    let same =
+        all.filter(|(_, it)| it.is_effective() && it.amount.0 > 0 && it.reference == reference);
+    same.map(|(customer, it)| {
+        format!(
+            "{}, {}, {}",
+            shown::amount(it.amount),
+            customer.name,
+            it.date
+        )
+    })
+    .collect()
+}
+
+/// Plans a deposit. Without the payer's account, it cannot be compared with bills and payments.
+pub fn deposit(
+    request: &PaymentRequest,
+    payer: Option<&Customer>,
+    park: Park<'_>,
+) -> Result<Plan, Refusal> {
+    let mut plan = request.review(park)?;
+    if let Some(payer) = payer {
+        compare_with_debt(request.amount, payer, park, &mut plan);
+        if !request.is_separate {
+            compare_with_payments(request, payer, park, &mut plan)?;
+        }
+    }
+    plan.actions.push(request.deposit());
+    Ok(plan)
+}
+
+fn compare_with_debt(amount: Money, payer: &Customer, park: Park<'_>, plan: &mut Plan) {
+    let (amount, owed) = (
+        i128::from(amount.0),
+        Receivable::of(payer, park.today()).outstanding,
+    );
+    let last = payer
+        .invoices
+        .invoices
+        .last()
+        .map(|it| (it.month, i128::from(it.total().0)));
+    plan.preview
+        .extend(last.map(|(month, total)| (tr!("Bill for {}", month), shown::money(total))));
+    plan.show(tr!("Unpaid bills"), shown::money(owed));
+    if owed > 0 {
+        plan.show(
+            tr!("Unpaid after this payment"),
+            shown::money((owed - amount).max(0)),
+        );
+    }
+    let is_shifted = [10, 100, 1_000]
+        .iter()
+        .any(|factor| owed * factor == amount);
+    let usual = owed.max(last.map_or(0, |(_, total)| total));
+    if owed > 0 && (is_shifted || amount >= usual * ABOVE_DEBT_FACTOR) {
+        plan.doubts.push(Doubt {
+            code: DoubtCode::PaymentAboveDebt,
+            text: tr!(
+                "{0} is far above the debt of {1}",
+                shown::money(amount),
+                shown::money(owed)
+            ),
+            is_probably_wrong: is_shifted || !payer.is_prepaid,
+        });
+    }
+}
+
+fn compare_with_payments(
+    request: &PaymentRequest,
+    payer: &Customer,
+    park: Park<'_>,
+    plan: &mut Plan,
+) -> Result<(), Refusal> {
+    let date = request.date.unwrap_or(park.today());
+    let is_similar = |it: &&Payment| {
+        it.is_effective()
+            && it.amount == request.amount
+            && it.date.since(date).abs() <= TYPING_DELAY_DAYS
+    };
+    if payer
+        .payments()
+        .filter(is_similar)
+        .any(|it| it.reference == request.reference)
+    {
+        return Err(Refusal::new(
+            tr!("This payment is already recorded: {}", request.repetition()),
+            tr!("check the bank statement, and add --again if this is a separate transfer"),
+        ));
+    }
+    if let Some(similar) = payer.payments().filter(is_similar).last() {
+        plan.doubts.push(Doubt {
+            code: DoubtCode::SimilarPayment,
+            text: tr!(
+                "A similar payment is recorded: {0}, {1} on {2}, number {3}.",
+                payer.name,
+                shown::amount(similar.amount),
+                similar.date,
+                similar.reference
+            ),
+            is_probably_wrong: request.date.is_some() || request.amount >= TOP_UP_MAX,
+        });
+    }
+    Ok(())
+}
+
+fn check_date(date: Option<Date>, park: Park<'_>) -> Result<(), Refusal> {
+    match date.filter(|date| *date > park.today()) {
+        Some(date) => Err(Refusal::new(
+            tr!("the value date {} is in the future", date),
+            tr!("correct --date"),
+        )),
+        None => Ok(()),
+    }
+}
+
+/// The transaction number in a deposit or a payout, and whether it is a deposit.
+pub fn number_of(action: &Action) -> Option<(&str, bool)> {
+    match action {
+        Action::Deposit { reference, .. } => Some((payment::split(reference).0, true)),
+        Action::Withdraw { reference, .. } => Some((payment::split(reference).0, false)),
+        _ => None,
+    }
+}
+
+/// Reverses the deposit in a ledger entry.
+pub fn reversal(participant: ParticipantId, amount: Money, entry: u64, date: Date) -> Action {
+    Action::ReversePayment {
+        participant,
+        amount,
+        reference: payment::reversal(entry, date),
+    }
+}
+
+/// The values that replace those of a payment.
+#[derive(Debug, Clone, Copy, Default)]
+#[non_exhaustive]
+pub struct Replacement {
+    /// The right account.
+    pub participant: Option<ParticipantId>,
+    /// The right amount, which is positive.
+    pub amount: Option<Money>,
+    /// The right value date.
+    pub date: Option<Date>,
+}
+
+/// Reverses the deposit or payout in a ledger entry, and records any replacement. The preview has
+/// one row for each action.
+pub fn correction(
+    entry: u64,
+    replacement: Option<Replacement>,
+    customers: &[Customer],
+    park: Park<'_>,
+) -> Result<Plan, Refusal> {
+    let all = || {
+        customers
+            .iter()
+            .flat_map(|customer| customer.payments().map(|it| (customer.id, it)))
+    };
+    let unusable = |what| {
+        Refusal::new(
+            what,
+            tr!("find the payment with: wattle billing payment list"),
+        )
+    };
+    // `treasurer deposit` prints the entry of its event, which directly precedes the payment's.
+    let found = all().filter(|(_, it)| [it.leaf, it.leaf.saturating_sub(1)].contains(&entry));
+    let (owner, old) = found
+        .min_by_key(|(_, it)| it.leaf)
+        .filter(|(_, it)| it.reverses.is_none())
+        .ok_or_else(|| unusable(tr!("entry {} is not a payment", entry)))?;
+    // Repeating an interrupted correction records only the missing replacement.
+    let is_replaced = all().any(|(_, it)| it.is_effective() && it.reference == old.reference);
+    if old.reversed && (is_replaced || replacement.is_none()) {
+        return Err(unusable(tr!("entry {} is already reversed", entry)));
+    }
+    let mut plan = Plan::default();
+    let mut add = |participant, signed: i64, reference: String| {
+        let whose = wattle_checks::participant::Whose::of(park.registry, participant);
+        plan.show(
+            whose.to_string(),
+            format!("{}, {reference}", shown::money(signed.into())),
+        );
+        let amount = Money(signed.abs());
+        plan.actions.push(match signed {
+            ..0 => Action::ReversePayment {
+                participant,
+                amount,
+                reference,
+            },
+            _ => Action::Deposit {
+                participant,
+                amount,
+                reference,
+            },
+        });
+    };
+    if !old.reversed {
+        add(owner, -old.amount.0, payment::reversal(old.leaf, old.date));
+    }
+    if let Some(new) = replacement {
+        check_date(new.date, park)?;
+        let size = new.amount.map_or(old.amount.0.abs(), |amount| amount.0);
+        if !(1..=TREASURY_AMOUNT_MAX).contains(&size) {
+            return Err(Refusal::new(
+                tr!("the amount is out of range"),
+                tr!("give a positive amount, or use wattle billing payment reverse"),
+            ));
+        }
+        let reference = payment::reference(&old.reference, new.date.or(Some(old.date)));
+        add(
+            new.participant.unwrap_or(owner),
+            size * old.amount.0.signum(),
+            reference,
+        );
+    }
+    Ok(plan)
+}

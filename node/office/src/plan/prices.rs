@@ -1,0 +1,127 @@
+//! New retail prices, park prices and monthly terms.
+
+use std::collections::BTreeMap;
+
+use tr::tr;
+use wattle_checks::price_change::PriceChange;
+use wattle_formats::billing::MonthCloseTerms;
+use wattle_formats::event::Action;
+use wattle_formats::genesis::GenesisBody;
+use wattle_formats::registration::TariffId;
+use wattle_market::interval::DeliveryInterval;
+use wattle_market::settlement::ParkTerms;
+use wattle_market::tariff::{CalendarTariff, Tariff};
+use wattle_market::units::Price;
+use wattle_words::shown;
+
+use super::{Doubt, DoubtCode};
+use crate::Park;
+
+/// A new version of some prices.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub enum Prices {
+    /// A tariff that is the same on every day.
+    Tariff(TariffId, Tariff),
+    /// A tariff by kind of day.
+    CalendarTariff(TariffId, CalendarTariff),
+    /// The feed-in, export and wheeling prices.
+    Terms(ParkTerms),
+    /// The demand price, fee and VAT rate.
+    Monthly(MonthCloseTerms),
+}
+
+impl Prices {
+    /// The registrar's action that sets them from an interval.
+    pub fn action(self, from: DeliveryInterval) -> Action {
+        match self {
+            Prices::Tariff(tariff, prices) => Action::SetTariff {
+                tariff,
+                from,
+                prices,
+            },
+            Prices::CalendarTariff(tariff, prices) => Action::SetCalendarTariff {
+                tariff,
+                from,
+                prices,
+            },
+            Prices::Terms(terms) => Action::SetTerms { from, terms },
+            Prices::Monthly(terms) => Action::SetMonthClose { from, terms },
+        }
+    }
+}
+
+/// The old and new values of an action that sets any price, and the doubts about them.
+pub fn review(action: &Action, park: Park<'_>) -> Option<(PriceChange, Vec<Doubt>)> {
+    let change = PriceChange::of(action, park.registry, park.genesis)?;
+    let doubts = reordered(action, park)
+        .into_iter()
+        .chain(implausible(&change))
+        .collect();
+    Some((change, doubts))
+}
+
+/// Compares a new park's prices with the default ones.
+pub fn review_new_park(park: &GenesisBody, terms: &ParkTerms, tariff: &Tariff) -> Vec<Doubt> {
+    Vec::from_iter(implausible(&PriceChange::of_new_park(park, terms, tariff)))
+}
+
+/// Compares an uplift on the utility's price with the legal limit, both in basis points.
+pub fn review_uplift(uplift: u32, limit: u32) -> Option<Doubt> {
+    let [shown, allowed] = [uplift, limit].map(|it| shown::percent(i128::from(it)));
+    let text = tr!(
+        "an uplift of {0} exceeds the limit of {1} (--limit)",
+        shown,
+        allowed
+    );
+    (uplift > limit).then(|| Doubt::probable(DoubtCode::UpliftAboveLimit, text))
+}
+
+fn implausible(change: &PriceChange) -> Option<Doubt> {
+    Some(Doubt::probable(
+        DoubtCode::ImplausiblePrice,
+        change.doubt()?,
+    ))
+}
+
+/// Finds swapped prices: the hours of the periods stay, but their order by price does not.
+fn reordered(action: &Action, park: Park<'_>) -> Option<Doubt> {
+    let (id, from, new) = match action {
+        Action::SetTariff {
+            tariff,
+            from,
+            prices,
+        } => (*tariff, *from, (Some(prices), None)),
+        Action::SetCalendarTariff {
+            tariff,
+            from,
+            prices,
+        } => (*tariff, *from, (None, Some(prices))),
+        _ => return None,
+    };
+    let earlier = park
+        .registry
+        .tariffs
+        .iter()
+        .filter(|it| it.id == id && it.from <= from);
+    let old = earlier.max_by_key(|it| it.from)?;
+    let price =
+        |(plain, by_day): (Option<&Tariff>, Option<&CalendarTariff>), at| -> Option<Price> {
+            let kind = park.registry.kind_of_day(at, park.offset());
+            let by_day = by_day.map(|it| it.price(at, park.offset(), kind));
+            by_day.or_else(|| Some(plain?.price(at, park.offset())))
+        };
+    let mut pairs = BTreeMap::new();
+    for at in (0..DeliveryInterval::PER_WEEK).map(|later| from.plus(later)) {
+        let (old, new) = (
+            price((old.prices.as_ref(), old.by_calendar.as_ref()), at)?,
+            price(new, at)?,
+        );
+        if pairs.insert(old, new).is_some_and(|other| other != new) {
+            return None;
+        }
+    }
+    let text = tr!("A cheaper period now costs as much as a more expensive one, or more.");
+    (!pairs.values().is_sorted_by(|a, b| a < b))
+        .then(|| Doubt::question(DoubtCode::PriceOrder, text))
+}

@@ -1,0 +1,328 @@
+//! The utility's bill to the park, or its replacement.
+
+use tr::tr;
+use wattle_checks::billing::{bill_mismatch, describe};
+use wattle_client::api::{BillingStatus, ClosedMonth, DraftMonth, FlagKind, MonthState};
+use wattle_formats::bill::LineKind;
+use wattle_formats::billing::UtilityBill;
+use wattle_formats::event::Action;
+use wattle_market::grid_bill::GridLines;
+use wattle_market::interval::LocalMonth;
+use wattle_market::units::{Money, Price, WattHours};
+use wattle_words::{moment::of_month, shown};
+
+use super::{Doubt, DoubtCode, Plan};
+use crate::utility_bill::{items, unallocated};
+use crate::{Park, Records};
+
+/// Other average prices, in micro-yuan per kWh, suggest a slipped decimal point.
+const USUAL_PRICES: std::ops::RangeInclusive<i64> = 200_000..=3_000_000;
+/// The usual charges in percent of the main meter's energy at tariff prices.
+const USUAL_PERCENT: std::ops::RangeInclusive<i128> = 80..=120;
+/// The upper limit if the landlord bears the utility's demand charge.
+const PERCENT_MAX_WITHOUT_DEMAND: i128 = 140;
+/// An average price this close to last month's, in percent, shows a landlord's usual markup.
+const STEADY_PERCENT: std::ops::RangeInclusive<i128> = 90..=110;
+
+/// A month's utility bill.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct UtilityBillRequest {
+    /// The month.
+    pub month: LocalMonth,
+    /// Its energy, amount and number.
+    pub bill: UtilityBill,
+    /// The power factor adjustment, the excess demand charge and the feed-in revenue. An omitted
+    /// item keeps its recorded value.
+    pub items: [Option<Money>; 3],
+    /// Why it replaces the recorded bill.
+    pub reason: Option<String>,
+}
+
+impl UtilityBillRequest {
+    /// A first bill without separate items.
+    pub fn new(month: LocalMonth, bill: UtilityBill) -> Self {
+        UtilityBillRequest {
+            month,
+            bill,
+            items: [None; 3],
+            reason: None,
+        }
+    }
+}
+
+/// The result of comparing a bill with the park's meters.
+#[derive(Debug, Default)]
+pub(crate) struct Assessment {
+    pub(crate) doubts: Vec<Doubt>,
+    pub(crate) warnings: Vec<String>,
+    /// A sentence with the average price, if that is plausible.
+    pub(crate) average: Option<String>,
+    pub(crate) lacks_credit: bool,
+    /// The items, if they changed.
+    pub(crate) changed_items: Option<Action>,
+    /// The amount before the feed-in revenue.
+    charges: i128,
+    main_import: Option<WattHours>,
+}
+
+/// The labels of [`UtilityBillRequest::items`].
+pub(crate) fn item_labels() -> [String; 3] {
+    [
+        tr!("Power factor adjustment, CNY"),
+        tr!("Excess demand charge, CNY"),
+        tr!("Feed-in revenue, CNY"),
+    ]
+}
+
+/// The labeled values of a bill.
+pub(crate) fn facts(bill: &UtilityBill) -> Vec<(String, String)> {
+    vec![
+        (tr!("Number of the utility bill"), bill.reference.clone()),
+        (
+            tr!("Imported energy, kWh"),
+            shown::kwh(bill.imported.0.into()),
+        ),
+        (
+            tr!("Exported energy, kWh"),
+            shown::kwh(bill.exported.0.into()),
+        ),
+        (
+            tr!("Amount payable, CNY"),
+            shown::yuan(bill.amount.0.into()),
+        ),
+    ]
+}
+
+/// Plans a bill. If the month takes none, the ledger explains why when it is submitted.
+pub fn plan(
+    request: &UtilityBillRequest,
+    status: &BillingStatus,
+    park: Park<'_>,
+    records: &dyn Records,
+) -> Plan {
+    let (month, bill, mut closed) = (request.month, &request.bill, records.closed_months());
+    let mut plan = Plan {
+        preview: facts(bill),
+        ..Plan::default()
+    };
+    for (label, amount) in item_labels().into_iter().zip(request.items) {
+        plan.preview.extend(
+            amount
+                .filter(|it| it.0 != 0)
+                .map(|it| (label, shown::yuan(it.0.into()))),
+        );
+    }
+    let previous = closed.iter().find(|it| it.month.0 + 1 == month.0).cloned();
+    let mut status = status.clone();
+    if let Some(reason) = &request.reason {
+        plan.actions.push(reversal(month, reason));
+        status
+            .months
+            .iter_mut()
+            .for_each(|it| it.utility_bill = None);
+        closed.iter_mut().for_each(|it| it.bill = None);
+    }
+    let assessed =
+        assess((month, bill), request.items, (&status, &closed), park).unwrap_or_default();
+    // Under average-price resale, a recorded bill has already set the draft's prices.
+    let has_tariff_prices = |it: &DraftMonth| it.average_price.is_none();
+    let draft = assessed
+        .main_import
+        .and_then(|_| records.draft(month))
+        .filter(has_tariff_prices);
+    let expected = draft
+        .zip(assessed.main_import)
+        .and_then(|(draft, import)| at_tariff(&draft, import));
+    plan.preview.extend(
+        assessed
+            .main_import
+            .map(|it| (tr!("Main meter, kWh"), shown::kwh(it.0.into()))),
+    );
+    plan.preview.extend(
+        expected.map(|(cost, _)| (tr!("Main meter at tariff prices, CNY"), shown::yuan(cost))),
+    );
+    if let Some((month, bill)) = previous
+        .as_ref()
+        .and_then(|it| Some((it.month, it.bill.as_ref()?)))
+    {
+        let text = tr!(
+            "{0} for {1}",
+            shown::amount(bill.amount),
+            shown::energy(bill.imported)
+        );
+        plan.show(tr!("Utility bill for {}", month), text);
+    }
+    plan.doubts = assessed.doubts;
+    if plan.doubts.is_empty() && !is_steady((assessed.charges, bill.imported), previous.as_ref()) {
+        plan.doubts
+            .extend(expected.and_then(|expected| amount_doubt(assessed.charges, expected)));
+    }
+    plan.notes
+        .extend(assessed.average.into_iter().chain(assessed.warnings));
+    if assessed.lacks_credit {
+        plan.notes.push(tr!(
+            "If the amount is net of an export credit, enter that credit too."
+        ));
+    }
+    plan.actions.extend(assessed.changed_items);
+    plan.actions.push(Action::RecordUtilityBill {
+        month,
+        bill: bill.clone(),
+    });
+    plan
+}
+
+/// Takes back a month's bill.
+pub fn reversal(month: LocalMonth, reason: &str) -> Action {
+    Action::ReverseUtilityBill {
+        month,
+        reason: reason.to_owned(),
+    }
+}
+
+/// Plans a bill's items alone.
+pub fn set_items(month: LocalMonth, lines: GridLines, reference: &str, park: Park<'_>) -> Plan {
+    Plan {
+        notes: Vec::from_iter(unallocated(month, &lines, park)),
+        actions: vec![Action::SetGridLines {
+            month,
+            lines,
+            source: reference.to_owned(),
+        }],
+        ..Plan::default()
+    }
+}
+
+/// The main meter's import at the average price of the tenants' grid energy, plus their demand
+/// charges, and whether there are any of those.
+fn at_tariff(draft: &DraftMonth, import: WattHours) -> Option<(i128, bool)> {
+    let (mut energy, mut cost, mut demand) = (0, 0, 0);
+    for line in draft.bills.iter().flat_map(|it| &it.bill.lines) {
+        match line.kind {
+            LineKind::GridEnergy => {
+                energy += i128::from(line.energy.0);
+                cost += i128::from(line.amount.0);
+            }
+            LineKind::Demand | LineKind::Capacity => demand += i128::from(line.amount.0),
+            _ => {}
+        }
+    }
+    // With most readings missing, the tenants' average says little about the park's.
+    let is_representative = energy > 0 && 2 * energy >= i128::from(import.0);
+    is_representative.then(|| (cost * i128::from(import.0) / energy + demand, demand > 0))
+}
+
+fn amount_doubt(charges: i128, (expected, has_demand): (i128, bool)) -> Option<Doubt> {
+    let percent = (charges * 100)
+        .checked_div(expected)
+        .filter(|_| expected > 0)?;
+    let highest = if has_demand {
+        *USUAL_PERCENT.end()
+    } else {
+        PERCENT_MAX_WITHOUT_DEMAND
+    };
+    (!(*USUAL_PERCENT.start()..=highest).contains(&percent)).then(|| {
+        let text = tr!(
+            "the utility charges {0}, but the main meter's energy costs {1} at tariff prices",
+            shown::money(charges),
+            shown::money(expected)
+        );
+        Doubt::probable(DoubtCode::UtilityAmount, text)
+    })
+}
+
+fn is_steady((charges, imported): (i128, WattHours), previous: Option<&ClosedMonth>) -> bool {
+    let percent = previous.and_then(|month| {
+        let bill = month.bill.as_ref()?;
+        let before = i128::from(bill.amount.0) + i128::from(month.exports.unwrap_or_default().0);
+        let usual = before.checked_div(bill.imported.0.into())?;
+        (charges.checked_div(imported.0.into())? * 100).checked_div(usual)
+    });
+    percent.is_some_and(|percent| STEADY_PERCENT.contains(&percent))
+}
+
+/// `None` if the ledger would reject the bill.
+pub(crate) fn assess(
+    (month, bill): (LocalMonth, &UtilityBill),
+    [power_factor, overrun, exports]: [Option<Money>; 3],
+    (status, closed): (&BillingStatus, &[ClosedMonth]),
+    park: Park<'_>,
+) -> Option<Assessment> {
+    let open = status.months.iter().find(|own| {
+        own.month == month && own.utility_bill.is_none() && own.state != MonthState::Locked
+    });
+    let closed = closed
+        .iter()
+        .find(|own| own.month == month && own.bill.is_none());
+    let (first, last) = of_month(month, park.offset())?;
+    let (main, consumed) = match (open, closed) {
+        _ if bill.check().is_err() || last >= park.now => return None,
+        (None, None) => return None,
+        (Some(open), _) => ([open.imported, open.exported], None),
+        (_, Some(closed)) => (
+            [closed.imported, closed.exported],
+            Some(WattHours(-closed.net.0)),
+        ),
+    };
+    let mut assessed = Assessment {
+        main_import: main[0],
+        ..Assessment::default()
+    };
+    if let Some((billed, metered)) = bill_mismatch(bill, main, consumed) {
+        let text = describe(
+            FlagKind::UtilityBillMismatch { billed, metered },
+            park.offset(),
+        );
+        assessed
+            .doubts
+            .push(Doubt::probable(DoubtCode::UtilityEnergy, text));
+    }
+    let old = items(status, month);
+    let lines = GridLines {
+        power_factor: power_factor.unwrap_or(old.power_factor),
+        overrun: overrun.unwrap_or(old.overrun),
+        exports: exports.unwrap_or(old.exports),
+    };
+    assessed.charges = i128::from(bill.amount.0) + i128::from(lines.exports.0);
+    assessed.lacks_credit = bill.exported.0 > 0 && lines.exports == Money::ZERO;
+    if let Some(price) = bill
+        .amount
+        .0
+        .saturating_add(lines.exports.0)
+        .checked_div(bill.imported.0)
+    {
+        let average = tr!(
+            "the utility bill averages {} CNY/kWh",
+            shown::average(Price(price))
+        );
+        let may_be_net = assessed.lacks_credit
+            && bill.exported.0 > bill.imported.0 / 4
+            && price < *USUAL_PRICES.start();
+        match USUAL_PRICES.contains(&price) || may_be_net {
+            true => assessed.average = Some(average),
+            false => assessed
+                .doubts
+                .push(Doubt::probable(DoubtCode::UtilityPrice, average)),
+        }
+    }
+    if lines != old {
+        assessed.warnings.extend(unallocated(month, &lines, park));
+        assessed.changed_items = Some(Action::SetGridLines {
+            month,
+            lines,
+            source: bill.reference.clone(),
+        });
+    }
+    let billing = park.registry.billing.as_ref();
+    if closed.is_some()
+        && billing.is_some_and(|it| it.terms_at(first.max(it.from).min(last)).average.is_some())
+    {
+        let command = format!("wattle billing correct utility-bill --month {month} --reason TEXT");
+        assessed.warnings.push(tr!(
+            "the month closed without this bill; settle the difference with: {}",
+            command
+        ));
+    }
+    Some(assessed)
+}
