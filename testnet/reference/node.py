@@ -58,12 +58,13 @@ class Node:
         self.process.wait()
 
     def text(self, command: str, code: int = 0, data: str = "desk") -> str:
-        """Runs `wattle`, checks its exit code and returns its output."""
+        """Runs `wattle`, checks its exit code and returns its output. `messages` keeps the rest."""
         flags = f"--no-input --timeout 300 --data-dir {data} --url http://{self.api}"
         arguments = [str(PROGRAMS / "wattle"), *shlex.split(f"{flags} {command}")]
         done = subprocess.run(
             arguments, cwd=self.home, env=ENVIRONMENT, capture_output=True, encoding="utf-8"
         )
+        self.messages = done.stderr
         output = f"{done.stdout[:1500]}{done.stderr[-3000:]}"
         assert done.returncode == code, f"wattle {command}: exit code {done.returncode}\n{output}"
         return done.stdout
