@@ -1,23 +1,10 @@
 //! `wattle`: the command of a park's tenants, operators and regulators.
 //!
 //! # Layout
-//! - `args`: what was typed; `settings`: what it means, with the environment and defaults
-//! - `moment` and `order_name`: intervals and orders as people write them; `schedule`: entries of a
-//!   pool schedule
-//! - `park`: the park behind `--url`, pinned in the data folder; signing and submitting
-//! - `trust`: whom it takes for a node over TLS; `authority`: signs nodes' certificates
-//! - `meter_file`: files of readings; `node_file`: what a node's machine hands to the registrar
-//! - `participant`: whom a name or an id means; `question`: what only a person can say
-//! - `review`: previews, confirms and backdates the registrar's changes
-//! - `point`: the default for `--point`
-//! - `export`: a copied log that is verified before it is used
-//! - `export_price`: prices that would pay for nothing; `published`: those that grid companies
-//!   name
-//! - `secret`: key files and passphrases; `folder`: other files that are made
-//! - `stage`: committed and sealed, in words
-//! - `output`: tables and JSON on standard output; `failure`: errors, next steps, exit codes
-//! - `language`: English or Chinese (`wattle-words` has the texts, amounts and times)
-//! - `commands`: one file per command
+//! - `command_line`: the top-level commands, their help and their dispatch.
+//! - `tenant`, `office`, `operator` and `regulator`: one module for each command group, with its
+//!   arguments. No group imports another.
+//! - `client`: what the groups share, such as settings, keys, signing, confirmation and output.
 //!
 //! # Exit codes
 //! 0 done, 1 failed, 2 wrong usage, 4 refused by a rule of the ledger, 5 verification failed,
@@ -30,54 +17,22 @@
 //! ledger's to say.
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
+mod client;
+mod command_line;
+mod office;
+mod operator;
+mod regulator;
+mod tenant;
+
 use std::ffi::OsString;
 use std::process::ExitCode;
 use std::sync::OnceLock;
 
-mod accounts;
-mod args;
-mod authority;
-mod commands;
-mod destination;
-mod export;
-mod export_price;
-mod failure;
-mod folder;
-mod formula;
-mod increment;
-mod language;
-mod leaves;
-mod leg;
-mod meter_file;
-mod moment;
-mod movable;
-mod node_file;
-mod order_name;
-mod output;
-mod park;
-mod participant;
-mod point;
-mod promises;
-mod published;
-mod question;
-mod records;
-#[cfg(test)]
-mod registered;
-mod review;
-mod schedule;
-mod secret;
-mod settings;
-mod stage;
-mod tariff_file;
-mod trust;
-mod verified;
-
-use args::Args;
-use failure::Failure;
-use language::Language;
-use output::Output;
-use settings::Settings;
-pub(crate) use wattle_words::{amount, shown};
+use crate::client::failure::Failure;
+use crate::client::language::{self, Language};
+use crate::client::output::Output;
+use crate::client::settings::Settings;
+use crate::command_line::{Args, dispatch};
 
 static VERSION: OnceLock<&str> = OnceLock::new();
 
@@ -123,6 +78,6 @@ fn speak(language: Language) {
 fn run(args: &Args) -> Result<(), Failure> {
     let settings = Settings::resolve(&args.global, |name| std::env::var_os(name))?;
     let mut output = Output::new(args.global.json, std::io::stdout().lock());
-    commands::run(args.command.as_ref(), &settings, &mut output)?;
+    dispatch::run(args.command.as_ref(), &settings, &mut output)?;
     output.finish()
 }

@@ -1,0 +1,46 @@
+//! What command groups share. Nothing here imports a command.
+
+pub(crate) mod accounts;
+pub(crate) mod authority;
+pub(crate) mod billing_rules;
+pub(crate) mod declaration;
+pub(crate) mod destination;
+pub(crate) mod evidence;
+pub(crate) mod export;
+pub(crate) mod export_price;
+pub(crate) mod failure;
+pub(crate) mod folder;
+pub(crate) mod formula;
+pub(crate) mod increment;
+pub(crate) mod language;
+pub(crate) mod leaves;
+pub(crate) mod meter_file;
+pub(crate) mod meter_setup;
+pub(crate) mod node_file;
+pub(crate) mod order_name;
+pub(crate) mod output;
+pub(crate) mod park;
+pub(crate) mod participant;
+pub(crate) mod point;
+pub(crate) mod policy;
+pub(crate) mod published;
+pub(crate) mod question;
+pub(crate) mod receipts;
+pub(crate) mod records;
+#[cfg(test)]
+pub(crate) mod registry_fixture;
+pub(crate) mod restore;
+pub(crate) mod review;
+pub(crate) mod rule_sets;
+pub(crate) mod schedule;
+pub(crate) mod secret;
+pub(crate) mod settings;
+pub(crate) mod stage;
+pub(crate) mod start_plan;
+pub(crate) mod tariff_file;
+pub(crate) mod time_argument;
+pub(crate) mod trade_table;
+pub(crate) mod trust;
+pub(crate) mod values;
+pub(crate) mod verified;
+pub(crate) mod witness_view;

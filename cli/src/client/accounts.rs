@@ -1,0 +1,126 @@
+//! Fetches participants' accounts and bills.
+
+use tr::tr;
+use wattle_client::api::{Draft, SettledLine, Statement};
+use wattle_client::{Client, ClientError};
+use wattle_formats::browser::UnconfirmedDeposit;
+use wattle_formats::registration::ParticipantId;
+use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_market::units::Money;
+use wattle_office::plan::documents::BillSource;
+use wattle_office::plan::payout;
+use wattle_office::{Park, Period};
+use wattle_reports::account::Customer;
+use wattle_reports::invoice::Bill;
+use wattle_words::moment::of_month;
+
+use crate::client::failure::{Exit, Failure};
+
+/// Intervals per request, which bounds the response for participants with many points.
+const INTERVALS_AT_ONCE: u64 = DeliveryInterval::PER_DAY;
+
+/// One participant's account.
+pub(crate) fn customer(
+    client: &Client,
+    id: ParticipantId,
+    park: Park<'_>,
+) -> Result<Customer, ClientError> {
+    Ok(Customer::new(
+        client.invoices(id)?,
+        park.registry,
+        (park.today(), park.offset()),
+    ))
+}
+
+/// Every participant's account, which needs an administrative key.
+pub(crate) fn customers(client: &Client, park: Park<'_>) -> Result<Vec<Customer>, Failure> {
+    let mut all = Vec::new();
+    for participant in &park.registry.participants {
+        let customer = customer(client, participant.id, park)?;
+        if customer.invoices.account.is_none() {
+            return Err(Failure::new(
+                Exit::Failure,
+                tr!("the node runs an older version that does not list payments"),
+                tr!("upgrade the node, or choose another with --url"),
+            ));
+        }
+        all.push(customer);
+    }
+    Ok(all)
+}
+
+/// The draft of one participant, or of all.
+pub(crate) fn draft(client: &Client, participant: Option<ParticipantId>) -> Result<Draft, Failure> {
+    client.draft(participant)?.ok_or_else(|| {
+        Failure::usage(
+            tr!("draft bills need the billing rules"),
+            tr!("for charges so far, run: wattle statement"),
+        )
+    })
+}
+
+/// A month's bill or draft, unless the customer has no charges in it. With `all_lines`, a closed
+/// bill includes its settled intervals even if its quantities do not depend on them.
+pub(crate) fn bill(
+    client: &Client,
+    (customer, month): (&Customer, LocalMonth),
+    (draft, all_lines): (Option<&Draft>, bool),
+    park: Park<'_>,
+) -> Result<Option<Bill>, Failure> {
+    let invalid = || {
+        Failure::new(
+            Exit::Failure,
+            tr!("the node returned a bill whose items do not add up to its total"),
+            tr!("try another node with --url, and save an export as evidence: wattle log export"),
+        )
+    };
+    let Some(source) = BillSource::select(customer, month, draft, park) else {
+        return Ok(None);
+    };
+    let period = of_month(month, park.offset()).ok_or_else(invalid)?;
+    let lines = (all_lines || source.needs_lines()).then(|| lines(client, customer.id, period));
+    source
+        .bill(lines.transpose()?, park)
+        .map(Some)
+        .ok_or_else(invalid)
+}
+
+/// A participant's settled lines of a longer time.
+pub(crate) fn lines(
+    client: &Client,
+    participant: ParticipantId,
+    period: Period,
+) -> Result<Vec<SettledLine>, Failure> {
+    let mut lines = Vec::new();
+    statements(client, participant, period, |one| lines.extend(one.lines))?;
+    Ok(lines)
+}
+
+/// The unconfirmed deposits that a client may see. An older node has none.
+pub(crate) fn unconfirmed(client: &Client) -> Result<Vec<UnconfirmedDeposit>, Failure> {
+    match client.unconfirmed_deposits() {
+        Err(ClientError::Problem(problem)) if problem.status == 404 => Ok(Vec::new()),
+        other => Ok(other?.deposits),
+    }
+}
+
+/// What a payout must leave in an account until the treasurer has checked the deposits.
+pub(crate) fn withheld(client: &Client, payee: ParticipantId) -> Result<Money, Failure> {
+    Ok(payout::withheld(&unconfirmed(client)?, payee))
+}
+
+/// Statements of a longer time, a day at a time.
+pub(crate) fn statements(
+    client: &Client,
+    participant: ParticipantId,
+    (from, to): (DeliveryInterval, DeliveryInterval),
+    mut take: impl FnMut(Statement),
+) -> Result<(), Failure> {
+    let mut first = from;
+    while first <= to {
+        let last = to.min(first.plus(INTERVALS_AT_ONCE - 1));
+        take(client.statement(participant, first, last)?);
+        first = last.next();
+    }
+    Ok(())
+}

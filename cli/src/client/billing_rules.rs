@@ -1,0 +1,87 @@
+//! Lookups for the commands that need the billing rules.
+
+use tr::tr;
+use wattle_checks::billing::inactive;
+use wattle_checks::energy_balance::Period;
+use wattle_client::Client;
+use wattle_client::api::{InstalledMeter, RegisteredBilling, Registry};
+use wattle_files::Zone;
+use wattle_formats::limits::READING_AGE_INTERVALS_MAX;
+use wattle_formats::registration::ParticipantId;
+use wattle_formats::rejection::Rejection;
+use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_office::readings::{self, Converted, Known};
+
+use crate::client::failure::Failure;
+use crate::client::park::{Park, WhoArgs};
+use crate::client::{meter_file, participant};
+
+/// The billing part of the registry, or how to activate the rules.
+pub(crate) fn rules(registry: &Registry) -> Result<&RegisteredBilling, Failure> {
+    registry.billing.as_ref().ok_or_else(|| {
+        let command = inactive(registry)
+            .map(|problem| problem.mend)
+            .unwrap_or_default();
+        Failure::usage(
+            tr!("this park does not use the billing rules"),
+            tr!("the registrar can activate them: {}", command),
+        )
+    })
+}
+
+/// A client for private data, and the participant if one was named.
+pub(crate) fn reader(
+    who: &WhoArgs,
+    park: &Park<'_>,
+) -> Result<(Client, Option<ParticipantId>), Failure> {
+    let named = who
+        .participant
+        .as_ref()
+        .map(|name| participant::find(&park.client.registry()?, name));
+    Ok((park.private_client(park.reader_key()?)?, named.transpose()?))
+}
+
+pub(crate) fn period(month: LocalMonth, park: &Park<'_>) -> Result<Period, Failure> {
+    let period = wattle_words::moment::of_month(month, park.offset());
+    period.ok_or_else(|| {
+        Failure::usage(
+            tr!("invalid month {}", month),
+            tr!("choose another --month"),
+        )
+    })
+}
+
+pub(crate) fn installed(billing: &RegisteredBilling, id: u32) -> Result<&InstalledMeter, Failure> {
+    let unknown = Rejection::UnknownMeter;
+    let found = billing.meters.iter().find(|meter| meter.meter.0 == id);
+    found.ok_or_else(|| Failure::refusal(unknown.code(), unknown.name(), unknown.sentence()))
+}
+
+pub(crate) fn load(
+    client: &Client,
+    (path, words): (&std::path::Path, &[String]),
+    meter: &InstalledMeter,
+    park: &Park<'_>,
+) -> Result<Converted, Failure> {
+    let mut options = meter_file::options(words)?;
+    options.default_zone = Some(Zone::fixed(park.offset()));
+    let file = meter_file::read(path, &options)?;
+    let [series] = &file.series[..] else {
+        let what = format!("the file has {} meters", file.series.len());
+        return Err(Failure::usage(what, "give a file with one meter"));
+    };
+    let now = DeliveryInterval::containing(park.status.park_time_ms);
+    let recorded = client.registers(meter.meter, now.minus(READING_AGE_INTERVALS_MAX), now)?;
+    readings::check(
+        meter.meter,
+        series,
+        &Known::new(&recorded, &[], now),
+        &options,
+        true,
+    )?;
+    Ok(readings::convert(
+        series,
+        meter,
+        readings::is_primary(series, &options),
+    )?)
+}

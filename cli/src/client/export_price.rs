@@ -1,0 +1,122 @@
+//! What a park is paid for exported energy, beside what its tenants pay the grid.
+//!
+//! If one battery gives energy and another takes it, the bill has an export and a purchase. If the
+//! export price is at or above the retail price, the owner of both batteries earns the difference
+//! each time, and the park pays it. Fair intervals pin a lower export price by themselves
+//! (rules.md, section 23).
+
+use clap::Args as ClapArgs;
+use tr::tr;
+use wattle_client::api::RegisteredTariff;
+use wattle_market::interval::DeliveryInterval;
+use wattle_market::units::Price;
+
+use crate::client::failure::Failure;
+
+/// What is allowed of an export price.
+#[derive(Debug, Clone, Copy, Default, ClapArgs)]
+pub(crate) struct ExportPriceArgs {
+    /// Allow an export price at or above the lowest retail price. Without the fairness rules,
+    /// tenants can then profit at the park's expense by cycling energy between two batteries
+    #[arg(long)]
+    pub(crate) export_above_retail: bool,
+}
+
+/// How far the default lies below the lowest retail price.
+const STEP: i64 = 10_000;
+
+/// The highest export price up to `wanted` that gives nothing away.
+pub(crate) fn below(wanted: Price, lowest: Price) -> Price {
+    wanted.min(Price((lowest.0 - STEP).max(0)))
+}
+
+/// The lowest retail price from the next gate on. Tariffs that later ones have replaced by then do
+/// not count.
+pub(crate) fn lowest(tariffs: &[RegisteredTariff], gate: DeliveryInterval) -> Option<Price> {
+    let in_force = crate::client::published::current(tariffs, gate);
+    in_force.filter_map(|tariff| tariff.lowest).min()
+}
+
+/// The lowest retail price that an export price from an interval on must be below; none if the
+/// rules of fairness hold there.
+pub(crate) fn bound(
+    lowest: Option<Price>,
+    from: DeliveryInterval,
+    fair_from: Option<DeliveryInterval>,
+) -> Option<Price> {
+    let is_fair = fair_from.is_some_and(|fair| fair <= from);
+    lowest.filter(|_| !is_fair)
+}
+
+/// Refuses an export price that is not below the lowest retail price, unless that is allowed.
+pub(crate) fn check(
+    export: Price,
+    lowest: Option<Price>,
+    allowed: ExportPriceArgs,
+) -> Result<(), Failure> {
+    match lowest {
+        Some(lowest) if export >= lowest && !allowed.export_above_retail => Err(Failure::usage(
+            tr!(
+                "the export price ({export}) is not below the lowest retail price \
+                     ({lowest}), so tenants could profit by cycling energy between two batteries",
+                export,
+                lowest
+            ),
+            tr!(
+                "lower the export price, activate the fairness rules first, or override with \
+                 --export-above-retail"
+            ),
+        )),
+        _ => Ok(()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use wattle_formats::registration::TariffId;
+
+    #[test]
+    fn an_export_price_must_be_below_the_lowest_retail_price() {
+        let lowest = Some(Price(260_000));
+        let refused = ExportPriceArgs::default();
+        let allowed = ExportPriceArgs {
+            export_above_retail: true,
+        };
+        assert!(check(Price(259_999), lowest, refused).is_ok());
+        assert!(check(Price(260_000), lowest, refused).is_err());
+        assert!(check(Price(260_000), lowest, allowed).is_ok());
+        assert!(check(Price(260_000), None, refused).is_ok());
+    }
+
+    #[test]
+    fn a_fair_interval_bounds_no_export_price() {
+        let (lowest, fair) = (Some(Price(260_000)), Some(DeliveryInterval(20)));
+        let bound = |from, fair| bound(lowest, DeliveryInterval(from), fair);
+        assert_eq!((bound(19, fair), bound(20, fair)), (lowest, None));
+        assert_eq!(bound(20, None), lowest);
+    }
+
+    #[test]
+    fn a_tariff_that_another_has_replaced_does_not_count() {
+        let tariff = |id, from, lowest| RegisteredTariff {
+            id: TariffId(id),
+            from: DeliveryInterval(from),
+            price: Price(lowest),
+            lowest: Some(Price(lowest)),
+            prices: None,
+            by_calendar: None,
+        };
+        let tariffs = [tariff(1, 10, 100), tariff(1, 20, 300), tariff(2, 10, 200)];
+        let from = |gate| lowest(&tariffs, DeliveryInterval(gate));
+        assert_eq!(from(19), Some(Price(100)));
+        assert_eq!(from(20), Some(Price(200)));
+    }
+
+    #[test]
+    fn the_default_gives_way_to_cheap_nights() {
+        assert_eq!(below(Price(300_000), Price(260_000)), Price(250_000));
+        assert_eq!(below(Price(300_000), Price(400_000)), Price(300_000));
+        assert_eq!(below(Price(300_000), Price(4_000)), Price(0));
+    }
+}

@@ -1,0 +1,87 @@
+//! Files that commands make beside key files.
+
+use std::fs::{self, OpenOptions};
+use std::io::{self, Write as _};
+use std::os::unix::fs::OpenOptionsExt as _;
+use std::path::Path;
+
+use tr::tr;
+use wattle_client::{durable, given};
+
+use crate::client::failure::{Exit, Failure};
+
+/// The most that a policy, setting or piece of evidence may have: fifty times what they do have.
+const FILE_BYTES_MAX: u64 = 1 << 24;
+
+/// Makes a folder and those above it; what is new is the owner's alone.
+pub(crate) fn create(path: &Path) -> Result<(), Failure> {
+    durable::create_folder(path)
+        .map_err(|error| Failure::file("create the directory", path, &error))
+}
+
+/// Creates a file that only its owner can read, and the directories above it.
+pub(crate) fn create_private(path: &Path) -> io::Result<fs::File> {
+    path.parent().map_or(Ok(()), fs::create_dir_all)?;
+    OpenOptions::new()
+        .write(true)
+        .create_new(true)
+        .mode(0o600)
+        .open(path)
+}
+
+/// Writes a file that must not exist yet, durably: a private one is the owner's alone.
+pub(crate) fn write_new(path: &Path, bytes: &[u8], is_private: bool) -> Result<(), Failure> {
+    let mode = if is_private { 0o600 } else { 0o644 };
+    let written = || -> io::Result<()> {
+        let mut options = OpenOptions::new();
+        let mut file = options.write(true).create_new(true).mode(mode).open(path)?;
+        file.write_all(bytes)?;
+        file.sync_all()?;
+        let parent = path
+            .parent()
+            .filter(|parent| !parent.as_os_str().is_empty());
+        fs::File::open(parent.unwrap_or(Path::new(".")))?.sync_all()
+    };
+    written().map_err(|error| Failure::file("write", path, &error))
+}
+
+/// Refuses to go on where one of several files exists already.
+pub(crate) fn must_be_new(folder: &Path, names: &[&str]) -> Result<(), Failure> {
+    match names
+        .iter()
+        .map(|name| folder.join(name))
+        .find(|path| path.exists())
+    {
+        Some(path) => Err(Failure::new(
+            Exit::Failure,
+            tr!(
+                "{} already exists and will not be overwritten",
+                path.display()
+            ),
+            tr!("choose another --data-dir"),
+        )),
+        None => Ok(()),
+    }
+}
+
+/// Reads a whole file.
+pub(crate) fn read(path: &Path) -> Result<Vec<u8>, Failure> {
+    read_at_most(path, FILE_BYTES_MAX)
+}
+
+/// Reads a whole file of at most so many bytes.
+pub(crate) fn read_at_most(path: &Path, bytes_max: u64) -> Result<Vec<u8>, Failure> {
+    given::read(path, bytes_max).map_err(|error| Failure::file("read", path, &error))
+}
+
+/// Reads a whole file as text, in which a sign stands for what is not UTF-8.
+pub(crate) fn read_lossy(path: &Path) -> Result<String, Failure> {
+    let bytes = given::read(path, FILE_BYTES_MAX);
+    let bytes = bytes.map_err(|error| Failure::file("read", path, &error))?;
+    Ok(String::from_utf8_lossy(&bytes).into_owned())
+}
+
+/// Reads a whole file as text.
+pub(crate) fn read_text(path: &Path) -> Result<String, Failure> {
+    given::read_text(path, FILE_BYTES_MAX).map_err(|error| Failure::file("read", path, &error))
+}

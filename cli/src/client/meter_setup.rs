@@ -1,0 +1,154 @@
+//! Installs and amends meters, for `wattle metering` and `wattle registrar`.
+
+pub(crate) mod args;
+
+use tr::tr;
+use wattle_client::api::{InstalledMeter, Registry};
+use wattle_formats::event::Action;
+use wattle_formats::metering::{Amendment, MeterSetup};
+use wattle_formats::registration::{Meter, MeterId, Ratio};
+use wattle_market::interval::DeliveryInterval;
+use wattle_market::point::PointId;
+use wattle_verdict::corrections::ratio_text;
+
+use crate::client::billing_rules::{installed, rules};
+use crate::client::failure::Failure;
+use crate::client::output::Output;
+use crate::client::park::{self, Park};
+use crate::client::review;
+use args::{AmendArgs, MeterArgs, MeterRatioArgs, ReadingMode, SetupArgs};
+
+/// `registrar meter` and `metering install`.
+pub(crate) fn install(
+    args: &MeterArgs,
+    park: &Park<'_>,
+    registry: &Registry,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let meter = meter(args, park.next_open(args.from)?, registry);
+    let named = format!("meter {} at {}", meter.id, meter.point);
+    let action = if *args.setup == SetupArgs::default() {
+        Action::RegisterMeter(meter)
+    } else {
+        rules(registry)?;
+        let setup = Box::new(changed(MeterSetup::default(), &args.setup)?);
+        Action::InstallMeter {
+            meter,
+            ratio: args.setup.ratio.unwrap_or(Ratio::ONE),
+            setup,
+        }
+    };
+    review::submit(action, &args.review, (park, registry), output)?;
+    eprintln!("{named}");
+    Ok(())
+}
+
+/// `registrar meter-ratio`: a new transformer at a known register, or else a correction.
+pub(crate) fn ratio(
+    args: &MeterRatioArgs,
+    park: &Park<'_>,
+    registry: &Registry,
+) -> Result<Action, Failure> {
+    let MeterRatioArgs {
+        meter, from, ratio, ..
+    } = *args;
+    if let Some(register) = args.register {
+        return Ok(Action::SetRatio {
+            meter: MeterId(meter),
+            from: from.interval(park.clock())?,
+            register,
+            ratio,
+        });
+    }
+    let setup = SetupArgs {
+        ratio: Some(ratio),
+        ..SetupArgs::default()
+    };
+    let reason = args.reason.clone().unwrap_or_default();
+    let args = AmendArgs {
+        meter,
+        from,
+        rated: None,
+        setup,
+        no_parent: false,
+        reason,
+    };
+    amend(&args, installed(rules(registry)?, meter)?, park)
+}
+
+/// Applies the flags that were given and keeps the other attributes.
+fn changed(old: MeterSetup, args: &SetupArgs) -> Result<MeterSetup, Failure> {
+    let setup = MeterSetup {
+        asset: args.asset.clone().or(old.asset),
+        plant: args.plant.clone().or(old.plant),
+        parent: args.parent.map(MeterId).or(old.parent),
+        periodic: args
+            .mode
+            .map_or(old.periodic, |mode| mode == ReadingMode::Periodic),
+        profile: args.profile.clone().or(old.profile),
+        windows: if args.window.is_empty() {
+            old.windows
+        } else {
+            args.window.clone()
+        },
+    };
+    if setup.periodic && setup.profile.is_none() {
+        return Err(Failure::usage(
+            tr!("a periodic meter needs a load profile, which affects its time-of-use charges"),
+            tr!("add --profile flat, day-shift, night-shift or daylight"),
+        ));
+    }
+    if setup.periodic && setup.parent.is_some() {
+        review::warn(&tr!(
+            "the parent of a periodic sub-meter gets no park certificates"
+        ));
+    }
+    Ok(setup)
+}
+
+pub(crate) fn amend(
+    args: &AmendArgs,
+    meter: &InstalledMeter,
+    park: &Park<'_>,
+) -> Result<Action, Failure> {
+    let from = args.from.interval(park.clock())?;
+    let mut old = meter.setup(from);
+    old.parent = old.parent.filter(|_| !args.no_parent);
+    let ratio = args.setup.ratio.unwrap_or(meter.ratio(from));
+    eprintln!(
+        "{}",
+        tr!(
+            "ratio {0} → {1}",
+            ratio_text(meter.ratio(from)),
+            ratio_text(ratio)
+        )
+    );
+    for (later, _) in meter.setups.iter().filter(|(later, _)| *later > from) {
+        review::warn(&tr!(
+            "this replaces the setup of {}",
+            park.interval_text(*later)
+        ));
+    }
+    Ok(Action::AmendMeter(Box::new(Amendment {
+        meter: meter.meter,
+        from,
+        ratio,
+        rated_w: args.rated.unwrap_or(meter.rated_w),
+        setup: changed(old, &args.setup)?,
+        reason: args.reason.clone(),
+    })))
+}
+
+pub(crate) fn meter(args: &MeterArgs, from: DeliveryInterval, registry: &Registry) -> Meter {
+    let used = registry.meters.iter().map(|known| known.id.0);
+    let used = used.chain(registry.boundary.iter().map(|known| known.id.0));
+    Meter {
+        id: MeterId(park::free_id(args.id, used)),
+        point: PointId(args.point),
+        kind: args.kind.into(),
+        key: args.meter_key,
+        from,
+        register: args.register,
+        rated_w: args.rated,
+    }
+}

@@ -1,0 +1,58 @@
+//! `node.json`: what a node's machine hands to whoever founds the park or registers the node.
+
+use std::path::Path;
+
+use serde::{Deserialize, Serialize};
+use tr::tr;
+use wattle_client::api::RegisteredNode;
+
+use crate::client::authority::request::Request;
+use crate::client::failure::Failure;
+use crate::client::folder;
+
+/// A node's public record, and what it asks for.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct NodeFile {
+    /// Id, building and keys.
+    #[serde(flatten)]
+    pub(crate) node: RegisteredNode,
+    /// The request for its API's certificate; nodes of before have none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) certificate_request: Option<String>,
+}
+
+impl NodeFile {
+    /// Reads the file.
+    pub(crate) fn read(path: &Path) -> Result<NodeFile, Failure> {
+        NodeFile::parse(path, &folder::read_text(path)?)
+    }
+
+    /// The file of this text.
+    pub(crate) fn parse(path: &Path, text: &str) -> Result<NodeFile, Failure> {
+        serde_json::from_str(text).map_err(|error| {
+            Failure::usage(
+                tr!("invalid node file {0}: {error}", path.display(), error),
+                tr!("use the node.json created by `wattle node init`"),
+            )
+        })
+    }
+
+    /// What it asks a certificate for, if it does.
+    pub(crate) fn request(&self) -> Result<Option<Request>, Failure> {
+        let request = self.certificate_request.as_deref().map(Request::parse);
+        let Some(request) = request.transpose()? else {
+            return Ok(None);
+        };
+        if request.node() == self.node.id {
+            return Ok(Some(request));
+        }
+        Err(Failure::usage(
+            tr!(
+                "the file of node {} requests a certificate for node {}",
+                self.node.id,
+                request.node()
+            ),
+            tr!("copy node.json from the node's host again"),
+        ))
+    }
+}

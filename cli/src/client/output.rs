@@ -1,0 +1,126 @@
+//! What a command prints on standard output: tables for people, JSON for programs.
+
+use std::io::{self, Write};
+
+use serde::Serialize;
+use tr::tr;
+use wattle_formats::keys::PublicKey;
+use wattle_office::plan::Doubt;
+use wattle_words::document::{Document, Report};
+
+use crate::client::failure::Failure;
+use crate::office::browser_keys::SHORT_DIGITS;
+
+/// The digits by which lists show a key.
+pub(crate) fn short(key: &PublicKey) -> String {
+    key.to_string()[..SHORT_DIGITS].to_owned()
+}
+
+/// The output format of a report.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
+pub(crate) enum ReportFormat {
+    /// Tables and text
+    Text,
+    /// Exact values for a spreadsheet
+    Csv,
+    /// A printable page without scripts
+    Html,
+}
+
+/// The output format of a report that has no CSV form.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
+pub(crate) enum PageFormat {
+    /// Tables and text
+    Text,
+    /// A printable page without scripts
+    Html,
+}
+
+/// Standard output, as a table and sentences or as one JSON document.
+pub(crate) struct Output<'a> {
+    json: bool,
+    writer: Box<dyn Write + 'a>,
+    /// The doubts that did not stop the command.
+    pub(crate) doubts: Vec<Doubt>,
+}
+
+impl<'a> Output<'a> {
+    /// Writes to `writer`.
+    pub(crate) fn new(json: bool, writer: impl Write + 'a) -> Output<'a> {
+        let writer = Box::new(writer);
+        Output {
+            json,
+            writer,
+            doubts: Vec::new(),
+        }
+    }
+
+    /// Whether `--json` was given.
+    pub(crate) fn is_json(&self) -> bool {
+        self.json
+    }
+
+    /// Refuses `--json` beside another format that was asked for.
+    pub(crate) fn check_format(&self, is_other: bool) -> Result<(), Failure> {
+        match self.json && is_other {
+            true => Err(Failure::usage(
+                tr!("--json cannot be combined with --format"),
+                tr!("use only one of them"),
+            )),
+            false => Ok(()),
+        }
+    }
+
+    /// Prints `value` with `--json`, and otherwise the text. A JSON object includes any doubts.
+    pub(crate) fn print<T: Serialize + ?Sized>(
+        &mut self,
+        value: &T,
+        text: impl FnOnce(&mut dyn Write) -> io::Result<()>,
+    ) -> Result<(), Failure> {
+        if self.json && !self.doubts.is_empty() {
+            let mut value = serde_json::to_value(value).map_err(io::Error::from)?;
+            let doubts = serde_json::json!(std::mem::take(&mut self.doubts));
+            if let Some(object) = value.as_object_mut() {
+                object.insert("doubts".to_owned(), doubts);
+            }
+            writeln!(self.writer, "{value:#}")?;
+        } else if self.json {
+            serde_json::to_writer_pretty(&mut self.writer, value).map_err(io::Error::from)?;
+            writeln!(self.writer)?;
+        } else {
+            text(&mut self.writer)?;
+        }
+        Ok(())
+    }
+
+    /// Prints a report as JSON or in `format`.
+    pub(crate) fn report(
+        &mut self,
+        report: &(impl Report + Serialize),
+        format: ReportFormat,
+    ) -> Result<(), Failure> {
+        self.print(report, |writer| match format {
+            ReportFormat::Text => report.document().write_text(writer),
+            ReportFormat::Csv => report.write_csv(writer),
+            ReportFormat::Html => report.document().write_html(writer),
+        })
+    }
+
+    /// Prints `value` as JSON, or its document in `format`.
+    pub(crate) fn document(
+        &mut self,
+        value: &impl Serialize,
+        document: &Document,
+        format: PageFormat,
+    ) -> Result<(), Failure> {
+        self.print(value, |writer| match format {
+            PageFormat::Text => document.write_text(writer),
+            PageFormat::Html => document.write_html(writer),
+        })
+    }
+
+    /// Everything is out, or the reader is gone.
+    pub(crate) fn finish(mut self) -> Result<(), Failure> {
+        Ok(self.writer.flush()?)
+    }
+}

@@ -1,0 +1,534 @@
+//! The park behind the nodes' addresses: pinned in the data folder, so that no event is ever
+//! signed for another one; and how an action is signed, stored and sent.
+
+use clap::Args as ClapArgs;
+use tr::tr;
+use wattle_client::api::{EventOutcome, Status};
+use wattle_client::outbox::OutboxError;
+use wattle_client::sender::{Progress, SendError, Sent};
+use wattle_client::{Client, ClientError, Credentials, Outbox, Sender, keyfile};
+use wattle_formats::codec;
+use wattle_formats::event::{Action, SignedEvent};
+use wattle_formats::genesis::Genesis;
+use wattle_formats::keys::{PublicKey, SigningKey};
+use wattle_formats::limits::EVENT_BYTES_MAX;
+use wattle_formats::registration::{MeterId, ParticipantId, Role};
+use wattle_formats::rejection::Rejection;
+use wattle_market::interval::{DeliveryInterval, LocalQuarter};
+use wattle_reports::payment::Date;
+use wattle_state::joint::BEFORE_DAY_MS;
+
+use crate::client::failure::{Exit, Failure};
+use crate::client::output::Output;
+use crate::client::settings::Settings;
+use crate::client::stage::outcome_stage;
+use crate::client::time_argument::{Moment, ParkClock};
+use crate::client::trust::{self, GENESIS_FILE, read_genesis};
+use crate::client::{folder, participant, receipts, secret};
+
+/// Whose data.
+#[derive(Debug, Clone, ClapArgs)]
+pub(crate) struct WhoArgs {
+    /// Participant's name or ID [default: the owner of your key]
+    #[arg(long, value_name = "NAME|ID")]
+    pub(crate) participant: Option<String>,
+}
+
+/// From when to when.
+#[derive(Debug, Clone, ClapArgs)]
+pub(crate) struct PeriodArgs {
+    /// First delivery interval [default: one day before the next interval to close]
+    #[arg(long, value_name = "TIME")]
+    pub(crate) from: Option<Moment>,
+
+    /// Last delivery interval [default: the next interval to close]
+    #[arg(long, value_name = "TIME")]
+    pub(crate) to: Option<Moment>,
+}
+
+/// Whose data, from when to when.
+#[derive(Debug, ClapArgs)]
+pub(crate) struct RangeArgs {
+    #[command(flatten)]
+    pub(crate) who: WhoArgs,
+    #[command(flatten)]
+    pub(crate) period: PeriodArgs,
+}
+
+/// Signed events without outcome.
+pub(crate) const OUTBOX_FOLDER: &str = "outbox";
+
+/// The most that an action has in one event: beside it stand version, author, sequence, time and
+/// signature.
+const ACTION_BYTES_MAX: usize = EVENT_BYTES_MAX - (1 + 32 + 8 + 8 + 64);
+
+/// The key of a tenant.
+pub(crate) const TENANT_KEY: &str = "key.pem";
+
+/// The key of the registrar.
+pub(crate) const REGISTRAR_KEY: &str = "registrar.pem";
+
+/// The key of the treasurer.
+pub(crate) const TREASURER_KEY: &str = "treasurer.pem";
+
+/// The key of the regulator.
+pub(crate) const REGULATOR_KEY: &str = "regulator.pem";
+
+/// Keys that can read the whole ledger. An office has no regulator key if the regulator made it.
+pub(crate) const EXPORT_KEYS: [&str; 4] =
+    [REGULATOR_KEY, REGISTRAR_KEY, TREASURER_KEY, REGULATOR_KEY];
+
+/// A park that answered, and is the one of the data folder.
+#[derive(Debug)]
+pub(crate) struct Park<'a> {
+    pub(crate) settings: &'a Settings,
+    /// Asks each node once.
+    pub(crate) client: Client,
+    /// What the park was founded with.
+    pub(crate) genesis: Genesis,
+    /// What the answering node said of itself.
+    pub(crate) status: Status,
+}
+
+impl<'a> Park<'a> {
+    /// Reaches the park and checks that it is the data folder's; at the first contact it becomes
+    /// that.
+    pub(crate) fn open(settings: &'a Settings) -> Result<Park<'a>, Failure> {
+        let client = settings.client()?;
+        let path = settings.data_dir()?.join(GENESIS_FILE);
+        let status = client.status()?;
+        let genesis = if path.exists() {
+            read_genesis(&path)?
+        } else {
+            trust::pin(&path, client.genesis()?)?
+        };
+        if status.park != genesis.park() {
+            return Err(Failure::new(
+                Exit::Failure,
+                tr!(
+                    "the node belongs to park {0} ({1}), but {2} is for park {3} ({4})",
+                    status.name,
+                    status.park,
+                    path.display(),
+                    genesis.body().name,
+                    genesis.park()
+                ),
+                tr!("check --url, or use that park's --data-dir"),
+            ));
+        }
+        Ok(Park {
+            settings,
+            client,
+            genesis,
+            status,
+        })
+    }
+
+    /// The park as the office's checks need it.
+    pub(crate) fn office<'b>(
+        &'b self,
+        registry: &'b wattle_client::api::Registry,
+    ) -> wattle_office::Park<'b> {
+        wattle_office::Park {
+            genesis: &self.genesis,
+            registry,
+            now: DeliveryInterval::containing(self.status.park_time_ms),
+        }
+    }
+
+    /// The current day in park time.
+    pub(crate) fn today(&self) -> Date {
+        Date::of(self.status.park_time_ms, self.offset())
+    }
+
+    /// The park's clock, minutes ahead of UTC.
+    pub(crate) fn offset(&self) -> i16 {
+        self.genesis.body().utc_offset_minutes
+    }
+
+    /// The same, with what it shows.
+    pub(crate) fn clock(&self) -> ParkClock {
+        ParkClock {
+            offset_minutes: self.offset(),
+            now: Some(self.status.park_time_ms),
+        }
+    }
+
+    /// An interval as it is printed: its start in the park's clock.
+    pub(crate) fn interval_text(&self, interval: DeliveryInterval) -> String {
+        wattle_words::moment::plain_text(interval, self.offset())
+    }
+
+    /// The named interval, or the next one whose gate will still be open when an event arrives.
+    pub(crate) fn next_open(&self, named: Option<Moment>) -> Result<DeliveryInterval, Failure> {
+        if let Some(moment) = named {
+            return moment.interval(self.clock());
+        }
+        Ok(self.status.next_open())
+    }
+
+    /// The first interval of the first local day whose joint auction is still to come when an
+    /// event arrives.
+    pub(crate) fn next_joint_day(&self) -> DeliveryInterval {
+        let minute = 60_000 * self.status.speed();
+        let arrival = self.status.park_time_ms.plus_millis(minute);
+        let soon = DeliveryInterval::containing(arrival.plus_millis(BEFORE_DAY_MS)).next();
+        let quarter = LocalQuarter::of(soon, self.offset()).quarter_of_day;
+        let per_day = DeliveryInterval::PER_DAY;
+        soon.plus((per_day - u64::from(quarter)) % per_day)
+    }
+
+    /// First and last interval of a period; by default the day up to the next gate.
+    pub(crate) fn period(
+        &self,
+        args: &PeriodArgs,
+    ) -> Result<(DeliveryInterval, DeliveryInterval), Failure> {
+        let clock = self.clock();
+        let next = self.status.next_gate;
+        let day = next.minus(DeliveryInterval::PER_DAY);
+        let from = args.from.map_or(Ok(day), |from| from.first(clock))?;
+        let to = args.to.map_or(Ok(next.max(from)), |to| to.last(clock))?;
+        if to < from {
+            return Err(Failure::usage(
+                tr!("the period ends before it begins"),
+                tr!("set --to no earlier than --from"),
+            ));
+        }
+        Ok((from, to))
+    }
+
+    /// The key of `--key`, or of this name in the data folder.
+    pub(crate) fn key(&self, default_name: &str) -> Result<SigningKey, Failure> {
+        secret::read_key(self.settings, &self.settings.key_path(default_name)?)
+    }
+
+    /// The key for reading: `--key`, an administrative key in the data directory, or the tenant's.
+    pub(crate) fn reader_key(&self) -> Result<SigningKey, Failure> {
+        self.first_key(&[TREASURER_KEY, REGISTRAR_KEY, REGULATOR_KEY, TENANT_KEY])
+    }
+
+    /// `--key`, or the first of these keys that exists. The last one is reported as missing.
+    pub(crate) fn first_key(&self, names: &[&str]) -> Result<SigningKey, Failure> {
+        let exists = |name: &&&str| {
+            self.settings
+                .key_path(name)
+                .is_ok_and(|path| path.is_file())
+        };
+        self.key(
+            names
+                .iter()
+                .find(exists)
+                .or(names.last())
+                .unwrap_or(&TENANT_KEY),
+        )
+    }
+
+    /// A client that signs requests for what is private.
+    pub(crate) fn private_client(&self, key: SigningKey) -> Result<Client, Failure> {
+        let park = self.genesis.park();
+        Ok(self
+            .settings
+            .client()?
+            .with_credentials(Credentials { park, key }))
+    }
+
+    /// A client with the tenant's key, and whose data is asked for.
+    pub(crate) fn private_of(&self, who: &WhoArgs) -> Result<(Client, ParticipantId), Failure> {
+        self.private_with(self.key(TENANT_KEY)?, who)
+    }
+
+    /// Like [`Park::private_of`], but uses an administrative key to read a named participant.
+    pub(crate) fn reader_of(&self, who: &WhoArgs) -> Result<(Client, ParticipantId), Failure> {
+        match who.participant.is_some() && !self.settings.key_path(TENANT_KEY)?.exists() {
+            true => self.private_with(self.reader_key()?, who),
+            false => self.private_of(who),
+        }
+    }
+
+    /// The same with a key that was read already.
+    pub(crate) fn private_with(
+        &self,
+        key: SigningKey,
+        who: &WhoArgs,
+    ) -> Result<(Client, ParticipantId), Failure> {
+        let participant = match &who.participant {
+            Some(name) => participant::find(&self.client.registry()?, name)?,
+            None => self.holder(&key.public())?,
+        };
+        Ok((self.private_client(key)?, participant))
+    }
+
+    /// The participant for whom a key signs.
+    pub(crate) fn holder(&self, key: &PublicKey) -> Result<ParticipantId, Failure> {
+        match self.role_of(key)? {
+            Role::Tenant(participant) | Role::Delegate(participant) => Ok(participant),
+            role => Err(Failure::usage(
+                tr!("this key's role ({}) has no account", role),
+                tr!("specify a participant with --participant"),
+            )),
+        }
+    }
+
+    /// The same of the data folder's key, if nobody need be asked for its passphrase.
+    pub(crate) fn holder_unasked(&self) -> Result<Option<ParticipantId>, Failure> {
+        let path = self.settings.key_path(TENANT_KEY)?;
+        let is_open = path.is_file()
+            && (self.settings.passphrase_file.is_some() || !keyfile::is_encrypted(&path)?);
+        if !is_open {
+            return Ok(None);
+        }
+        let key = secret::read_key(self.settings, &path)?;
+        Ok(self.holder(&key.public()).ok())
+    }
+
+    /// What a key may do.
+    pub(crate) fn role_of(&self, key: &PublicKey) -> Result<Role, Failure> {
+        self.client
+            .key(key)
+            .map(|status| status.role)
+            .map_err(|error| unknown_key(key, error))
+    }
+
+    /// Signs an action, stores it, sends it, and waits for what became of it.
+    pub(crate) fn submit(&self, key: &SigningKey, action: Action) -> Result<Recorded, Failure> {
+        let bytes = codec::encode(&action).len();
+        if bytes > ACTION_BYTES_MAX {
+            return Err(Failure::usage(
+                tr!(
+                    "the request is {0} bytes, but the limit is {1}",
+                    bytes,
+                    ACTION_BYTES_MAX
+                ),
+                tr!("shorten the text, or split the request"),
+            ));
+        }
+        let now = self.status.park_time_ms;
+        let sent = self.sending(|sender| match sender.submit(key, action, now) {
+            Err(SendError::Outbox(OutboxError::Client(ClientError::Problem(problem))))
+                if problem.status == 404 =>
+            {
+                Err(unknown_key(&key.public(), ClientError::Problem(problem)))
+            }
+            sent => self.told(sent),
+        })?;
+        let Sent { event, outcome, .. } = sent;
+        Ok(Recorded { event, outcome })
+    }
+
+    /// Events of this key that wait come first: the ledger takes a key's events in sequence.
+    pub(crate) fn send_waiting(&self, key: &SigningKey) -> Result<(), Failure> {
+        self.sending(|sender| self.told(sender.send_waiting(key)))
+    }
+
+    /// Sends an event from the outbox until it has an outcome or the time is over.
+    pub(crate) fn send(&self, event: &SignedEvent) -> Result<EventOutcome, Failure> {
+        self.sending(|sender| self.told(sender.send(event)))
+            .map(|sent| sent.outcome)
+    }
+
+    fn sending<T>(
+        &self,
+        send: impl FnOnce(&Sender<'_>) -> Result<T, Failure>,
+    ) -> Result<T, Failure> {
+        let outbox = self.outbox()?;
+        let again = self.again()?;
+        let tell = |progress: &Progress<'_>| tell(progress, &again);
+        let sender = Sender::new(&self.client, &outbox, self.genesis.park())
+            .with_patience(self.settings.timeout)
+            .with_receipts(receipts::receipts(self.settings)?)
+            .telling(&tell);
+        send(&sender)
+    }
+
+    /// What sends a waiting event again.
+    fn again(&self) -> Result<String, Failure> {
+        let folder = self.settings.data_dir()?;
+        Ok(tr!(
+            "wattle --data-dir {} outbox resend (the signed event is saved, and is never applied \
+             twice)",
+            folder.display()
+        ))
+    }
+
+    fn told<T>(&self, sent: Result<T, SendError>) -> Result<T, Failure> {
+        let again = self.again()?;
+        sent.map_err(|error| match error {
+            SendError::Outbox(OutboxError::Client(ClientError::Refused(refusal))) => {
+                let is_overtaken = refusal.is_overtaken();
+                let failure = Failure::from(ClientError::Refused(refusal));
+                match is_overtaken {
+                    true => failure.with_next(tr!(
+                        "run any command that signs with this key, which first signs and sends \
+                         this event again"
+                    )),
+                    false => failure,
+                }
+            }
+            SendError::Outbox(error) => Failure::from(error).with_next(again),
+            SendError::Pending { .. } => Failure::of(Exit::NoQuorum, &error, &again),
+            error => Failure::of(Exit::Failure, &error, &again),
+        })
+    }
+
+    /// The outbox of the data folder.
+    pub(crate) fn outbox(&self) -> Result<Outbox, Failure> {
+        open_outbox(self.settings)
+    }
+}
+
+/// So many intervals are asked for at once, which a node still answers.
+const INTERVALS_AT_ONCE: u64 = 32 * DeliveryInterval::PER_DAY;
+
+/// Asks for a long period in parts, and joins the answers.
+pub(crate) fn parts<T, E>(
+    (from, to): (DeliveryInterval, DeliveryInterval),
+    ask: impl Fn(DeliveryInterval, DeliveryInterval) -> Result<T, E>,
+    join: impl Fn(&mut T, T),
+) -> Result<T, E> {
+    let end = |from: DeliveryInterval| from.plus(INTERVALS_AT_ONCE - 1).min(to);
+    let mut all = ask(from, end(from))?;
+    let mut next = end(from).next();
+    while next <= to {
+        join(&mut all, ask(next, end(next))?);
+        next = end(next).next();
+    }
+    Ok(all)
+}
+
+/// The outbox of the data folder, which is made if it is not there.
+pub(crate) fn open_outbox(settings: &Settings) -> Result<Outbox, Failure> {
+    let data_dir = settings.data_dir()?;
+    folder::create(data_dir)?;
+    Ok(Outbox::open(&data_dir.join(OUTBOX_FOLDER))?)
+}
+
+/// An event that is in the log, with what rules said to it.
+#[derive(Debug)]
+pub(crate) struct Recorded {
+    /// The event.
+    pub(crate) event: SignedEvent,
+    /// What became of it.
+    pub(crate) outcome: EventOutcome,
+}
+
+impl Recorded {
+    /// Prints the outcome; a rule's refusal of the event or an item is a failure after that.
+    pub(crate) fn print(&self, output: &mut Output<'_>) -> Result<(), Failure> {
+        let outcome = &self.outcome;
+        output.print(outcome, |writer| writeln!(writer, "{}", self.staged_text()))?;
+        self.check()
+    }
+
+    /// The outcome in one line, with what holds of its entry.
+    pub(crate) fn staged_text(&self) -> String {
+        let outcome = &self.outcome;
+        format!("{} ({})", outcome_text(outcome), outcome_stage(outcome))
+    }
+
+    /// A failure where a rule refused the event or one of its items.
+    pub(crate) fn check(&self) -> Result<(), Failure> {
+        match self.outcome.first_refusal() {
+            Some((_, item)) => Err(Failure::refusal(item.code, &item.name, &item.sentence)),
+            None => Ok(()),
+        }
+    }
+}
+
+fn outcome_text(outcome: &EventOutcome) -> String {
+    let all = outcome.items.len();
+    let accepted = outcome
+        .items
+        .iter()
+        .filter(|item| item.is_accepted())
+        .count();
+    let leaf = outcome.leaf;
+    match (accepted, all) {
+        (1, 1) => tr!("accepted, entry {} of the ledger", leaf),
+        (0, 1) => tr!("rejected, entry {} of the ledger", leaf),
+        _ => tr!(
+            "entry {0} of the ledger: {1} of {2} items accepted",
+            leaf,
+            accepted,
+            all
+        ),
+    }
+}
+
+/// Says how an event gets on, to who waits for it.
+fn tell(progress: &Progress<'_>, again: &str) {
+    match progress {
+        Progress::Earlier(event) => {
+            let (name, sequence) = (event.body().action.name(), event.body().sequence);
+            let text = tr!(
+                "resending an earlier unconfirmed event (sequence {0}, {1})",
+                sequence,
+                name
+            );
+            eprintln!("{text}");
+        }
+        Progress::EarlierRecorded(outcome) => {
+            eprintln!("  {} ({})", outcome_text(outcome), outcome_stage(outcome));
+            if let Some((_, item)) = outcome.first_refusal() {
+                eprintln!("  {}", wattle_words::language::translated(&item.sentence));
+            }
+        }
+        Progress::EarlierRefused(refusal) => eprintln!("  {refusal}"),
+        Progress::Discarded(count) => {
+            eprintln!(
+                "{}",
+                tr!(
+                    "the park was restored from a backup; events to resend: {}",
+                    count
+                )
+            );
+        }
+        Progress::Behind(_) => {
+            eprintln!(
+                "{}",
+                tr!("this event is signed and queued behind the earlier one")
+            );
+        }
+        Progress::Slow(_) => {
+            let text = tr!(
+                "waiting for confirmation; if you interrupt, resume with: {}",
+                again
+            );
+            eprintln!("{text}");
+        }
+        Progress::SignedAgain(_) => {
+            let text = tr!(
+                "Signing again because another computer also uses this key. Create a separate \
+                 key for each computer: wattle key new"
+            );
+            eprintln!("{text}");
+        }
+        Progress::NoReceipt(_) => {
+            eprintln!(
+                "{}",
+                tr!("the node returned an invalid receipt for this event, so it was not saved")
+            );
+        }
+        _ => {}
+    }
+}
+
+fn unknown_key(key: &PublicKey, error: ClientError) -> Failure {
+    match error {
+        ClientError::Problem(problem) if problem.status == 404 => {
+            let unknown = Rejection::UnknownKey;
+            Failure::refusal(unknown.code(), unknown.name(), unknown.sentence())
+                .with_next(tr!("ask the park's registrar to add the key {}", key))
+        }
+        other => other.into(),
+    }
+}
+
+/// The key of a meter that a person reads.
+pub(crate) fn meter_key(meter: MeterId) -> String {
+    format!("meter-{meter}.pem")
+}
+
+/// An id that was typed, or the one after the greatest in use.
+pub(crate) fn free_id(typed: Option<u32>, used: impl Iterator<Item = u32>) -> u32 {
+    typed.unwrap_or_else(|| used.max().unwrap_or(0).saturating_add(1))
+}

@@ -1,0 +1,167 @@
+//! Participants as people write them: by name, or by id. Money goes where this says.
+
+use tr::tr;
+use unicode_normalization::UnicodeNormalization as _;
+pub(crate) use wattle_checks::participant::Whose;
+use wattle_client::api::Registry;
+use wattle_formats::registration::{Participant, ParticipantId};
+
+use crate::client::failure::Failure;
+
+/// Names that an error suggests.
+const SUGGESTED_MAX: usize = 8;
+
+/// Whom `NAME|ID` means: `#17` is the id, and a number that is one's name and another's id is
+/// refused.
+pub(crate) fn find(registry: &Registry, text: &str) -> Result<ParticipantId, Failure> {
+    among(&registry.participants, text)
+}
+
+/// The same in a list of participants.
+pub(crate) fn among(all: &[Participant], text: &str) -> Result<ParticipantId, Failure> {
+    let of_id = |digits: &str| {
+        let id = ParticipantId(digits.parse().ok()?);
+        all.iter().find(|known| known.id == id)
+    };
+    let marked = text.strip_prefix('#').and_then(|id| id.parse::<u32>().ok());
+    let found = match marked {
+        Some(id) => of_id(&id.to_string()),
+        None => match (all.iter().find(|known| known.name == text), of_id(text)) {
+            (Some(named), Some(numbered)) if named.id != numbered.id => {
+                return Err(ambiguous(text, named, numbered));
+            }
+            (named, numbered) => named.or(numbered),
+        },
+    };
+    found
+        .map(|known| known.id)
+        .ok_or_else(|| unknown(all, text))
+}
+
+/// Refuses a name that is there, or that people would take for one that is there.
+pub(crate) fn check_new(known: &[Participant], name: &str) -> Result<(), (String, String)> {
+    let seen = |name: &str| {
+        let words: Vec<&str> = name.split_whitespace().collect();
+        words.join(" ").nfkc().collect::<String>().to_lowercase()
+    };
+    let wanted = seen(name);
+    match known.iter().find(|known| seen(&known.name) == wanted) {
+        Some(same) if same.name == name => Err((
+            tr!("{name} is already registered as #{0}", same.id, name),
+            tr!("choose another name"),
+        )),
+        Some(like) => Err((
+            tr!(
+                "{name} is too similar to {0} (#{1})",
+                like.name,
+                like.id,
+                name
+            ),
+            tr!("choose a more distinct name"),
+        )),
+        None => Ok(()),
+    }
+}
+
+fn ambiguous(text: &str, named: &Participant, numbered: &Participant) -> Failure {
+    let whose = |known: &Participant| Whose {
+        id: known.id,
+        name: Some(known.name.clone()),
+    };
+    let (by_name, by_id) = (whose(named), whose(numbered));
+    Failure::usage(
+        tr!(
+            "{text} is ambiguous: it is the name of {by_name} and the ID of {by_id}",
+            text,
+            by_name,
+            by_id
+        ), // A shell takes a bare # for a comment.
+        tr!(
+            "use the ID in quotes: '#{0}' or '#{1}'",
+            named.id,
+            numbered.id
+        ),
+    )
+}
+
+fn unknown(all: &[Participant], text: &str) -> Failure {
+    let what = tr!(
+        "no participant has the name or ID {text}",
+        text = format!("{text:?}")
+    );
+    if all.is_empty() {
+        return Failure::usage(
+            what,
+            tr!("register one first: wattle registrar participant NAME"),
+        );
+    }
+    let mut names: Vec<&str> = all.iter().map(|known| known.name.as_str()).collect();
+    if names.len() <= SUGGESTED_MAX {
+        return Failure::usage(what, tr!("choose one of: {}", names.join(", ")));
+    }
+    names.sort_by_key(|name| std::cmp::Reverse(likeness(name, text)));
+    names.truncate(SUGGESTED_MAX);
+    let next = tr!(
+        "use a name such as {}, or list them all: wattle park list participants",
+        names.join(", ")
+    );
+    Failure::usage(what, next)
+}
+
+/// Letters that two names begin with alike, whatever their case; one inside the other counts more.
+fn likeness(name: &str, text: &str) -> usize {
+    let (name, text) = (name.to_lowercase(), text.to_lowercase());
+    if !text.is_empty() && name.contains(&text) {
+        return usize::MAX;
+    }
+    let pairs = name.chars().zip(text.chars());
+    pairs.take_while(|(one, other)| one == other).count()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::client::registry_fixture::registry;
+
+    fn told(result: Result<ParticipantId, Failure>) -> String {
+        match result {
+            Err(Failure::Told(told)) => format!("{}; {}", told.chain.join(" "), told.next),
+            other => panic!("{other:?} is no failure"),
+        }
+    }
+
+    #[test]
+    fn number_that_means_two_participants_is_refused_with_both() {
+        let park = registry(&[(17, "18"), (18, "17"), (3, "3"), (4, "mill"), (5, "900")]);
+        for text in ["17", "18"] {
+            let message = told(find(&park, text));
+            assert!(
+                message.contains("#17") && message.contains("#18"),
+                "{message}"
+            );
+        }
+        for (text, id) in [
+            ("#17", 17),
+            ("#18", 18),
+            ("3", 3),
+            ("4", 4),
+            ("mill", 4),
+            ("900", 5),
+        ] {
+            assert_eq!(find(&park, text).unwrap(), ParticipantId(id), "{text}");
+        }
+        assert!(told(find(&park, "#900")).contains("no participant"));
+        let whose = Whose::of(&park, ParticipantId(17));
+        assert_eq!(whose.to_string(), "participant 18 (#17)");
+    }
+
+    #[test]
+    fn unknown_name_in_a_large_park_is_answered_with_the_nearest_few() {
+        let names: Vec<String> = (1..=900).map(|id| format!("hall-{id}")).collect();
+        let mut rows: Vec<(u32, &str)> = (1..).zip(names.iter().map(String::as_str)).collect();
+        rows.push((901, "Rolling-Mill"));
+        let message = told(find(&registry(&rows), "rolling"));
+        assert!(message.contains("such as Rolling-Mill"), "{message}");
+        assert!(message.len() < 300, "{message}");
+    }
+}

@@ -1,0 +1,145 @@
+//! Published tariffs and calendars, built in or from the user's file.
+
+use std::path::Path;
+
+use tr::tr;
+use wattle_checks::node::Problem;
+use wattle_client::api::{RegisteredTariff, Registry};
+pub(crate) use wattle_defaults::published::calendars;
+use wattle_defaults::published::{self, PublishedTariff};
+use wattle_formats::registration::TariffId;
+use wattle_market::calendar::{Calendar, DayKind};
+use wattle_market::interval::{DeliveryInterval, LocalMonth, LocalQuarter};
+use wattle_market::tariff::{CalendarTariff, Tariff, TariffError};
+use wattle_market::units::Price;
+use wattle_words::shown;
+
+use crate::client::failure::Failure;
+use crate::client::folder;
+
+/// The value of `--province` that selects the State Council's calendar.
+const NATIONAL: &str = "national";
+
+/// Looks up a tariff by its name, such as `shanghai-2026-10/10kV`.
+pub(crate) fn tariff(name: &str, file: Option<&Path>) -> Result<PublishedTariff, Failure> {
+    let text = file.map(folder::read_text).transpose()?;
+    published::tariff(name, text.as_deref()).map_err(|what| {
+        let next = tr!("see the example tariff table in docs/guides/operator/tariffs.md");
+        Failure::usage(
+            tr!(
+                "cannot load tariff {name}: {what}",
+                name = format!("{name:?}"),
+                what
+            ),
+            next,
+        )
+    })
+}
+
+/// Looks up a year's calendar and its source.
+pub(crate) fn calendar(
+    year: u16,
+    province: Option<&str>,
+    file: Option<&Path>,
+) -> Result<(Calendar, String), Failure> {
+    let text = file.map(folder::read_text).transpose()?;
+    let province = province.filter(|name| *name != NATIONAL);
+    published::calendar(year, province, text.as_deref()).map_err(|what| {
+        let next =
+            tr!("specify a file with --file (see the example in docs/guides/operator/tariffs.md)");
+        Failure::usage(what, next)
+    })
+}
+
+/// Warns on standard error if a table is applied to a month other than its own.
+pub(crate) fn warn_of_other_month(table: &PublishedTariff, tariff: TariffId, month: LocalMonth) {
+    if let Some(warning) = table.month_warning(month) {
+        eprintln!("warning: {warning}; {}", update_advice(tariff, month));
+    }
+}
+
+/// How to set a month's own table.
+pub(crate) fn update_advice(tariff: TariffId, month: LocalMonth) -> String {
+    format!(
+        "set the grid company's table for {month}: wattle registrar tariff set {} --published \
+         TABLE/VOLTAGE --tables FILE",
+        tariff.0
+    )
+}
+
+/// Shanghai's superseded formula, which `--shanghai` and `--retail-flat` still select.
+#[allow(deprecated)]
+pub(crate) fn formula_2023(flat: Price) -> Result<Tariff, TariffError> {
+    Tariff::shanghai_two_part(flat)
+}
+
+/// The monthly charges that the utility bills in addition to a table's energy prices.
+pub(crate) fn monthly_charges(table: &PublishedTariff) -> Option<String> {
+    let charges = [
+        (table.demand, "kW of peak demand"),
+        (table.capacity, "kVA of capacity"),
+    ];
+    let text =
+        |(price, unit): (Option<Price>, _)| Some(format!("{} CNY/{unit}", shown::price(price?)));
+    let charges = charges
+        .into_iter()
+        .filter_map(text)
+        .collect::<Vec<_>>()
+        .join(" or ");
+    (!charges.is_empty()).then(|| format!("the utility also bills {charges} per month"))
+}
+
+/// The tariffs that apply at `now` or are scheduled for later.
+pub(crate) fn current(
+    tariffs: &[RegisteredTariff],
+    now: DeliveryInterval,
+) -> impl Iterator<Item = &RegisteredTariff> {
+    tariffs.iter().filter(move |row| {
+        let mut versions = tariffs.iter().filter(|other| other.id == row.id);
+        !versions.any(|other| row.from < other.from && other.from <= now)
+    })
+}
+
+/// A built-in table of the province that a signed tariff belongs to.
+pub(crate) fn recognize(row: &RegisteredTariff) -> Option<&'static PublishedTariff> {
+    match &row.by_calendar {
+        Some(prices) => published::resembling(prices),
+        None => published::by_workdays(row.prices.as_ref()?),
+    }
+}
+
+/// The provincial calendar that the park's published tariffs need, if they all need the same one.
+pub(crate) fn province(registry: &Registry, now: DeliveryInterval) -> Option<&'static str> {
+    let mut tables = current(&registry.tariffs, now).filter_map(recognize);
+    let first = tables.next()?.holidays;
+    first.filter(|_| tables.all(|table| table.holidays == first))
+}
+
+/// One warning for each signed calendar that misprices a published tariff on a day from `from` on.
+pub(crate) fn calendar_conflicts(
+    prices: &CalendarTariff,
+    signed: &[Calendar],
+    from: DeliveryInterval,
+    offset: i16,
+) -> Vec<Problem> {
+    let conflict = |signed: &Calendar| {
+        let (table, year) = (published::resembling(prices)?, signed.year);
+        let expected = table.calendar(year)?;
+        let year_of = |day: &DeliveryInterval| LocalQuarter::of(*day, offset).year;
+        let wrong = (0..)
+            .map(|day| from.plus(day * DeliveryInterval::PER_DAY))
+            .skip_while(|day| year_of(day) < year.into())
+            .take_while(|day| year_of(day) == i64::from(year))
+            .filter(|day| {
+                let month = usize::from(LocalQuarter::of(*day, offset).month - 1);
+                let kind = |calendar| DayKind::of(*day, offset, Some(calendar)) as usize;
+                prices.months[kind(signed)][month] != prices.months[kind(&expected)][month]
+            })
+            .count();
+        let (name, province) = (table.province(), table.holidays.unwrap_or(NATIONAL));
+        let what = format!("the {year} calendar misprices the {name} tariff on {wrong} day(s)");
+        let fix = format!("wattle registrar calendar {year} --province {province}");
+        (wrong > 0).then(|| Problem::new(what, fix))
+    };
+    signed.iter().filter_map(conflict).collect()
+}

@@ -1,0 +1,159 @@
+//! Key files and their passphrases. A passphrase comes from a file or the terminal, never from a
+//! flag or the environment, where other programs could see it.
+
+use std::cell::RefCell;
+use std::fs;
+use std::os::unix::fs::MetadataExt as _;
+use std::path::Path;
+
+use tr::tr;
+use wattle_client::keyfile::{self, KeyFileError};
+use wattle_formats::hash::sha256;
+use wattle_formats::keys::SigningKey;
+use zeroize::Zeroizing;
+
+use crate::client::failure::{Exit, Failure};
+use crate::client::folder;
+use crate::client::settings::Settings;
+
+pub(crate) fn make(
+    settings: &Settings,
+    path: &Path,
+    no_passphrase: bool,
+) -> Result<SigningKey, Failure> {
+    if path.exists() {
+        return Err(Failure::new(
+            Exit::Failure,
+            tr!(
+                "{} already exists and will not be overwritten",
+                path.display()
+            ),
+            tr!("choose another file with --key, or replace this key: wattle key rotate"),
+        ));
+    }
+    let passphrase = new_passphrase(settings, no_passphrase)?;
+    if let Some(parent) = path
+        .parent()
+        .filter(|parent| !parent.as_os_str().is_empty())
+    {
+        folder::create(parent)?;
+    }
+    let passphrase = passphrase.as_ref().map(|text| text.as_str());
+    Ok(keyfile::generate(path, passphrase)?)
+}
+
+thread_local! {
+    /// The last passphrase that worked. An import opens one key per meter, and asks only once.
+    static LAST_PASSPHRASE: RefCell<Option<Zeroizing<String>>> = const { RefCell::new(None) };
+}
+
+/// Reads a private key, and asks for its passphrase only where it is encrypted.
+pub(crate) fn read_key(settings: &Settings, path: &Path) -> Result<SigningKey, Failure> {
+    let file = folder::read(path).ok().map(Zeroizing::new);
+    let hash = file.map(|bytes| sha256(&[&bytes[..]]));
+    if let Some((_, key)) = settings.unlocked.get().filter(|(of, _)| Some(*of) == hash) {
+        return Ok(key.clone());
+    }
+    if let Some(key) =
+        LAST_PASSPHRASE.with_borrow(|last| keyfile::read(path, Some(last.as_ref()?)).ok())
+    {
+        return Ok(key);
+    }
+    let passphrase = of_key(settings, path)?;
+    let key = keyfile::read(path, passphrase.as_ref().map(|text| text.as_str()))?;
+    if passphrase.is_some() && settings.passphrase_file.is_none() {
+        LAST_PASSPHRASE.set(passphrase);
+    }
+    if let Some(hash) = hash {
+        settings.unlocked.get_or_init(|| (hash, key.clone()));
+    }
+    Ok(key)
+}
+
+/// The passphrase of a key file; none where it is not encrypted.
+pub(crate) fn of_key(
+    settings: &Settings,
+    path: &Path,
+) -> Result<Option<Zeroizing<String>>, Failure> {
+    if !keyfile::is_encrypted(path)? {
+        return Ok(None);
+    }
+    if let Some(file) = &settings.passphrase_file {
+        return from_file(file).map(Some);
+    }
+    let question = tr!("Passphrase for {}: ", path.display());
+    let needed = || KeyFileError::PassphraseNeeded {
+        path: path.to_owned(),
+    };
+    Ok(Some(ask(settings, &question).ok_or_else(needed)?))
+}
+
+/// The passphrase of keys that are to be made; none where the person wants none.
+pub(crate) fn new_passphrase(
+    settings: &Settings,
+    no_passphrase: bool,
+) -> Result<Option<Zeroizing<String>>, Failure> {
+    if no_passphrase {
+        return Ok(None);
+    }
+    if let Some(file) = &settings.passphrase_file {
+        return from_file(file).map(Some);
+    }
+    let missing = || {
+        Failure::usage(
+            tr!("no passphrase was provided for the new key"),
+            tr!(
+                "specify --passphrase-file FILE or --no-passphrase, or run the command in a \
+                 terminal"
+            ),
+        )
+    };
+    let first = ask(settings, &tr!("New passphrase: ")).ok_or_else(missing)?;
+    if first.is_empty() {
+        return Err(Failure::usage(
+            tr!("the passphrase is empty, so no key was created"),
+            tr!("enter a passphrase, or specify --no-passphrase"),
+        ));
+    }
+    let second = ask(settings, &tr!("Confirm passphrase: ")).ok_or_else(missing)?;
+    if *first != *second {
+        return Err(Failure::new(
+            Exit::Failure,
+            tr!("the passphrases do not match"),
+            tr!("try again (no key was created)"),
+        ));
+    }
+    Ok(Some(first))
+}
+
+fn ask(settings: &Settings, question: &str) -> Option<Zeroizing<String>> {
+    if settings.no_input {
+        return None;
+    }
+    rpassword::prompt_password(question)
+        .ok()
+        .map(Zeroizing::new)
+}
+
+/// The first line of a file that only its owner may read.
+pub(crate) fn from_file(path: &Path) -> Result<Zeroizing<String>, Failure> {
+    let failed = |error| Failure::file("read the passphrase file", path, &error);
+    let mode = fs::metadata(path).map_err(failed)?.mode() & 0o777;
+    if mode & 0o077 != 0 {
+        let path = path.display();
+        let what = tr!(
+            "passphrase file {path} is accessible to other users (mode {mode})",
+            path,
+            mode = format!("{mode:03o}")
+        );
+        return Err(Failure::new(
+            Exit::Failure,
+            what,
+            tr!("chmod 600 {path}", path),
+        ));
+    }
+    let text = Zeroizing::new(fs::read_to_string(path).map_err(failed)?);
+    Ok(Zeroizing::new(
+        text.lines().next().unwrap_or_default().to_owned(),
+    ))
+}

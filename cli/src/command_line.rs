@@ -1,0 +1,400 @@
+//! The top-level commands, their help, and their dispatch to the command groups.
+
+pub(crate) mod dispatch;
+mod help;
+#[cfg(test)]
+mod manual;
+#[cfg(test)]
+mod reference;
+#[cfg(test)]
+mod released;
+#[cfg(test)]
+mod stages;
+#[cfg(test)]
+mod translations;
+
+use std::ffi::OsString;
+
+use clap::{Parser, Subcommand};
+
+use crate::client::park::{PeriodArgs, RangeArgs, WhoArgs};
+use crate::client::settings::GlobalArgs;
+use crate::office::billing::args::BillingCommand;
+use crate::office::metering::args::MeteringCommand;
+use crate::office::metering::reading::args::MeterReadingCommand;
+use crate::office::treasurer::args::TreasurerCommand;
+use crate::office::{browser_keys, invite};
+use crate::operator::node::args::NodeCommand;
+use crate::operator::park::args::ParkCommand;
+use crate::operator::recovery::args::{BackupArgs, RecoveryCommand};
+use crate::operator::registrar::args::RegistrarCommand;
+use crate::regulator::carbon::args::CarbonCommand;
+use crate::regulator::checkpoint::CheckpointCommand;
+use crate::regulator::evidence::EvidenceCommand;
+use crate::regulator::log::args::{LogCommand, VerifyArgs};
+use crate::regulator::region::args::RegionCommand;
+use crate::regulator::surveillance::SurveillanceArgs;
+use crate::regulator::what_if::WhatIfArgs;
+use crate::regulator::witness::args::WitnessCommand;
+use crate::tenant::agent::args::AgentCommand;
+use crate::tenant::bill::InvoiceArgs;
+use crate::tenant::bundle::args::BundleCommand;
+use crate::tenant::certificate::args::CertificateCommand;
+use crate::tenant::delegate::DelegateCommand;
+use crate::tenant::efficiency::args::EfficiencyCommand;
+use crate::tenant::key::KeyCommand;
+use crate::tenant::market::book::BookArgs;
+use crate::tenant::order::args::{CancelArgs, OrderCommand, TradeArgs};
+use crate::tenant::outbox::OutboxCommand;
+use crate::tenant::pool::args::PoolCommand;
+use crate::tenant::receipt::args::ReceiptCommand;
+use crate::tenant::statement::args::StatementArgs;
+use crate::tenant::usage::DaysArgs;
+
+/// Energy trading and billing for zero-carbon industrial parks
+#[derive(Debug, Parser)]
+#[command(name = "wattle", version, defer(help::extend))]
+pub(crate) struct Args {
+    #[command(flatten)]
+    pub(crate) global: GlobalArgs,
+    #[command(subcommand)]
+    pub(crate) command: Option<Command>,
+}
+
+/// What to do.
+#[derive(Debug, Subcommand)]
+pub(crate) enum Command {
+    /// Connect to your park and remember its address
+    ///
+    /// Pins the park and saves the addresses and --ca in login.toml in the data directory. Run it
+    /// again to change them. Use a separate --data-dir for each park.
+    Login {
+        /// Node addresses from your park's operator, tried in order
+        #[arg(value_name = "URL", required = true)]
+        addresses: Vec<String>,
+    },
+    /// Show your balance, metering points and next steps
+    ///
+    /// Also shows the next gate closure and pending events. This is the default command.
+    Status,
+    /// Buy energy from other tenants
+    Buy(TradeArgs),
+    /// Sell energy to other tenants
+    Sell(TradeArgs),
+    /// List your open orders
+    Orders(WhoArgs),
+    /// Cancel orders, up to five minutes before gate closure
+    Cancel(CancelArgs),
+    /// Show your daily consumption by source, and its cost
+    Usage(DaysArgs),
+    /// Show your bill for a closed month
+    Bill(InvoiceArgs),
+    /// Verify a ledger export offline
+    ///
+    /// Recalculates every amount from the signed entries. Only the keys in the trust policy are
+    /// trusted, so obtain the policy separately, before the export. Exits with 5 if a check fails
+    /// or cannot be completed.
+    ///
+    /// A partial export (`wattle log cut`) is verified from its first entry. Earlier entries are
+    /// reported as not checked.
+    Verify(VerifyArgs),
+    /// Initialize a park and list its registrations
+    #[command(subcommand)]
+    Park(ParkCommand),
+    /// Diagnose common problems and suggest fixes
+    ///
+    /// Checks every configured node and the data directory. To check a node's files too, run it on
+    /// that node's host with the node's directory as --data-dir. Exits with 0 if the checks pass,
+    /// or 1 if something needs fixing.
+    Doctor,
+    /// Back up the ledger from a running node, and verify the copy
+    ///
+    /// Only new entries are transferred and replayed. The backup is an export that also holds
+    /// committed entries which are not sealed yet. It works without a quorum, and contains no keys.
+    Backup(BackupArgs),
+    /// Restore a park, and manage its offline recovery key
+    #[command(subcommand)]
+    Recovery(RecoveryCommand),
+    /// Open the web interface, signed in for one hour
+    ///
+    /// The session is read-only and has the read permissions of your key. The sign-in link works
+    /// once and expires after one minute.
+    Open {
+        /// Print the sign-in link without opening a browser
+        #[arg(long)]
+        print: bool,
+    },
+    /// Invite a phone or an office browser with a QR code
+    ///
+    /// The browser creates its own key and shows a six-digit code. Enter the code when asked, or
+    /// later with --code.
+    Invite(invite::InviteArgs),
+    /// Set up, inspect, add and remove nodes
+    #[command(subcommand)]
+    Node(NodeCommand),
+    /// Manage tenants, meters, tariffs and market rules
+    #[command(subcommand)]
+    Registrar(RegistrarCommand),
+    /// Record deposits, withdrawals and utility bills
+    #[command(subcommand)]
+    Treasurer(TreasurerCommand),
+    /// Draft, approve and correct monthly bills
+    #[command(subcommand)]
+    Billing(BillingCommand),
+    /// Create, show and rotate your key
+    #[command(subcommand)]
+    Key(KeyCommand),
+    /// Place, amend, cancel and list orders
+    #[command(subcommand)]
+    Order(OrderCommand),
+    /// Manage all-or-none block orders for the day-ahead auction
+    #[command(subcommand)]
+    Bundle(BundleCommand),
+    /// Authorize another key to trade on your behalf, within limits
+    #[command(subcommand)]
+    Delegate(DelegateCommand),
+    /// List and revoke the keys of phones and office browsers
+    #[command(subcommand)]
+    BrowserKey(browser_keys::BrowserKeyCommand),
+    /// Backtest, plan and run battery dispatch
+    #[command(subcommand)]
+    Agent(AgentCommand),
+    /// Find wasted energy and verify savings
+    #[command(subcommand)]
+    Efficiency(EfficiencyCommand),
+    /// Submit and import meter readings
+    #[command(subcommand)]
+    Reading(MeterReadingCommand),
+    /// Manage meters and corrections under the billing rules
+    #[command(subcommand)]
+    Metering(MeteringCommand),
+    /// Discover and test meters and inverters, and add them to a gateway
+    ///
+    /// Runs wattle-gateway with the same arguments.
+    #[command(disable_help_flag = true)]
+    Meter {
+        /// scan, test, add, check or run; use --help for details
+        #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
+        arguments: Vec<OsString>,
+    },
+    /// Show the aggregated order book of an interval
+    Book(BookArgs),
+    /// List your trades
+    Trades(RangeArgs),
+    /// Show your statement by day and charge type, or explain an amount
+    Statement(StatementArgs),
+    /// Same as `wattle usage`
+    Days(DaysArgs),
+    /// Same as `wattle bill`
+    Invoice(InvoiceArgs),
+    /// List closed months: park and tenant grid costs, losses and utility bills
+    Months,
+    /// Show your balance
+    Balance(WhoArgs),
+    /// Show and set automatic trading in the surplus pool
+    #[command(subcommand)]
+    Pool(PoolCommand),
+    /// List, transfer and retire park certificates of origin
+    #[command(subcommand)]
+    Certificate(CertificateCommand),
+    /// Report carbon emissions and green energy consumption
+    #[command(subcommand)]
+    Carbon(CarbonCommand),
+    /// List clearing prices
+    Prices(PeriodArgs),
+    /// Show the published price index: the volume-weighted price per local day
+    PriceIndex(PeriodArgs),
+    /// Export, compare and inspect the ledger
+    #[command(subcommand)]
+    Log(LogCommand),
+    /// Verify many parks, and publish their totals
+    #[command(subcommand)]
+    Region(RegionCommand),
+    /// Simulate the settlement of an export under different prices or rules
+    ///
+    /// The ledger is not modified, and readings and trades are held constant. The simulation does
+    /// not model how different prices would have changed orders, consumption or battery use.
+    WhatIf(WhatIfArgs),
+    /// Manage event receipts and proofs of inclusion in the sealed ledger
+    #[command(subcommand)]
+    Receipt(ReceiptCommand),
+    /// Collect and verify evidence of double-signing
+    #[command(subcommand)]
+    Evidence(EvidenceCommand),
+    /// Screen an export for concentration, cancellations, self-dealing and price influence
+    ///
+    /// Runs offline. docs/guides/auditor/surveillance.md defines each metric. A finding is not
+    /// proof of misconduct.
+    Surveillance(SurveillanceArgs),
+    /// Cosign other parks' ledgers to prevent conflicting histories
+    #[command(subcommand)]
+    Witness(WitnessCommand),
+    /// List and record checkpoints of other parks' ledgers
+    #[command(subcommand)]
+    Checkpoint(CheckpointCommand),
+    /// List and resend pending signed events
+    #[command(subcommand)]
+    Outbox(OutboxCommand),
+    /// List all commands, global options and exit codes
+    Commands,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use clap::CommandFactory as _;
+
+    #[test]
+    fn the_command_tree_is_sound() {
+        Args::command().debug_assert();
+    }
+
+    #[test]
+    fn every_subcommand_has_help_that_renders() {
+        fn visit(command: &mut clap::Command, path: &str) -> usize {
+            assert!(command.get_about().is_some(), "{path} has no description");
+            let help = command.render_long_help().to_string();
+            assert!(help.contains("Usage:"), "{path}: {help}");
+            for argument in command.get_arguments() {
+                let name = argument.get_id();
+                assert!(argument.get_help().is_some(), "{path} {name} has no help");
+            }
+            let children = command.get_subcommands_mut();
+            let visited = children.map(|child| {
+                let path = format!("{path} {}", child.get_name());
+                visit(child, &path)
+            });
+            1 + visited.sum::<usize>()
+        }
+        let mut command = Args::command();
+        command.build();
+        assert!(visit(&mut command, "wattle") > 40);
+    }
+
+    /// Which lines parse, and the reason why others do not.
+    #[test]
+    fn lines_are_understood_or_refused_with_the_reason() {
+        let order = "order place --point 1 --interval 2026-11-24T10:00 --side buy";
+        let full = format!("{order} --quantity 12.5kWh --limit 0.65");
+        let key = "f".repeat(64);
+        let rows: Vec<(String, Option<&str>)> =
+            vec![
+            (full.clone(), None),
+            (format!("{full} --json --url http://a --url http://b"), None),
+            (format!("--no-input {full} --dry-run"), None),
+            (
+                format!("{order} --quantity 12.5 --limit 0.65"),
+                Some("--quantity"),
+            ),
+            (format!("{order} --quantity 12.5kWh"), Some("--limit")),
+            (
+                format!("{order} --quantity 1kWh --limit 0.6500001"),
+                Some("--limit"),
+            ),
+            (
+                full.replace("10:00", "10:05"),
+                Some("start of a delivery interval"),
+            ),
+            (full.replace("buy", "hold"), Some("hold")),
+            (format!("{full} --frobnicate"), Some("--frobnicate")),
+            ("order cancel".to_owned(), Some("ORDER")),
+            ("order cancel x-1-0".to_owned(), Some("x-1-0")),
+            (format!("order cancel {key}-1-0"), None),
+            ("registrar key add zz --tenant mill".to_owned(), Some("zz")),
+            (format!("registrar key add {key}"), Some("--tenant")),
+            (
+                format!("registrar key add {key} --tenant mill --role regulator"),
+                Some("--role"),
+            ),
+            (format!("registrar key add {key} --tenant mill"), None),
+            ("registrar tariff set 1".to_owned(), Some("--shanghai")),
+            ("registrar tariff set 1 --shanghai 0.65".to_owned(), None),
+            (
+                "treasurer deposit --participant 1 --amount 5".to_owned(),
+                Some("--reference"),
+            ),
+            (
+                "pool set --point 1 --enroll --leave".to_owned(),
+                Some("--leave"),
+            ),
+            ("pool set --point 1".to_owned(), Some("--enroll")),
+            ("park init".to_owned(), Some("--node")),
+            ("log verify".to_owned(), Some("--policy")),
+            ("statement --from yesterday".to_owned(), None),
+            ("statement --from noon".to_owned(), Some("--from")),
+            ("statement --month 2026-07 --format csv".to_owned(), None),
+            ("statement --month 2026-13".to_owned(), Some("--month")),
+            (
+                "statement --month 2026-07 --from 2026-07-01T00:00".to_owned(),
+                Some("--month"),
+            ),
+            (
+                "statement explain --export d --point 1 --interval #1".to_owned(),
+                Some("--policy"),
+            ),
+            (
+                "statement explain --export d --trust --point 1 --interval #1".to_owned(),
+                None,
+            ),
+            ("what-if --export d --policy p --no-pool".to_owned(), None),
+            (
+                "what-if --export d --trust --retail-flat 1 --retail-tariff t".to_owned(),
+                Some("--retail-flat"),
+            ),
+            ("receipt verify f --policy p --export d".to_owned(), None),
+            ("receipt verify f --export d".to_owned(), Some("--policy")),
+            ("receipt prove f".to_owned(), Some("--out")),
+            ("evidence list".to_owned(), None),
+            (format!("evidence fetch {key} --out f"), None),
+            ("evidence fetch zz --out f".to_owned(), Some("zz")),
+            (format!("evidence fetch {key}"), Some("--out")),
+            ("evidence verify f --policy p".to_owned(), None),
+            ("evidence give f".to_owned(), None),
+            ("evidence extract d 7 --out f".to_owned(), None),
+            ("evidence extract d --out f".to_owned(), Some("ENTRY")),
+            ("evidence give".to_owned(), Some("FILE")),
+            ("log compare a b --policy p --evidence e".to_owned(), None),
+            ("log compare a".to_owned(), Some("CHECKPOINT")),
+            (
+                "treasurer bill record --month 2026-07 --imported 5MWh --amount -3 --reference a"
+                    .to_owned(),
+                None,
+            ),
+            ("treasurer default declare --month 2026-07".to_owned(), Some("--participant")),
+            ("invoice --month July".to_owned(), Some("--month")),
+            ("invoice --month 2026-07 --format html".to_owned(), None),
+            ("--timeout 0 balance".to_owned(), Some("--timeout")),
+            (
+                "bundle place --point 1 --leg 2026-07-02T12:00=buy:10kWh --limit -4".to_owned(),
+                None,
+            ),
+            (
+                "bundle place --point 1 --leg #5/8=sell:10kWh --file legs.toml --limit 1"
+                    .to_owned(),
+                Some("--file"),
+            ),
+            (
+                "bundle place --point 1 --leg 2026-07-02T12:00=hold:10kWh --limit 1".to_owned(),
+                Some("--leg"),
+            ),
+            ("bundle place --point 1 --limit 1".to_owned(), Some("--leg")),
+            ("statement explain --interval #1".to_owned(), None),
+            ("statement explain --export d --trust --interval #1".to_owned(), Some("--point")),
+            ("balanc".to_owned(), Some("balance")),
+            (String::new(), None),
+        ];
+        for (line, refusal) in rows {
+            let words = std::iter::once("wattle").chain(line.split_whitespace());
+            let parsed = Args::try_parse_from(words);
+            match (parsed, refusal) {
+                (Ok(_), None) => {}
+                (Err(error), Some(reason)) => {
+                    assert_eq!(error.exit_code(), 2, "{line}");
+                    assert!(error.to_string().contains(reason), "{line}: {error}");
+                }
+                (Ok(_), Some(reason)) => panic!("{line:?} parsed, but {reason} was expected"),
+                (Err(error), None) => panic!("{line:?}: {error}"),
+            }
+        }
+    }
+}

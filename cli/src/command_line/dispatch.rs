@@ -1,0 +1,104 @@
+//! Runs the command group that a command line names.
+
+use wattle_market::order::Side;
+
+use super::{Command, help};
+use crate::client::failure::Failure;
+use crate::client::output::Output;
+use crate::client::park::Park;
+use crate::client::settings::Settings;
+use crate::office::metering::{self, reading};
+use crate::office::{billing, browser_keys, invite, months, treasurer};
+use crate::operator::recovery::{self, backup};
+use crate::operator::{doctor, gateway, registrar};
+use crate::operator::{node, park};
+use crate::regulator::carbon;
+use crate::regulator::log;
+use crate::regulator::{checkpoint, evidence, region, surveillance, what_if, witness};
+use crate::tenant::account::{balance, login, open, status};
+use crate::tenant::market::{book, price_index, prices, trades};
+use crate::tenant::pool;
+use crate::tenant::{
+    agent, bill, bundle, certificate, delegate, efficiency, key, order, outbox, receipt, statement,
+    usage,
+};
+
+/// Runs a command, by default `status`.
+pub(crate) fn run(
+    command: Option<&Command>,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    match command.unwrap_or(&Command::Status) {
+        Command::Status => status::run(settings, output),
+        Command::Login { addresses } => login::run(addresses, settings, output),
+        Command::Buy(args) => order::trade(Side::Buy, args, settings, output),
+        Command::Sell(args) => order::trade(Side::Sell, args, settings, output),
+        Command::Orders(args) => order::list(args, &Park::open(settings)?, output),
+        Command::Cancel(args) => order::cancel(args, &Park::open(settings)?, output),
+        Command::Commands => list(output),
+        Command::Park(command) => park::run(command, settings, output),
+        Command::Doctor => doctor::run(settings, output),
+        Command::Backup(args) => backup::run(&args.out, settings, output),
+        Command::Recovery(command) => recovery::run(command, settings, output),
+        Command::Region(command) => region::run(command, settings, output),
+        Command::Open { print } => open::run(*print, settings, output),
+        Command::Invite(args) => invite::run(args, settings, output),
+        Command::Node(command) => node::run(command, settings, output),
+        Command::Registrar(command) => registrar::run(command, settings, output),
+        Command::Treasurer(command) => treasurer::run(command, settings, output),
+        Command::Key(command) => key::run(command, settings, output),
+        Command::Order(command) => order::run(command, settings, output),
+        Command::Bundle(command) => bundle::run(command, settings, output),
+        Command::BrowserKey(command) => browser_keys::run(command, settings, output),
+        Command::Delegate(command) => delegate::run(command, settings, output),
+        Command::Agent(command) => agent::run(command, settings, output),
+        Command::Efficiency(command) => efficiency::run(command, settings, output),
+        Command::Meter { arguments } => Err(gateway::run(arguments)),
+        Command::Reading(command) => reading::run(command, settings, output),
+        Command::Metering(command) => metering::run(command, settings, output),
+        Command::Billing(command) => billing::run(command, settings, output),
+        Command::Book(args) => book::run(args, settings, output),
+        Command::Trades(args) => trades::run(args, settings, output),
+        Command::Statement(args) => statement::run(args, settings, output),
+        Command::WhatIf(args) => what_if::run(args, output),
+        Command::Bill(args) | Command::Invoice(args) => bill::run(args, settings, output),
+        Command::Months => months::run(settings, output),
+        Command::Surveillance(args) => surveillance::run(args, output),
+        Command::Balance(args) => balance::run(args, settings, output),
+        Command::Pool(command) => pool::run(command, settings, output),
+        Command::Certificate(command) => certificate::run(command, settings, output),
+        Command::Carbon(command) => carbon::run(command, settings, output),
+        Command::PriceIndex(args) => price_index::run(args, settings, output),
+        Command::Usage(args) | Command::Days(args) => usage::run(args, settings, output),
+        Command::Prices(args) => prices::run(args, settings, output),
+        Command::Log(command) => log::run(command, settings, output),
+        Command::Verify(args) => log::verify::run(args, output),
+        Command::Witness(command) => witness::run(command, settings, output),
+        Command::Checkpoint(command) => checkpoint::run(command, settings, output),
+        Command::Receipt(command) => receipt::run(command, settings, output),
+        Command::Evidence(command) => evidence::run(command, settings, output),
+        Command::Outbox(command) => outbox::run(command, settings, output),
+    }
+}
+
+fn list(output: &mut Output<'_>) -> Result<(), Failure> {
+    let root = help::tree();
+    let commands = help::descendants(&root);
+    let paths: Vec<&String> = commands.iter().map(|(path, _)| path).collect();
+    output.print(&paths, |writer| help::write_all(&root, writer))
+}
+
+/// Sentences that reports have in JSON too, where they stay English.
+#[cfg(test)]
+pub(crate) fn sentences() -> Vec<&'static str> {
+    use wattle_verdict::reports::{carbon, green, matched};
+    let mut all = vec![
+        carbon::SCOPE,
+        carbon::LIMITS,
+        what_if::UNKNOWN,
+        matched::MEANING,
+    ];
+    all.extend(green::sentences());
+    all
+}

@@ -1,0 +1,203 @@
+//! Every text that is spoken has a Chinese one with the same places for figures.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use clap::CommandFactory as _;
+use wattle_formats::rejection::Rejection;
+use wattle_words::language::pattern::taken_apart;
+use wattle_words::language::{catalog, texts};
+
+/// String literals at the front of `tr!(…)`: the text itself, or its plural.
+fn spoken_in(source: &str) -> Vec<String> {
+    literals_behind("tr!(", source)
+}
+
+fn literals_behind(call: &str, source: &str) -> Vec<String> {
+    let mut found = Vec::new();
+    let source = source.replace("include_str!(", "");
+    for call in source.split(call).skip(1) {
+        let (mut rest, mut last) = (call.trim_start(), None);
+        while let Some((text, behind)) = rest.strip_prefix('"').map(literal) {
+            last = Some(text);
+            rest = behind.trim_start();
+            match rest.strip_prefix('|') {
+                Some(plural) => rest = plural.trim_start(),
+                None => break,
+            }
+        }
+        found.extend(last);
+    }
+    found
+}
+
+/// A literal from behind its first quote, and what comes after it.
+fn literal(source: &str) -> (String, &str) {
+    let (mut text, mut rest) = (String::new(), source);
+    while let Some(character) = rest.chars().next() {
+        rest = &rest[character.len_utf8()..];
+        match character {
+            '"' => break,
+            '\\' => {
+                let escaped = rest.chars().next().unwrap();
+                rest = &rest[escaped.len_utf8()..];
+                match escaped {
+                    'n' => text.push('\n'),
+                    'x' => {
+                        let code = u8::from_str_radix(&rest[..2], 16).unwrap();
+                        text.push(char::from(code));
+                        rest = &rest[2..];
+                    }
+                    '\n' => rest = rest.trim_start(),
+                    other => text.push(other),
+                }
+            }
+            other => text.push(other),
+        }
+    }
+    (text, rest)
+}
+
+fn sources(folder: &Path, found: &mut Vec<String>) {
+    for entry in std::fs::read_dir(folder).unwrap() {
+        let path = entry.unwrap().path();
+        if path.is_dir() {
+            sources(&path, found);
+        } else if path.extension().is_some_and(|it| it == "rs") && !path.ends_with("missing.rs") {
+            found.push(std::fs::read_to_string(&path).unwrap());
+        }
+    }
+}
+
+/// The places for figures, in order.
+fn places(text: &str) -> BTreeSet<String> {
+    taken_apart(text).0.into_iter().collect()
+}
+
+/// What rejections, help and failed checks say, which nothing here spells out.
+fn written_elsewhere() -> Vec<String> {
+    let sentences = super::dispatch::sentences();
+    let sentences = sentences.into_iter().map(str::to_owned);
+    let refusals = Rejection::ALL.iter().map(|rule| rule.sentence().to_owned());
+    let words = wattle_program::WORDS.map(str::to_owned);
+    let mut help = Vec::new();
+    let mut command = super::Args::command();
+    command.build();
+    help_of(&command, &mut help);
+    let all = refusals.chain(sentences).chain(words).chain(help);
+    all.chain(reasons()).collect()
+}
+
+/// Why a claim of a verification fails or was not checked.
+fn reasons() -> Vec<String> {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../ledger/verify/src");
+    let parts = [
+        "lib",
+        "start",
+        "claim",
+        "view",
+        "walk",
+        "replay",
+        "authors",
+        "authors/browsers",
+        "witnessed",
+    ];
+    let mut reasons = Vec::new();
+    for part in parts {
+        let source = std::fs::read_to_string(folder.join(part).with_extension("rs")).unwrap();
+        let source = source.split("#[cfg(test)]").next().unwrap();
+        reasons.extend(literals_behind("reason!(", source));
+    }
+    // A path is the same in every language.
+    reasons.retain(|text| text.contains(' '));
+    assert!(reasons.len() > 40);
+    reasons
+}
+
+/// The paragraphs of the help of a command and all its subcommands.
+fn help_of(command: &clap::Command, found: &mut Vec<String>) {
+    let mut keep = |text: Option<&clap::builder::StyledStr>| {
+        let text = text.map(ToString::to_string).unwrap_or_default();
+        let paragraphs = text.split("\n\n").filter(|text| !text.is_empty());
+        found.extend(paragraphs.map(str::to_owned));
+    };
+    keep(command.get_about());
+    keep(command.get_long_about());
+    for argument in command.get_arguments() {
+        keep(argument.get_help());
+        keep(argument.get_long_help());
+    }
+    for child in command.get_subcommands() {
+        help_of(child, found);
+    }
+}
+
+#[test]
+fn every_text_is_there_in_chinese_with_the_same_figures() {
+    let mut files = Vec::new();
+    for folder in [
+        "src",
+        "../node/archive/src",
+        "../node/checks/src",
+        "../node/words/src",
+        "agent/src",
+        "../node/files/src",
+        "../node/efficiency/src",
+        "verdict/src",
+        "verifier/src",
+        "region/src",
+        "../node/pages/src",
+        "../node/reports/src",
+        "../node/office/src",
+        "../node/client/src",
+    ] {
+        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join(folder);
+        sources(&folder, &mut files);
+    }
+    let chinese = texts();
+    let mut wrong = Vec::new();
+    let spoken = files.iter().flat_map(|source| spoken_in(source));
+    let ids = files
+        .iter()
+        .flat_map(|source| literals_behind("message!(", source));
+    let ids: BTreeSet<String> = ids.collect();
+    let english = catalog();
+    let undefined = ids.iter().filter(|id| !english.contains_key(*id));
+    wrong.extend(undefined.map(|id| format!("missing in en.po: {id}")));
+    for text in spoken.chain(ids).chain(written_elsewhere()) {
+        match chinese.get(&text) {
+            None => wrong.push(format!("missing: {text:?} = \"\"")),
+            Some(translated)
+                if places(translated) != places(english.get(&text).unwrap_or(&text)) =>
+            {
+                wrong.push(format!("other figures: {text:?} = {translated:?}"));
+            }
+            Some(_) => {}
+        }
+    }
+    wrong.sort();
+    wrong.dedup();
+    assert!(
+        wrong.is_empty(),
+        "in node/words/locales/zh-CN.po:\n{}",
+        wrong.join("\n")
+    );
+}
+
+#[test]
+fn literals_are_read_as_the_compiler_reads_them() {
+    let source =
+        "a(tr!(\"one {}\\n\", 1), tr!(\n  \"{n} day\" | \"{n} \\\n   days\" % 3), tr!(text))";
+    assert_eq!(spoken_in(source), ["one {}\n", "{n} days"]);
+    assert_eq!(places("{} of {}"), places("{1} 中的 {0}"));
+}
+
+#[test]
+fn only_national_certificates_are_called_green_certificates_in_chinese() {
+    for (english, chinese) in texts().iter().filter(|(_, text)| text.contains("绿证")) {
+        assert!(
+            english.contains("GEC") || chinese.contains("国家绿证"),
+            "{chinese}"
+        );
+    }
+}

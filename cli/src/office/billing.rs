@@ -1,0 +1,116 @@
+//! `wattle billing`: the office's month-end work, and tenants' contracts and disputes.
+
+pub(crate) mod args;
+mod contract;
+mod correct;
+mod documents;
+mod draft;
+mod note;
+mod terms;
+
+use tr::tr;
+use wattle_checks::billing::{stage, tasks};
+use wattle_client::api::Registry;
+use wattle_formats::event::Action;
+use wattle_reports::labels::extent_text;
+use wattle_verdict::corrections;
+use wattle_words::document::{Block, Document};
+
+use crate::client::billing_rules::{reader, rules};
+use crate::client::failure::Failure;
+use crate::client::output::{Output, PageFormat};
+use crate::client::park::{Park, TENANT_KEY, WhoArgs};
+use crate::client::settings::Settings;
+use args::BillingCommand;
+
+/// A park and its registry.
+pub(crate) type Context<'a> = (&'a Park<'a>, &'a Registry);
+
+pub(crate) fn run(
+    command: &BillingCommand,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let online = |run: &mut dyn FnMut(Context<'_>) -> Result<(), Failure>| {
+        let park = Park::open(settings)?;
+        let registry = park.client.registry()?;
+        rules(&registry)?;
+        run((&park, &registry))
+    };
+    match command {
+        BillingCommand::Status => online(&mut |park| status(park, output)),
+        BillingCommand::Draft(args) => match args.export.as_ref().zip(args.policy.as_ref()) {
+            Some((export, policy)) => draft::offline(args, export, policy, output),
+            None => online(&mut |park| draft::show(args, park, output)),
+        },
+        BillingCommand::Approve { month, yes } => {
+            online(&mut |park| draft::approve(*month, *yes, park, output))
+        }
+        BillingCommand::Withdraw { month } => {
+            online(&mut |park| draft::withdraw(*month, park, output))
+        }
+        BillingCommand::Documents(command) => documents::run(command, settings, output),
+        BillingCommand::Closing { who, format } => {
+            online(&mut |park| draft::closing(who, *format, park, output))
+        }
+        BillingCommand::Correct(command) => online(&mut |park| correct::run(command, park, output)),
+        BillingCommand::Note(command) => online(&mut |park| note::run(command, park, output)),
+        BillingCommand::Corrections(who) => online(&mut |(park, _)| history(who, park, output)),
+        BillingCommand::Dispute {
+            month,
+            note,
+            reason,
+        } => online(&mut |(park, _)| {
+            let action = Action::Dispute {
+                month: *month,
+                note: *note,
+                reason: reason.clone(),
+            };
+            park.submit(&park.key(TENANT_KEY)?, action)?.print(output)
+        }),
+        BillingCommand::Terms(args) => online(&mut |park| terms::run(args, park, output)),
+        BillingCommand::Contract(command) => {
+            online(&mut |park| contract::run(command, park, output))
+        }
+    }
+}
+
+fn status((park, registry): Context<'_>, output: &mut Output<'_>) -> Result<(), Failure> {
+    let status = park
+        .private_client(park.reader_key()?)?
+        .billing(None)?
+        .unwrap_or_default();
+    let from = rules(registry)?.from;
+    let mut document = Document::new(tr!(
+        "The billing rules apply from {}",
+        park.interval_text(from)
+    ));
+    let tasks = tasks(&status, park.offset());
+    for task in &tasks {
+        document.heading(task.what.clone());
+        document.push(Block::Command(format!("  {}", task.mend)));
+    }
+    let stages = status
+        .months
+        .iter()
+        .map(|month| stage(month, park.offset()));
+    document.notes(stages.filter(|stage| tasks.iter().all(|task| task.what != *stage)));
+    document.notes([extent_text(&status.log)]);
+    output.document(&status, &document, PageFormat::Text)
+}
+
+fn history(who: &WhoArgs, park: &Park<'_>, output: &mut Output<'_>) -> Result<(), Failure> {
+    let (client, participant) = reader(who, park)?;
+    let all = client.corrections(participant)?;
+    let rows = corrections::rows(
+        &all.metering,
+        &all.backdated,
+        &all.notes,
+        &all.disputes,
+        park.offset(),
+    );
+    let mut document = Document::new(tr!("Corrections, notes and disputes: {}", rows.len()));
+    document.push(Block::Fields(rows));
+    document.notes([extent_text(&all.log)]);
+    output.document(&all, &document, PageFormat::Text)
+}

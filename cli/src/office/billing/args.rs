@@ -1,0 +1,348 @@
+//! Arguments of `wattle billing`.
+
+use std::path::PathBuf;
+
+use clap::{ArgGroup, Args as ClapArgs, Subcommand, ValueEnum};
+use tr::tr;
+use wattle_formats::registration::Ratio;
+use wattle_market::interval::LocalMonth;
+use wattle_market::units::{Money, Price, WattHours};
+use wattle_words::amount::{self, percent};
+
+use crate::client::output::{PageFormat, ReportFormat};
+use crate::client::park::WhoArgs;
+use crate::client::review::ReviewArgs;
+use crate::client::tariff_file::TariffPrices;
+use crate::client::time_argument::Moment;
+use crate::client::values::demand;
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum BillingCommand {
+    /// Show the stage of each unclosed month and what awaits a signature
+    Status,
+    /// Calculate draft bills on current readings and check them
+    Draft(DraftArgs),
+    /// Review the draft and approve it; the month closes 72 hours later
+    Approve {
+        /// Billing month [default: the oldest unclosed month]
+        #[arg(long, value_parser = wattle_words::moment::month)]
+        month: Option<LocalMonth>,
+        /// Proceed despite warnings
+        #[arg(long)]
+        yes: bool,
+    },
+    /// Withdraw an approval to correct the month before it closes
+    Withdraw {
+        /// Billing month [default: the oldest unclosed month]
+        #[arg(long, value_parser = wattle_words::moment::month)]
+        month: Option<LocalMonth>,
+    },
+    #[command(flatten)]
+    Documents(super::documents::args::DocumentCommand),
+    /// Show a departing tenant's closing statement and refundable balance
+    Closing {
+        #[command(flatten)]
+        who: WhoArgs,
+        /// Output format
+        #[arg(long, value_enum, default_value_t = PageFormat::Text)]
+        format: PageFormat,
+    },
+    /// Recalculate closed months with corrected inputs and issue notes for the differences
+    ///
+    /// If the error continues into the open months, they are corrected too. The command is safe to
+    /// repeat. Keep `corrections/` in the data directory, because later corrections build on it.
+    #[command(subcommand)]
+    Correct(CorrectCommand),
+    /// Issue, countersign and reverse debit and credit notes
+    #[command(subcommand)]
+    Note(NoteCommand),
+    /// List the corrections, notes and disputes that affect your bills
+    Corrections(WhoArgs),
+    /// Record an objection to a bill or note, for the office and the regulator
+    Dispute {
+        /// Billing month, such as 2026-07
+        #[arg(long, value_parser = wattle_words::moment::month)]
+        month: LocalMonth,
+        /// Note number
+        #[arg(long, value_name = "NUMBER")]
+        note: Option<u64>,
+        /// What you object to
+        #[arg(long)]
+        reason: String,
+    },
+    /// Show or set the loss uplift, average-price resale and the VAT rate of fees
+    Terms(TermsArgs),
+    /// Manage pay-as-produced solar contracts
+    #[command(subcommand)]
+    Contract(ContractCommand),
+}
+
+#[derive(Debug, ClapArgs)]
+pub(crate) struct DraftArgs {
+    /// Billing month [default: the oldest unclosed month]
+    #[arg(long, value_parser = wattle_words::moment::month)]
+    pub(crate) month: Option<LocalMonth>,
+    #[command(flatten)]
+    pub(crate) who: WhoArgs,
+    /// Output format
+    #[arg(long, value_enum, default_value_t = ReportFormat::Text)]
+    pub(crate) format: ReportFormat,
+    /// Calculate offline from this export
+    #[arg(long, value_name = "DIR", requires = "policy")]
+    pub(crate) export: Option<PathBuf>,
+    /// Trust policy (C2SP tlog-policy) pinned when the park was initialized
+    #[arg(long, value_name = "FILE", requires = "export")]
+    pub(crate) policy: Option<PathBuf>,
+}
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum CorrectCommand {
+    /// Correct a transformer ratio
+    Ratio {
+        /// Meter ID
+        #[arg(long)]
+        meter: u32,
+        /// Transformer ratio, such as 400/5 or 80
+        #[arg(long, value_parser = crate::client::values::ratio)]
+        ratio: Ratio,
+        /// Start of the first corrected interval
+        #[arg(long, value_name = "TIME")]
+        from: Moment,
+        #[command(flatten)]
+        options: CorrectArgs,
+    },
+    /// Correct a tariff, up to its next version
+    Tariff {
+        #[command(flatten)]
+        prices: TariffPrices,
+        /// Start of the first corrected interval
+        #[arg(long, value_name = "TIME")]
+        from: Moment,
+        #[command(flatten)]
+        options: CorrectArgs,
+    },
+    /// Correct the demand price, up to its next change
+    DemandPrice {
+        /// Demand charge, in CNY per kW of each point's 15-minute peak import
+        #[arg(long, value_name = "PRICE", value_parser = demand)]
+        demand: Price,
+        /// First corrected month
+        #[arg(long, value_parser = wattle_words::moment::month)]
+        month: LocalMonth,
+        #[command(flatten)]
+        options: CorrectArgs,
+    },
+    /// Correct one meter's readings from a file
+    Readings {
+        /// CSV file or workbook
+        file: PathBuf,
+        /// Meter ID
+        #[arg(long)]
+        meter: u32,
+        /// How to interpret the file, as for `reading import` (repeatable)
+        #[arg(long = "as", value_name = "WORD")]
+        words: Vec<String>,
+        #[command(flatten)]
+        options: CorrectArgs,
+    },
+    /// Apply the average price of a utility bill that was recorded after the close
+    UtilityBill {
+        /// Closed month, such as 2026-07
+        #[arg(long, value_parser = wattle_words::moment::month)]
+        month: LocalMonth,
+        #[command(flatten)]
+        options: CorrectArgs,
+    },
+}
+
+#[derive(Debug, ClapArgs)]
+pub(crate) struct CorrectArgs {
+    /// Last corrected month [default: as long as the wrong value applied]
+    #[arg(long, value_name = "MONTH", value_parser = wattle_words::moment::month)]
+    pub(crate) through: Option<LocalMonth>,
+    /// The reason, which tenants and the regulator see
+    #[arg(long)]
+    pub(crate) reason: String,
+    /// Proceed despite warnings
+    #[arg(long)]
+    pub(crate) yes: bool,
+    /// Show the change without signing it
+    #[arg(long)]
+    pub(crate) dry_run: bool,
+}
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum NoteCommand {
+    /// Issue a note for an agreed amount, a late fee or a write-off
+    ///
+    /// The treasurer signs it. If registrar.pem is in the data directory, it is countersigned and
+    /// posted at once.
+    Issue(NoteArgs),
+    /// Cancel a posted note with an opposite one
+    Reverse {
+        /// Note number
+        number: u64,
+        /// The reason, which tenants and the regulator see
+        #[arg(long)]
+        reason: String,
+    },
+    /// Countersign and post pending notes as the registrar
+    Countersign {
+        /// Entries of the pending notes [default: all, after confirmation]
+        entries: Vec<u64>,
+        /// Do not ask for confirmation
+        #[arg(long)]
+        yes: bool,
+    },
+    /// Discard a pending note
+    Cancel {
+        /// Entry of the pending note
+        entry: u64,
+    },
+    /// List posted and pending notes with their lines
+    List {
+        #[command(flatten)]
+        who: WhoArgs,
+        /// Output format
+        #[arg(long, value_enum, default_value_t = PageFormat::Text)]
+        format: PageFormat,
+    },
+}
+
+#[derive(Debug, ClapArgs)]
+#[command(group = ArgGroup::new("amount").required(true))]
+pub(crate) struct NoteArgs {
+    /// Participant's name or ID
+    #[arg(long, value_name = "NAME|ID")]
+    pub(crate) participant: String,
+    /// Closed month, such as 2026-07
+    #[arg(long, value_parser = wattle_words::moment::month)]
+    pub(crate) month: LocalMonth,
+    /// Amount to charge, including VAT
+    #[arg(long, value_name = "CNY", value_parser = amount::money, group = "amount")]
+    pub(crate) debit: Option<Money>,
+    /// Amount to refund, including VAT
+    #[arg(long, value_name = "CNY", value_parser = amount::money, group = "amount")]
+    pub(crate) credit: Option<Money>,
+    /// What the note is for
+    #[arg(long, value_enum, default_value_t = NoteKind::Adjustment)]
+    pub(crate) kind: NoteKind,
+    /// Energy charged or refunded
+    #[arg(long, value_parser = amount::energy, default_value = "0Wh")]
+    pub(crate) energy: WattHours,
+    /// VAT rate included [default: the month's rate, or 0 for a write-off]
+    #[arg(long, value_name = "PERCENT", value_parser = percent)]
+    pub(crate) vat: Option<u32>,
+    /// The reason, which tenants and the regulator see
+    #[arg(long)]
+    pub(crate) reason: String,
+    /// Supporting document, whose SHA-256 hash is recorded
+    #[arg(long, value_name = "FILE")]
+    pub(crate) evidence: Option<PathBuf>,
+    /// Proceed despite warnings
+    #[arg(long)]
+    pub(crate) yes: bool,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub(crate) enum NoteKind {
+    Adjustment,
+    Fee,
+    LateFee,
+    WriteOff,
+}
+
+#[derive(Debug, ClapArgs)]
+pub(crate) struct TermsArgs {
+    /// Uplift on grid energy for distribution losses, such as 4%
+    #[arg(long, value_name = "PERCENT", value_parser = percent, conflicts_with = "average_uplift")]
+    pub(crate) loss_uplift: Option<u32>,
+    /// Resell at the utility bill's average price plus this uplift
+    #[arg(long, value_name = "PERCENT", value_parser = percent, requires = "ceiling")]
+    pub(crate) average_uplift: Option<u32>,
+    /// Highest resale price, in CNY/kWh
+    #[arg(long, value_name = "PRICE", value_parser = amount::price, requires = "average_uplift")]
+    pub(crate) ceiling: Option<Price>,
+    /// Price until the utility bill is recorded [default: the current average retail price]
+    #[arg(long, value_name = "PRICE", value_parser = amount::price, requires = "average_uplift")]
+    pub(crate) provisional: Option<Price>,
+    /// End average-price resale and return to the tariffs
+    #[arg(long, conflicts_with = "average_uplift")]
+    pub(crate) by_tariff: bool,
+    /// VAT rate included in fixed fees, such as 6%
+    #[arg(long, value_name = "PERCENT", value_parser = percent)]
+    pub(crate) fee_vat: Option<u32>,
+    /// Highest uplift allowed locally. The default follows a secondary source on Shanghai's 2021
+    /// resale price rules; confirm the current rule
+    #[arg(long, value_name = "PERCENT", value_parser = percent, default_value = "10%")]
+    pub(crate) limit: u32,
+    /// Start of a month [default: the next billing month]
+    #[arg(long, value_name = "TIME")]
+    pub(crate) from: Option<Moment>,
+    #[command(flatten)]
+    pub(crate) review: ReviewArgs,
+}
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum ContractCommand {
+    /// Offer your plant's output to other tenants
+    Offer(OfferArgs),
+    /// Accept an offer as a buyer, or its reduced wheeling charge as the registrar
+    Accept {
+        /// Contract ID
+        id: u64,
+        /// Do not ask for confirmation
+        #[arg(long)]
+        yes: bool,
+    },
+    /// Give notice, or withdraw or decline an offer
+    End {
+        /// Contract ID
+        id: u64,
+        /// The buyer whose supply ends, or the plant for all buyers [default: your point]
+        #[arg(long)]
+        point: Option<u32>,
+    },
+    /// List contracts and offers
+    List(WhoArgs),
+}
+
+#[derive(Debug, ClapArgs)]
+#[command(group = ArgGroup::new("pricing").required(true))]
+pub(crate) struct OfferArgs {
+    /// The plant's metering point [default: your point]
+    #[arg(long, value_name = "POINT")]
+    pub(crate) plant: Option<u32>,
+    /// A buyer's point; repeatable. Weights, as in 3=60, fix the shares; otherwise they follow use
+    #[arg(long, value_name = "POINT[=WEIGHT]", value_parser = buyer, required = true)]
+    pub(crate) buyer: Vec<(u32, Option<u32>)>,
+    /// Fixed price, in CNY/kWh
+    #[arg(long, value_parser = amount::price, group = "pricing")]
+    pub(crate) price: Option<Price>,
+    /// Price as a share of the buyer's retail price, such as 85%
+    #[arg(long, value_name = "PERCENT", value_parser = percent, group = "pricing")]
+    pub(crate) tariff_share: Option<u32>,
+    /// Reduced wheeling charge, which the registrar must accept
+    #[arg(long, value_name = "PRICE", value_parser = amount::price)]
+    pub(crate) wheeling: Option<Price>,
+    /// Effective from this interval [default: the next open interval]
+    #[arg(long, value_name = "TIME")]
+    pub(crate) from: Option<Moment>,
+    /// End of the term [default: after 20 years]
+    #[arg(long, value_name = "TIME")]
+    pub(crate) until: Option<Moment>,
+    /// Notice period, days
+    #[arg(long, value_name = "DAYS", default_value_t = 30)]
+    pub(crate) notice_days: u16,
+    /// Proceed despite warnings
+    #[arg(long)]
+    pub(crate) yes: bool,
+}
+
+fn buyer(text: &str) -> Result<(u32, Option<u32>), String> {
+    let parsed = || match text.split_once('=') {
+        Some((point, weight)) => Some((point.parse().ok()?, Some(weight.parse().ok()?))),
+        None => Some((text.parse().ok()?, None)),
+    };
+    parsed().ok_or_else(|| tr!("expected a point ID with an optional weight, such as 3 or 3=60"))
+}

@@ -1,0 +1,131 @@
+//! Pay-as-produced solar contracts.
+
+use std::io;
+
+use tr::tr;
+use wattle_formats::keys::SigningKey;
+use wattle_formats::rejection::Rejection;
+use wattle_formats::supply::SupplyContract;
+use wattle_market::interval::DeliveryInterval;
+use wattle_market::point::PointId;
+use wattle_market::settlement::supply::SupplyPrice;
+use wattle_office::plan::contract::{self, OfferRequest};
+use wattle_reports::contracts;
+use wattle_reports::labels::extent_text;
+
+use super::Context;
+use super::args::{ContractCommand, OfferArgs};
+use crate::client::billing_rules::{reader, rules};
+use crate::client::failure::Failure;
+use crate::client::output::{Output, PageFormat};
+use crate::client::park::{Park, REGISTRAR_KEY, TENANT_KEY};
+use crate::client::review;
+
+/// The default term: 20 years.
+const TERM: u64 = 7_305 * DeliveryInterval::PER_DAY;
+
+pub(super) fn run(
+    command: &ContractCommand,
+    context @ (park, registry): Context<'_>,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    match *command {
+        ContractCommand::Offer(ref args) => offer(args, context, output),
+        ContractCommand::Accept { id, yes } => {
+            let key = park.first_key(&[TENANT_KEY, REGISTRAR_KEY, TENANT_KEY])?;
+            let offer = find(id, &key, park)?.ok_or(Rejection::UnknownSupply)?.offer;
+            contracts::offer(&offer, registry, park.offset()).write_text(&mut io::stderr())?;
+            review::agree(park, yes, &tr!("Sign this contract?"))?;
+            park.submit(&key, contract::accept(id))?.print(output)
+        }
+        ContractCommand::End { id, point } => {
+            let key = park.key(TENANT_KEY)?;
+            let offer = find(id, &key, park)?.ok_or(Rejection::UnknownSupply)?.offer;
+            let is_party =
+                |id| id == offer.plant || offer.buyers.iter().any(|(buyer, _)| *buyer == id);
+            let point = own_point((point, "--point"), &is_party, &key, context)?;
+            park.submit(&key, contract::end(id, point))?.print(output)?;
+            let ended = contracts::list(find(id, &key, park)?.as_slice(), registry, park.offset());
+            Ok(ended.write_text(&mut io::stderr())?)
+        }
+        ContractCommand::List(ref who) => {
+            let (client, participant) = reader(who, park)?;
+            let status = client.billing(participant)?.unwrap_or_default();
+            let mut document = contracts::list(&status.contracts, registry, park.offset());
+            document.notes([extent_text(&status.log)]);
+            output.document(&status.contracts, &document, PageFormat::Text)
+        }
+    }
+}
+
+fn offer(
+    args: &OfferArgs,
+    context @ (park, registry): Context<'_>,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let key = park.key(TENANT_KEY)?;
+    let earliest = park.status.next_open().max(rules(registry)?.from);
+    let from = args
+        .from
+        .map_or(Ok(earliest), |from| from.first(park.clock()))?;
+    let plant = own_point((args.plant, "--plant"), &|_| true, &key, context)?;
+    let until = args
+        .until
+        .map_or(Ok(from.plus(TERM)), |until| until.first(park.clock()))?;
+    let share = SupplyPrice::TariffShare(args.tariff_share.unwrap_or_default());
+    let mut request = OfferRequest::new(
+        plant,
+        (from, until),
+        args.price.map_or(share, SupplyPrice::Fixed),
+    );
+    request.buyers = args
+        .buyer
+        .iter()
+        .map(|(point, weight)| (PointId(*point), *weight))
+        .collect();
+    (request.notice_days, request.wheeling) = (args.notice_days, args.wheeling);
+    let (offer, mut plan) = contract::offer(&request)?;
+    contracts::offer(&offer, registry, park.offset()).write_text(&mut io::stderr())?;
+    review::binding_plan(&plan, park, (args.yes, &tr!("Sign this contract?")), output)?;
+    let recorded = park.submit(&key, plan.actions.remove(0))?;
+    recorded.print(output)?;
+    eprintln!(
+        "{}",
+        tr!(
+            "Supply starts after acceptance: wattle billing contract accept {}",
+            recorded.outcome.leaf
+        )
+    );
+    Ok(())
+}
+
+fn find(id: u64, key: &SigningKey, park: &Park<'_>) -> Result<Option<SupplyContract>, Failure> {
+    let status = park
+        .private_client(key.clone())?
+        .billing(None)?
+        .unwrap_or_default();
+    Ok(status
+        .contracts
+        .into_iter()
+        .find(|contract| contract.id == id))
+}
+
+/// The point that the flag names, or the only eligible one of the key's holder.
+fn own_point(
+    (named, flag): (Option<u32>, &str),
+    is_eligible: &dyn Fn(PointId) -> bool,
+    key: &SigningKey,
+    (park, registry): Context<'_>,
+) -> Result<PointId, Failure> {
+    let holder = park.holder(&key.public())?;
+    let points = registry.points.iter().map(|row| &row.point);
+    let mut own = points.filter(|point| point.participant == holder && is_eligible(point.id));
+    match (named, own.next(), own.next()) {
+        (Some(id), ..) => Ok(PointId(id)),
+        (None, Some(only), None) => Ok(only.id),
+        _ => Err(Failure::usage(
+            tr!("cannot tell which metering point you mean"),
+            tr!("specify {}", flag),
+        )),
+    }
+}

@@ -1,0 +1,160 @@
+//! Replays the ledger as it streams from a node, stopping at each month's final inputs.
+
+use tr::tr;
+use wattle_client::Client;
+use wattle_client::api::EntryRecord;
+use wattle_formats::batch::SignedHeader;
+use wattle_formats::entry::{Dropped, Entry};
+use wattle_formats::export::Progress;
+use wattle_formats::genesis::Genesis;
+use wattle_formats::hex;
+use wattle_formats::log::tiles::{TileKind, files_of, parse_bundle};
+use wattle_market::interval::{LocalMonth, Timestamp};
+use wattle_state::billing::MonthStatus;
+use wattle_state::ledger::{Ledger, SignatureCheck};
+
+use crate::client::failure::{Exit, Failure};
+use crate::client::verified::progress;
+
+/// Receives each closed month with the ledger as it was when the month's inputs became final.
+type OnMonth<'a> = &'a mut dyn FnMut(LocalMonth, Ledger) -> Result<(), Failure>;
+
+/// Returns the current ledger. Like a draft, the result relies on the office's own node.
+pub(super) fn run(
+    client: &Client,
+    genesis: &Genesis,
+    on_month: OnMonth<'_>,
+) -> Result<Ledger, Failure> {
+    let log = client.entries(0, 1)?.log;
+    let ledger = Ledger::with_signatures(genesis, SignatureCheck::AlreadyVerified);
+    let mut replay = Replay {
+        ledger,
+        batch: Vec::new(),
+        locked: None,
+        on_month,
+    };
+    let mut report = progress("replayed");
+    for path in files_of(log.sealed).filter(|path| path.kind() == TileKind::Entries) {
+        let bundle = client.tile(&path)?;
+        for leaf in parse_bundle(&bundle, path.width()).map_err(|_| damaged())? {
+            replay.take(Entry::decode(leaf).map_err(|_| damaged())?)?;
+        }
+        report(Progress {
+            done: path.leaves().end,
+            of: log.sealed,
+        });
+    }
+    let mut next = log.sealed;
+    while next < log.committed {
+        let records = client.entries(next, log.committed - next)?.entries;
+        next = records.last().ok_or_else(damaged)?.index + 1;
+        records
+            .iter()
+            .filter_map(unsealed_input)
+            .try_for_each(|entry| replay.take(entry))?;
+    }
+    replay.apply_batch()?;
+    (replay.ledger.size() == log.committed)
+        .then_some(replay.ledger)
+        .ok_or_else(damaged)
+}
+
+struct Replay<'a> {
+    ledger: Ledger,
+    batch: Vec<Entry>,
+    /// The month that closes next, its closing time and its ledger.
+    locked: Option<(LocalMonth, Timestamp, Ledger)>,
+    on_month: OnMonth<'a>,
+}
+
+impl Replay<'_> {
+    fn take(&mut self, entry: Entry) -> Result<(), Failure> {
+        match &entry {
+            Entry::Genesis(_) | Entry::Derived { .. } => return Ok(()),
+            Entry::Batch { header, .. } => {
+                self.apply_batch()?;
+                self.keep_if_final(
+                    SignedHeader::parse(header)
+                        .map_err(|_| damaged())?
+                        .body()
+                        .time,
+                );
+            }
+            _ => {}
+        }
+        self.batch.push(entry);
+        Ok(())
+    }
+
+    fn apply_batch(&mut self) -> Result<(), Failure> {
+        if !self.batch.is_empty() {
+            self.ledger
+                .replay_entries(self.batch.iter())
+                .map_err(|_| damaged())?;
+            self.batch.clear();
+        }
+        let months = &self.ledger.state().months;
+        match self
+            .locked
+            .take_if(|(month, ..)| months.closed(*month).is_some())
+        {
+            Some((month, _, ledger)) => (self.on_month)(month, ledger),
+            None => Ok(()),
+        }
+    }
+
+    /// Copies the ledger right after a lock or, under the old rules, just before final settlement.
+    fn keep_if_final(&mut self, next_batch: Timestamp) {
+        let state = self.ledger.state();
+        let Some(course) = state
+            .runs
+            .course()
+            .filter(|course| course.next == course.month)
+        else {
+            return;
+        };
+        let month = LocalMonth::of(course.month, state.registry.utc_offset_minutes());
+        let closes = match state.month_status(month) {
+            Some(MonthStatus::Locked { closes_at, .. }) => closes_at,
+            None if next_batch >= state.final_due(course.month) => state.final_due(course.month),
+            _ => return self.locked = None,
+        };
+        if self
+            .locked
+            .as_ref()
+            .is_none_or(|(known, at, _)| (*known, *at) != (month, closes))
+        {
+            self.locked = Some((month, closes, self.ledger.clone()));
+        }
+    }
+}
+
+/// The log's files end at the last seal. Later entries are served only as JSON.
+fn unsealed_input(record: &EntryRecord) -> Option<Entry> {
+    let value = &record.value;
+    let bytes = |name: &str| hex::decode(value[name].as_str()?).ok();
+    if let Some(header) = bytes("header") {
+        let dropped = value["dropped"].as_array()?.iter().map(|item| {
+            Some(Dropped {
+                place: item["place"].as_u64()?.try_into().ok()?,
+                event: item["event"].as_str()?.parse().ok()?,
+            })
+        });
+        return Some(Entry::Batch {
+            header,
+            dropped: dropped.collect::<Option<_>>()?,
+        });
+    }
+    Some(Entry::Event {
+        signed: bytes("signed")?,
+        outcome: serde_json::from_value(value["outcome"].clone()).ok()?,
+    })
+}
+
+fn damaged() -> Failure {
+    Failure::new(
+        Exit::Failure,
+        tr!("the node's ledger could not be replayed"),
+        tr!("try again, or use another node"),
+    )
+}

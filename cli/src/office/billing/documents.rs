@@ -1,0 +1,76 @@
+//! `wattle billing bills|vouchers|bank|payment|receivables`.
+
+pub(crate) mod args;
+mod bank;
+mod files;
+mod payments;
+
+use wattle_client::Client;
+use wattle_client::api::{Draft, Registry};
+use wattle_formats::keys::SigningKey;
+use wattle_market::interval::LocalMonth;
+use wattle_reports::account::Customer;
+use wattle_reports::invoice::Bill;
+use wattle_reports::receivables::Receivables;
+
+use crate::client::failure::Failure;
+use crate::client::output::{Output, ReportFormat};
+use crate::client::park::Park;
+use crate::client::settings::Settings;
+use args::DocumentCommand;
+
+pub(super) fn run(
+    command: &DocumentCommand,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let park = Park::open(settings)?;
+    let books = || Books::fetch(&park, park.reader_key()?);
+    match command {
+        DocumentCommand::Bills { files, draft: true } => files::drafts(files, &books()?, output),
+        DocumentCommand::Bills { files, .. } => {
+            files::write(files, true, &books()?, settings, output)
+        }
+        DocumentCommand::Vouchers(files) => files::write(files, false, &books()?, settings, output),
+        DocumentCommand::Bank(args) => bank::run(args, &park, output),
+        DocumentCommand::Payment(command) => payments::run(command, &park, output),
+        DocumentCommand::Receivables { on, format } => {
+            output.check_format(*format != ReportFormat::Text)?;
+            output.report(
+                &Receivables::of(&books()?.customers, on.unwrap_or(park.today())),
+                *format,
+            )
+        }
+    }
+}
+
+/// All accounts of a park.
+struct Books<'a> {
+    park: &'a Park<'a>,
+    client: Client,
+    registry: Registry,
+    customers: Vec<Customer>,
+}
+
+impl<'a> Books<'a> {
+    fn fetch(park: &'a Park<'a>, key: SigningKey) -> Result<Books<'a>, Failure> {
+        let (client, registry) = (park.private_client(key)?, park.client.registry()?);
+        let customers = crate::client::accounts::customers(&client, park.office(&registry))?;
+        Ok(Books {
+            park,
+            client,
+            registry,
+            customers,
+        })
+    }
+
+    /// The bills of a closed month, or its draft bills.
+    fn bills(&self, month: LocalMonth, draft: Option<&Draft>) -> Result<Vec<Bill>, Failure> {
+        let park = self.park.office(&self.registry);
+        let bill = |customer| {
+            crate::client::accounts::bill(&self.client, (customer, month), (draft, false), park)
+                .transpose()
+        };
+        self.customers.iter().filter_map(bill).collect()
+    }
+}

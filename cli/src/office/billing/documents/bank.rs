@@ -1,0 +1,173 @@
+//! `wattle billing bank`: records the payments in a bank statement, each exactly once.
+
+use tr::tr;
+use wattle_files::limits::LIST_BYTES_MAX;
+use wattle_formats::keys::SigningKey;
+use wattle_office::bank::{self, Assigned, Row, Status};
+use wattle_office::plan::payment::reversal;
+use wattle_reports::payment;
+use wattle_words::shown;
+use wattle_words::table::Table;
+use wattle_words::text::printable;
+
+use super::Books;
+use super::args::BankArgs;
+use crate::client::failure::{Exit, Failure};
+use crate::client::output::Output;
+use crate::client::park::{Park, TREASURER_KEY};
+use crate::client::{meter_file, participant};
+
+pub(super) fn run(
+    args: &BankArgs,
+    park: &Park<'_>,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let (bytes, options) = (
+        meter_file::bytes(&args.file, LIST_BYTES_MAX)?,
+        meter_file::options(&args.words)?,
+    );
+    let file = wattle_files::bank_statement(&bytes, &options).map_err(meter_file::failure)?;
+    meter_file::show(&file.how);
+    let key = park.key(TREASURER_KEY)?;
+    if !args.dry_run {
+        park.send_waiting(&key)?;
+    }
+    let books = Books::fetch(park, key.clone())?;
+    let mut assigned = Assigned::new();
+    for (line, name) in &args.assign {
+        if !file
+            .transactions
+            .iter()
+            .any(|one| one.line == *line && one.amount.0 > 0)
+        {
+            return Err(Failure::usage(
+                tr!("line {} is not an incoming payment", line),
+                tr!("check the line numbers with --dry-run"),
+            ));
+        }
+        let id = (name != "ignore").then(|| participant::find(&books.registry, name));
+        assigned.insert(*line, id.transpose()?);
+    }
+    let mut rows = bank::rows(
+        &file.transactions,
+        &books.customers,
+        &assigned,
+        park.today(),
+    );
+    let payments = books
+        .customers
+        .iter()
+        .flat_map(|customer| customer.payments());
+    let mut known: Vec<u64> = payments.map(|payment| payment.leaf).collect();
+    let mut last = tr!("nothing was sent");
+    let mut new = rows
+        .iter_mut()
+        .filter(|row| row.status == Status::New && !args.dry_run);
+    let sent =
+        new.try_for_each(|row| record(row, &books, &key, &mut known).map(|text| last = text));
+    print(&rows, &books, &last, output)?;
+    sent?;
+    let open: Vec<&Row> = rows.iter().filter(|row| row.needs_decision()).collect();
+    match open.first() {
+        None => Ok(()),
+        Some(first) => Err(Failure::new(
+            Exit::Failure,
+            tr!("{n} payment needs a decision" | "{n} payments need a decision" % open.len()),
+            tr!(
+                "repeat the command with --assign {0}=TENANT or --assign {0}=ignore, and \
+                 likewise for other lines",
+                first.line
+            ),
+        )),
+    }
+}
+
+fn record(
+    row: &mut Row,
+    books: &Books<'_>,
+    key: &SigningKey,
+    known: &mut Vec<u64>,
+) -> Result<String, Failure> {
+    let (participant, amount) = (row.participant.expect("a new row is matched"), row.amount);
+    let reference = payment::reference(&row.reference, Some(row.date));
+    let recorded = books
+        .park
+        .submit(key, row.deposit().expect("the row is new"))?;
+    recorded.check()?;
+    let leaf = recorded.outcome.leaf + 1;
+    (row.status, row.entry) = (Status::Recorded, Some(leaf));
+    known.push(leaf);
+    // Another computer may be importing the same statement. The later deposit yields.
+    let same = books.client.references(&reference)?.moved;
+    if let Some(first) = same
+        .iter()
+        .find(|it| it.leaf < leaf && it.amount == amount && !known.contains(&it.leaf))
+    {
+        books
+            .park
+            .submit(key, reversal(participant, amount, leaf, row.date))?
+            .check()?;
+        (row.status, row.entry) = (Status::Duplicate, Some(first.leaf));
+    }
+    Ok(recorded.staged_text())
+}
+
+fn print(
+    rows: &[Row],
+    books: &Books<'_>,
+    last: &str,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let mut table = Table::of([
+        tr!(">Line"),
+        tr!("Date"),
+        tr!(">CNY"),
+        tr!("Payer"),
+        tr!("Customer"),
+        tr!("Result"),
+        tr!(">Entry"),
+    ]);
+    table.limit(3, 30);
+    for row in rows {
+        let customer = books
+            .customers
+            .iter()
+            .find(|it| Some(it.id) == row.participant);
+        let status = match row.status {
+            Status::New => tr!("to record"),
+            Status::Recorded => tr!("recorded now"),
+            Status::Duplicate => tr!("recorded earlier"),
+            Status::Outgoing => tr!("outgoing"),
+            Status::Ignored => tr!("ignored"),
+            Status::Unmatched => tr!("UNMATCHED"),
+            Status::Conflict => tr!("CHECK"),
+        };
+        table.row([
+            row.line.to_string(),
+            row.date.to_string(),
+            shown::yuan(row.amount.0.into()),
+            row.payer.clone(),
+            customer.map(|it| it.name.clone()).unwrap_or_default(),
+            status,
+            wattle_words::csv::optional(row.entry),
+        ]);
+    }
+    let new = rows
+        .iter()
+        .filter(|row| matches!(row.status, Status::New | Status::Recorded));
+    let total = shown::money(bank::total(rows));
+    output.print(&serde_json::json!({ "rows": rows }), |writer| {
+        table.write(writer, &tr!("The statement has no transactions."))?;
+        for (line, remark) in rows
+            .iter()
+            .filter_map(|row| Some((row.line, row.remark.as_ref()?)))
+        {
+            writeln!(writer, "{}: {}", tr!("line {}", line), printable(remark))?;
+        }
+        writeln!(
+            writer,
+            "{}\n{last}",
+            tr!("New payments: {0}, totaling {1}", new.count(), total)
+        )
+    })
+}

@@ -1,0 +1,250 @@
+//! `wattle billing bills` and `vouchers`: writes a month's documents to a directory.
+
+use std::path::PathBuf;
+use std::{fs, io};
+
+use serde::Serialize;
+use tr::tr;
+use wattle_market::interval::LocalMonth;
+use wattle_office::{documents, plan, xlsx};
+use wattle_reports::accounting::{self, Journal};
+use wattle_reports::invoice::{self, Bill};
+use wattle_reports::labels::extent_text;
+use wattle_reports::markup::Markup;
+use wattle_reports::receivables::Receivables;
+use wattle_reports::sheet::Sheet;
+use wattle_words::document::Report as _;
+use wattle_words::shown;
+use wattle_words::text::printable;
+
+use super::Books;
+use super::args::FilesArgs;
+use crate::client::failure::{Exit, Failure};
+use crate::client::folder;
+use crate::client::output::Output;
+use crate::client::settings::Settings;
+
+/// What was written.
+#[derive(Serialize)]
+struct Written<'a> {
+    month: LocalMonth,
+    directory: PathBuf,
+    files: Vec<String>,
+    bills: &'a [Bill],
+    #[serde(flatten)]
+    journal: Option<Journal>,
+    markup: Option<Markup>,
+}
+
+pub(super) fn drafts(
+    args: &FilesArgs,
+    books: &Books<'_>,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let draft = crate::client::accounts::draft(&books.client, None)?;
+    let mut open = draft.months.iter().map(|month| month.status.month);
+    let month = open
+        .find(|month| args.month.is_none_or(|wanted| wanted == *month))
+        .ok_or_else(|| {
+            Failure::new(
+                Exit::Failure,
+                tr!("there is no draft for that month"),
+                tr!("list the open months: wattle billing status"),
+            )
+        })?;
+    let bills = books.bills(month, Some(&draft))?;
+    let mut written = Written::start(args, month)?;
+    written.add_bills("draft-", &bills)?;
+    written.print(books, output)
+}
+
+pub(super) fn write(
+    args: &FilesArgs,
+    with_bills: bool,
+    books: &Books<'_>,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let (park, customers, settings) =
+        (books.park, &books.customers, read_settings(args, settings)?);
+    let months = books.client.months()?.months;
+    let month = args
+        .month
+        .or(months.last().map(|it| it.month))
+        .unwrap_or(park.today().month());
+    let closed = months.iter().find(|it| it.month == month);
+    // A month that closed while the accounts were being fetched would be incomplete.
+    let closed = closed.filter(|it| {
+        customers
+            .iter()
+            .all(|one| it.leaf < one.invoices.log.committed)
+    });
+    if closed.is_none() && with_bills {
+        return Err(Failure::new(
+            Exit::Failure,
+            tr!("{} is not closed", month),
+            match books.registry.billing {
+                Some(_) => tr!("check wattle billing status, or add --draft"),
+                None => tr!("list the closed months: wattle months"),
+            },
+        ));
+    }
+    let bills = books.bills(month, None)?;
+    let journal = plan::documents::journal(
+        month,
+        (customers, &bills),
+        &months,
+        &settings,
+        park.office(&books.registry),
+    );
+    let mut written = Written::start(args, month)?;
+    written.sheet("vouchers", &journal.voucher_sheet())?;
+    written.sheet("vat-invoices", &journal.vat_sheet())?;
+    for (number, note) in &journal.notes {
+        written.file(format!("note-N{number}.html"), |bytes| {
+            note.write_html(bytes)
+        })?;
+    }
+    written.journal = Some(journal);
+    if let Some(closed) = closed.filter(|_| with_bills) {
+        let has_exports = closed.bill.as_ref().is_some_and(|bill| bill.exported.0 > 0);
+        if has_exports && closed.exports.unwrap_or_default().0 == 0 {
+            eprintln!(
+                "{}",
+                tr!(
+                    "warning: no payment for exports is known. If the utility bill is net of \
+                     one, the markup is overstated"
+                )
+            );
+        }
+        let markup = plan::documents::markup(closed, (customers, &bills), &settings);
+        written.add_bills("", &bills)?;
+        written.sheet("markup", &markup.sheet())?;
+        written.sheet(
+            "receivables",
+            &Receivables::of(customers, park.today()).sheet(),
+        )?;
+        warn(books, &markup);
+        written.markup = Some(markup);
+    }
+    written.print(books, output)
+}
+
+/// The defaults, overridden by the user's file.
+fn read_settings(args: &FilesArgs, settings: &Settings) -> Result<accounting::Settings, Failure> {
+    let usual = Some(settings.data_dir()?.join("accounting.toml")).filter(|path| path.exists());
+    let path = args.accounts.clone().or(usual);
+    let text = path
+        .as_deref()
+        .map(folder::read_text)
+        .transpose()?
+        .unwrap_or_default();
+    documents::settings(&text).map_err(|error| {
+        Failure::usage(
+            tr!(
+                "invalid settings file {0}: {1}",
+                path.clone().unwrap_or_default().display(),
+                error
+            ),
+            tr!("see docs/guides/operator/accounting.md"),
+        )
+    })
+}
+
+fn warn(books: &Books<'_>, markup: &Markup) {
+    let incomplete = books.customers.iter().filter(|it| {
+        it.party.tax_id.is_empty() || it.is_landlord && it.party.bank_account.is_empty()
+    });
+    let names: Vec<String> = incomplete.map(|it| printable(&it.name)).collect();
+    if !names.is_empty() {
+        eprintln!(
+            "{}",
+            tr!(
+                "warning: a tax ID or the landlord's bank account is missing for {}; add \
+                 it with wattle registrar import",
+                names.join(", ")
+            )
+        );
+    }
+    if markup.utility_price.is_none() {
+        eprintln!(
+            "{}",
+            tr!("warning: the markup is unknown until the utility bill is recorded")
+        );
+    }
+    let above = markup.tenants.iter().filter(|it| it.above_limit).count();
+    if above > 0 {
+        eprintln!(
+            "{}",
+            tr!(
+                "warning: tenants with a markup above {0}: {1}; see markup.xlsx",
+                shown::percent(i128::from(markup.limit_bp)),
+                above
+            )
+        );
+    }
+}
+
+impl<'a> Written<'a> {
+    fn start(args: &FilesArgs, month: LocalMonth) -> Result<Written<'a>, Failure> {
+        let directory = args
+            .out
+            .clone()
+            .unwrap_or_else(|| format!("bills-{month}").into());
+        folder::create(&directory)?;
+        Ok(Written {
+            month,
+            directory,
+            files: Vec::new(),
+            bills: &[],
+            journal: None,
+            markup: None,
+        })
+    }
+
+    fn file(
+        &mut self,
+        name: String,
+        render: impl FnOnce(&mut Vec<u8>) -> io::Result<()>,
+    ) -> Result<(), Failure> {
+        let (path, mut bytes) = (self.directory.join(&name), Vec::new());
+        self.files.push(name);
+        render(&mut bytes)
+            .and_then(|()| fs::write(&path, bytes))
+            .map_err(|error| Failure::file("write", &path, &error))
+    }
+
+    fn sheet(&mut self, name: &str, sheet: &Sheet) -> Result<(), Failure> {
+        self.file(format!("{name}.csv"), |bytes| sheet.write_csv(bytes))?;
+        self.file(format!("{name}.xlsx"), |bytes| {
+            xlsx::workbook(sheet).map(|all| *bytes = all)
+        })
+    }
+
+    fn add_bills(&mut self, prefix: &str, bills: &'a [Bill]) -> Result<(), Failure> {
+        self.bills = bills;
+        for bill in bills {
+            self.file(format!("{prefix}bill-{}.html", bill.number), |bytes| {
+                bill.document().write_html(bytes)
+            })?;
+        }
+        if let Some(all) = invoice::bundle(bills) {
+            self.file(format!("{prefix}bills.html"), |bytes| all.write_html(bytes))?;
+        }
+        self.sheet(&format!("{prefix}summary"), &invoice::summary(bills))
+    }
+
+    fn print(&self, books: &Books<'_>, output: &mut Output<'_>) -> Result<(), Failure> {
+        output.print(self, |writer| {
+            if !self.bills.is_empty() {
+                writeln!(writer, "{}", invoice::summary(self.bills).table())?;
+            }
+            let done = tr!(
+                "Wrote {0} files to {1}",
+                self.files.len(),
+                self.directory.display()
+            );
+            writeln!(writer, "{done}\n{}", extent_text(&books.registry.log))
+        })
+    }
+}

@@ -1,0 +1,122 @@
+//! `wattle billing payment`: lists payments and corrects them with further entries.
+
+use serde::Serialize;
+use tr::tr;
+use wattle_formats::registration::ParticipantId;
+use wattle_office::plan::payment::{Replacement, correction};
+use wattle_reports::labels::extent_text;
+use wattle_reports::payment::Payment;
+use wattle_words::shown;
+use wattle_words::table::Table;
+use wattle_words::text::printable;
+
+use super::Books;
+use super::args::{PaymentChange, PaymentCommand};
+use crate::client::failure::Failure;
+use crate::client::output::Output;
+use crate::client::park::{Park, TREASURER_KEY};
+use crate::client::participant;
+
+#[derive(Serialize)]
+struct Listed<'a> {
+    participant: ParticipantId,
+    name: &'a str,
+    #[serde(flatten)]
+    payment: &'a Payment,
+}
+
+pub(super) fn run(
+    command: &PaymentCommand,
+    park: &Park<'_>,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    match command {
+        PaymentCommand::List { participant } => list(participant.as_deref(), park, output),
+        PaymentCommand::Correct { entry, change } => correct(*entry, Some(change), park, output),
+        PaymentCommand::Reverse { entry } => correct(*entry, None, park, output),
+    }
+}
+
+fn all<'a>(books: &'a Books<'_>) -> Vec<Listed<'a>> {
+    let all = books.customers.iter().flat_map(|customer| {
+        customer.payments().map(|payment| Listed {
+            participant: customer.id,
+            name: &customer.name,
+            payment,
+        })
+    });
+    let mut all: Vec<_> = all.collect();
+    all.sort_by_key(|one| one.payment.leaf);
+    all
+}
+
+fn list(name: Option<&str>, park: &Park<'_>, output: &mut Output<'_>) -> Result<(), Failure> {
+    let books = Books::fetch(park, park.reader_key()?)?;
+    let wanted = name
+        .map(|name| participant::find(&books.registry, name))
+        .transpose()?;
+    let mut all = all(&books);
+    all.retain(|one| wanted.is_none_or(|id| id == one.participant));
+    let mut table = Table::of([
+        tr!(">Entry"),
+        tr!("Customer"),
+        tr!(">CNY"),
+        tr!("Description"),
+        tr!("Remark"),
+    ]);
+    for Listed { name, payment, .. } in &all {
+        let remark = if payment.reversed {
+            tr!("reversed")
+        } else {
+            String::new()
+        };
+        table.row([
+            payment.leaf.to_string(),
+            (*name).to_owned(),
+            shown::yuan(payment.amount.0.into()),
+            payment.label(),
+            remark,
+        ]);
+    }
+    output.print(&all, |writer| {
+        table.write(writer, &tr!("No payments are recorded."))?;
+        writeln!(writer, "{}", extent_text(&books.registry.log))
+    })
+}
+
+fn correct(
+    entry: u64,
+    change: Option<&PaymentChange>,
+    park: &Park<'_>,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let key = park.key(TREASURER_KEY)?;
+    park.send_waiting(&key)?;
+    let books = Books::fetch(park, key.clone())?;
+    let replacement = change.map(|change| {
+        let mut new = Replacement::default();
+        let named = change
+            .participant
+            .as_ref()
+            .map(|name| participant::find(&books.registry, name));
+        (new.participant, new.amount, new.date) = (named.transpose()?, change.amount, change.date);
+        Ok::<_, Failure>(new)
+    });
+    let plan = correction(
+        entry,
+        replacement.transpose()?,
+        &books.customers,
+        park.office(&books.registry),
+    )?;
+    let (mut outcomes, mut lines) = (Vec::new(), Vec::new());
+    for (action, (account, change)) in plan.actions.into_iter().zip(plan.preview) {
+        let recorded = park.submit(&key, action)?;
+        recorded.check()?;
+        lines.push(printable(&format!(
+            "{}: {account}, {change}",
+            recorded.staged_text()
+        )));
+        outcomes.push(recorded.outcome);
+    }
+    output.print(&outcomes, |writer| writeln!(writer, "{}", lines.join("\n")))
+}

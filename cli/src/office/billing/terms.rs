@@ -1,0 +1,109 @@
+//! The loss uplift and average-price resale.
+
+use tr::tr;
+use wattle_formats::event::Action;
+use wattle_market::interval::DeliveryInterval;
+use wattle_market::resale::{AveragePricing, BillingTerms};
+use wattle_market::units::Price;
+use wattle_office::plan::prices::review_uplift;
+use wattle_words::document::Document;
+use wattle_words::shown;
+use wattle_words::table::Table;
+
+use super::Context;
+use super::args::TermsArgs;
+use crate::client::billing_rules::rules;
+use crate::client::failure::Failure;
+use crate::client::output::{Output, PageFormat};
+use crate::client::review;
+
+pub(super) fn run(
+    args: &TermsArgs,
+    context @ (park, registry): Context<'_>,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let uplift = args.loss_uplift.or(args.average_uplift);
+    if uplift.or(args.fee_vat).is_none() && !args.by_tariff {
+        return list(context, output);
+    }
+    let (billing, next) = (rules(registry)?, park.status.next_open());
+    let from = match args.from {
+        Some(from) => from.first(park.clock())?,
+        None if billing.from >= next => billing.from,
+        None => next.minus(1).last_of_month(park.offset()).next(),
+    };
+    let doubts = Vec::from_iter(uplift.and_then(|uplift| review_uplift(uplift, args.limit)));
+    review::doubts(
+        &doubts,
+        park.settings,
+        args.review.yes || args.review.dry_run,
+    )?;
+    output.doubts.extend(doubts);
+    let average = args
+        .average_uplift
+        .zip(args.ceiling)
+        .map(|(uplift_bp, ceiling)| AveragePricing {
+            provisional: args.provisional.unwrap_or_else(|| {
+                mean_retail(from, context).clamp(Price::ZERO.min(ceiling), ceiling)
+            }),
+            uplift_bp,
+            ceiling,
+        });
+    let old = billing.terms_at(from);
+    let terms = BillingTerms {
+        loss_bp: args.loss_uplift.unwrap_or(old.loss_bp),
+        fee_vat_bp: args.fee_vat.or(old.fee_vat_bp),
+        average: average.or(old.average).filter(|_| !args.by_tariff),
+    };
+    if terms.average.is_some() {
+        review::warn(&tr!(
+            "at the average price, night work and batteries lose their advantage, and demand \
+             charges, fees, tiers, the loss uplift and the resale cap do not apply"
+        ));
+    }
+    review::submit(
+        Action::SetBillingTerms { from, terms },
+        &args.review,
+        context,
+        output,
+    )
+}
+
+/// The first tariff's mean over a week.
+fn mean_retail(from: DeliveryInterval, (park, registry): Context<'_>) -> Price {
+    let schedule = registry.price_schedule(&park.genesis);
+    let tariff = registry.tariffs.iter().map(|row| row.id).min();
+    let week = (0..DeliveryInterval::PER_WEEK)
+        .filter_map(|step| schedule.retail(tariff?, from.plus(step)));
+    Price(week.map(|price| price.0).sum::<i64>() / DeliveryInterval::PER_WEEK as i64)
+}
+
+fn list((park, registry): Context<'_>, output: &mut Output<'_>) -> Result<(), Failure> {
+    let all = &rules(registry)?.terms;
+    let mut table = Table::new(&[
+        &tr!("from"),
+        &tr!(">loss uplift"),
+        &tr!(">VAT on fees"),
+        &tr!(">average-price uplift"),
+        &tr!(">ceiling"),
+    ]);
+    for (from, terms) in all {
+        let cells = [
+            Some(percent(terms.loss_bp)),
+            terms.fee_vat_bp.map(percent),
+            terms.average.map(|average| percent(average.uplift_bp)),
+            terms.average.map(|average| shown::price(average.ceiling)),
+        ];
+        table.labeled(
+            park.interval_text(*from),
+            cells.map(Option::unwrap_or_default),
+        );
+    }
+    let mut document = Document::new(tr!("Resale terms"));
+    document.table(table);
+    output.document(all, &document, PageFormat::Text)
+}
+
+fn percent(basis_points: u32) -> String {
+    shown::percent(i128::from(basis_points))
+}

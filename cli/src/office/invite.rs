@@ -1,0 +1,330 @@
+//! `wattle invite`: issues an invitation, and authorizes the browser that accepts it.
+
+use std::io::{self, IsTerminal as _, Write};
+
+use qrcodegen::{QrCode, QrCodeEcc};
+use tr::tr;
+use wattle_client::api::{Invitation, JoinRequest};
+use wattle_client::{Client, ClientError};
+use wattle_defaults::browser;
+use wattle_formats::browser::{BrowserGrant, BrowserTerms, days_after};
+use wattle_formats::event::Action;
+use wattle_formats::keys::SigningKey;
+use wattle_formats::registration::{ParticipantId, Role};
+use wattle_market::interval::Timestamp;
+use wattle_market::units::{Money, Price};
+use wattle_words::amount;
+use wattle_words::moment::minute_text;
+use wattle_words::terminal::line;
+use wattle_words::text::printable;
+
+use crate::client::failure::{Exit, Failure};
+use crate::client::output::Output;
+use crate::client::park::{Park, REGISTRAR_KEY, TENANT_KEY, TREASURER_KEY};
+use crate::client::settings::Settings;
+use crate::client::{participant, question, review};
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct InviteArgs {
+    /// The tenant to invite [default: the holder of your key]
+    #[arg(value_name = "NAME|ID")]
+    pub(crate) participant: Option<String>,
+    /// Invite an office browser, with the registrar's and treasurer's keys
+    #[arg(long, conflicts_with = "participant")]
+    pub(crate) office: bool,
+    /// Hours until the invitation expires [default: 168, or 24 for the office]
+    #[arg(long, conflicts_with = "code", value_parser = clap::value_parser!(u16).range(1..=720))]
+    pub(crate) hours: Option<u16>,
+    /// Confirm the browser that shows this code
+    #[arg(long)]
+    pub(crate) code: Option<String>,
+    /// Cancel this holder's invitations
+    #[arg(long, conflicts_with_all = ["code", "hours"])]
+    pub(crate) cancel: bool,
+    /// Days until the browser's access expires [default: 365, or 90 for the office]
+    #[arg(long, requires = "code", value_parser = clap::value_parser!(u16).range(1..))]
+    pub(crate) days: Option<u16>,
+    /// The maximum value of one order or deposit
+    #[arg(long, requires = "code", value_name = "CNY", value_parser = amount::money)]
+    pub(crate) max_amount: Option<Money>,
+    /// The maximum value of a day's orders or deposits
+    #[arg(long, requires = "code", value_name = "CNY", value_parser = amount::money)]
+    pub(crate) day_amount: Option<Money>,
+    /// The lowest selling or tariff price, in CNY/kWh
+    #[arg(long, requires = "code", value_name = "PRICE", value_parser = amount::price)]
+    pub(crate) min_price: Option<Price>,
+    /// The highest buying or tariff price, in CNY/kWh
+    #[arg(long, requires = "code", value_name = "PRICE", value_parser = amount::price)]
+    pub(crate) max_price: Option<Price>,
+}
+
+pub(crate) fn run(
+    args: &InviteArgs,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let park = Park::open(settings)?;
+    let keys = signers(args.office, &park)?;
+    let holder = match (&args.participant, keys[0].0) {
+        _ if args.office => None,
+        (Some(name), _) => Some(participant::find(&park.client.registry()?, name)?),
+        (None, Role::Tenant(own)) => Some(own),
+        (None, _) => {
+            return Err(Failure::usage(
+                tr!("no tenant was specified"),
+                tr!("name a tenant, or use --office"),
+            ));
+        }
+    };
+    let client = park.private_client(keys[0].1.clone())?;
+    if args.cancel {
+        return cancel(&client, holder, output);
+    }
+    let request = match &args.code {
+        Some(code) => Some(find(&client, holder, code)?.ok_or_else(|| {
+            Failure::usage(
+                no_match(),
+                tr!("check the code, and that --url includes the node that issued the invitation"),
+            )
+        })?),
+        None => {
+            issue(&client, holder, args.hours, &park, output)?;
+            if output.is_json() {
+                None
+            } else {
+                ask(&client, holder, settings)?
+            }
+        }
+    };
+    let Some(request) = request else {
+        let who = holder.map_or("--office".to_owned(), |id| format!("'#{id}'"));
+        eprintln!(
+            "{}",
+            tr!(
+                "To confirm the browser, run: wattle invite {} --code CODE",
+                who
+            )
+        );
+        return Ok(());
+    };
+    // The user may have taken a long time to enter the code.
+    grant(
+        args,
+        (holder, &request),
+        &keys,
+        &Park::open(settings)?,
+        output,
+    )
+}
+
+/// The keys that sign the grant. An office browser needs one grant from each office.
+fn signers(is_office: bool, park: &Park<'_>) -> Result<Vec<(Role, SigningKey)>, Failure> {
+    let (registrar, treasurer) = (
+        park.settings.key_path(REGISTRAR_KEY)?,
+        park.settings.key_path(TREASURER_KEY)?,
+    );
+    let keys = if !is_office {
+        vec![park.first_key(&[REGISTRAR_KEY, TENANT_KEY])?]
+    } else if registrar != treasurer && registrar.is_file() && treasurer.is_file() {
+        vec![park.key(REGISTRAR_KEY)?, park.key(TREASURER_KEY)?]
+    } else {
+        vec![park.first_key(&[TREASURER_KEY, REGISTRAR_KEY])?]
+    };
+    keys.into_iter()
+        .map(|key| Ok((park.role_of(&key.public())?, key)))
+        .collect()
+}
+
+fn issue(
+    client: &Client,
+    holder: Option<ParticipantId>,
+    hours: Option<u16>,
+    park: &Park<'_>,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let invitation = client.invite(holder, hours).map_err(|error| {
+        match matches!(&error, ClientError::Problem(it) if it.status == 404) {
+            true => Failure::new(
+                Exit::Failure,
+                tr!("this node does not support invitations"),
+                tr!("ask the operator to upgrade wattled"),
+            ),
+            false => error.into(),
+        }
+    })?;
+    output.print(&invitation, |writer| {
+        write_qr(writer, &invitation.url)?;
+        line(writer, &invitation.url)?;
+        line(
+            writer,
+            &tr!(
+                "For one device, until {}",
+                minute_text(invitation.expires_ms, park.offset())
+            ),
+        )?;
+        writer.flush()
+    })?;
+    if let Some(warning) = invitation.address_warning() {
+        review::warn(&warning);
+    }
+    Ok(())
+}
+
+/// Prompts until the code matches or the user enters nothing.
+fn ask(
+    client: &Client,
+    holder: Option<ParticipantId>,
+    settings: &Settings,
+) -> Result<Option<JoinRequest>, Failure> {
+    let prompt = tr!("Code shown in the browser (Enter to confirm later):");
+    while let Some(code) = question::answer(settings, &prompt).filter(|code| !code.is_empty()) {
+        match find(client, holder, &code)? {
+            None => review::warn(&no_match()),
+            found => return Ok(found),
+        }
+    }
+    Ok(None)
+}
+
+/// Searches every node. The code is checked against the key here, and is never sent.
+fn find(
+    client: &Client,
+    holder: Option<ParticipantId>,
+    code: &str,
+) -> Result<Option<JoinRequest>, Failure> {
+    let mut missing = Ok(None);
+    for node in client.each_node() {
+        match invitations(&node, holder) {
+            Ok(all) => {
+                if let Some(request) = all.iter().find_map(|it| it.confirmed_by(code)) {
+                    return Ok(Some(request.clone()));
+                }
+            }
+            Err(failure) => missing = Err(failure),
+        }
+    }
+    missing
+}
+
+fn invitations(node: &Client, holder: Option<ParticipantId>) -> Result<Vec<Invitation>, Failure> {
+    let mut all = node.invitations()?.invitations;
+    all.retain(|it| it.participant == holder);
+    Ok(all)
+}
+
+fn cancel(
+    client: &Client,
+    holder: Option<ParticipantId>,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let on_node = |node: Client| {
+        let all = invitations(&node, holder)?;
+        all.iter()
+            .try_for_each(|it| node.cancel_invitation(&it.id))?;
+        Ok(all.len())
+    };
+    // An unreachable node must not keep the others from cancelling theirs.
+    let results: Vec<Result<usize, Failure>> = client.each_node().map(on_node).collect();
+    let count = results.into_iter().sum::<Result<usize, _>>()?;
+    output.print(&serde_json::json!({ "cancelled": count }), |writer| {
+        line(writer, &tr!("Invitations cancelled: {}", count))
+    })
+}
+
+fn grant(
+    args: &InviteArgs,
+    (holder, request): (Option<ParticipantId>, &JoinRequest),
+    keys: &[(Role, SigningKey)],
+    park: &Park<'_>,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let (prices, now) = (
+        park.client.registry()?.price_range(),
+        park.status.park_time_ms,
+    );
+    let (mut lines, mut events) = (Vec::new(), Vec::new());
+    for (role, key) in keys {
+        let defaults = match (holder, role) {
+            (Some(_), _) => browser::tenant,
+            (None, Role::Treasurer) => browser::treasurer,
+            (None, _) => browser::registrar,
+        };
+        let terms = adjusted(defaults(prices, now), args, now);
+        let until = minute_text(terms.expires, park.offset());
+        let grant = BrowserGrant {
+            key: request.key,
+            participant: holder,
+            label: request.label.clone(),
+            terms,
+            proof: request.proof,
+        };
+        let recorded = park.submit(key, Action::GrantBrowserKey(Box::new(grant)))?;
+        recorded.check()?;
+        lines.push(tr!(
+            "{0} is authorized by {1} until {2}: {3}",
+            printable(&request.label),
+            role,
+            until,
+            recorded.staged_text()
+        ));
+        events.push(recorded.outcome);
+    }
+    if holder.is_none() && keys.len() == 1 {
+        eprintln!(
+            "{}",
+            tr!(
+                "For all office functions, the registrar and the treasurer each confirm this code."
+            )
+        );
+    }
+    output.print(
+        &serde_json::json!({ "key": request.key, "events": events }),
+        |writer| lines.iter().try_for_each(|text| line(writer, text)),
+    )
+}
+
+/// Applies the flags. If only one amount is given, the other moves as far as it has to.
+fn adjusted(mut terms: BrowserTerms, args: &InviteArgs, now: Timestamp) -> BrowserTerms {
+    terms.expires = args
+        .days
+        .map_or(terms.expires, |days| days_after(now, days));
+    let limits = &mut terms.limits;
+    limits.day_amount = args
+        .day_amount
+        .unwrap_or(limits.day_amount.max(args.max_amount.unwrap_or_default()));
+    limits.event_amount = args
+        .max_amount
+        .unwrap_or(limits.event_amount.min(limits.day_amount));
+    limits.min_price = args.min_price.unwrap_or(limits.min_price);
+    limits.max_price = args.max_price.unwrap_or(limits.max_price);
+    terms
+}
+
+fn no_match() -> String {
+    tr!("no invited browser has this code")
+}
+
+/// Draws two modules per character, in black on white whatever the terminal's colors.
+fn write_qr(writer: &mut dyn Write, text: &str) -> io::Result<()> {
+    let code = QrCode::encode_text(text, QrCodeEcc::Low).map_err(io::Error::other)?;
+    let (on, off) = if io::stdout().is_terminal() {
+        ("\x1b[30;107m", "\x1b[0m")
+    } else {
+        ("", "")
+    };
+    let with_margin = || -4..code.size() + 4;
+    for y in with_margin().step_by(2) {
+        let cell = |x| match (code.get_module(x, y), code.get_module(x, y + 1)) {
+            (true, true) => '█',
+            (true, false) => '▀',
+            (false, true) => '▄',
+            (false, false) => ' ',
+        };
+        writeln!(
+            writer,
+            "{on}{}{off}",
+            with_margin().map(cell).collect::<String>()
+        )?;
+    }
+    Ok(())
+}

@@ -1,0 +1,57 @@
+//! `wattle metering`: meters, reads and corrections under the billing rules.
+
+pub(crate) mod args;
+pub(crate) mod file;
+pub(crate) mod reading;
+mod reports;
+mod typed_reading;
+
+use wattle_market::point::PointId;
+use wattle_office::plan::demand;
+
+use crate::client::billing_rules::{installed, rules};
+use crate::client::failure::Failure;
+use crate::client::meter_setup::{amend, install};
+use crate::client::output::Output;
+use crate::client::park::Park;
+use crate::client::review::{self, ReviewArgs};
+use crate::client::settings::Settings;
+use args::MeteringCommand;
+
+pub(crate) fn run(
+    command: &MeteringCommand,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let park = Park::open(settings)?;
+    let registry = park.client.registry()?;
+    if let MeteringCommand::Read(args) = command {
+        return typed_reading::read(args, (&park, &registry), output);
+    }
+    let billing = rules(&registry)?;
+    let action = match command {
+        MeteringCommand::Install(args) => return install(args, &park, &registry, output),
+        MeteringCommand::Amend(args) => amend(args, installed(billing, args.meter)?, &park)?,
+        MeteringCommand::Demand(args) => {
+            let mut plan = demand::plan(
+                PointId(args.point),
+                args.month,
+                args.power,
+                &args.reason,
+                park.office(&registry),
+            );
+            review::plan(&plan, &park, false, output)?;
+            plan.actions.remove(0)
+        }
+        MeteringCommand::Read(_) => unreachable!("it also works without the billing rules"),
+        MeteringCommand::Revise(args) => {
+            return file::revise(args, (&park, &registry), output);
+        }
+        MeteringCommand::List => return reports::list(billing, output),
+        MeteringCommand::Corrections(who) => return reports::corrections(who, &park, output),
+        MeteringCommand::Losses { month } => {
+            return reports::losses(*month, (&registry, billing), &park, output);
+        }
+    };
+    review::submit(action, &ReviewArgs::default(), (&park, &registry), output)
+}

@@ -1,0 +1,104 @@
+//! Arguments of `wattle metering`.
+
+use std::path::PathBuf;
+
+use clap::{Args as ClapArgs, Subcommand};
+use wattle_market::interval::LocalMonth;
+use wattle_market::units::WattHours;
+use wattle_words::amount;
+
+use crate::client::meter_setup::args::{AmendArgs, MeterArgs, band};
+use crate::client::park::WhoArgs;
+use crate::client::time_argument::Moment;
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum MeteringCommand {
+    /// Register a meter with its transformer ratio, parent and reading mode
+    Install(MeterArgs),
+    /// Correct a meter's attributes in an open month
+    Amend(AmendArgs),
+    /// Submit total and time-of-use registers as displayed
+    Read(ReadArgs),
+    /// Replace a range of one meter's readings from a file, atomically
+    Revise(ReviseArgs),
+    /// Enter the maximum demand of a point with estimated intervals
+    Demand(DemandArgs),
+    /// List meters with their attributes
+    List,
+    /// List the corrections that affect a tenant's bills
+    Corrections(WhoArgs),
+    /// Compare the main meter with all other meters
+    Losses {
+        /// Billing month, such as 2026-07
+        #[arg(long, value_parser = wattle_words::moment::month)]
+        month: LocalMonth,
+    },
+}
+
+#[derive(Debug, ClapArgs)]
+pub(crate) struct ReadArgs {
+    /// Meter ID
+    #[arg(long, value_name = "ID")]
+    pub(crate) meter: u32,
+    /// When the meter was read
+    #[arg(long, value_name = "TIME")]
+    pub(crate) at: Moment,
+    /// The total register, such as 1234.5kWh
+    #[arg(long, value_name = "ENERGY", value_parser = amount::energy)]
+    pub(crate) register: WattHours,
+    /// A time-of-use register, such as valley=812.4kWh (repeatable)
+    #[arg(long, value_name = "BAND=ENERGY", value_parser = band_register)]
+    pub(crate) band: Vec<(usize, WattHours)>,
+    /// Accept time-of-use registers that do not add up to the total
+    #[arg(long)]
+    pub(crate) allow_mismatch: bool,
+    /// Proceed despite warnings
+    #[arg(long)]
+    pub(crate) yes: bool,
+}
+
+#[derive(Debug, ClapArgs)]
+pub(crate) struct ReviseArgs {
+    /// The correct readings of one meter. Without a file, the range is only cleared
+    #[arg(required_unless_present_all = ["from", "until"])]
+    pub(crate) file: Option<PathBuf>,
+    /// Meter ID
+    #[arg(long, value_name = "ID")]
+    pub(crate) meter: u32,
+    /// Replace readings after this time [default: from the file's first]
+    #[arg(long, value_name = "TIME")]
+    pub(crate) from: Option<Moment>,
+    /// Replace readings up to this time [default: the file's last]
+    #[arg(long, value_name = "TIME")]
+    pub(crate) until: Option<Moment>,
+    /// How to interpret the file, as for `reading import` (repeatable)
+    #[arg(long = "as", value_name = "WORD")]
+    pub(crate) words: Vec<String>,
+    /// The reason, which tenants and the regulator see
+    #[arg(long)]
+    pub(crate) reason: String,
+    /// Show the change without signing it
+    #[arg(long)]
+    pub(crate) dry_run: bool,
+}
+
+#[derive(Debug, ClapArgs)]
+pub(crate) struct DemandArgs {
+    /// Metering point ID
+    #[arg(long, value_name = "ID")]
+    pub(crate) point: u32,
+    /// Billing month, such as 2026-07
+    #[arg(long, value_parser = wattle_words::moment::month)]
+    pub(crate) month: LocalMonth,
+    /// Primary power: the maximum-demand register times the ratio, such as 77kW
+    #[arg(long, value_parser = amount::power)]
+    pub(crate) power: u32,
+    /// The reason, which tenants and the regulator see
+    #[arg(long)]
+    pub(crate) reason: String,
+}
+
+fn band_register(text: &str) -> Result<(usize, WattHours), String> {
+    let (index, register) = band(text)?;
+    Ok((index, amount::energy(register)?))
+}

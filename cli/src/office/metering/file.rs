@@ -1,0 +1,59 @@
+//! `wattle metering revise`: replaces a range of readings with those of a file.
+
+use wattle_client::api::Registry;
+use wattle_market::interval::DeliveryInterval;
+use wattle_office::plan::import::revision;
+use wattle_office::readings::Converted;
+
+use super::args::ReviseArgs;
+use crate::client::billing_rules::load;
+use crate::client::failure::Failure;
+use crate::client::output::Output;
+use crate::client::park::{Park, REGISTRAR_KEY};
+
+pub(super) fn revise(
+    args: &ReviseArgs,
+    (park, registry): (&Park<'_>, &Registry),
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let meter = crate::client::billing_rules::installed(
+        crate::client::billing_rules::rules(registry)?,
+        args.meter,
+    )?;
+    let key = park.key(REGISTRAR_KEY)?;
+    let client = park.private_client(key.clone())?;
+    let mut file = match &args.file {
+        Some(path) => load(&client, (path, &args.words), meter, park)?,
+        None => Converted::default(),
+    };
+    let first = match args.from {
+        Some(from) => from.interval(park.clock())?,
+        None => file.intervals().min().unwrap_or(DeliveryInterval(0)),
+    };
+    let last = match args.until {
+        Some(until) => until.interval(park.clock())?.minus(1),
+        None => file.intervals().max().unwrap_or(DeliveryInterval(0)),
+    };
+    file.restrict((first, last));
+    if args.file.is_some() && file.intervals().next().is_none() {
+        return Err(Failure::usage(
+            "the file has no readings in this range",
+            "check --from and --until",
+        ));
+    }
+
+    let old = client.registers(meter.meter, first, last)?;
+    let (action, added, removed) = revision(file, (first, last), old, &args.reason);
+    let (from, until) = (park.interval_text(first), park.interval_text(last.next()));
+    eprintln!(
+        "meter {}, {from} to {until}: {added} values replace {removed}",
+        meter.meter
+    );
+    if args.dry_run {
+        let plan =
+            serde_json::json!({ "first": first, "last": last, "removed": removed, "added": added });
+        return output.print(&plan, |writer| writeln!(writer, "nothing was signed"));
+    }
+    let recorded = park.submit(&key, action)?;
+    crate::client::review::print(&recorded, (park, registry), output)
+}

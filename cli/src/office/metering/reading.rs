@@ -1,0 +1,30 @@
+//! `wattle reading …`: registers that a person has read, and files of them.
+
+pub(crate) mod args;
+mod demand;
+mod import;
+mod meters;
+mod profile;
+mod remedy;
+mod watch;
+
+use super::typed_reading;
+use crate::client::failure::Failure;
+use crate::client::output::Output;
+use crate::client::park::Park;
+use crate::client::settings::Settings;
+use args::MeterReadingCommand;
+
+pub(crate) fn run(
+    command: &MeterReadingCommand,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    match command {
+        MeterReadingCommand::Submit(args) => {
+            typed_reading::submit(args, &Park::open(settings)?, output)
+        }
+        MeterReadingCommand::Import(args) => import::run(args, &Park::open(settings)?, output),
+        MeterReadingCommand::Watch(args) => watch::run(args, settings),
+    }
+}

@@ -1,0 +1,383 @@
+//! `wattle reading import`: the readings of a file, signed and sent as far as the park lacks them.
+
+use std::io::{self, Write};
+
+use serde::Serialize;
+use tr::tr;
+use wattle_client::api::{EventOutcome, MeterRegisters};
+use wattle_files::{MeterFile, Zone};
+use wattle_formats::export::Progress;
+use wattle_formats::keys::SigningKey;
+use wattle_formats::registration::MeterId;
+use wattle_market::interval::DeliveryInterval;
+use wattle_office::plan::import as planner;
+use wattle_office::plan::import::ImportPreview;
+use wattle_office::readings::demand::Demand;
+use wattle_office::readings::meters::{Mapping, drop_idle_exports};
+use wattle_office::readings::{Counts, Import};
+use wattle_words::table::Table;
+
+use super::args::ImportArgs;
+use super::profile::Profile;
+use super::remedy::remedy;
+use super::{demand, meters};
+use crate::client::failure::{Exit, Failure};
+use crate::client::output::Output;
+use crate::client::park::{Park, meter_key};
+use crate::client::records::{self, with_records};
+use crate::client::stage::outcome_stage;
+use crate::client::verified::progress;
+use crate::client::{meter_file, review};
+use crate::office::metering::typed_reading::waiting;
+
+/// What became of a series.
+#[derive(Debug, Serialize)]
+struct Imported {
+    meter: MeterId,
+    /// What the file calls it.
+    series: String,
+    /// Its total energy, with the file's multiplier applied.
+    total_wh: i64,
+    #[serde(flatten)]
+    preview: ImportPreview,
+    #[serde(flatten)]
+    counts: Counts,
+    /// New readings that the park recorded.
+    recorded: usize,
+    /// New readings that a rule refused.
+    refused: usize,
+}
+
+/// What became of the file.
+#[derive(Debug, Serialize)]
+struct Report {
+    dry_run: bool,
+    /// How it was read.
+    how: Vec<String>,
+    /// What is odd in it.
+    flags: Vec<String>,
+    meters: Vec<Imported>,
+    demands: Vec<Demand>,
+    /// The entry of the last list that was sent.
+    last: Option<EventOutcome>,
+    #[serde(skip)]
+    problems: Vec<Problem>,
+}
+
+/// Something that the person has to see to.
+#[derive(Debug)]
+struct Problem {
+    exit: Exit,
+    what: String,
+    next: String,
+}
+
+pub(super) fn run(
+    args: &ImportArgs,
+    park: &Park<'_>,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let profile = Profile::load(args)?;
+    if args.more.is_empty() {
+        return send(read(args, &profile, park)?, args, &profile, park, output);
+    }
+    // One bad file does not hold back the others.
+    let (mut reports, mut failures) = (Vec::new(), Vec::new());
+    for file in [&args.file].into_iter().chain(&args.more) {
+        eprintln!("{}", file.display());
+        let args = ImportArgs {
+            file: file.clone(),
+            ..args.clone()
+        };
+        let done = read(&args, &profile, park).and_then(|file| {
+            let mut report = record(file, &args, &profile, park)?;
+            let checked = report.check();
+            reports.push(report);
+            checked
+        });
+        if let Err(Failure::Told(mut told)) = done {
+            told.chain[0].insert_str(0, &format!("{}: ", file.display()));
+            failures.push(Failure::Told(told));
+        }
+    }
+    output.print(&reports, |writer| {
+        reports.iter().try_for_each(|report| report.write(writer))
+    })?;
+    let last = failures.pop();
+    failures.iter().for_each(|failure| eprint!("{failure}"));
+    last.map_or(Ok(()), Err)
+}
+
+/// Imports one file and prints the result.
+pub(super) fn send(
+    file: MeterFile,
+    args: &ImportArgs,
+    profile: &Profile,
+    park: &Park<'_>,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let mut report = record(file, args, profile, park)?;
+    output.print(&report, |writer| report.write(writer))?;
+    report.check()
+}
+
+/// Checks every meter of a file, and only then signs its readings.
+fn record(
+    mut file: MeterFile,
+    args: &ImportArgs,
+    profile: &Profile,
+    park: &Park<'_>,
+) -> Result<Report, Failure> {
+    let flags = file.warnings();
+    meter_file::show(&file.how);
+    meter_file::show(&flags);
+    let mapping = Mapping {
+        meter: args.meter,
+        map: args.map.clone(),
+        saved: profile.map.clone(),
+    };
+    meter_file::show(&drop_idle_exports(&mut file.series, &mapping));
+    let registry = park.client.registry()?;
+    let mut all = Vec::new();
+    for (meter, series) in meters::meters(&file, &mapping, &registry)?
+        .into_iter()
+        .zip(&file.series)
+    {
+        let key = park.key(&meter_key(meter))?;
+        all.push((
+            Import::new(meter, series, &profile.options, park.office(&registry))?,
+            key,
+        ));
+    }
+    let (mut previews, mut doubts) = (Vec::new(), Vec::new());
+    for (import, key) in &all {
+        let (known, pending) = (
+            reported(import, key, park).map_err(go_on)?,
+            waiting(park, key)?,
+        );
+        let preview = with_records((park, &registry), key, |records| {
+            planner::review(
+                import,
+                &profile.options,
+                (&known, &pending),
+                park.office(&registry),
+                records,
+            )
+        });
+        let preview = preview.map_err(go_on)??;
+        for mut doubt in preview.doubts.iter().cloned() {
+            doubt.text = tr!(
+                "meter {0} ({1}): {2}",
+                import.meter,
+                preview.owner,
+                doubt.text
+            );
+            doubts.push(doubt);
+        }
+        previews.push(preview);
+    }
+    show_usage(all.iter().map(|(import, _)| import.meter).zip(&previews))?;
+    review::doubts(&doubts, park.settings, args.yes || args.dry_run)?;
+    if let Some(path) = &args.save_profile {
+        profile.save(
+            path,
+            all.iter().map(|(import, _)| (import.series, import.meter)),
+        )?;
+    }
+    let mut report = Report {
+        dry_run: args.dry_run,
+        how: file.how.clone(),
+        flags,
+        meters: Vec::new(),
+        demands: Vec::new(),
+        last: None,
+        problems: Vec::new(),
+    };
+    let mut shown = progress(if args.dry_run { "compared" } else { "imported" });
+    for (done, ((import, key), preview)) in all.iter().zip(previews).enumerate() {
+        let imported = report.import((import, preview), key, park).map_err(go_on)?;
+        report.meters.push(imported);
+        let (done, of) = (done as u64 + 1, all.len() as u64);
+        shown(Progress { done, of });
+    }
+    let clean = all
+        .iter()
+        .zip(&report.meters)
+        .filter(|(_, done)| done.refused + done.counts.differing == 0);
+    let clean = clean.map(|((import, key), _)| (import.meter, import.series, key));
+    report.demands = demand::enter(clean, args.dry_run, (park, &registry))?;
+    Ok(report)
+}
+
+/// Shows the energy that each meter's values will bill, beside the period before.
+fn show_usage<'a>(previews: impl Iterator<Item = (MeterId, &'a ImportPreview)>) -> io::Result<()> {
+    let mut table = Table::of([
+        tr!("meter"),
+        tr!("Tenant"),
+        tr!(">Energy to bill"),
+        tr!(">Previous period"),
+    ]);
+    for (meter, preview) in previews {
+        let [usage, previous] = [preview.usage, preview.previous]
+            .map(|it| it.map_or_else(|| "-".to_owned(), |it| it.text()));
+        table.row([meter.to_string(), preview.owner.clone(), usage, previous]);
+    }
+    table.write(&mut io::stderr(), "")
+}
+
+/// Reads the file. Times without a zone are park time.
+pub(super) fn read(
+    args: &ImportArgs,
+    profile: &Profile,
+    park: &Park<'_>,
+) -> Result<MeterFile, Failure> {
+    let mut options = profile.options.clone();
+    options.default_zone = Some(Zone::fixed(park.offset()));
+    meter_file::read(&args.file, &options)
+}
+
+/// Whatever was sent is recorded or waits in the outbox: the same command does the rest.
+fn go_on(failure: Failure) -> Failure {
+    match &failure {
+        Failure::Told(told) if matches!(told.exit, Exit::Unreachable | Exit::NoQuorum) => {
+            let next = "repeat the command when the park is reachable to resume the import";
+            failure.with_next(next)
+        }
+        _ => failure,
+    }
+}
+
+impl Report {
+    /// Sends what one meter has still to report.
+    fn import(
+        &mut self,
+        (import, preview): (&Import<'_>, ImportPreview),
+        key: &SigningKey,
+        park: &Park<'_>,
+    ) -> Result<Imported, Failure> {
+        if !self.dry_run {
+            park.send_waiting(key)?;
+        }
+        let plan = import.plan(&reported(import, key, park)?, &waiting(park, key)?)?;
+        meter_file::show(&plan.notes);
+        for problem in plan.problems {
+            self.problem(Exit::Failure, problem.what, remedy(problem.cause));
+        }
+        let mut imported = Imported {
+            meter: import.meter,
+            series: import.series.title(),
+            total_wh: import.series.total().0,
+            preview,
+            counts: plan.counts,
+            recorded: 0,
+            refused: 0,
+        };
+        if self.dry_run {
+            return Ok(imported);
+        }
+        for (action, list) in plan.events {
+            let recorded = park.submit(key, action)?;
+            let items = recorded.outcome.items.iter();
+            let accepted = items.filter(|item| item.is_accepted()).count();
+            imported.recorded += accepted;
+            imported.refused += list.len() - accepted;
+            if let Some((place, item)) = recorded.outcome.first_refusal() {
+                let at = list.get(place).map(|at| park.interval_text(at.next()));
+                let at = at.map_or_else(String::new, |at| format!(" at {at}"));
+                let refusal = Failure::refusal(item.code, &item.name, &item.sentence);
+                if let Failure::Told(told) = refusal {
+                    let refused = list.len() - accepted;
+                    let what = format!(
+                        "meter {}: {refused} readings {}, the first{at}",
+                        import.meter,
+                        told.chain.join(": ")
+                    );
+                    self.problem(Exit::Refused, what, told.next);
+                }
+            }
+            self.last = Some(recorded.outcome);
+        }
+        Ok(imported)
+    }
+
+    fn problem(&mut self, exit: Exit, what: String, next: String) {
+        self.problems.push(Problem { exit, what, next });
+    }
+
+    fn write(&self, writer: &mut dyn Write) -> io::Result<()> {
+        let new = if self.dry_run {
+            tr!(">to send")
+        } else {
+            tr!(">recorded")
+        };
+        let mut table = Table::of([
+            tr!("meter"),
+            tr!("in the file"),
+            tr!(">readings"),
+            new,
+            tr!(">already recorded"),
+            tr!(">too old"),
+            tr!(">future"),
+        ]);
+        for one in &self.meters {
+            let counts = &one.counts;
+            let new = if self.dry_run {
+                counts.new
+            } else {
+                one.recorded
+            };
+            let numbers = [
+                counts.read,
+                new,
+                counts.known,
+                counts.too_old,
+                counts.to_come,
+            ];
+            let names = [one.meter.to_string(), one.series.clone()].into_iter();
+            table.row(
+                names
+                    .chain(numbers.map(|number| number.to_string()))
+                    .collect::<Vec<_>>(),
+            );
+        }
+        table.write(writer, &tr!("the file has no meters"))?;
+        let last = match &self.last {
+            Some(last) => tr!("up to entry {0} ({1})", last.leaf, outcome_stage(last)),
+            None => tr!("nothing was sent"),
+        };
+        writeln!(writer, "{last}")
+    }
+
+    /// Names every problem; the last one is the failure.
+    fn check(&mut self) -> Result<(), Failure> {
+        // A refusal by a rule is what a program should hear of first.
+        self.problems
+            .sort_by_key(|problem| problem.exit == Exit::Refused);
+        let Some(last) = self.problems.pop() else {
+            return Ok(());
+        };
+        for Problem { what, next, .. } in &self.problems {
+            eprintln!("{what}\n  next: {next}");
+        }
+        Err(Failure::new(last.exit, last.what, last.next))
+    }
+}
+
+fn reported(
+    import: &Import<'_>,
+    key: &SigningKey,
+    park: &Park<'_>,
+) -> Result<MeterRegisters, Failure> {
+    let now = DeliveryInterval::containing(park.status.park_time_ms);
+    let client = park.private_client(key.clone())?;
+    let open_from = || {
+        client
+            .registers(import.meter, now, now)
+            .map(|known| known.open_from)
+    };
+    Ok(records::registers(
+        &client,
+        import.meter,
+        import.period(open_from)?,
+    )?)
+}

@@ -1,0 +1,84 @@
+//! The flag or command that resolves each problem of an import.
+
+use tr::tr;
+use wattle_office::readings::{Cause, Problem};
+
+use crate::client::failure::Failure;
+
+impl From<Problem> for Failure {
+    fn from(problem: Problem) -> Failure {
+        Failure::usage(problem.what, remedy(problem.cause))
+    }
+}
+
+pub(super) fn remedy(cause: Cause) -> String {
+    match cause {
+        Cause::Unregistered => {
+            "check the ID, or register the meter with: wattle registrar meter".to_owned()
+        }
+        Cause::MappedTwice => "map each full name to its own ID with --map, or omit one with --as \
+             'skip=NAME'"
+            .to_owned(),
+        Cause::Direction => {
+            "check the meter ID, or use --as load or --as 'column:NAME=load'".to_owned()
+        }
+        Cause::Ratio {
+            meter,
+            stated,
+            can_amend,
+        } => {
+            let (command, flag) = match can_amend {
+                true => ("metering amend", "--reason TEXT"),
+                false => ("registrar meter-ratio", "--register READING"),
+            };
+            tr!(
+                "if the file is correct, run wattle {0} --meter {1} --ratio {2}/{3} \
+                 --from TIME {4}, otherwise use --as ignore-ratio",
+                command,
+                meter,
+                stated.numerator,
+                stated.denominator,
+                flag
+            )
+        }
+        Cause::Side => tr!(
+            "use --as primary if they are actual quantities, or --as secondary to \
+             multiply them"
+        ),
+        Cause::Previous => tr!(
+            "check the meter ID and import any missing period, or drop the \
+             previous readings with --as 'column:NAME=ignore'"
+        ),
+        Cause::NoWindows => tr!("add them with wattle metering amend --window"),
+        Cause::BandSum => tr!("correct them, or use wattle metering read --allow-mismatch"),
+        Cause::Interpolated(start) => tr!("split the file at {}", start),
+        Cause::Differing(meter) => tr!(
+            "if the file is right, run wattle metering revise FILE --meter {0} \
+             --reason TEXT",
+            meter
+        ),
+        Cause::DifferingRegister(meter, interval, register) => format!(
+            "if the file is right, ask the registrar: wattle registrar reading correct --meter \
+             {meter} --interval '{interval}' --register {}Wh --reason …",
+            register.0
+        ),
+        Cause::DifferingRange => tr!(
+            "isolated readings can be fixed with wattle registrar reading correct. A whole \
+             range needs a note after the close, under the billing rules"
+        ),
+        Cause::Unconnected(meter, at) => format!(
+            "import the missing period, fill it with --as nights=zero (solar) or \
+             --as gaps=interpolate (up to an hour), or submit the reading and \
+             repeat the import: wattle reading submit --meter {meter} --at '{at}' \
+             --register …"
+        ),
+        Cause::OutsideOpenMonths => tr!(
+            "check the dates, or correct a closed month: wattle billing correct \
+             readings"
+        ),
+        Cause::OutsideWindow => tr!(
+            "use readings from the last 40 days and after the meter's start date, \
+             shown by: wattle park list meters"
+        ),
+    }
+}

@@ -1,0 +1,197 @@
+//! `wattle reading watch`: a folder whose files are imported as they come.
+
+use std::ffi::{OsStr, OsString};
+use std::path::{Path, PathBuf};
+use std::time::{Duration, SystemTime};
+use std::{fs, io, thread};
+
+use wattle_ordered::Map;
+use wattle_words::text::printable;
+
+use super::args::{ImportArgs, WatchArgs};
+use super::import;
+use super::profile::Profile;
+use crate::client::failure::{Exit, Failure};
+use crate::client::output::Output;
+use crate::client::park::Park;
+use crate::client::settings::Settings;
+
+/// How often the folder is looked at. A file that has not changed meanwhile is whole.
+const LOOK: Duration = Duration::from_secs(2);
+
+/// How long an outage is waited out before the same file is tried again.
+const OUTAGE: Duration = Duration::from_secs(30);
+
+/// Files whose readings are all recorded go here.
+const DONE: &str = "imported";
+
+/// Files that somebody has to see to go here, each with a text that says why.
+const LEFT: &str = "left";
+
+/// Names the file being parsed, so that one that crashed the process is not tried again.
+const PARSING: &str = ".parsing";
+
+/// Length and time of each file at the last look.
+type Look = Map<PathBuf, (u64, Option<SystemTime>)>;
+
+/// What became of a file.
+enum End {
+    /// All of it is recorded.
+    Done,
+    /// Somebody has to see to it.
+    Left(String),
+    /// The park does not answer.
+    Outage(Failure),
+}
+
+pub(super) fn run(args: &WatchArgs, settings: &Settings) -> Result<(), Failure> {
+    let folder = &args.folder;
+    let mut each = ImportArgs {
+        map: args.map.clone(),
+        words: args.words.clone(),
+        profile: args.profile.clone(),
+        yes: args.yes,
+        ..ImportArgs::default()
+    };
+    let profile = Profile::load(&each)?;
+    let profile_path = args
+        .profile
+        .as_ref()
+        .and_then(|path| path.canonicalize().ok());
+    let mut crashed = fs::read(folder.join(PARSING)).ok();
+    // Files that could not be moved are skipped until they change.
+    let mut stuck = Look::new();
+    for name in [DONE, LEFT] {
+        let path = folder.join(name);
+        fs::create_dir_all(&path).map_err(|error| Failure::file("make", &path, &error))?;
+    }
+    let mut before = look(folder)?;
+    loop {
+        thread::sleep(LOOK);
+        let now = look(folder)?;
+        let mut unmoved = None;
+        for (file, seen) in now
+            .iter()
+            .filter(|(file, seen)| before.get(*file) == Some(seen))
+        {
+            if stuck.get(file) == Some(seen) || file.canonicalize().ok() == profile_path {
+                continue;
+            }
+            each.file.clone_from(file);
+            let end = match crashed.take_if(|name| name == name_of(file)) {
+                Some(_) => {
+                    let _ = fs::remove_file(folder.join(PARSING));
+                    End::Left(
+                        "the previous run stopped while reading this file; check it with \
+                         wattle reading import --dry-run"
+                            .to_owned(),
+                    )
+                }
+                None => import(&each, &profile, settings),
+            };
+            let moved = match end {
+                End::Done => put(file, DONE, None),
+                End::Left(why) => put(file, LEFT, Some(&why)),
+                End::Outage(failure) if args.once => return Err(failure),
+                End::Outage(failure) => {
+                    // Whoever looks at the log sees why nothing happens.
+                    let _ = failure.report();
+                    thread::sleep(OUTAGE);
+                    break;
+                }
+            };
+            if let Err(failure) = moved {
+                eprintln!("{failure}");
+                stuck.insert(file.clone(), *seen);
+                unmoved = Some(failure);
+            }
+        }
+        if args.once {
+            return unmoved.map_or(Ok(()), Err);
+        }
+        before = now;
+    }
+}
+
+/// The files of a folder. Those that begin with a dot are somebody's unfinished ones.
+fn look(folder: &Path) -> Result<Look, Failure> {
+    let failed = |error: io::Error| Failure::file("read", folder, &error);
+    let mut found = Look::new();
+    for entry in fs::read_dir(folder).map_err(failed)? {
+        let path = entry.map_err(failed)?.path();
+        let is_hidden = path
+            .file_name()
+            .is_none_or(|name| name.as_encoded_bytes().starts_with(b"."));
+        // A file that has gone meanwhile is nobody's concern.
+        let Some(metadata) = fs::metadata(&path).ok().filter(fs::Metadata::is_file) else {
+            continue;
+        };
+        if !is_hidden {
+            found.insert(path, (metadata.len(), metadata.modified().ok()));
+        }
+    }
+    Ok(found)
+}
+
+/// Imports one file as `wattle reading import` does.
+fn import(args: &ImportArgs, profile: &Profile, settings: &Settings) -> End {
+    let file = &args.file;
+    let mut told = Vec::new();
+    let mut output = Output::new(false, &mut told);
+    let imported = Park::open(settings).and_then(|park| {
+        // The marker is only a safeguard, so failing to write it does not stop the import.
+        let marker = file.with_file_name(PARSING);
+        let _ = fs::write(&marker, name_of(file));
+        let read = import::read(args, profile, &park);
+        let _ = fs::remove_file(&marker);
+        import::send(read?, args, profile, &park, &mut output)
+    });
+    let finished = output.finish();
+    println!("{}", printable(&file.display().to_string()));
+    print!("{}", String::from_utf8_lossy(&told));
+    match imported.and(finished) {
+        Ok(()) => End::Done,
+        Err(failure) if failure.is_outage() => End::Outage(failure),
+        Err(failure) => {
+            let why = format!("{}{failure}", String::from_utf8_lossy(&told));
+            eprintln!("{failure}");
+            End::Left(why)
+        }
+    }
+}
+
+fn name_of(file: &Path) -> &[u8] {
+    file.file_name().unwrap_or_default().as_encoded_bytes()
+}
+
+/// Moves a file into one of the two folders beside it, under a name that is free there.
+fn put(file: &Path, folder: &str, why: Option<&str>) -> Result<(), Failure> {
+    let name = file.file_name().unwrap_or(OsStr::new("file"));
+    let folder = file.with_file_name(folder);
+    let is_free = |path: &PathBuf| !path.exists();
+    let numbered = (2..).map(|number| {
+        let mut numbered = OsString::from(format!("{number}-"));
+        numbered.push(name);
+        folder.join(numbered)
+    });
+    let mut free = std::iter::once(folder.join(name)).chain(numbered);
+    let target = free.find(is_free).expect("there is always another number");
+    fs::rename(file, &target).map_err(|error| Failure::file("move", file, &error))?;
+    if let Some(why) = why {
+        let mut note = target.into_os_string();
+        note.push(".txt");
+        let note = PathBuf::from(note);
+        fs::write(&note, why).map_err(|error| Failure::file("write", &note, &error))?;
+    }
+    Ok(())
+}
+
+impl Failure {
+    /// Whether the park or the way to it is out of order, so that the same command works later.
+    fn is_outage(&self) -> bool {
+        match self {
+            Failure::Told(told) => matches!(told.exit, Exit::Unreachable | Exit::NoQuorum),
+            Failure::BrokenPipe => false,
+        }
+    }
+}

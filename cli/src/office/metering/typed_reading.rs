@@ -1,0 +1,231 @@
+//! `wattle metering read` and `wattle reading submit`: one typed register.
+
+use serde::Serialize;
+use tr::tr;
+use wattle_client::api::{EventOutcome, Registry};
+use wattle_formats::event::{Reading, SignedEvent};
+use wattle_formats::keys::SigningKey;
+use wattle_formats::registration::MeterId;
+use wattle_market::units::WattHours;
+use wattle_office::plan::DoubtCode;
+use wattle_office::plan::reading::{self, ReadingRequest};
+
+use super::args::ReadArgs;
+use super::reading::args::SubmitArgs;
+use crate::client::failure::{Exit, Failure};
+use crate::client::output::Output;
+use crate::client::park::{Park, Recorded, meter_key};
+use crate::client::records::with_records;
+use crate::client::review;
+
+pub(super) fn read(
+    args: &ReadArgs,
+    (park, registry): (&Park<'_>, &Registry),
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let (meter, time) = (MeterId(args.meter), args.at.interval(park.clock())?);
+    if !args.band.is_empty() {
+        crate::client::billing_rules::rules(registry)?;
+    }
+    if let Some(billing) = &registry.billing {
+        crate::client::billing_rules::installed(billing, args.meter)?;
+    }
+    let key = park.key(&meter_key(meter))?;
+    if registry.billing.is_none() {
+        is_submitted(
+            meter,
+            Reading {
+                interval: time.minus(1),
+                register: args.register,
+            },
+            &key,
+            park,
+        )?;
+    }
+    let mut request = ReadingRequest::new(meter, time, Some(args.register));
+    for (band, register) in &args.band {
+        request.bands[*band] = Some(*register);
+    }
+    let confirmed = Confirmed {
+        all: args.yes,
+        mismatch: args.allow_mismatch,
+    };
+    record(
+        (&request, args.register),
+        confirmed,
+        &key,
+        (park, registry),
+        output,
+    )?
+    .print(output)
+}
+
+/// The doubts that flags have answered.
+struct Confirmed {
+    all: bool,
+    mismatch: bool,
+}
+
+/// Signs a reading even if it is recorded already, because the ledger accepts a repetition.
+fn record(
+    (request, register): (&ReadingRequest, WattHours),
+    confirmed: Confirmed,
+    key: &SigningKey,
+    (park, registry): (&Park<'_>, &Registry),
+    output: &mut Output<'_>,
+) -> Result<Recorded, Failure> {
+    let office = park.office(registry);
+    let mut plan = with_records((park, registry), key, |records| {
+        reading::plan(request, office, records)
+    })??;
+    plan.doubts
+        .retain(|it| !(confirmed.mismatch && it.code == DoubtCode::BandMismatch));
+    review::plan(&plan, park, confirmed.all, output)?;
+    park.submit(
+        key,
+        plan.actions
+            .pop()
+            .unwrap_or_else(|| reading::submission(request, register, office)),
+    )
+}
+
+/// A register, and what became of it; no outcome if it was given before.
+#[derive(Debug, Serialize)]
+struct Submitted<'a> {
+    meter: MeterId,
+    #[serde(flatten)]
+    reading: Reading,
+    #[serde(flatten)]
+    outcome: Option<&'a EventOutcome>,
+}
+
+pub(super) fn submit(
+    args: &SubmitArgs,
+    park: &Park<'_>,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let (meter, registry) = (MeterId(args.meter), park.client.registry()?);
+    let now = park.office(&registry).now;
+    let shown_at = args
+        .at
+        .map_or(Ok(now), |moment| moment.interval(park.clock()))?;
+    if shown_at > now {
+        return Err(Failure::usage(
+            format!("{} is in the future", park.interval_text(shown_at)),
+            "specify the time at which the meter was read",
+        ));
+    }
+    let reading = Reading {
+        interval: shown_at.minus(1),
+        register: args.register,
+    };
+    // A program gets the ledger's own outcome, refused or not.
+    let mut meters = registry.meters.iter().filter(|_| !output.is_json());
+    let counted = meters.find(|known| known.id == meter);
+    if let Some(from) = counted
+        .map(|known| known.from)
+        .filter(|from| reading.interval < *from)
+    {
+        let (from, first) = (park.interval_text(from), park.interval_text(from.next()));
+        return Err(Failure::new(
+            Exit::Refused,
+            format!(
+                "meter {meter} starts at {from}, and its opening reading is already \
+                 registered"
+            ),
+            format!("submit a reading taken at {first} or later"),
+        ));
+    }
+    let key = park.key(&meter_key(meter))?;
+    let text = format!(
+        "meter {meter} at {}: {}",
+        park.interval_text(shown_at),
+        reading.register
+    );
+    let mut submitted = Submitted {
+        meter,
+        reading,
+        outcome: None,
+    };
+    // A pending reading is sent again with the rest of the outbox.
+    if is_submitted(meter, reading, &key, park)? {
+        let advice = tr!("already submitted; if it is still pending, run: wattle outbox resend");
+        return output.print(&submitted, |writer| writeln!(writer, "{text}\n{advice}"));
+    }
+    let mut request = ReadingRequest::new(meter, shown_at, Some(args.register));
+    request.is_automatic = true;
+    let confirmed = Confirmed {
+        all: args.yes,
+        mismatch: false,
+    };
+    let recorded = record(
+        (&request, args.register),
+        confirmed,
+        &key,
+        (park, &registry),
+        output,
+    )?;
+    submitted.outcome = Some(&recorded.outcome);
+    output.print(&submitted, |writer| {
+        writeln!(writer, "{text}\n{}", recorded.staged_text())
+    })?;
+    recorded.check()
+}
+
+/// The registers that are signed and wait for the park to record them.
+pub(super) fn waiting(park: &Park<'_>, key: &SigningKey) -> Result<Vec<Reading>, Failure> {
+    let events = park.outbox()?.waiting()?;
+    let own = events
+        .iter()
+        .map(SignedEvent::body)
+        .filter(|body| body.author == key.public());
+    Ok(own
+        .flat_map(|body| reading::registers_of(&body.action))
+        .collect())
+}
+
+/// Whether this reading is recorded or pending. Another value for its time is a failure.
+fn is_submitted(
+    meter: MeterId,
+    reading: Reading,
+    key: &SigningKey,
+    park: &Park<'_>,
+) -> Result<bool, Failure> {
+    let pending = waiting(park, key)?
+        .into_iter()
+        .rfind(|it| it.interval == reading.interval);
+    let known = match pending {
+        Some(pending) => Some(pending.register),
+        None => {
+            park.private_client(key.clone())?
+                .reading(meter, reading.interval)?
+                .register
+        }
+    };
+    match known {
+        Some(register) if register != reading.register => {
+            Err(contradiction(meter, (register, reading), park))
+        }
+        known => Ok(known.is_some()),
+    }
+}
+
+/// A meter that signs two registers for the same time contradicts itself, and its key is frozen. A
+/// typo must not come to that.
+fn contradiction(
+    meter: MeterId,
+    (given, reading): (WattHours, Reading),
+    park: &Park<'_>,
+) -> Failure {
+    let at = park.interval_text(reading.interval.next());
+    Failure::new(
+        Exit::Failure,
+        format!("meter {meter} has already reported {given} at {at}"),
+        format!(
+            "read the meter again, or ask the registrar: wattle registrar reading correct \
+             --meter {meter} --interval '{}' --register {}Wh --reason …",
+            park.interval_text(reading.interval),
+            reading.register.0
+        ),
+    )
+}

@@ -1,0 +1,309 @@
+//! `wattle months`: closed months of the park, and what grid power cost it and its tenants.
+
+use std::io::{self, Write};
+
+use tr::tr;
+use wattle_client::api::{ClosedMonth, MonthsReport};
+use wattle_formats::books::{MonthTotals, View};
+use wattle_market::capacity::CapacityPrices;
+use wattle_market::units::{Money, Price, WattHours};
+use wattle_reports::labels::extent_text;
+use wattle_words::table::Table;
+use wattle_words::terminal::paragraph;
+use wattle_words::{shown, view};
+
+use crate::client::failure::Failure;
+use crate::client::output::Output;
+use crate::client::park::Park;
+use crate::client::settings::Settings;
+
+pub(crate) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
+    let park = Park::open(settings)?;
+    let client = park.private_client(park.reader_key()?)?;
+    let unclosed = client.billing(None)?.unwrap_or_default().months;
+    let report = client.months_report()?;
+    let months = &report.billed;
+    let registry = park.client.registry()?;
+    let if_none = match (registry.month_close_from, &registry.billing) {
+        (None, _) => {
+            tr!("month close is not active; the registrar can run: wattle registrar start")
+        }
+        (_, Some(_)) => tr!("no month is closed yet; a month closes 72 hours after its approval"),
+        _ => {
+            tr!("no month is closed yet; month close follows final settlement, at 00:00 on the 8th")
+        }
+    };
+    let (names, capacity) = (registry.participants, registry.capacity);
+    let name = |id| {
+        let known = names.iter().find(|known| known.id == id);
+        known.map_or_else(|| id.to_string(), |known| known.name.clone())
+    };
+    output.print(&report, |writer| {
+        write(writer, &report, &if_none)?;
+        for month in &months.months {
+            let prices = capacity.as_ref().and_then(|known| known.at(month.first));
+            let texts = [
+                grid_text(month),
+                resale_text(month),
+                unlet_text(month, prices),
+            ];
+            for text in texts {
+                text.map_or(Ok(()), |text| paragraph(writer, &text))?;
+            }
+        }
+        for month in &unclosed {
+            paragraph(writer, &wattle_checks::billing::stage(month, park.offset()))?;
+        }
+        writeln!(writer, "{}", extent_text(&months.log))?;
+        for one in &months.in_default {
+            let since = wattle_words::moment::time_text(one.since_ms, park.offset());
+            let name = name(one.participant);
+            let text = tr!(
+                "{1} has been in default since {0} and cannot place orders",
+                since,
+                name
+            );
+            paragraph(writer, &text)?;
+        }
+        Ok(())
+    })
+}
+
+fn known(energy: Option<WattHours>) -> String {
+    energy.map_or_else(
+        || tr!("unknown"),
+        |energy| shown::short_kwh(energy.0.into()),
+    )
+}
+
+/// What lacks, where the losses are not known.
+fn lacking(month: &ClosedMonth) -> String {
+    let mut lacking = Vec::new();
+    if month.imported.is_none() || month.exported.is_none() {
+        lacking.push(tr!("main meter readings"));
+    }
+    if month.substituted > 0 {
+        lacking.push(tr!("{} readings", month.substituted));
+    }
+    if month.held > 0 {
+        lacking.push(tr!("{} intervals on hold", month.held));
+    }
+    lacking.join(", ")
+}
+
+/// The park's price per kWh bought and the tenants' price per kWh sold, before refunds. Money for
+/// exports is in both sums, so a month with exports has no such price.
+fn grid_text(month: &ClosedMonth) -> Option<String> {
+    let bill = month
+        .bill
+        .as_ref()
+        .filter(|bill| bill.imported.0 > 0 && bill.exported.0 == 0)?;
+    let net = (month.collected, WattHours(-month.net.0));
+    let (revenue, sold) = month
+        .resale
+        .map_or(net, |resale| (resale.paid, resale.sold));
+    let price = |sum: Money, energy: i64| {
+        (energy > 0).then(|| Price(sum.0.saturating_add(energy / 2) / energy))
+    };
+    let (paid, collected) = (
+        price(bill.amount, bill.imported.0)?,
+        price(revenue, sold.0)?,
+    );
+    let part = shown::share(i128::from(collected.0) - i128::from(paid.0), paid.0.into());
+    let part = part.map_or_else(String::new, |part| {
+        let sign = if part < 0 { "-" } else { "+" };
+        format!(" ({sign}{})", shown::percent(part.abs()))
+    });
+    Some(tr!(
+        "{0}: for grid energy, the park paid {1} and tenants paid {2}{3}",
+        month.month,
+        shown::unit_price(paid),
+        shown::unit_price(collected),
+        part
+    ))
+}
+
+/// What the cap on resale came to.
+fn resale_text(month: &ClosedMonth) -> Option<String> {
+    let resale = month.resale?;
+    let [paid, allowed, excess] = [resale.paid, resale.allowed, resale.excess].map(shown::amount);
+    Some(tr!(
+        "{0}: tenants paid {1} for {2} kWh of grid energy; the cap is {3}, and {4} was refunded",
+        month.month,
+        paid,
+        shown::kwh(resale.sold.0.into()),
+        allowed,
+        excess
+    ))
+}
+
+/// What of a shared connection's bill nobody was charged.
+fn unlet_text(month: &ClosedMonth, prices: Option<CapacityPrices>) -> Option<String> {
+    let bill = prices?.bill()?;
+    Some(tr!(
+        "{0}: the capacity charge was {1}, including {2} for capacity that no tenant contracted",
+        month.month,
+        shown::amount(bill),
+        shown::money(i128::from(bill.0) - i128::from(month.demand.0))
+    ))
+}
+
+fn energy_table(report: &MonthsReport) -> Table {
+    let mut table = Table::new(&[
+        &tr!("kWh"),
+        &tr!(">imported"),
+        &tr!(">exported"),
+        &tr!(">points"),
+        &tr!(">losses"),
+        &tr!("missing"),
+    ]);
+    for month in &report.billed.months {
+        let restated = report.restated.iter().find(|it| it.month == month.month);
+        let net_use = restated.map_or(-i128::from(month.net.0), |it| it.net_use.0.into());
+        table.row(vec![
+            month.month.to_string(),
+            known(month.imported),
+            known(month.exported),
+            shown::short_kwh(net_use),
+            known(restated.map_or(month.losses, |it| it.losses)),
+            lacking(month),
+        ]);
+    }
+    table
+}
+
+fn yuan(money: Money) -> String {
+    shown::yuan(money.0.into())
+}
+
+/// The landlord's result, for the office.
+fn margin_table(months: &[ClosedMonth], restated: &[MonthTotals]) -> Table {
+    let mut table = Table::new(&[
+        &tr!("CNY"),
+        &tr!(">bills"),
+        &tr!(">notes"),
+        &tr!(">utility bill"),
+        &tr!(">margin"),
+        &tr!(">own use"),
+    ]);
+    for (month, totals) in months.iter().zip(restated) {
+        table.row(vec![
+            month.month.to_string(),
+            yuan(totals.bills),
+            yuan(totals.notes),
+            month
+                .bill
+                .as_ref()
+                .map_or_else(|| tr!("pending"), |bill| yuan(bill.amount)),
+            totals.margin.map_or_else(String::new, yuan),
+            yuan(totals.own_use),
+        ]);
+    }
+    table
+}
+
+/// The grid charges alone, for tenants.
+fn grid_table(months: &[ClosedMonth]) -> Table {
+    let mut table = Table::new(&[
+        &tr!("CNY"),
+        &tr!(">grid charges"),
+        &tr!(">utility bill"),
+        &tr!(">difference"),
+    ]);
+    for month in months {
+        table.row(vec![
+            month.month.to_string(),
+            yuan(month.collected),
+            month
+                .bill
+                .as_ref()
+                .map_or_else(|| tr!("pending"), |bill| yuan(bill.amount)),
+            month.residue.map_or_else(String::new, yuan),
+        ]);
+    }
+    table
+}
+
+fn write(writer: &mut dyn Write, report: &MonthsReport, if_none: &str) -> io::Result<()> {
+    let months = &report.billed;
+    energy_table(report).write(writer, if_none)?;
+    if !report.restated.is_empty() {
+        paragraph(writer, &view::meaning(View::Restated))?;
+        writeln!(writer)?;
+        margin_table(&months.months, &report.restated).write(writer, "")?;
+        let legend = tr!(
+            "The margin is the bills as issued, plus the notes for the month, less the utility \
+             bill. It includes the landlord's own use, which nobody pays."
+        );
+        paragraph(writer, &legend)?;
+    } else if !months.months.is_empty() {
+        paragraph(
+            writer,
+            &tr!("The energy is as settled at each close, without true-ups and notes."),
+        )?;
+        writeln!(writer)?;
+        grid_table(&months.months).write(writer, "")?;
+    }
+    writeln!(writer)?;
+    let mut accounts = Table::new(&[&tr!("account"), &tr!(">balance, CNY")]);
+    for (name, balance) in [
+        (tr!("grid, not billed yet"), months.grid),
+        (tr!("imbalance"), months.balancing),
+        (tr!("fees"), months.fees),
+        (tr!("billing difference"), months.residue),
+    ] {
+        accounts.row(vec![name, yuan(balance)]);
+    }
+    accounts.write(writer, "")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    fn month(collected: i64, amount: i64, imported: i64) -> ClosedMonth {
+        let month = json!({
+            "leaf": 9, "month": "2026-07", "first": 1_980_928, "last": 1_983_903,
+            "terms": { "prices": { "demand": 0, "fee": 0, "vat_basis_points": 0 }, "residue_owner": 1 },
+            "imported": null, "exported": null, "net": -imported, "losses": null, "substituted": 0,
+            "held": 0, "invoices": 1, "demand": 15_000_000_000i64, "fees": 0, "collected": collected,
+            "bill": { "imported": imported, "exported": 0, "amount": amount, "reference": "7" },
+            "residue": 0,
+        });
+        serde_json::from_value(month).unwrap()
+    }
+
+    #[test]
+    fn both_sides_of_grid_power_are_told_by_the_kilowatt_hour() {
+        let dearer = month(75_000_000_000, 60_000_000_000, 100_000);
+        let text = "2026-07: for grid energy, the park paid 0.6000 CNY/kWh and tenants paid \
+                    0.7500 CNY/kWh (+25.00 %)";
+        assert_eq!(grid_text(&dearer).as_deref(), Some(text));
+        let cheaper = month(59_990_000_000, 60_000_000_000, 100_000);
+        assert!(grid_text(&cheaper).unwrap().ends_with("(-0.01 %)"));
+        assert_eq!(grid_text(&month(1, 1, 0)), None);
+        let mut with_losses = month(60_000_000_000, 60_000_000_000, 100_000);
+        with_losses.net = WattHours(-80_000);
+        assert_eq!(grid_text(&with_losses).as_deref(), Some(text));
+        let mut exported = dearer;
+        exported.bill.as_mut().unwrap().exported = WattHours(1);
+        assert_eq!(grid_text(&exported), None);
+    }
+
+    #[test]
+    fn what_nobody_was_charged_is_told() {
+        let month = month(0, 0, 0);
+        assert_eq!(unlet_text(&month, None), None);
+        let prices = CapacityPrices {
+            connected_w: 1_000,
+            capacity: 40_000_000,
+            ..CapacityPrices::default()
+        };
+        let text = unlet_text(&month, Some(prices)).unwrap();
+        assert!(
+            text.contains("was 40.00 CNY, including 25.00 CNY"),
+            "{text}"
+        );
+    }
+}

@@ -1,0 +1,147 @@
+//! `wattle treasurer bill|residue|default …`: what follows a closed month.
+
+use tr::tr;
+use wattle_client::Client;
+use wattle_formats::billing::UtilityBill;
+use wattle_formats::event::Action;
+use wattle_formats::registration::ParticipantId;
+use wattle_market::grid_bill::GridLines;
+use wattle_market::interval::LocalMonth;
+use wattle_office::plan::payout;
+use wattle_office::plan::utility_bill::{self, UtilityBillRequest};
+
+use super::Posting;
+use super::args::{BillCommand, DefaultCommand, ResidueCommand, TreasurerMonthCommand};
+use super::transfer::Treasury;
+use crate::client::failure::Failure;
+use crate::client::output::Output;
+use crate::client::records::with_records;
+use crate::client::{participant, review};
+
+/// What a default came to: what others bear, and what is left of the balance.
+pub(super) fn covered(
+    client: &Client,
+    participant: ParticipantId,
+    month: LocalMonth,
+) -> Result<String, Failure> {
+    let invoices = client.invoices(participant)?.invoices;
+    let sum = payout::covered_by_others(invoices.iter().filter(|invoice| invoice.month == month));
+    let balance = client.balance(participant)?.balance;
+    Ok(format!(
+        "{month}: arrears of {} covered by others; the balance is now {balance}",
+        wattle_words::shown::money(sum)
+    ))
+}
+
+pub(super) fn posting(
+    command: &TreasurerMonthCommand,
+    treasury: &Treasury<'_>,
+    output: &mut Output<'_>,
+) -> Result<Posting, Failure> {
+    let find = |name: &str| participant::find(treasury.registry, name);
+    let (action, description, participant) = match command {
+        TreasurerMonthCommand::Bill(command) => {
+            let (actions, description) = bill(command, treasury, output)?;
+            return Ok(Posting {
+                actions,
+                description,
+                participant: None,
+            });
+        }
+        TreasurerMonthCommand::Residue(command) => {
+            let now = treasury.park.office(treasury.registry).now;
+            let terms = treasury
+                .registry
+                .month_terms
+                .iter()
+                .filter(|row| row.from <= now);
+            let owner = terms
+                .max_by_key(|row| row.from)
+                .map(|row| row.terms.residue_owner);
+            let (action, description) = match command {
+                ResidueCommand::Pay(args) => {
+                    owner
+                        .into_iter()
+                        .for_each(|owner| treasury.warn_of_prepayments(owner, args.amount));
+                    (
+                        payout::surplus(args.amount, &args.reference),
+                        tr!("billing surplus of {} paid out", args.amount),
+                    )
+                }
+                ResidueCommand::Collect(args) => (
+                    payout::deficit(args.amount, &args.reference),
+                    tr!("billing deficit of {} covered", args.amount),
+                ),
+            };
+            (action, description, owner)
+        }
+        TreasurerMonthCommand::Default(DefaultCommand::Declare { participant, month }) => {
+            let (participant, month) = (find(participant)?, *month);
+            (
+                Action::DeclareDefault { participant, month },
+                tr!("default for {}", month),
+                Some(participant),
+            )
+        }
+        TreasurerMonthCommand::Default(DefaultCommand::Clear { participant }) => {
+            let participant = find(participant)?;
+            (
+                Action::ClearDefault { participant },
+                tr!("default cleared, trading restored"),
+                Some(participant),
+            )
+        }
+    };
+    Ok(Posting {
+        actions: vec![action],
+        description,
+        participant,
+    })
+}
+
+fn bill(
+    command: &BillCommand,
+    treasury: &Treasury<'_>,
+    output: &mut Output<'_>,
+) -> Result<(Vec<Action>, String), Failure> {
+    let Treasury { park, registry, .. } = *treasury;
+    match command {
+        BillCommand::Record(args) => {
+            let bill = UtilityBill {
+                imported: args.imported,
+                exported: args.exported,
+                amount: args.amount,
+                reference: args.reference.clone(),
+            };
+            let mut request = UtilityBillRequest::new(args.month, bill);
+            request.items = [args.power_factor, args.overrun, args.exports];
+            let status = treasury.client.billing(None)?.unwrap_or_default();
+            let plan = with_records((park, registry), &treasury.key, |records| {
+                utility_bill::plan(&request, &status, park.office(registry), records)
+            })?;
+            review::plan(&plan, park, args.yes, output)?;
+            Ok((
+                plan.actions,
+                tr!("utility bill of {0} for {1}", args.amount, args.month),
+            ))
+        }
+        BillCommand::Lines(args) => {
+            let lines = GridLines {
+                power_factor: args.power_factor,
+                overrun: args.overrun,
+                exports: args.exports,
+            };
+            let plan =
+                utility_bill::set_items(args.month, lines, &args.reference, park.office(registry));
+            review::plan(&plan, park, false, output)?;
+            Ok((
+                plan.actions,
+                tr!("items of the utility bill for {}", args.month),
+            ))
+        }
+        BillCommand::Reverse { month, reason } => Ok((
+            vec![utility_bill::reversal(*month, reason)],
+            tr!("utility bill for {} reversed", month),
+        )),
+    }
+}

@@ -1,0 +1,205 @@
+//! `wattle doctor`: the commonest mistakes, each with what mends it.
+
+mod billing;
+mod checks;
+mod recovery;
+mod roots;
+mod tariffs;
+
+use std::fs;
+use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
+use std::path::{Path, PathBuf};
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use serde::Serialize;
+use tr::tr;
+use wattle_checks::node::{Problem, days_until};
+use wattle_client::api::{Registry, Status};
+use wattle_formats::hash::Hash;
+use wattle_market::interval::Timestamp;
+use wattle_words::language::translated;
+use wattle_words::text::printable;
+
+use crate::client::failure::{Exit, Failure};
+use crate::client::output::Output;
+use crate::client::park;
+use crate::client::settings::Settings;
+use crate::client::trust::{GENESIS_FILE, read_genesis};
+
+/// Secret files of a node that have no ending of their own.
+const SECRET_FILES: [&str; 2] = ["network.key", "pass"];
+
+/// Everything that is looked at, so that the checks themselves ask nobody.
+#[derive(Debug)]
+struct Seen {
+    nodes: Vec<SeenNode>,
+    /// Of the first node that answers.
+    registry: Option<Registry>,
+    /// Which park the data folder belongs to.
+    pinned: Option<Hash>,
+    /// Files and folders of the data folder that are secret, with their modes.
+    secrets: Vec<(PathBuf, u32)>,
+    /// What lies in the data folder and belongs to somebody else than the folder.
+    foreign: Vec<PathBuf>,
+    /// Signed events without an outcome.
+    waiting: usize,
+}
+
+/// One address of `--url`.
+#[derive(Debug)]
+struct SeenNode {
+    url: String,
+    status: Result<Status, Problem>,
+    /// How far its clock is ahead of this machine's, in milliseconds.
+    ahead_ms: i64,
+    /// How many days its API's certificate still lasts, if it has one.
+    certificate_days: Option<i64>,
+    /// Sizes and root hashes of its earlier checkpoints.
+    earlier_roots: Vec<(u64, Hash)>,
+}
+
+/// One thing that was looked at.
+#[derive(Debug, Serialize)]
+struct Check {
+    name: &'static str,
+    /// Whether those whose answer it needs gave one. Without it nothing is known, good or bad.
+    checked: bool,
+    problems: Vec<Problem>,
+    /// Findings that do not affect the exit code.
+    warnings: Vec<Problem>,
+}
+
+pub(crate) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
+    let seen = look(settings)?;
+    let mut checks = checks::all(&seen);
+    checks.extend(billing::check(&seen, settings));
+    output.print(&checks, |writer| {
+        for check in &checks {
+            let name = translated(check.name);
+            if !check.checked {
+                writeln!(writer, "unknown  {name}: {}", tr!("no data from any node"))?;
+            } else if check.problems.is_empty() && check.warnings.is_empty() {
+                writeln!(writer, "ok       {name}")?;
+            }
+            let problems = check.problems.iter().map(|one| ("PROBLEM", one));
+            let warnings = check.warnings.iter().map(|one| ("warning", one));
+            for (level, problem) in problems.chain(warnings) {
+                writeln!(writer, "{level}  {}: {}", name, printable(&problem.what))?;
+                writeln!(
+                    writer,
+                    "         {}",
+                    tr!("fix: {}", printable(&problem.mend))
+                )?;
+            }
+        }
+        Ok(())
+    })?;
+    match checks.iter().map(|check| check.problems.len()).sum() {
+        0 => Ok(()),
+        1 => Err(found(&tr!("1 problem was found"))),
+        many => Err(found(&tr!("{} problems were found", many))),
+    }
+}
+
+fn found(what: &str) -> Failure {
+    Failure::new(
+        Exit::Failure,
+        what,
+        tr!("fix the first problem, then rerun: wattle doctor"),
+    )
+}
+
+fn look(settings: &Settings) -> Result<Seen, Failure> {
+    let (mut nodes, mut registry) = (Vec::new(), None);
+    for url in settings.urls()? {
+        let client = settings.client_of(std::slice::from_ref(url))?;
+        let before = wall_ms();
+        let status = client.status().map_err(|error| checks::silent(url, &error));
+        // The answer was made halfway between question and arrival.
+        let now = before + (wall_ms() - before) / 2;
+        if registry.is_none() && status.is_ok() {
+            registry = client.registry().ok();
+        }
+        let ends = status
+            .as_ref()
+            .ok()
+            .and_then(|status| status.certificate_ends_ms);
+        let theirs = status.as_ref().map_or(0, |status| status.park_time_ms.0);
+        nodes.push(SeenNode {
+            url: url.clone(),
+            ahead_ms: i64::try_from(theirs)
+                .unwrap_or(i64::MAX)
+                .saturating_sub(now),
+            certificate_days: ends.map(|ends| days_until(ends, Timestamp(now.unsigned_abs()))),
+            earlier_roots: Vec::new(),
+            status,
+        });
+    }
+    roots::fetch(&mut nodes, settings)?;
+    let folder = settings.data_dir()?;
+    let genesis = folder.join(GENESIS_FILE);
+    let pinned = match genesis.exists() {
+        true => Some(read_genesis(&genesis)?.park()),
+        false => None,
+    };
+    let waiting = match folder.join("outbox").is_dir() {
+        true => park::open_outbox(settings)?.waiting()?.len(),
+        false => 0,
+    };
+    Ok(Seen {
+        nodes,
+        registry,
+        pinned,
+        secrets: secrets(folder),
+        foreign: foreign(folder),
+        waiting,
+    })
+}
+
+/// The data folder, where it is there, and the key files in it and in `keys/`.
+fn secrets(folder: &Path) -> Vec<(PathBuf, u32)> {
+    let mut paths = vec![folder.to_owned()];
+    for inner in [folder.to_owned(), folder.join("keys")] {
+        let entries = fs::read_dir(inner).into_iter().flatten().flatten();
+        let mut keys: Vec<PathBuf> = entries.map(|entry| entry.path()).collect();
+        keys.retain(|path| {
+            let is_named = |name: &std::ffi::OsStr| SECRET_FILES.iter().any(|known| name == *known);
+            path.extension().is_some_and(|ending| ending == "pem")
+                || path.file_name().is_some_and(is_named)
+        });
+        keys.sort();
+        paths.extend(keys);
+    }
+    let mode = |path: PathBuf| {
+        let mode = fs::metadata(&path).ok()?.permissions().mode() & 0o777;
+        Some((path, mode))
+    };
+    paths.into_iter().filter_map(mode).collect()
+}
+
+/// What of a data folder and of the folders in it has another owner than the data folder.
+fn foreign(folder: &Path) -> Vec<PathBuf> {
+    let owner = |path: &Path| fs::symlink_metadata(path).ok().map(|found| found.uid());
+    let Some(expected) = fs::metadata(folder).ok().map(|found| found.uid()) else {
+        return Vec::new();
+    };
+    let inside = |folder: &Path| {
+        let entries = fs::read_dir(folder).into_iter().flatten().flatten();
+        entries.map(|entry| entry.path()).collect::<Vec<_>>()
+    };
+    let first = inside(folder);
+    let second: Vec<PathBuf> = first.iter().flat_map(|path| inside(path)).collect();
+    let mut foreign: Vec<PathBuf> = first.into_iter().chain(second).collect();
+    // Each file system has one of its own.
+    foreign.retain(|path| !path.ends_with("lost+found"));
+    foreign.retain(|path| owner(path).is_some_and(|owner| owner != expected));
+    foreign.sort();
+    foreign
+}
+
+fn wall_ms() -> i64 {
+    let since = SystemTime::now().duration_since(UNIX_EPOCH);
+    since.map_or(0, |since| {
+        i64::try_from(since.as_millis()).unwrap_or(i64::MAX)
+    })
+}

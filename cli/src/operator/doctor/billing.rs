@@ -1,0 +1,122 @@
+//! Missing billing rules, months awaiting approval, arrears and browser keys. All are warnings.
+
+use tr::tr;
+use wattle_checks::billing::{inactive, tasks};
+use wattle_checks::node::Problem;
+use wattle_client::api::Registry;
+use wattle_client::{Client, keyfile};
+use wattle_formats::browser::days_after;
+use wattle_market::interval::Timestamp;
+use wattle_reports::receivables::Receivables;
+use wattle_words::shown;
+
+use super::{Check, Seen};
+use crate::client::accounts::customers;
+use crate::client::failure::Failure;
+use crate::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
+use crate::client::settings::Settings;
+
+pub(super) fn check(seen: &Seen, settings: &Settings) -> Option<Check> {
+    let registry = seen.registry.as_ref()?;
+    let mut warnings = Vec::from_iter(inactive(registry));
+    if seen.pinned == Some(registry.park) {
+        warnings.extend(office_work(registry, settings).ok().flatten().unwrap_or_else(|| {
+            vec![Problem::new(
+                tr!("arrears and approvals were not checked, which needs an unlocked office key"),
+                tr!("add --passphrase-file, or run: wattle billing receivables"),
+            )]
+        }));
+    }
+    Some(Check {
+        name: "billing is up to date",
+        checked: true,
+        problems: Vec::new(),
+        warnings,
+    })
+}
+
+/// `None` if the office's key is locked: `doctor` never asks for a passphrase.
+fn office_work(registry: &Registry, settings: &Settings) -> Result<Option<Vec<Problem>>, Failure> {
+    let paths = [
+        settings.key_path(TREASURER_KEY)?,
+        settings.key_path(REGISTRAR_KEY)?,
+    ];
+    let Some(path) = paths.iter().find(|path| path.is_file()) else {
+        return Ok(Some(Vec::new()));
+    };
+    let park = Park::open(settings)?;
+    let has_ended_month = registry
+        .month_close_from
+        .is_some_and(|first| park.status.park_time_ms >= first.last_of_month(park.offset()).end());
+    if settings.passphrase_file.is_none() && keyfile::is_encrypted(path)? {
+        return Ok((!has_ended_month).then(Vec::new));
+    }
+    let key = match park.reader_key() {
+        Err(_) if !has_ended_month => return Ok(Some(Vec::new())),
+        key => key?,
+    };
+    if park.holder(&key.public()).is_ok() {
+        return Ok(Some(Vec::new()));
+    }
+    let client = park.private_client(key)?;
+    let browsers = browser_work(&client, park.status.park_time_ms);
+    let status = if has_ended_month {
+        client.billing(None)?
+    } else {
+        None
+    };
+    let Some(status) = status else {
+        return Ok(Some(browsers));
+    };
+    let all = Receivables::of(&customers(&client, park.office(registry))?, park.today());
+    let arrears = all
+        .accounts
+        .iter()
+        .filter(|account| account.overdue > 0)
+        .map(|account| {
+            Problem::new(
+                tr!(
+                    "{0} is {1} in arrears",
+                    account.name,
+                    shown::money(account.overdue)
+                ),
+                "wattle billing receivables",
+            )
+        });
+    Ok(Some(
+        tasks(&status, park.offset())
+            .into_iter()
+            .chain(arrears)
+            .chain(browsers)
+            .collect(),
+    ))
+}
+
+/// Unconfirmed deposits, and office browsers that are about to expire.
+fn browser_work(client: &Client, now: Timestamp) -> Vec<Problem> {
+    let mut problems = Vec::new();
+    let unconfirmed = crate::client::accounts::unconfirmed(client).unwrap_or_default();
+    if !unconfirmed.is_empty() {
+        let total = shown::amount(wattle_office::plan::payout::total(&unconfirmed));
+        problems.push(Problem::new(
+            tr!(
+                "deposits of {} were entered in a browser and await confirmation",
+                total
+            ),
+            "wattle treasurer deposits confirm --all",
+        ));
+    }
+    for key in client
+        .browser_keys()
+        .into_iter()
+        .flat_map(|found| found.keys)
+    {
+        if key.participant.is_none() && key.expires() < days_after(now, 14) {
+            problems.push(Problem::new(
+                tr!("the office browser {} expires within 14 days", key.label),
+                "wattle invite --office",
+            ));
+        }
+    }
+    problems
+}

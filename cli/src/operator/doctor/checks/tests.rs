@@ -1,0 +1,263 @@
+//! Each check finds its mistake, and nothing else does.
+
+use std::path::PathBuf;
+
+use serde_json::json;
+use wattle_client::api::{MeterNotice, PriceBounds, SilentMeter, TimeHold, UnreachedNode};
+use wattle_formats::hash::Hash;
+use wattle_formats::registration::{MeterId, NodeId, RuleSet};
+use wattle_market::interval::{DeliveryInterval, Timestamp};
+use wattle_market::units::Price;
+
+use super::*;
+use crate::client::registry_fixture::{registry, status};
+
+/// A park of three nodes without a mistake.
+fn sound() -> Seen {
+    let node = |id: u64| SeenNode {
+        url: format!("http://10.0.0.{id}:8080"),
+        status: Ok(status(id)),
+        ahead_ms: 40,
+        certificate_days: Some(800),
+        earlier_roots: Vec::new(),
+    };
+    let mut registry = registry(&[(1, "mill")]);
+    registry.rules = Some(vec![RuleSet::FinalRuns, RuleSet::Fairness]);
+    registry.bounds_later = Some(PriceBounds {
+        floor: Price::ZERO,
+        cap: Price(1_200_000),
+    });
+    registry.meters = serde_json::from_value(json!([{
+        "id": 7, "point": 3, "kind": "load", "key": "00".repeat(32), "from": 1, "register": 0,
+        "rated_w": 1_000,
+    }]))
+    .unwrap();
+    registry.points = serde_json::from_value(json!([{
+        "id": 3, "participant": 1, "building": 1, "tariff": 1, "generation_w": 0,
+        "connection_w": 1_000, "metering": "load_meter", "from": 1, "enrolled": true,
+        "ask_limit": 0, "bid_limit": null, "retail": null,
+    }]))
+    .unwrap();
+    Seen {
+        nodes: (1..=3).map(node).collect(),
+        registry: Some(registry),
+        pinned: Some(Hash::ZERO),
+        secrets: vec![(PathBuf::from("/"), 0o700)],
+        foreign: Vec::new(),
+        waiting: 0,
+    }
+}
+
+fn refused() -> Problem {
+    let url = "https://10.0.0.2:8080";
+    let tried = vec![(url.to_owned(), "Connection refused".to_owned())];
+    silent(url, &ClientError::Unreachable { tried })
+}
+
+#[test]
+fn what_is_wrong_with_tls_is_told_with_what_mends_it() {
+    let url = "https://10.0.0.2:8080".to_owned();
+    let reason = "it speaks plain HTTP; begin its address with http://".to_owned();
+    let told = silent(&url.clone(), &ClientError::Tls { url, reason });
+    assert_eq!(
+        told.what,
+        "https://10.0.0.2:8080 is not responding: it speaks plain HTTP"
+    );
+    assert_eq!(told.mend, "begin its address with http://");
+}
+
+fn one(seen: &mut Seen) -> &mut Status {
+    seen.nodes[1].status.as_mut().unwrap()
+}
+
+fn registered(seen: &mut Seen) -> &mut wattle_client::api::Registry {
+    seen.registry.as_mut().unwrap()
+}
+
+#[test]
+fn sound_park_has_no_problem() {
+    let found: Vec<Check> = all(&sound());
+    assert_eq!(found.len(), ALL.len() + WARNINGS.len());
+    let problems: Vec<&Problem> = found.iter().flat_map(|check| &check.problems).collect();
+    assert!(problems.is_empty(), "{problems:?}");
+    assert!(found.iter().all(|check| check.checked));
+}
+
+#[test]
+fn a_park_that_issues_no_invoices_gets_a_warning() {
+    let mut seen = sound();
+    assert!(billing(&seen)[0].what.contains("rules month-close"));
+    registered(&mut seen).rules = Some(wattle_defaults::park::RULES.to_vec());
+    assert_eq!(billing(&seen), []);
+}
+
+#[test]
+fn nothing_is_said_of_a_park_of_which_no_node_answers() {
+    let mut seen = sound();
+    for node in &mut seen.nodes {
+        node.status = Err(refused());
+    }
+    seen.registry = None;
+    let checked = all(&seen).into_iter().filter(|check| check.checked);
+    let told: Vec<(&str, usize)> = checked
+        .map(|check| (check.name, check.problems.len()))
+        .collect();
+    let expected = [
+        ("rights of keys and folders", 0),
+        ("nodes answer", 3),
+        ("no signed event waits", 0),
+    ];
+    assert_eq!(told, expected);
+}
+
+#[test]
+fn nodes_that_all_booted_ahead_do_not_outvote_this_host() {
+    let mut seen = sound();
+    for node in &mut seen.nodes {
+        node.ahead_ms = 900_000_000;
+        let status = node.status.as_mut().unwrap();
+        status.park_time_ms.0 += 900_000_000;
+        status.time_hold = Some(TimeHold { until_ms: None });
+    }
+    assert_eq!(clocks(&seen).len(), 3);
+}
+
+type Mistake = (&'static str, fn(&mut Seen), &'static str, &'static str);
+
+/// Which check finds what, with a word of what it says and the command that it names.
+#[rustfmt::skip]
+const MISTAKES: [Mistake; 38] = [
+    ("rights of keys and folders", |seen| seen.secrets[0].1 = 0o755, "mode 755", "chmod 700 /"),
+    ("rights of keys and folders",
+        |seen| seen.secrets.push(("/d/registrar.pem".into(), 0o644)), "644",
+        "chmod 600 /d/registrar.pem"),
+    ("rights of keys and folders",
+        |seen| seen.foreign = vec!["/wal".into(), "/keys/api.pem".into()],
+        "/wal and 1 more: the owner differs", "chown -R --reference=/ /"),
+    ("nodes answer", |seen| seen.nodes[1].status = Err(refused()), "10.0.0.2", "wattled run"),
+    ("nodes are of one park", |seen| one(seen).park = Hash([1; 32]), "another park", "--data-dir"),
+    ("programs are of one version", |seen| one(seen).version = "9.9.9".to_owned(), "node 2 9.9.9",
+        "docs/guides/operator/upgrade.md"),
+    ("clocks agree", |seen| seen.nodes[1].ahead_ms = 3_600_000, "node 2 is 3599.9 s ahead",
+        "timedatectl"),
+    ("clocks agree", |seen| seen.nodes[1].ahead_ms = -9_000, "node 2 is 9.0 s behind",
+        "timedatectl"),
+    ("clocks agree", |seen| seen.nodes.iter_mut().for_each(|node| node.ahead_ms = 9_000),
+        "this host's clock is 9.0 s behind", "timedatectl"),
+    ("clocks agree", |seen| {
+        seen.nodes.truncate(1);
+        seen.nodes[0].ahead_ms = -9_000;
+    }, "no majority agrees: node 1 is 9.0 s behind this host", "each host"),
+    ("clocks agree", |seen| {
+        seen.nodes.truncate(2);
+        seen.nodes[1].ahead_ms = 9_000;
+    }, "node 2 is 8.9 s ahead of the others", "on that host"),
+    ("ledger time is current", |seen| one(seen).clock_step_ms = Some(-7_000), "-7 s",
+        "confirm-time"),
+    ("ledger time is current", |seen| {
+        seen.nodes[1].ahead_ms = 0;
+        one(seen).time_hold = Some(TimeHold { until_ms: None });
+    }, "3 days", "--hold-month-close"),
+    ("ledger time is current", |seen| {
+        seen.nodes[1].ahead_ms = 0;
+        one(seen).time_hold = Some(TimeHold { until_ms: Some(Timestamp(1_800_086_400_000)) });
+    }, "2027-01-16", "confirm-time"),
+    ("ledger time is current", |seen| for node in &mut seen.nodes {
+        node.status.as_mut().unwrap().log_time_ms = Timestamp(1_800_086_400_000);
+    }, "2027-01-16", "clocks.md"),
+    ("ledgers match", |seen| one(seen).is_contradicted = true, "node 2", "backup-and-recovery"),
+    ("ledgers match", |seen| seen.nodes[2].status.as_mut().unwrap().root = Hash([9; 32]),
+        "1 and 3", "backup-and-recovery"),
+    ("ledgers match", |seen| for place in [0, 1] {
+        seen.nodes[place].earlier_roots.push((7, Hash([place as u8; 32])));
+    }, "1 and 2", "backup-and-recovery"),
+    ("certificates last", |seen| one(seen).has_retired_authority = true, "node 2", "node-2.crt"),
+    ("nodes know what they signed", |seen| one(seen).has_forgotten = true, "outdated copy",
+        "wattle node remove 2"),
+    ("disks have room", |seen| one(seen).disk_free_bytes = Some(9_000_000), "9 MB", "disk space"),
+    ("certificates last", |seen| seen.nodes[1].certificate_days = Some(12), "node 2 expires in 12",
+        "copy node-2.crt"),
+    ("nodes reach each other", |seen| {
+        let cause = Some("nobody listens there; start that node".to_owned());
+        one(seen).unreached.push(UnreachedNode { node: NodeId(3), cause });
+    }, "node 2 cannot reach node 3: nobody listens there", "wattle node remove 3"),
+    ("a leader is known", |seen| for node in &mut seen.nodes {
+        node.status.as_mut().unwrap().leader = None;
+    }, "has no leader", "at least 2 voting"),
+    ("nodes have the whole log", |seen| one(seen).catches_up_to = Some(400), "90 of 400",
+        "wattle node status"),
+    ("nodes have the whole log", |seen| one(seen).log_time_ms.0 -= 90_000, "node 2 is 90 s behind",
+        "wattle node status"),
+    ("the log is sealed", |seen| {
+        one(seen).tree_size += 1;
+        one(seen).sealing.waiting_since_ms = Some(Timestamp(1_799_999_900_000));
+    }, "stalled since", "wattled run"),
+    ("the park is started", |seen| registered(seen).rules = Some(vec![]),
+        "final-runs, rules fairness", "wattle registrar start"),
+    ("no recovery is pending", |seen| for node in &mut seen.nodes {
+        let recovery = json!({ "previous": Hash::ZERO, "pending": true, "restores": [] });
+        node.status.as_mut().unwrap().recovery = serde_json::from_value(recovery).unwrap();
+    }, "suspended", "wattle recovery finish"),
+    ("the market is open", |seen| registered(seen).halted = true, "halted",
+        "wattle registrar market resume"),
+    ("holidays are known", |seen| {
+        let tariff = json!({
+            "id": 1, "from": 1, "price": 1,
+            "by_calendar": {
+            "months": vec![vec![0; 12]; 4],
+            "days": [[{ "until_quarter": 96, "price": 1 }]],
+        },
+        });
+        registered(seen).tariffs = vec![serde_json::from_value(tariff).unwrap()];
+    }, "2027 holiday", "wattle registrar calendar 2027"),
+    ("the market's prices are signed", |seen| {
+        let spot = json!({ "terms": [], "next": 9, "expected": [], "missing_since": 1_900_000 });
+        registered(seen).spot = Some(serde_json::from_value(spot).unwrap());
+    }, "missing since 2024", "wattle registrar spot prices FILE"),
+    ("meters report", |seen| {
+        one(seen).tree_size += 1;
+        let since = DeliveryInterval(2_000_000);
+        one(seen).silent.first.push(SilentMeter { meter: MeterId(7), since });
+        one(seen).silent.count = 1;
+    }, "meter 7 of participant mill (#1) has not reported", "wattle reading submit --meter 7"),
+    ("meters report", |seen| {
+        one(seen).tree_size += 1;
+        one(seen).silent.count = 30;
+    }, "30 more meters", "first"),
+    ("meters report", |seen| {
+        let text = "no answer from 10.0.0.7".to_owned();
+        one(seen).notices.first.push(MeterNotice::new(MeterId(7), Timestamp(1), text));
+    }, "meter 7 reports: no answer", "wattle meter check"),
+    ("nobody signed twice", |seen| one(seen).evidence.kept = 3, "node 2 has 2 proofs",
+        "evidence list"),
+    ("nobody signed twice", |seen| {
+        one(seen).tree_size += 1;
+        one(seen).evidence.frozen_keys = 1;
+    }, "1 meter keys are frozen", "wattle registrar key lift-freeze"),
+    ("no signed event waits", |seen| seen.waiting = 2, "2 signed events", "wattle outbox resend"),
+];
+
+#[test]
+fn each_mistake_is_found_by_its_check_alone_with_what_mends_it() {
+    for (name, break_it, what, mend) in MISTAKES {
+        let mut seen = sound();
+        break_it(&mut seen);
+        let found = all(&seen);
+        let told: Vec<&Check> = found
+            .iter()
+            .filter(|check| !check.problems.is_empty())
+            .collect();
+        assert_eq!(told.len(), 1, "{what}: {told:?}");
+        let problems = &told[0].problems;
+        assert_eq!((told[0].name, problems.len()), (name, 1), "{problems:?}");
+        assert!(problems[0].what.contains(what), "{problems:?}");
+        assert!(problems[0].mend.contains(mend), "{problems:?}");
+    }
+    for (name, ..) in ALL {
+        let mut tried = MISTAKES.iter().map(|(tried, ..)| *tried);
+        assert!(
+            tried.any(|tried| tried == name),
+            "nothing shows that {name:?} finds a mistake"
+        );
+    }
+}

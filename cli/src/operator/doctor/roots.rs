@@ -1,0 +1,71 @@
+//! Compares the ledgers of the nodes by their root hashes.
+
+use tr::tr;
+use wattle_checks::node::{self, Problem};
+use wattle_client::api::Status;
+use wattle_formats::hash::Hash;
+use wattle_formats::log::checkpoint::Checkpoint;
+use wattle_formats::log::note::Note;
+
+use super::{Seen, SeenNode};
+use crate::client::failure::Failure;
+use crate::client::settings::Settings;
+
+/// Fetches each node's root at the sizes where other nodes last sealed.
+pub(super) fn fetch(nodes: &mut [SeenNode], settings: &Settings) -> Result<(), Failure> {
+    let sealed = |node: &SeenNode| Some(node.status.as_ref().ok()?.sealed.as_ref()?.size);
+    let sizes: Vec<u64> = nodes.iter().filter_map(sealed).collect();
+    for node in nodes {
+        let own = sealed(node);
+        for size in sizes.iter().filter(|size| Some(**size) < own) {
+            let client = settings.client_of(std::slice::from_ref(&node.url))?;
+            let root = client.checkpoint_of(*size).ok().and_then(|text| {
+                let note = Note::parse(text.as_bytes()).ok()?;
+                Some((*size, *Checkpoint::parse(note.text()).ok()?.root()))
+            });
+            node.earlier_roots.extend(root);
+        }
+    }
+    Ok(())
+}
+
+pub(super) fn compare(seen: &Seen) -> Vec<Problem> {
+    let nodes: Vec<_> = seen.nodes.iter().filter_map(known_roots).collect();
+    let mut problems = Vec::new();
+    for (place, (one, roots)) in nodes.iter().enumerate() {
+        problems.extend(node::contradiction(one));
+        let differing = nodes[..place].iter().find(|(other, others)| {
+            let conflicts = |(size, root): &(u64, Hash)| {
+                others
+                    .iter()
+                    .any(|other| other.0 == *size && other.1 != *root)
+            };
+            // Equal Raft indexes imply equal ledgers, except while entries are being fetched.
+            let is_level =
+                one.applied == other.applied && one.catches_up_to.or(other.catches_up_to).is_none();
+            one.park == other.park
+                && (roots.iter().any(conflicts) || (is_level && one.root != other.root))
+        });
+        problems.extend(differing.map(|(other, _)| {
+            node::divergence(tr!(
+                "nodes {0} and {1} have conflicting ledgers: their root hashes differ",
+                other.node,
+                one.node
+            ))
+        }));
+    }
+    problems
+}
+
+fn known_roots(node: &SeenNode) -> Option<(&Status, Vec<(u64, Hash)>)> {
+    let status = node.status.as_ref().ok()?;
+    let mut roots = node.earlier_roots.clone();
+    roots.push((status.tree_size, status.root));
+    roots.extend(
+        status
+            .sealed
+            .as_ref()
+            .map(|sealed| (sealed.size, sealed.root)),
+    );
+    Some((status, roots))
+}

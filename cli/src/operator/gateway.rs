@@ -1,0 +1,36 @@
+//! `wattle meter …`: devices are read by `wattle-gateway`, which this starts in its own place. So
+//! the command line needs no code for cables and sockets.
+
+use std::ffi::OsString;
+use std::io::ErrorKind;
+use std::os::unix::process::CommandExt as _;
+use std::path::PathBuf;
+use std::process::Command;
+
+use crate::client::failure::{Exit, Failure};
+
+const PROGRAM: &str = "wattle-gateway";
+
+pub(crate) fn run(arguments: &[OsString]) -> Failure {
+    let error = Command::new(program()).args(arguments).exec();
+    let next = match error.kind() {
+        ErrorKind::NotFound => {
+            "install it in the same directory as wattle, or on PATH: cargo install --path \
+             node/gateway"
+        }
+        _ => "check the binary and its permissions",
+    };
+    Failure::new(
+        Exit::Failure,
+        format!("cannot start {PROGRAM}: {error}"),
+        next,
+    )
+}
+
+/// The one that was installed with this program, or else that of PATH.
+fn program() -> PathBuf {
+    let own = std::env::current_exe().ok();
+    let beside = own.map(|own| own.with_file_name(PROGRAM));
+    let is_there = beside.filter(|path| path.is_file());
+    is_there.unwrap_or_else(|| PROGRAM.into())
+}

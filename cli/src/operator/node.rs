@@ -1,0 +1,35 @@
+//! `wattle node`: sets up, inspects, adds and removes nodes.
+
+pub(crate) mod args;
+mod certificate;
+mod init;
+mod members;
+mod request;
+mod status;
+mod time;
+
+use wattle_formats::nodes::NodeStanding;
+
+use crate::client::failure::Failure;
+use crate::client::output::Output;
+use crate::client::settings::Settings;
+use args::NodeCommand;
+
+pub(crate) fn run(
+    command: &NodeCommand,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    match command {
+        NodeCommand::Init(args) => init::run(args, settings, output),
+        NodeCommand::Status => status::run(settings, output),
+        NodeCommand::ConfirmTime(args) => time::run(args, settings, output),
+        NodeCommand::Register(args) => members::register(args, settings, output),
+        NodeCommand::Request(args) => request::run(args, settings, output),
+        NodeCommand::Certificate(args) => certificate::run(args, settings, output),
+        NodeCommand::FinishUpgrade => members::finish_upgrade(settings, output),
+        NodeCommand::Promote(args) => members::set(args, NodeStanding::Voter, settings, output),
+        NodeCommand::Demote(args) => members::set(args, NodeStanding::Learner, settings, output),
+        NodeCommand::Remove(args) => members::set(args, NodeStanding::Removed, settings, output),
+    }
+}

@@ -1,0 +1,164 @@
+//! `wattle node register|promote|demote|remove`: the registrar's word on nodes.
+
+use tr::tr;
+use wattle_client::api::{RegisteredNode, Registry};
+use wattle_formats::admission::Admission;
+use wattle_formats::event::Action;
+use wattle_formats::nodes::{NodeRecord, NodeStanding, seal_quorum};
+use wattle_formats::registration::NodeId;
+
+use super::args::{NodeIdArgs, NodeRegisterArgs};
+use crate::client::authority::{Authority, NODE_DAYS};
+use crate::client::failure::{Exit, Failure};
+use crate::client::folder;
+use crate::client::node_file::NodeFile;
+use crate::client::output::Output;
+use crate::client::park::{Park, REGISTRAR_KEY};
+use crate::client::settings::Settings;
+
+/// Signs a node's record and writes what the node shows of it.
+pub(super) fn register(
+    args: &NodeRegisterArgs,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let file = NodeFile::read(&args.record)?;
+    let (record, request) = (file.node.record(), file.request()?);
+    if args.out.exists() {
+        return Err(Failure::new(
+            Exit::Failure,
+            tr!(
+                "{} already exists and will not be overwritten",
+                args.out.display()
+            ),
+            tr!("choose another file with --out"),
+        ));
+    }
+    let park = Park::open(settings)?;
+    // Before anything is recorded: it may lack a passphrase.
+    let authority = request.as_ref().map(|_| Authority::of_desk(settings));
+    let authority = authority.transpose()?;
+    let id = record.id;
+    let members = later_members(&park)?;
+    let recorded = park.submit(&park.key(REGISTRAR_KEY)?, Action::RegisterNode(record))?;
+    if recorded.check().is_ok() {
+        let event = Box::new(recorded.event.clone());
+        folder::write_new(
+            &args.out,
+            &Admission::Registered { event, members }.to_file(),
+            false,
+        )?;
+        let out = args.out.display();
+        let mut files = "`genesis` and `network.key`".to_owned();
+        if let (Some(request), Some(authority)) = (&request, &authority) {
+            let certified = authority.certify(request, NODE_DAYS, settings.data_dir()?)?;
+            eprintln!("signed a certificate for {}", certified.text());
+            files = format!("`genesis`, `network.key` and {}", certified.file.display());
+        }
+        eprintln!(
+            "Node {id} joins as a learner (non-voting). Copy {out}, renamed to `registration`, \
+             to the directory of its node.toml, along with {files}. Start it: wattled run \
+             --config node.toml. When `wattle node status` shows that it has caught up, run: \
+             wattle node promote {id}"
+        );
+    }
+    recorded.print(output)
+}
+
+/// The members that the genesis does not name. Released nodes cannot read such a list.
+fn later_members(park: &Park<'_>) -> Result<Vec<NodeRecord>, Failure> {
+    if park.status.edition.is_none() {
+        return Ok(Vec::new());
+    }
+    let nodes = park.client.registry()?.nodes.into_iter();
+    let members =
+        nodes.filter(|node| node.standing.is_some() || node.wanted != Some(NodeStanding::Removed));
+    Ok(members
+        .map(|node| node.record())
+        .filter(|node| !park.genesis.body().nodes.contains(node))
+        .collect())
+}
+
+/// Records the edition of the responding node, which checks that all others support it.
+pub(super) fn finish_upgrade(settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
+    let park = Park::open(settings)?;
+    let edition = park
+        .status
+        .edition
+        .ok_or_else(crate::client::restore::nodes_too_old)?;
+    park.submit(&park.key(REGISTRAR_KEY)?, Action::SetEdition(edition.node))?
+        .print(output)
+}
+
+/// Sets what a node shall be.
+pub(super) fn set(
+    args: &NodeIdArgs,
+    standing: NodeStanding,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let park = Park::open(settings)?;
+    let node = NodeId(args.id);
+    let action = Action::SetNodeStanding { node, standing };
+    let recorded = park.submit(&park.key(REGISTRAR_KEY)?, action)?;
+    if recorded.check().is_ok() {
+        let registry = park.client.registry()?;
+        for line in lines(&registry) {
+            eprintln!("{line}");
+        }
+        if standing == NodeStanding::Removed {
+            eprintln!("if node {node} is running, do not stop it until its removal is sealed");
+        }
+    }
+    recorded.print(output)
+}
+
+/// Who votes and learns, what is still to come, and what to think of.
+pub(super) fn lines(registry: &Registry) -> Vec<String> {
+    let ids = |standing| {
+        let nodes = registry.nodes.iter();
+        let of = nodes.filter(|node| node.standing == Some(standing));
+        of.map(|node| node.id.to_string()).collect::<Vec<String>>()
+    };
+    let (voters, learners) = (ids(NodeStanding::Voter), ids(NodeStanding::Learner));
+    let mut lines = vec![format!(
+        "voters {}; a seal needs {} of {}",
+        voters.join(", "),
+        seal_quorum(voters.len()),
+        voters.len()
+    )];
+    if !learners.is_empty() {
+        lines.push(format!("learners {}", learners.join(", ")));
+    }
+    lines.extend(registry.nodes.iter().filter_map(to_come));
+    let shall_vote = |node: &&RegisteredNode| node.wanted == Some(NodeStanding::Voter);
+    let count = registry.nodes.iter().filter(shall_vote).count();
+    if count > 1 && count.is_multiple_of(2) {
+        lines.push(format!(
+            "{count} voters tolerate no more failures than {}; use an odd number",
+            count - 1
+        ));
+    }
+    lines
+}
+
+fn to_come(node: &RegisteredNode) -> Option<String> {
+    let id = node.id;
+    let name = |standing| match standing {
+        NodeStanding::Learner => "a learner",
+        NodeStanding::Voter => "a voter",
+        NodeStanding::Removed => "removed",
+    };
+    let wanted = node.wanted?;
+    let is_there = node.standing == Some(wanted)
+        || (wanted == NodeStanding::Removed && node.standing.is_none());
+    if is_there {
+        return None;
+    }
+    let waits = match wanted {
+        NodeStanding::Voter => ", once it is online and has caught up",
+        NodeStanding::Learner => "",
+        NodeStanding::Removed => ", once a majority of the other nodes is online",
+    };
+    Some(format!("node {id} will be {}{waits}", name(wanted)))
+}

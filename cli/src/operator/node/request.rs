@@ -1,0 +1,94 @@
+//! `wattle node request`: the API's key of a node that has none, and the request for a certificate.
+
+use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
+
+use serde::{Deserialize, Serialize};
+use tr::tr;
+use wattle_client::durable;
+use wattle_formats::registration::NodeId;
+
+use super::args::NodeRequestArgs;
+use super::init::{API_KEY, CONFIG_FILE};
+use crate::client::authority::issued::Issued;
+use crate::client::authority::request::{Request, api_key, certificate_file};
+use crate::client::failure::Failure;
+use crate::client::output::Output;
+use crate::client::settings::Settings;
+use crate::client::{folder, secret};
+
+/// What of `node.toml` matters here.
+#[derive(Debug, Deserialize)]
+struct Config {
+    node: u64,
+    api_listen: SocketAddr,
+    passphrase_file: Option<PathBuf>,
+    tls: Option<toml::Table>,
+}
+
+/// What was written.
+#[derive(Debug, Serialize)]
+struct Asked {
+    node: NodeId,
+    file: PathBuf,
+}
+
+pub(super) fn run(
+    args: &NodeRequestArgs,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let data_dir = settings.data_dir()?;
+    let config = read(&data_dir.join(CONFIG_FILE))?;
+    let file = settings.passphrase_file.clone();
+    let file = file.or(config.passphrase_file.map(|file| data_dir.join(file)));
+    let passphrase = file.as_deref().map(secret::from_file).transpose()?;
+    let passphrase = passphrase.as_ref().map(|text| text.as_str());
+    let key = api_key(&data_dir.join(API_KEY), passphrase)?;
+    let node = NodeId(config.node);
+    let certificate = certificate_file(node);
+    let installed = config
+        .tls
+        .as_ref()
+        .and_then(|tls| tls.get("certificate")?.as_str());
+    let installed = Issued::read(&data_dir.join(installed.unwrap_or(&certificate)));
+    let kept = installed
+        .filter(|_| !args.reset_names)
+        .into_iter()
+        .flat_map(|issued| issued.names);
+    // Another CA may have issued a wildcard, which cannot be requested here.
+    let kept = kept.filter(|name| !name.starts_with('*'));
+    let names: Vec<String> = kept.chain(args.api_names.iter().cloned()).collect();
+    let request = Request::make(node, config.api_listen, &names, &key)?;
+    let file = data_dir.join(&certificate).with_extension("csr");
+    durable::replace(&file, request.as_bytes())
+        .map_err(|error| Failure::file("write", &file, &error))?;
+    let asked = Asked { node, file };
+    let path = asked.file.display();
+    output.print(&asked, |writer| writeln!(writer, "{path}"))?;
+    let folder = data_dir.display();
+    eprintln!(
+        "Send {path} to the registrar (wattle node certificate), and copy the returned \
+         {certificate} into {folder}."
+    );
+    if config.tls.is_none() {
+        eprintln!(
+            "Then append these lines to {folder}/{CONFIG_FILE} and restart the \
+             node:\n\n[tls]\ncertificate = \"{certificate}\"\nkey = \"{API_KEY}\""
+        );
+    }
+    Ok(())
+}
+
+fn read(path: &Path) -> Result<Config, Failure> {
+    toml::from_str(&folder::read_text(path)?).map_err(|error| {
+        Failure::usage(
+            tr!(
+                "invalid node configuration {0}: {error}",
+                path.display(),
+                error
+            ),
+            tr!("specify the node's data directory with --data-dir"),
+        )
+    })
+}

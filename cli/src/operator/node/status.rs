@@ -1,0 +1,254 @@
+//! `wattle node status`: what each node says of itself.
+
+use std::io::{self, Write};
+
+use serde::Serialize;
+use tr::tr;
+use wattle_checks::node::{is_left_running, nothing_seals};
+use wattle_client::ClientError;
+use wattle_client::api::{AskedWitness, EvidenceCounts, MeterNotice, Status};
+use wattle_formats::registration::MeterId;
+use wattle_ordered::Map;
+use wattle_words::table::Table;
+use wattle_words::text::printable;
+
+use super::members::lines;
+use crate::client::failure::{Exit, Failure};
+use crate::client::output::Output;
+use crate::client::settings::Settings;
+
+/// One node's answer.
+#[derive(Debug, Serialize)]
+struct Answer {
+    url: String,
+    status: Option<Status>,
+    /// Whom it asks to cosign what the park has sealed.
+    witnesses: Vec<AskedWitness>,
+    error: Option<String>,
+}
+
+pub(super) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
+    let (mut answers, mut last_error) = (Vec::new(), None);
+    let mut members = Vec::new();
+    for url in settings.urls()? {
+        let client = settings.client_of(std::slice::from_ref(url))?;
+        if members.is_empty() {
+            // Who votes is the same at all nodes, or soon will be.
+            members = client.registry().as_ref().map(lines).unwrap_or_default();
+        }
+        let (status, error) = match client.status() {
+            Ok(status) => (Some(status), None),
+            Err(error) => {
+                let text = error.to_string();
+                last_error = Some(error);
+                (None, Some(text))
+            }
+        };
+        // A node of an earlier version has none.
+        let witnesses = match status {
+            Some(_) => client.witnesses().unwrap_or_default(),
+            None => Vec::new(),
+        };
+        answers.push(Answer {
+            url: url.clone(),
+            status,
+            witnesses,
+            error,
+        });
+    }
+    output.print(&answers, |writer| {
+        table(&answers).write(writer, "no nodes")?;
+        for line in &members {
+            writeln!(writer, "{line}")?;
+        }
+        for status in answers.iter().filter_map(|answer| answer.status.as_ref()) {
+            if let Some(sentence) = nothing_seals(status) {
+                writeln!(writer, "node {}: {sentence}", status.node)?;
+            }
+        }
+        write_silent(writer, &answers)?;
+        write_notices(writer, &answers)?;
+        write_evidence(writer, &answers)?;
+        write_witnesses(writer, &answers)
+    })?;
+    judge(&answers, last_error)
+}
+
+/// The meters that do not report, as the node with the longest log has it.
+fn write_silent(writer: &mut dyn Write, answers: &[Answer]) -> io::Result<()> {
+    let statuses = answers.iter().filter_map(|answer| answer.status.as_ref());
+    let Some(status) = statuses.max_by_key(|status| status.tree_size) else {
+        return Ok(());
+    };
+    if is_left_running(status) {
+        return Ok(());
+    }
+    for silent in &status.silent.first {
+        let since = wattle_words::moment::interval_text(silent.since, status.utc_offset_minutes);
+        writeln!(
+            writer,
+            "meter {} has not reported since {since}; its tenant is billed on estimates",
+            silent.meter
+        )?;
+    }
+    let shown = status.silent.first.len() as u64;
+    match status.silent.count.saturating_sub(shown) {
+        0 => Ok(()),
+        more => writeln!(writer, "{more} more meters are not reporting"),
+    }
+}
+
+/// What gateways say of their meters. A gateway tells it to each node that it knows.
+fn write_notices(writer: &mut dyn Write, answers: &[Answer]) -> io::Result<()> {
+    let statuses = answers.iter().filter_map(|answer| answer.status.as_ref());
+    let notices = statuses.flat_map(|status| &status.notices.first);
+    let notices: Map<MeterId, &MeterNotice> = notices.map(|one| (one.meter, one)).collect();
+    for notice in notices.values() {
+        writeln!(
+            writer,
+            "the gateway of meter {} reports: {}",
+            notice.meter,
+            printable(&notice.text)
+        )?;
+    }
+    Ok(())
+}
+
+/// A line for each node that keeps evidence, and one on what the log has recorded.
+fn write_evidence(writer: &mut dyn Write, answers: &[Answer]) -> io::Result<()> {
+    let mut newest = None;
+    for status in answers.iter().filter_map(|answer| answer.status.as_ref()) {
+        let EvidenceCounts {
+            kept,
+            kept_and_recorded: recorded,
+            ..
+        } = status.evidence;
+        if kept > 0 {
+            writeln!(
+                writer,
+                "node {} has {kept} proofs of double-signing, {recorded} of them in the ledger; \
+                 run: wattle evidence list",
+                status.node
+            )?;
+        }
+        newest = newest.max(Some((status.tree_size, status.node)));
+    }
+    let statuses = answers.iter().filter_map(|answer| answer.status.as_ref());
+    let mut newest = statuses.filter(|status| newest == Some((status.tree_size, status.node)));
+    let Some(all) = newest.next().map(|status| &status.evidence) else {
+        return Ok(());
+    };
+    if all.convicted_sequences > 0 {
+        writeln!(
+            writer,
+            "the ledger records {} double-signed sequence numbers; {} meter keys are frozen as a \
+             result",
+            all.convicted_sequences, all.frozen_keys
+        )?;
+    }
+    for node in &all.convicted_nodes {
+        writeln!(writer, "node {node} signed two conflicting checkpoints")?;
+    }
+    Ok(())
+}
+
+/// A line for each witness of each node: what it has cosigned, or why not.
+fn write_witnesses(writer: &mut dyn Write, answers: &[Answer]) -> io::Result<()> {
+    for answer in answers {
+        let node = answer.status.as_ref().map(|status| status.node);
+        for asked in &answer.witnesses {
+            let node = node.map_or_else(|| "?".to_owned(), |node| node.to_string());
+            let name = printable(&asked.name);
+            match (asked.size, asked.cosigned_at) {
+                (Some(size), Some(at)) => {
+                    let time = wattle_words::moment::seconds_text(at);
+                    write!(writer, "node {node}: {name} has cosigned {size} at {time}")?;
+                }
+                _ => write!(writer, "node {node}: {name} has not cosigned yet")?,
+            }
+            match &asked.error {
+                Some(error) => writeln!(writer, "; now: {}", printable(error))?,
+                None => writeln!(writer)?,
+            }
+        }
+    }
+    Ok(())
+}
+
+fn table(answers: &[Answer]) -> Table {
+    let header = [
+        "url",
+        ">node",
+        "role",
+        ">leader",
+        ">term",
+        ">applied",
+        ">entries",
+        ">sealed",
+        ">snapshot",
+        ">age",
+        "park time",
+    ];
+    let mut table = Table::new(&header);
+    for answer in answers {
+        let mut row = vec![answer.url.clone()];
+        if let Some(status) = &answer.status {
+            let or_none = |number: Option<String>| number.unwrap_or_else(|| "none".to_owned());
+            row.extend([
+                status.node.to_string(),
+                match status.catches_up_to {
+                    Some(size) => format!("syncing to {size}"),
+                    None => status.role.to_string(),
+                },
+                or_none(status.leader.map(|leader| leader.to_string())),
+                status.term.to_string(),
+                status.applied.to_string(),
+                status.tree_size.to_string(),
+                or_none(status.sealed.as_ref().map(|sealed| sealed.size.to_string())),
+                or_none(status.snapshot.map(|snapshot| snapshot.size.to_string())),
+                or_none(age(status)),
+                wattle_words::moment::time_text(status.park_time_ms, status.utc_offset_minutes),
+            ]);
+        } else {
+            row.extend(
+                ["-", "unreachable", "-", "-", "-", "-", "-", "-", "-", "-"].map(str::to_owned),
+            );
+        }
+        table.row(row);
+    }
+    table
+}
+
+/// How old the last snapshot is, in park time.
+fn age(status: &Status) -> Option<String> {
+    let snapshot = status.snapshot?;
+    let ms = status.park_time_ms.0.saturating_sub(snapshot.time_ms.0);
+    let minutes = ms / 60_000;
+    Some(match (minutes / (24 * 60), minutes / 60) {
+        (0, 0) => format!("{minutes} min"),
+        (0, hours) => format!("{hours} h"),
+        (days, _) => format!("{days} d"),
+    })
+}
+
+/// A park that cannot commit is a failure, and so is one that does not answer at all.
+fn judge(answers: &[Answer], last_error: Option<ClientError>) -> Result<(), Failure> {
+    let mut answered = answers
+        .iter()
+        .filter_map(|answer| answer.status.as_ref())
+        .peekable();
+    if answered.peek().is_none() {
+        return Err(last_error.map_or_else(
+            || Failure::usage(tr!("no node address was specified"), tr!("specify --url")),
+            Failure::from,
+        ));
+    }
+    if answered.all(|status| status.leader.is_none()) {
+        return Err(Failure::new(
+            Exit::NoQuorum,
+            tr!("the cluster has no leader"),
+            tr!("start more nodes, or wait for the leader election to finish"),
+        ));
+    }
+    Ok(())
+}

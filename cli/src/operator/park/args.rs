@@ -1,0 +1,153 @@
+//! Arguments of `wattle park`.
+
+use std::path::PathBuf;
+
+use clap::{Args as ClapArgs, Subcommand, ValueEnum};
+use wattle_formats::keys::PublicKey;
+use wattle_formats::registration::RuleSet;
+use wattle_market::units::Price;
+use wattle_words::amount;
+
+use crate::client::export_price::ExportPriceArgs;
+use crate::client::time_argument::Moment;
+
+/// `wattle park …`.
+#[derive(Debug, Subcommand)]
+pub(crate) enum ParkCommand {
+    /// Initialize a park: create its keys, genesis and trust policy
+    ///
+    /// Writes the encrypted private keys registrar.pem, treasurer.pem and regulator.pem to the data
+    /// directory. Copy the signed `genesis`, the secret `network.key` and, if present,
+    /// `display-name` to every node. Give `policy` to the regulator, who must pin it before
+    /// receiving any export.
+    ///
+    /// The default prices and emission factor, including their names, are ASSUMPTIONS typical of
+    /// Shanghai. Check them against your contract, tariff sheet and current official publications
+    /// before settling real money.
+    Init(Box<ParkInitArgs>),
+    /// List registrations, current prices and active rules
+    List(ParkListArgs),
+}
+
+/// A set of rules that a park begins with; none stands for the word.
+type Founding = Option<RuleSet>;
+
+/// `wattle park init`.
+#[derive(Debug, ClapArgs)]
+pub(crate) struct ParkInitArgs {
+    /// The node.json from `wattle node init`; repeat for each initial node
+    #[arg(long = "node", value_name = "FILE", required = true)]
+    pub(crate) nodes: Vec<PathBuf>,
+
+    /// TOML file with any of the settings below, named with underscores; flags take precedence
+    #[arg(long, value_name = "FILE")]
+    pub(crate) settings: Option<PathBuf>,
+
+    /// Signed park name: 1 to 40 characters of a-z, 0-9 and '-'. A non-ASCII name, such as 临港园区,
+    /// sets the display name instead [default: park]
+    #[arg(long)]
+    pub(crate) name: Option<String>,
+
+    /// Name shown on pages, statements and bills, in any language. To set or change it later, write
+    /// it to the file `display-name` next to each node's `genesis` and restart the node
+    #[arg(long, value_name = "NAME")]
+    pub(crate) display_name: Option<String>,
+
+    /// Public key that the regulator generated; regulator.pem is then not created
+    #[arg(long, value_name = "PUBLIC_KEY")]
+    pub(crate) regulator_key: Option<PublicKey>,
+
+    /// Park time zone, in minutes ahead of UTC [default: 480, Shanghai]
+    #[arg(long, value_name = "MINUTES", allow_hyphen_values = true)]
+    pub(crate) utc_offset_minutes: Option<i16>,
+
+    /// First trading interval [default: the first with gate closure at least 15 minutes from now]
+    #[arg(long, value_name = "TIME")]
+    pub(crate) first_interval: Option<Moment>,
+
+    /// Published table and voltage for tariff 1, such as jiangsu-2026-10/10kV [default: the newest
+    /// built-in Shanghai table at 10kV]
+    #[arg(long, value_name = "TABLE/VOLTAGE", conflicts_with = "retail_flat")]
+    pub(crate) published: Option<String>,
+
+    /// Derive tariff 1 from this flat-period price with Shanghai's superseded 2023 formula
+    #[arg(long, value_name = "PRICE", value_parser = amount::price)]
+    pub(crate) retail_flat: Option<Price>,
+
+    /// Feed-in price for on-site generation [default: 0.4155 CNY/kWh, Shanghai's coal benchmark
+    /// price]
+    #[arg(long, value_name = "PRICE", value_parser = amount::price)]
+    pub(crate) feed_in: Option<Price>,
+
+    /// Price for all other exports [default: 0.30 CNY/kWh; without the fairness rules, capped at
+    /// 0.01 below the lowest retail price]
+    #[arg(long, value_name = "PRICE", value_parser = amount::price)]
+    pub(crate) export: Option<Price>,
+
+    #[command(flatten)]
+    pub(crate) allowed: ExportPriceArgs,
+
+    /// Wheeling charge paid by buyers of park energy [default: 0.05 CNY/kWh]
+    #[arg(long, value_name = "PRICE", value_parser = amount::price)]
+    pub(crate) wheeling: Option<Price>,
+
+    /// Rule set active from the first interval: final-runs, fairness, price-index, certificates or
+    /// none; repeatable [default: final-runs and fairness]
+    ///
+    /// The registrar can activate the others later with `wattle registrar rules activate`.
+    #[arg(long, value_name = "SET", value_parser = crate::client::rule_sets::founding)]
+    pub(crate) rules: Vec<Founding>,
+
+    /// Name of the emission factor [default: Shanghai ETS electricity factor]
+    #[arg(long, value_name = "NAME")]
+    pub(crate) factor_name: Option<String>,
+
+    /// Reference year of the emission factor [default: 2022]
+    #[arg(long, value_name = "YEAR")]
+    pub(crate) factor_year: Option<u16>,
+
+    /// Emission factor, in kg of CO2 per kWh [default: 0.42]
+    #[arg(long, value_name = "KG", value_parser = amount::carbon)]
+    pub(crate) factor_kg_per_kwh: Option<u32>,
+
+    /// Source document of the emission factor [default: 沪环气〔2022〕34号]
+    #[arg(long, value_name = "SOURCE")]
+    pub(crate) factor_source: Option<String>,
+
+    /// Store the private keys unencrypted; for testing only
+    #[arg(long)]
+    pub(crate) no_passphrase: bool,
+
+    /// Proceed despite warnings
+    #[arg(long)]
+    pub(crate) yes: bool,
+}
+
+/// `wattle park list`.
+#[derive(Debug, ClapArgs)]
+pub(crate) struct ParkListArgs {
+    /// Records to list [default: an overall summary]
+    #[arg(value_enum)]
+    pub(crate) what: Option<Listed>,
+
+    /// Filter by participant name or ID
+    #[arg(long, value_name = "NAME|ID", requires = "what")]
+    pub(crate) participant: Option<String>,
+}
+
+/// What a park has registered.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub(crate) enum Listed {
+    /// Account holders
+    Participants,
+    /// Metering points with their import and export ratings
+    Points,
+    /// Tenant meters and main meters
+    Meters,
+    /// Signing keys and their permissions
+    Keys,
+    /// Current and scheduled retail prices by season and time of day
+    Tariffs,
+    /// Each point's surplus pool settings at the next gate closure
+    Pool,
+}

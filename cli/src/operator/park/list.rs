@@ -1,0 +1,186 @@
+//! `wattle park list`: who and what is registered, and the prices and rules in force.
+
+mod tables;
+
+use serde::Serialize;
+use serde_json::json;
+use wattle_client::api::Registry;
+use wattle_formats::registration::ParticipantId;
+use wattle_market::grid_bill::{GridTerms, PriceStep};
+use wattle_market::interval::DeliveryInterval;
+use wattle_reports::labels::extent_text;
+use wattle_words::shown;
+use wattle_words::table::Table;
+
+use super::args::{Listed, ParkListArgs};
+use crate::client::failure::Failure;
+use crate::client::output::Output;
+use crate::client::park::Park;
+use crate::client::rule_sets::RulesArg;
+use crate::client::settings::Settings;
+use crate::client::values::bounds_text;
+use crate::client::{formula, participant};
+
+pub(crate) fn run(
+    args: &ParkListArgs,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let park = Park::open(settings)?;
+    let mut registry = park.client.registry()?;
+    let whose = args.participant.as_deref();
+    let whose = whose
+        .map(|text| participant::find(&registry, text))
+        .transpose()?;
+    let Some(what) = args.what else {
+        return summary(&registry, output);
+    };
+    if what == Listed::Keys {
+        let mut keys = park.client.keys()?;
+        if let Some(whose) = whose {
+            tables::keep_keys(&mut keys.keys, &registry, whose);
+        }
+        let table = tables::keys(&keys.keys, &registry);
+        return print(&keys, &table, &extent_text(&keys.log), output);
+    }
+    if let Some(whose) = whose {
+        keep(&mut registry, whose);
+    }
+    let (log, offset) = (registry.log, park.offset());
+    let gate = park.status.next_gate;
+    let (value, table) = match what {
+        Listed::Participants => (
+            json!({ "participants": registry.participants, "log": log }),
+            tables::participants(&registry),
+        ),
+        Listed::Points => (
+            json!({ "points": registry.points, "log": log }),
+            tables::points(&registry, offset),
+        ),
+        Listed::Meters => (
+            json!({ "meters": registry.meters, "boundary": registry.boundary, "log": log }),
+            tables::meters(&registry, offset),
+        ),
+        Listed::Pool => (
+            json!({ "points": registry.points, "log": log }),
+            tables::pool(&registry),
+        ),
+        Listed::Tariffs | Listed::Keys => (
+            json!({ "tariffs": registry.tariffs, "log": log }),
+            tables::tariffs(&registry, gate, offset),
+        ),
+    };
+    print(&value, &table, &extent_text(&log), output)
+}
+
+fn print(
+    value: &impl Serialize,
+    table: &Table,
+    extent: &str,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    output.print(value, |writer| {
+        table.write(writer, "none registered")?;
+        writeln!(writer, "{extent}")
+    })
+}
+
+/// Only what belongs to one participant.
+fn keep(registry: &mut Registry, whose: ParticipantId) {
+    let tariffs: Vec<_> = {
+        let points = &mut registry.points;
+        points.retain(|known| known.point.participant == whose);
+        points.iter().map(|known| known.point.tariff).collect()
+    };
+    let points: Vec<_> = registry.points.iter().map(|known| known.point.id).collect();
+    registry.participants.retain(|known| known.id == whose);
+    registry
+        .meters
+        .retain(|meter| points.contains(&meter.point));
+    registry.boundary.clear();
+    registry
+        .tariffs
+        .retain(|tariff| tariffs.contains(&tariff.id));
+}
+
+fn summary(registry: &Registry, output: &mut Output<'_>) -> Result<(), Failure> {
+    let mut rows = vec![
+        ("participants", registry.participants.len().to_string()),
+        ("points", registry.points.len().to_string()),
+        ("meters", registry.meters.len().to_string()),
+        ("main meters", registry.boundary.len().to_string()),
+        ("nodes", registry.nodes.len().to_string()),
+        ("feed-in", registry.terms.feed_in.to_string()),
+        ("export", registry.terms.export.to_string()),
+        ("wheeling", registry.terms.wheeling.to_string()),
+        ("factor", registry.factor.name.clone()),
+    ];
+    if let Some((terms, expected)) = registry.spot.as_ref().and_then(|spot| spot.at(spot.next)) {
+        let [retail, feed_in, export] =
+            [terms.retail, terms.feed_in, terms.export].map(formula::text);
+        let text =
+            format!("retail {retail}, feed-in {feed_in}, export {export}; next m {expected}");
+        rows.push(("spot price m", text));
+    }
+    let ever = DeliveryInterval(u64::MAX);
+    if let Some(prices) = registry.capacity.as_ref().and_then(|known| known.at(ever)) {
+        let power = shown::kwh(prices.connected_w.into());
+        rows.push((
+            "connection",
+            format!("{power} kW, allocated by contracted capacity"),
+        ));
+    }
+    let grid = registry.grid.iter().max_by_key(|row| row.from);
+    if let Some(terms) = grid.and_then(|row| row.terms.as_ref()) {
+        rows.push(("grid energy", grid_text(terms)));
+    }
+    if let Some(rules) = &registry.rules {
+        let names: Vec<String> = rules.iter().map(|rules| RulesArg::name(*rules)).collect();
+        rows.push(("rules", names.join(", ")));
+    }
+    if let Some(bounds) = registry.bounds {
+        rows.push(("price bounds", bounds_text(bounds)));
+    }
+    if let Some(later) = registry
+        .bounds_later
+        .filter(|_| registry.bounds != registry.bounds_later)
+    {
+        rows.push(("next price bounds", bounds_text(later)));
+    }
+    if let Some(name) = &registry.display_name {
+        rows.insert(0, ("display name", name.clone()));
+    }
+    if registry.halted {
+        rows.push(("market", "halted".to_owned()));
+    }
+    output.print(registry, |writer| {
+        for (name, text) in rows {
+            writeln!(
+                writer,
+                "{name:<18}  {}",
+                wattle_words::text::printable(&text)
+            )?;
+        }
+        writeln!(writer, "{}", extent_text(&registry.log))
+    })
+}
+
+/// Steps of the price and the cap on resale, in one line.
+fn grid_text(terms: &GridTerms) -> String {
+    let step = |step: &PriceStep| {
+        let (energy, more) = (
+            shown::kwh(step.above.0.into()),
+            shown::unit_price(step.more),
+        );
+        format!("surcharge of {more} above {energy} kWh a month")
+    };
+    let mut texts: Vec<String> = terms.steps.iter().map(step).collect();
+    if let Some(cap) = terms.resale_cap_bp {
+        let cap = shown::percent(i128::from(cap));
+        texts.push(format!("resale markup capped at {cap}"));
+    }
+    if texts.is_empty() {
+        texts.push("utility bill items are passed through".to_owned());
+    }
+    texts.join("; ")
+}

@@ -1,0 +1,128 @@
+//! Arguments of `wattle recovery`.
+
+use std::path::PathBuf;
+
+use clap::{Args as ClapArgs, Subcommand, ValueEnum};
+use wattle_market::units::Money;
+use wattle_words::amount;
+
+/// `wattle backup`.
+#[derive(Debug, ClapArgs)]
+pub(crate) struct BackupArgs {
+    /// Backup directory, which is created or extended
+    #[arg(long, value_name = "DIR")]
+    pub(crate) out: PathBuf,
+}
+
+/// `wattle recovery …`.
+#[derive(Debug, Subcommand)]
+pub(crate) enum RecoveryCommand {
+    /// Show the recovery key and past restores
+    Status,
+    /// Add, replace or revoke the offline recovery key
+    ///
+    /// Needs the registrar and treasurer together, or the current recovery key.
+    Key {
+        /// File of the new key, which is generated if it does not exist; keep it offline
+        #[arg(long, value_name = "FILE", required_unless_present = "revoke")]
+        new: Option<PathBuf>,
+        /// Revoke the recovery key without a replacement
+        #[arg(long, conflicts_with = "new")]
+        revoke: bool,
+        /// Store the new key unencrypted
+        #[arg(long)]
+        no_passphrase: bool,
+        #[command(flatten)]
+        request: RequestArgs,
+    },
+    /// Replace all keys of the registrar or treasurer, using the recovery key
+    Replace {
+        /// The office whose key is lost or stolen
+        office: Office,
+        /// File of the new key, which is generated if it does not exist
+        #[arg(long, value_name = "FILE")]
+        new: PathBuf,
+        /// Store the new key unencrypted
+        #[arg(long)]
+        no_passphrase: bool,
+        #[command(flatten)]
+        request: RequestArgs,
+    },
+    /// Verify a backup or export, and sign a plan to continue it on new nodes
+    ///
+    /// Needs no running node. Save the plan as `registration` on each new node, and run `wattled
+    /// restore` there.
+    Plan(PlanArgs),
+    /// Show a saved request or plan, and add signatures to it offline
+    Sign {
+        /// File written with --out
+        file: PathBuf,
+        /// Key to sign with; repeatable. Without it, the request is only shown
+        #[arg(long, value_name = "FILE")]
+        with: Vec<PathBuf>,
+    },
+    /// Submit a saved request
+    Submit {
+        /// File written with --out
+        file: PathBuf,
+    },
+    /// Re-enter a payout that was made after the backup (treasurer)
+    Payout {
+        /// Participant's name or ID
+        #[arg(long, value_name = "NAME|ID")]
+        participant: String,
+        /// Amount, in CNY
+        #[arg(long, value_name = "CNY", value_parser = amount::money)]
+        amount: Money,
+        /// Bank transaction reference
+        #[arg(long)]
+        reference: String,
+    },
+    /// Confirm that lost payments and revocations are re-entered, and resume normal operation
+    Finish(RequestArgs),
+}
+
+/// An office whose keys the recovery key can replace.
+#[derive(Debug, Clone, Copy, ValueEnum)]
+pub(crate) enum Office {
+    Registrar,
+    Treasurer,
+}
+
+/// The keys that sign a request.
+#[derive(Debug, ClapArgs)]
+pub(crate) struct SignerArgs {
+    /// Key to sign with; repeatable. Defaults to registrar.pem and treasurer.pem in the data
+    /// directory
+    #[arg(long, value_name = "FILE")]
+    pub(crate) with: Vec<PathBuf>,
+}
+
+/// How a request is signed and delivered.
+#[derive(Debug, ClapArgs)]
+pub(crate) struct RequestArgs {
+    #[command(flatten)]
+    pub(crate) signers: SignerArgs,
+    /// Save the request for `wattle recovery sign` instead of submitting it
+    #[arg(long, value_name = "FILE")]
+    pub(crate) out: Option<PathBuf>,
+}
+
+/// `wattle recovery plan`.
+#[derive(Debug, ClapArgs)]
+pub(crate) struct PlanArgs {
+    /// A backup, a full export, or a stopped node's history directory
+    #[arg(long, value_name = "DIR")]
+    pub(crate) from: PathBuf,
+    /// A new voter's node.json from `wattle node init --join`; repeatable
+    #[arg(long = "node", value_name = "NODE.JSON", required = true)]
+    pub(crate) nodes: Vec<PathBuf>,
+    /// Trust policy for the backup. Defaults to the voters that follow from the park's genesis
+    #[arg(long, value_name = "FILE")]
+    pub(crate) policy: Option<PathBuf>,
+    #[command(flatten)]
+    pub(crate) signers: SignerArgs,
+    /// Output file for the plan
+    #[arg(long, value_name = "FILE", default_value = "registration")]
+    pub(crate) out: PathBuf,
+}

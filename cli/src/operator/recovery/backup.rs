@@ -1,0 +1,252 @@
+//! `wattle backup`: an incremental, verified export, plus the entries that are not sealed yet.
+
+use std::fs::{self, File};
+use std::path::Path;
+
+use serde::Serialize;
+use serde_json::Value;
+use tr::tr;
+use wattle_client::api::EntryRecord;
+use wattle_client::{Client, durable, export};
+use wattle_formats::entry::{Dropped, Entry};
+use wattle_formats::export::{Source as _, unsealed};
+use wattle_formats::genesis::Genesis;
+use wattle_formats::hash::{Hash, sha256};
+use wattle_formats::hex;
+use wattle_formats::log::Policy;
+use wattle_formats::nodes::MemberChange;
+use wattle_formats::recovery::Request;
+use wattle_formats::registration::NodeId;
+use wattle_state::ledger::{Ledger, begins_batch};
+use wattle_verify::recovery::Lineage;
+use wattle_words::terminal::line;
+
+use crate::client::failure::{Exit, Failure};
+use crate::client::output::Output;
+use crate::client::park::{Park, REGISTRAR_KEY, REGULATOR_KEY, TREASURER_KEY};
+use crate::client::settings::Settings;
+use crate::client::{folder, verified};
+
+/// A node's own key, which lets a backup run unattended on its host.
+const NODE_KEY: &str = "keys/receipt.pem";
+
+#[derive(Debug, Serialize)]
+struct Saved<'a> {
+    folder: &'a Path,
+    size: u64,
+    root: Hash,
+    sealed: u64,
+    /// The sealed size of the previous backup, or 0.
+    previous: u64,
+    transferred: u64,
+}
+
+pub(crate) fn run(out: &Path, settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
+    let (park, data) = (Park::open(settings)?, settings.data_dir()?);
+    let mut keys = [REGULATOR_KEY, REGISTRAR_KEY, TREASURER_KEY, NODE_KEY].into_iter();
+    let key = keys
+        .find(|name| data.join(name).exists())
+        .unwrap_or(REGULATOR_KEY);
+    let client = park.private_client(park.key(key)?)?;
+    folder::create(out)?;
+    let place = out
+        .canonicalize()
+        .map_err(|error| Failure::file("read", out, &error))?;
+    let name = sha256(&[place.as_os_str().as_encoded_bytes()]).to_string();
+    let state = data.join(format!("backup-{}.state", &name[..16]));
+    let lock =
+        File::create(state.with_extension("lock")).and_then(|file| file.lock().map(|()| file));
+    let _lock = lock.map_err(|error| Failure::file("write", &state, &error))?;
+
+    let earlier = fs::read_to_string(out.join("checkpoint")).ok();
+    let exported = export::export(&client, out, |_, _| {});
+    if let Err(export::ExportError::Diverged { .. }) = exported {
+        // The cause may be damage to the backup rather than another ledger.
+        verify(out, Some(&park.genesis), None, None)?;
+    }
+    let exported =
+        exported.map_err(|error| crate::client::restore::failure(error, out, settings))?;
+    let is_resumed = state.exists();
+    let check = || verify(out, Some(&park.genesis), None, Some(&state));
+    // The saved state is only a cache, which may be damaged or belong to another disk.
+    let checked = check().or_else(
+        |failure| match is_resumed && fs::remove_file(&state).is_ok() {
+            true => check(),
+            false => Err(failure),
+        },
+    );
+    let checked = checked.and_then(|ledger| keeps_unsealed(out, exported.previous, ledger));
+    if let (Err(_), Some(note)) = (&checked, &earlier) {
+        export::revert(out, note, &exported.checkpoint)?;
+    }
+    let ledger = save_unsealed(&client, out, checked?)?;
+    let saved = Saved {
+        folder: out,
+        size: ledger.size(),
+        root: ledger.root(),
+        sealed: exported.checkpoint.size(),
+        previous: exported.previous,
+        transferred: exported.transferred,
+    };
+    output.print(&saved, |writer| {
+        line(
+            writer,
+            &tr!(
+                "backed up and verified {0} entries ({1} sealed) in {2}\nroot {3}",
+                saved.size,
+                saved.sealed,
+                out.display(),
+                saved.root
+            ),
+        )
+    })
+}
+
+/// Fails if a restore discarded unsealed entries of the previous backup, which may be their only
+/// copy. `sealed` is the size of that backup's checkpoint.
+fn keeps_unsealed(backup: &Path, sealed: u64, ledger: Ledger) -> Result<Ledger, Failure> {
+    let bytes = fs::read(backup.join(unsealed::FILE)).unwrap_or_default();
+    let leaves = unsealed::decode(&bytes, sealed).unwrap_or_default();
+    for (_, restore) in ledger.state().registry.recovery().restores() {
+        let saved = (sealed..).zip(&leaves).find(|(at, _)| *at == restore.size);
+        if saved.is_some_and(|(_, leaf)| !matches!(Entry::decode(leaf), Ok(Entry::Recovery(_)))) {
+            return Err(verified::discarded(
+                restore.size,
+                sealed + leaves.len() as u64,
+            ));
+        }
+    }
+    Ok(ledger)
+}
+
+/// Verifies the sealed part of a backup, and returns its ledger.
+pub(super) fn verify(
+    path: &Path,
+    genesis: Option<&Genesis>,
+    policy: Option<Policy>,
+    resume: Option<&Path>,
+) -> Result<Ledger, Failure> {
+    let directory = verified::open(path, [])?;
+    let found = wattle_formats::export::genesis(&directory)?;
+    if genesis.is_some_and(|genesis| *genesis != found) {
+        let what = tr!("{} belongs to another park", path.display());
+        return Err(Failure::new(
+            Exit::Verification,
+            what,
+            tr!("choose another --data-dir"),
+        ));
+    }
+    // If the scan fails, the verification names the damage.
+    let policy = policy
+        .or_else(|| Lineage::read(&directory).ok()?.policy())
+        .unwrap_or_else(|| found.policy());
+    let verified = verified::whole(&directory, &policy, resume)?;
+    let mut ledger = verified
+        .ledger
+        .expect("a verification that passes yields its ledger");
+    ledger.verify_signatures();
+    Ok(ledger)
+}
+
+/// Replays a backup's unsealed entries, if it has any.
+pub(super) fn with_unsealed(backup: &Path, mut ledger: Ledger) -> Result<Ledger, Failure> {
+    let path = backup.join(unsealed::FILE);
+    let bytes = verified::open(backup, [])?.read(unsealed::FILE, usize::MAX);
+    let Some(bytes) = bytes.map_err(|error| Failure::file("read", &path, &error))? else {
+        return Ok(ledger);
+    };
+    let damaged = || {
+        Failure::new(
+            Exit::Verification,
+            tr!("{} is damaged", path.display()),
+            tr!(
+                "use another backup, or move this file away to continue from the last sealed entry"
+            ),
+        )
+    };
+    let leaves = unsealed::decode(&bytes, ledger.size()).ok_or_else(damaged)?;
+    for batch in leaves.chunk_by(|_, next| !begins_batch(next)) {
+        ledger.apply_leaves(batch).map_err(|_| damaged())?;
+    }
+    Ok(ledger)
+}
+
+/// Fetches the signed entries after the checkpoint, derives the others, and saves them all.
+fn save_unsealed(client: &Client, out: &Path, mut ledger: Ledger) -> Result<Ledger, Failure> {
+    let (status, first) = (client.status()?, ledger.size());
+    // A lagging node never shortens a backup.
+    match with_unsealed(out, ledger.clone()) {
+        Ok(kept) if kept.size() >= status.tree_size => return Ok(kept),
+        _ => {}
+    }
+    let invalid = || {
+        Failure::new(
+            Exit::Verification,
+            tr!(
+                "the node's unsealed entries failed verification, so only sealed entries were saved"
+            ),
+            tr!("try again, or use another node"),
+        )
+    };
+    let (mut signed, mut next) = (Vec::new(), first);
+    while next < status.tree_size {
+        let page = client.entries(next, status.tree_size - next)?.entries;
+        if page.is_empty() {
+            return Err(invalid());
+        }
+        next += page.len() as u64;
+        signed.extend(page.iter().filter_map(signed_entry));
+    }
+    let mut leaves = Vec::new();
+    for batch in signed.chunk_by(|_, next| !next.begins_batch()) {
+        leaves.extend(
+            ledger
+                .replay_entries(batch.iter())
+                .map_err(|_| invalid())?
+                .leaves,
+        );
+    }
+    if first < status.tree_size && ledger.root() != status.root {
+        return Err(invalid());
+    }
+    let path = out.join(unsealed::FILE);
+    durable::replace(&path, &unsealed::encode(first, &leaves))
+        .map_err(|error| Failure::file("write", &path, &error))?;
+    Ok(ledger)
+}
+
+/// The input that a replay needs of an entry. It recomputes the fields left empty here.
+fn signed_entry(record: &EntryRecord) -> Option<Entry> {
+    let value = &record.value;
+    let bytes = |name: &str| hex::decode(value[name].as_str()?).ok();
+    let dropped = |item: &Value| {
+        Some(Dropped {
+            place: item["place"].as_u64()?.try_into().ok()?,
+            event: item["event"].as_str()?.parse().ok()?,
+        })
+    };
+    Some(match record.kind.as_str() {
+        "batch" => Entry::Batch {
+            header: bytes("header")?,
+            dropped: value["dropped"]
+                .as_array()?
+                .iter()
+                .map(dropped)
+                .collect::<Option<_>>()?,
+        },
+        "event" => Entry::Event {
+            signed: bytes("signed")?,
+            outcome: Vec::new(),
+        },
+        "voters" => Entry::Voters {
+            change: MemberChange {
+                node: NodeId(value["change"]["node"].as_u64()?),
+                standing: serde_json::from_value(value["change"]["standing"].clone()).ok()?,
+            },
+            voters: Vec::new(),
+            learners: Vec::new(),
+        },
+        "recovery" => Entry::Recovery(Box::new(Request::from_file(&bytes("signed")?)?)),
+        _ => return None,
+    })
+}

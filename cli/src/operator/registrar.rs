@@ -1,0 +1,245 @@
+//! `wattle registrar …`: who and what is in the park, and its prices.
+
+mod activate;
+pub(crate) mod args;
+mod capacity;
+mod identifiers;
+mod import;
+mod rules;
+mod spot;
+mod start;
+
+use tr::tr;
+use wattle_client::api::Registry;
+use wattle_formats::event::Action;
+use wattle_formats::registration::{
+    CarbonFactor, NodeId, Participant, ParticipantId, Point, Role, TariffId,
+};
+use wattle_market::interval::DeliveryInterval;
+use wattle_market::point::{BuildingId, PointId};
+use wattle_market::settlement::ParkTerms;
+use wattle_office::plan::prices::Prices;
+use wattle_words::shown;
+
+use crate::client::failure::Failure;
+use crate::client::meter_setup::{self};
+use crate::client::output::Output;
+use crate::client::park::{self, Park};
+use crate::client::review::{self, ReviewArgs};
+use crate::client::rule_sets::RulesArg;
+use crate::client::settings::Settings;
+use crate::client::tariff_file::tariff_prices;
+use crate::client::{export_price, participant, published};
+use args::{
+    CalendarArgs, FactorCommand, KeyRegistryCommand, ParticipantArgs, PointArgs, RegistrarCommand,
+    RoleArg, TariffCommand, TariffSetArgs, TermsCommand,
+};
+use rules::args::{RegistrarRulesCommand, RulesCommand};
+
+pub(crate) fn run(
+    command: &RegistrarCommand,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let park = Park::open(settings)?;
+    let registry = park.client.registry()?;
+    let action = match command {
+        RegistrarCommand::Start(args) => {
+            return start::run(args, &park, &registry, output);
+        }
+        RegistrarCommand::Import(args) => {
+            return import::run(args, settings, &park, &registry, output);
+        }
+        RegistrarCommand::Identifier(command) => {
+            return identifiers::run(command, &park, &registry, output);
+        }
+        RegistrarCommand::Spot(command) => {
+            return spot::run(command, &park, &registry, output);
+        }
+        RegistrarCommand::Participant(args) => {
+            participant::check_new(&registry.participants, &args.name)
+                .map_err(|(what, next)| Failure::usage(what, next))?;
+            Action::RegisterParticipant(participant(args, &registry))
+        }
+        RegistrarCommand::Point(args) => {
+            Action::RegisterPoint(point(args, park.next_open(args.from)?, &registry)?)
+        }
+        RegistrarCommand::Meter(args) => {
+            return meter_setup::install(args, &park, &registry, output);
+        }
+        RegistrarCommand::Key(KeyRegistryCommand::Add {
+            public,
+            tenant,
+            role,
+            node,
+        }) => {
+            let role = match node {
+                Some(node) => Role::Node(NodeId(*node)),
+                None => role_of(tenant.as_deref(), *role, &registry)?,
+            };
+            Action::AddKey { key: *public, role }
+        }
+        RegistrarCommand::Key(KeyRegistryCommand::Revoke { public }) => {
+            Action::RevokeKey { key: *public }
+        }
+        RegistrarCommand::Key(KeyRegistryCommand::LiftFreeze { public }) => {
+            Action::LiftFreeze { key: *public }
+        }
+        RegistrarCommand::Calendar(args) => calendar(
+            args,
+            published::province(&registry, park.status.next_open()),
+        )?,
+        RegistrarCommand::Tariff(TariffCommand::Set(args)) => set_tariff(args, &park, &registry)?,
+        RegistrarCommand::Terms(TermsCommand::Set(args)) => {
+            let from = park.next_open(args.from)?;
+            let lowest = export_price::lowest(&registry.tariffs, park.status.next_gate);
+            let lowest = export_price::bound(lowest, from, registry.fair_from);
+            export_price::check(args.export, lowest, args.allowed)?;
+            Prices::Terms(ParkTerms {
+                feed_in: args.feed_in,
+                export: args.export,
+                wheeling: args.wheeling,
+            })
+            .action(from)
+        }
+        RegistrarCommand::Factor(command) => factor(command, &park)?,
+        RegistrarCommand::Rules(RegistrarRulesCommand::Rules(RulesCommand::Activate {
+            rules: RulesArg::Billing,
+            from,
+        })) => {
+            return activate::run(*from, &park, &registry, output);
+        }
+        RegistrarCommand::Rules(command) => rules::action(command, &park, &registry)?,
+    };
+    if let Some(why) = rules::needless(&action, &park, &registry) {
+        return output.print(&serde_json::json!({ "items": [] }), |writer| {
+            writeln!(writer, "{why}")
+        });
+    }
+    let named = named(&action, &park);
+    let none = ReviewArgs::default();
+    let args = review_args(command).unwrap_or(&none);
+    review::submit(action, args, (&park, &registry), output)?;
+    if let Some(named) = named {
+        eprintln!("{named}");
+    }
+    Ok(())
+}
+
+fn review_args(command: &RegistrarCommand) -> Option<&ReviewArgs> {
+    Some(match command {
+        RegistrarCommand::Point(args) => &args.review,
+        RegistrarCommand::Calendar(args) => &args.review,
+        RegistrarCommand::Tariff(TariffCommand::Set(args)) => &args.review,
+        RegistrarCommand::Terms(TermsCommand::Set(args)) => &args.review,
+        RegistrarCommand::Rules(command) => rules::review_args(command)?,
+        _ => return None,
+    })
+}
+
+/// What was registered, by the id that later commands need.
+fn named(action: &Action, park: &Park<'_>) -> Option<String> {
+    match action {
+        Action::RegisterParticipant(participant) => Some(format!(
+            "participant {}: {}",
+            participant.id, participant.name
+        )),
+        Action::RegisterPoint(point) => {
+            Some(format!("{} of participant {}", point.id, point.participant))
+        }
+        Action::RegisterBoundaryMeter(meter) => Some(format!("main meter {}", meter.id)),
+        Action::SetContract { point, from, watts } => Some(format!(
+            "{point}: contracted capacity {} kW, effective {}",
+            shown::kwh((*watts).into()),
+            park.interval_text(*from)
+        )),
+        _ => None,
+    }
+}
+
+fn participant(args: &ParticipantArgs, registry: &Registry) -> Participant {
+    let used = registry.participants.iter().map(|known| known.id.0);
+    Participant {
+        id: ParticipantId(park::free_id(args.id, used)),
+        name: args.name.clone(),
+    }
+}
+
+fn point(args: &PointArgs, from: DeliveryInterval, registry: &Registry) -> Result<Point, Failure> {
+    let used = registry.points.iter().map(|known| known.point.id.0);
+    Ok(Point {
+        id: PointId(park::free_id(args.id, used)),
+        participant: participant::find(registry, &args.participant)?,
+        building: BuildingId(args.building),
+        tariff: TariffId(args.tariff),
+        generation_w: args.generation,
+        connection_w: args.connection,
+        metering: args.metering.into(),
+        from,
+    })
+}
+
+fn role_of(
+    tenant: Option<&str>,
+    office: Option<RoleArg>,
+    registry: &Registry,
+) -> Result<Role, Failure> {
+    match (tenant, office) {
+        (Some(tenant), _) => Ok(Role::Tenant(participant::find(registry, tenant)?)),
+        (None, Some(RoleArg::Registrar)) => Ok(Role::Registrar),
+        (None, Some(RoleArg::Treasurer)) => Ok(Role::Treasurer),
+        (None, Some(RoleArg::Regulator)) => Ok(Role::Regulator),
+        (None, None) => Err(Failure::usage(
+            tr!("no role was specified"),
+            tr!("specify --tenant, --role or --node"),
+        )),
+    }
+}
+
+fn set_tariff(
+    args: &TariffSetArgs,
+    park: &Park<'_>,
+    registry: &Registry,
+) -> Result<Action, Failure> {
+    let from = park.next_open(args.from)?;
+    let (lowest, prices) = tariff_prices(&args.source, from, park, registry)?;
+    let lowest = export_price::bound(lowest, from, registry.fair_from);
+    let terms = registry.price_schedule(&park.genesis).uncapped_terms(from);
+    export_price::check(terms.export, lowest, args.allowed)?;
+    Ok(prices.action(from))
+}
+
+/// `needed` is the province whose holidays the park's tariffs follow.
+fn calendar(args: &CalendarArgs, needed: Option<&str>) -> Result<Action, Failure> {
+    let lookup = |province| published::calendar(args.year, province, args.file.as_deref());
+    let (calendar, source) = match (args.province.as_deref(), needed) {
+        (None, Some(province)) => lookup(needed).or_else(|missing| {
+            let general = lookup(None).map_err(|_| missing)?;
+            eprintln!("warning: this calendar must list only {province}'s deep-valley holidays");
+            Ok::<_, Failure>(general)
+        })?,
+        (chosen, _) => lookup(chosen)?,
+    };
+    let days = calendar.holidays.len();
+    eprintln!("{days} holidays in {}, source: {source}", args.year);
+    Ok(Action::SetCalendar(calendar))
+}
+
+fn factor(command: &FactorCommand, park: &Park<'_>) -> Result<Action, Failure> {
+    let FactorCommand::Set {
+        name,
+        year,
+        kg_per_kwh,
+        source,
+        from,
+    } = command;
+    Ok(Action::SetFactor {
+        from: park.next_open(*from)?,
+        factor: CarbonFactor {
+            name: name.clone(),
+            year: *year,
+            milligrams_per_kwh: *kg_per_kwh,
+            source: source.clone(),
+        },
+    })
+}

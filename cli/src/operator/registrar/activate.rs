@@ -1,0 +1,132 @@
+//! Switches a park to the billing rules and prepares its hand-read meters.
+
+use tr::tr;
+use wattle_checks::billing::time_argument;
+use wattle_client::Client;
+use wattle_client::api::Registry;
+use wattle_formats::event::Action;
+use wattle_formats::keys::SigningKey;
+use wattle_formats::metering::{Amendment, MeterSetup};
+use wattle_formats::registration::{Meter, RuleSet};
+use wattle_market::interval::{DeliveryInterval, LocalMonth};
+
+use crate::client::billing_rules::{installed, period, rules};
+use crate::client::failure::Failure;
+use crate::client::meter_setup::args::profile;
+use crate::client::output::Output;
+use crate::client::park::{Park, REGISTRAR_KEY};
+use crate::client::time_argument::Moment;
+use crate::client::{question, review};
+use crate::office::billing::Context;
+
+pub(crate) fn run(
+    from: Option<Moment>,
+    park: &Park<'_>,
+    registry: &Registry,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let start = park.next_open(from)?;
+    let is_new = registry.points.iter().all(|row| row.point.from >= start);
+    let from = match from {
+        Some(_) => start,
+        None if is_new || registry.month_close_from >= Some(start) => {
+            start.max(registry.month_close_from.unwrap_or(start))
+        }
+        None => start.minus(1).last_of_month(park.offset()).next(),
+    };
+    let key = park.key(REGISTRAR_KEY)?;
+    let recorded = park.submit(
+        &key,
+        Action::ActivateRules {
+            rules: RuleSet::Billing,
+            from,
+        },
+    )?;
+    review::print(&recorded, (park, registry), output)?;
+    eprintln!(
+        "{}",
+        tr!("The billing rules apply from {}", park.interval_text(from))
+    );
+    if is_new {
+        return Ok(());
+    }
+    eprintln!(
+        "{}",
+        tr!("Earlier months still close on the 8th. Later ones need: wattle billing approve")
+    );
+    let (client, registry) = (park.private_client(key.clone())?, park.client.registry()?);
+    for meter in &registry.meters {
+        if is_hand_read(&client, meter)? {
+            prepare(meter, from, &key, (park, &registry))?;
+        }
+    }
+    Ok(())
+}
+
+/// Whether the day before its latest register has hardly any others.
+fn is_hand_read(client: &Client, meter: &Meter) -> Result<bool, Failure> {
+    let latest = client
+        .registers(meter.id, meter.from, meter.from)?
+        .latest
+        .interval;
+    let day = client.registers(meter.id, latest.minus(DeliveryInterval::PER_DAY), latest)?;
+    Ok(day.registers.len() <= 4)
+}
+
+/// Asks for a meter's profile, and prints the commands that must wait for the switch.
+fn prepare(
+    meter: &Meter,
+    from: DeliveryInterval,
+    key: &SigningKey,
+    (park, registry): Context<'_>,
+) -> Result<(), Failure> {
+    let (id, reason) = (meter.id, tr!("read by hand"));
+    let time = |at| time_argument(at, park.offset());
+    let (start, because) = (time(from), format!("--reason '{reason}'"));
+    eprintln!(
+        "{}",
+        tr!(
+            "Meter {} seems to be read by hand. It needs a load profile and an opening read:",
+            id
+        )
+    );
+    let answer = question::answer(
+        park.settings,
+        &tr!("Profile (flat, day-shift, night-shift or daylight):"),
+    );
+    if let Some(profile) = answer.and_then(|name| profile(&name).ok()) {
+        let ratio = installed(rules(registry)?, id.0)?.ratio(from);
+        let setup = MeterSetup {
+            periodic: true,
+            profile: Some(profile),
+            ..MeterSetup::default()
+        };
+        let amendment = Amendment {
+            meter: id,
+            from,
+            ratio,
+            rated_w: meter.rated_w,
+            setup,
+            reason,
+        };
+        park.submit(key, Action::AmendMeter(Box::new(amendment)))?
+            .check()?;
+    } else {
+        let flags = "--mode periodic --profile PROFILE";
+        eprintln!("  wattle metering amend --meter {id} --from {start} {flags} {because}");
+    }
+    let (first, _) = period(LocalMonth::of(from.minus(1), park.offset()), park)?;
+    let first = first
+        .max(meter.from)
+        .max(registry.fair_from.unwrap_or(from));
+    eprintln!(
+        "{}",
+        tr!("After the switch and before the 8th, enter the read and waive the old penalty:")
+    );
+    eprintln!("  wattle metering read --meter {id} --at {start} --register ENERGY");
+    if first < from {
+        let range = format!("--from {} --until {start}", time(first));
+        eprintln!("  wattle registrar reading excuse --meter {id} {range} {because}");
+    }
+    Ok(())
+}

@@ -1,0 +1,345 @@
+//! Arguments of `wattle registrar`.
+
+use std::path::PathBuf;
+
+use clap::{Args as ClapArgs, Subcommand, ValueEnum};
+use wattle_formats::keys::PublicKey;
+use wattle_formats::registration::Metering;
+use wattle_market::units::{Money, Price};
+use wattle_words::amount;
+
+use super::rules::args::RegistrarRulesCommand;
+use super::spot::SpotCommand;
+use crate::client::export_price::ExportPriceArgs;
+use crate::client::meter_setup::args::MeterArgs;
+use crate::client::review::ReviewArgs;
+use crate::client::tariff_file::TariffPrices;
+use crate::client::time_argument::Moment;
+
+/// `wattle registrar …`.
+#[derive(Debug, Subcommand)]
+pub(crate) enum RegistrarCommand {
+    /// Complete the setup of a new park
+    ///
+    /// Activates final settlement, fairness and monthly invoices, caps order prices, and adds the
+    /// weekend and holiday prices of the published tariff. Existing settings are kept, so the
+    /// command is safe to repeat. Rule sets cannot be deactivated.
+    ///
+    /// A new park also gets the billing rules, under which the office approves each month.
+    Start(StartArgs),
+    /// Import tenants, keys, metering points and meters from a table
+    ///
+    /// The header row of the CSV file or workbook names the columns. For the tenant: participant,
+    /// legal name, tax id, address, bank, bank account, payment days, key. For the point: building,
+    /// tariff, generation, connection, metering, from. For the meter: meter, meter key, rated,
+    /// register, ratio, asset, parent, mode, profile, windows, sharp, peak, flat, valley, deep
+    /// valley.
+    ///
+    /// Use one row per meter. The participant park-operator holds the landlord's details and the
+    /// main meters (main-import, main-export). Missing meter keys are generated in the data
+    /// directory. Existing records are skipped, so the import is safe to repeat.
+    Import(RegistryImportArgs),
+    /// Register a participant and open their account
+    Participant(ParticipantArgs),
+    /// Register a metering point: one participant's connection in one building
+    Point(PointArgs),
+    /// Register a meter at a metering point, with its signing key
+    Meter(MeterArgs),
+    /// Bind meters and plants to externally issued identifiers
+    #[command(subcommand)]
+    Identifier(super::identifiers::IdentifierCommand),
+    /// Add, revoke and unfreeze keys
+    #[command(subcommand)]
+    Key(KeyRegistryCommand),
+    /// Manage retail tariffs
+    #[command(subcommand)]
+    Tariff(TariffCommand),
+    /// Set a year's holidays and make-up workdays for tariffs that depend on the day type
+    ///
+    /// Without a calendar, prices follow the day of the week and holidays are billed as ordinary
+    /// days.
+    Calendar(CalendarArgs),
+    /// Manage feed-in prices, export prices and wheeling charges
+    #[command(subcommand)]
+    Terms(TermsCommand),
+    /// Manage spot-indexed prices, for parks that buy on the wholesale market
+    #[command(subcommand)]
+    Spot(SpotCommand),
+    /// Manage the emission factor
+    #[command(subcommand)]
+    Factor(FactorCommand),
+    /// Rules, corrections and the market
+    #[command(flatten)]
+    Rules(RegistrarRulesCommand),
+}
+
+/// `wattle registrar start`.
+#[derive(Debug, ClapArgs)]
+pub(crate) struct StartArgs {
+    /// Maximum order price [default: the highest retail price of any tariff]
+    #[arg(long, value_name = "PRICE", value_parser = amount::price)]
+    pub(crate) cap: Option<Price>,
+
+    /// Monthly demand charge, CNY per kW of each point's peak [default: 0]
+    #[arg(long, value_name = "PRICE", value_parser = crate::client::values::demand)]
+    pub(crate) demand: Option<Price>,
+
+    /// Monthly fixed fee per point [default: 0]
+    #[arg(long, value_name = "CNY", value_parser = amount::money)]
+    pub(crate) fee: Option<Money>,
+
+    /// Do not activate monthly invoices
+    #[arg(long, conflicts_with_all = ["demand", "fee", "resale_cap"])]
+    pub(crate) no_month_close: bool,
+
+    /// Keep the earlier rules: months close on the 8th, without drafts, approval or corrections
+    #[arg(long)]
+    pub(crate) no_billing: bool,
+
+    /// Refund grid charges that exceed the utility's average price by more than this, such as 10%
+    #[arg(long, value_name = "PERCENT", value_parser = wattle_words::amount::percent)]
+    pub(crate) resale_cap: Option<u32>,
+
+    /// Accept an unusually high demand charge
+    #[arg(long)]
+    pub(crate) yes: bool,
+
+    /// List the missing setup steps without signing anything
+    #[arg(long)]
+    pub(crate) dry_run: bool,
+}
+
+/// `wattle registrar import`.
+#[derive(Debug, ClapArgs)]
+pub(crate) struct RegistryImportArgs {
+    /// CSV file or workbook
+    pub(crate) file: PathBuf,
+
+    /// First interval of new points and meters [default: the next open interval]
+    #[arg(long, value_name = "TIME")]
+    pub(crate) from: Option<Moment>,
+
+    /// File format hint, such as encoding=gb18030 or sheet=NAME; repeatable
+    #[arg(long = "as", value_name = "WORD")]
+    pub(crate) words: Vec<String>,
+
+    /// Reason for a start in the past, within an open month
+    #[arg(long)]
+    pub(crate) reason: Option<String>,
+
+    /// Store generated keys unencrypted [default: only if the registrar's key is unencrypted]
+    #[arg(long)]
+    pub(crate) no_passphrase: bool,
+
+    /// Preview the registrations without signing anything
+    #[arg(long)]
+    pub(crate) dry_run: bool,
+}
+
+/// `wattle registrar participant`.
+#[derive(Debug, ClapArgs)]
+pub(crate) struct ParticipantArgs {
+    /// Participant name, unique within the park
+    pub(crate) name: String,
+
+    /// ID to assign [default: the next available ID]
+    #[arg(long)]
+    pub(crate) id: Option<u32>,
+}
+
+/// `wattle registrar point`.
+#[derive(Debug, ClapArgs)]
+pub(crate) struct PointArgs {
+    /// Participant's name or ID
+    #[arg(long, value_name = "NAME|ID")]
+    pub(crate) participant: String,
+
+    /// Building number
+    #[arg(long)]
+    pub(crate) building: u16,
+
+    /// Retail tariff ID
+    #[arg(long, default_value_t = 1)]
+    pub(crate) tariff: u16,
+
+    /// Combined generation and discharge rating, such as 100kW; limits sales
+    #[arg(long, value_name = "POWER", value_parser = amount::power, default_value = "0W")]
+    pub(crate) generation: u32,
+
+    /// Connection rating, such as 250kW; limits purchases
+    #[arg(long, value_name = "POWER", value_parser = amount::power)]
+    pub(crate) connection: u32,
+
+    /// Metering arrangement
+    #[arg(long, value_enum, default_value_t = MeteringArg::Load)]
+    pub(crate) metering: MeteringArg,
+
+    /// First active interval [default: the next open interval]
+    #[arg(long, value_name = "TIME")]
+    pub(crate) from: Option<Moment>,
+
+    /// ID to assign [default: the next available ID]
+    #[arg(long)]
+    pub(crate) id: Option<u32>,
+
+    #[command(flatten)]
+    pub(crate) review: ReviewArgs,
+}
+
+/// How a point is measured.
+#[derive(Debug, Clone, Copy, ValueEnum)]
+pub(crate) enum MeteringArg {
+    /// A meter for the total load, with sub-meters for generation and batteries
+    Load,
+    /// A meter at the building connection; the load is calculated
+    Connection,
+}
+
+impl From<MeteringArg> for Metering {
+    fn from(metering: MeteringArg) -> Metering {
+        match metering {
+            MeteringArg::Load => Metering::LoadMeter,
+            MeteringArg::Connection => Metering::ConnectionMeter,
+        }
+    }
+}
+
+/// `wattle registrar key …`.
+#[derive(Debug, Subcommand)]
+pub(crate) enum KeyRegistryCommand {
+    /// Add a key with a role; meter keys are registered with their meters
+    #[command(group = clap::ArgGroup::new("whom").required(true))]
+    Add {
+        /// Public key, 64 hexadecimal digits
+        public: PublicKey,
+        /// Authorize the key to trade for this participant (name or ID)
+        #[arg(long, value_name = "NAME|ID", group = "whom")]
+        tenant: Option<String>,
+        /// Give the key an administrative role
+        #[arg(long, value_enum, group = "whom")]
+        role: Option<RoleArg>,
+        /// Authorize the key to sign this node's own observations, such as other ledgers'
+        /// checkpoints
+        #[arg(long, value_name = "ID", group = "whom")]
+        node: Option<u64>,
+    },
+    /// Revoke a key
+    Revoke {
+        /// Public key, 64 hexadecimal digits
+        public: PublicKey,
+    },
+    /// Unfreeze a meter key that was frozen for double-signing
+    LiftFreeze {
+        /// Public key, 64 hexadecimal digits
+        public: PublicKey,
+    },
+}
+
+/// An office of the park.
+#[derive(Debug, Clone, Copy, ValueEnum)]
+pub(crate) enum RoleArg {
+    /// Manages registrations
+    Registrar,
+    /// Records deposits, withdrawals and credit limits
+    Treasurer,
+    /// Reads the park's private data
+    Regulator,
+}
+
+/// `wattle registrar tariff …`.
+#[derive(Debug, Subcommand)]
+pub(crate) enum TariffCommand {
+    /// Set a retail tariff and its effective time
+    Set(TariffSetArgs),
+}
+
+/// `wattle registrar tariff set`.
+#[derive(Debug, ClapArgs)]
+pub(crate) struct TariffSetArgs {
+    #[command(flatten)]
+    pub(crate) source: TariffPrices,
+
+    #[command(flatten)]
+    pub(crate) allowed: ExportPriceArgs,
+
+    /// Effective from this interval [default: the next open interval]
+    #[arg(long, value_name = "TIME")]
+    pub(crate) from: Option<Moment>,
+
+    #[command(flatten)]
+    pub(crate) review: ReviewArgs,
+}
+
+/// `wattle registrar calendar`.
+#[derive(Debug, ClapArgs)]
+pub(crate) struct CalendarArgs {
+    /// Calendar year
+    pub(crate) year: u16,
+
+    /// Holiday calendar: zhejiang, jiangsu or national [default: matches the park's tariffs]
+    #[arg(long, value_name = "NAME")]
+    pub(crate) province: Option<String>,
+
+    /// TOML file with calendars for years that are not built in
+    #[arg(long, value_name = "FILE")]
+    pub(crate) file: Option<PathBuf>,
+
+    #[command(flatten)]
+    pub(crate) review: ReviewArgs,
+}
+
+/// `wattle registrar terms …`.
+#[derive(Debug, Subcommand)]
+pub(crate) enum TermsCommand {
+    /// Set the feed-in price, export price and wheeling charge, and their effective time
+    Set(TermsSetArgs),
+}
+
+/// `wattle registrar terms set`.
+#[derive(Debug, ClapArgs)]
+pub(crate) struct TermsSetArgs {
+    /// Feed-in price for on-site generation, in CNY/kWh
+    #[arg(long, value_name = "PRICE", value_parser = amount::price)]
+    pub(crate) feed_in: Price,
+
+    /// Price for all other exports, in CNY/kWh
+    #[arg(long, value_name = "PRICE", value_parser = amount::price)]
+    pub(crate) export: Price,
+
+    /// Wheeling charge paid by buyers of park energy, in CNY/kWh
+    #[arg(long, value_name = "PRICE", value_parser = amount::price)]
+    pub(crate) wheeling: Price,
+
+    #[command(flatten)]
+    pub(crate) allowed: ExportPriceArgs,
+
+    /// Effective from this interval [default: the next open interval]
+    #[arg(long, value_name = "TIME")]
+    pub(crate) from: Option<Moment>,
+
+    #[command(flatten)]
+    pub(crate) review: ReviewArgs,
+}
+
+/// `wattle registrar factor …`.
+#[derive(Debug, Subcommand)]
+pub(crate) enum FactorCommand {
+    /// Set the emission factor and its effective time
+    Set {
+        /// Name of the emission factor
+        #[arg(long)]
+        name: String,
+        /// Reference year
+        #[arg(long)]
+        year: u16,
+        /// Emission factor, in kg of CO2 per kWh
+        #[arg(long, value_name = "KG", value_parser = amount::carbon)]
+        kg_per_kwh: u32,
+        /// Source document
+        #[arg(long)]
+        source: String,
+        /// Effective from this interval [default: the next open interval]
+        #[arg(long, value_name = "TIME")]
+        from: Option<Moment>,
+    },
+}

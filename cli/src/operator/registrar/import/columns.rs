@@ -1,0 +1,349 @@
+//! The columns of a registrar's table, and what stands in a line.
+
+use std::collections::BTreeMap;
+
+use clap::ValueEnum;
+use tr::tr;
+use unicode_normalization::UnicodeNormalization as _;
+use wattle_files::{Field, ListRow};
+use wattle_formats::billing::Party;
+use wattle_formats::keys::PublicKey;
+use wattle_formats::metering::{BANDS, BandWindow, LoadProfile};
+use wattle_formats::registration::{Metering, Ratio, is_name, is_text};
+use wattle_market::units::WattHours;
+use wattle_words::amount;
+
+use super::at;
+use crate::client::failure::Failure;
+use crate::client::meter_setup::args::{self, MeterKindArg, ReadingMode};
+use crate::client::time_argument::Moment;
+use crate::client::values;
+use crate::operator::registrar::args::MeteringArg;
+
+/// The columns of a tenant list.
+pub(super) const FIELDS: [Field; 29] = [
+    text(
+        "participant",
+        "tenant|租户|租户名称|参与方|户名|用户名称|企业名称",
+    ),
+    text("key", "公钥"),
+    numeric("building", "楼号|楼栋"),
+    numeric("tariff", "电价|电价编号"),
+    numeric("generation", "发电功率|装机容量|光伏容量"),
+    numeric("connection", "接入功率|接入容量|合同容量|报装容量"),
+    text("metering", "计量方式"),
+    text("meter", "电表|电表类型"),
+    text("meter key", "电表公钥"),
+    numeric("rated", "额定功率"),
+    numeric("register", "表底|表底读数|起始读数"),
+    numeric("ratio", "倍率|综合倍率"),
+    text("asset", "资产编号|资产号|表号|电表编号|asset number"),
+    text("parent", "上级电表|上级表"),
+    text("mode", "抄表方式|read mode|reading mode"),
+    text("profile", "负荷曲线|负荷类型|班次"),
+    text("windows", "分时时段"),
+    text("from", "起租日期|入驻日期|起始日期|move in"),
+    text("legal name", "单位全称|单位名称|公司全称|发票抬头"),
+    text("tax id", "税号|纳税人识别号|统一社会信用代码"),
+    text("address", "地址|单位地址|地址电话"),
+    text("bank", "开户行|开户银行"),
+    text("bank account", "银行账号|账号"),
+    numeric("payment days", "账期|付款期限"),
+    numeric("sharp", "尖|尖峰"),
+    numeric("peak", "峰|高峰"),
+    numeric("flat", "平|平段"),
+    numeric("valley", "谷|低谷"),
+    numeric("deep valley", "深谷"),
+];
+
+const fn text(name: &'static str, aliases: &'static str) -> Field {
+    Field {
+        name,
+        aliases,
+        is_numeric: false,
+    }
+}
+
+const fn numeric(name: &'static str, aliases: &'static str) -> Field {
+    Field {
+        is_numeric: true,
+        ..text(name, aliases)
+    }
+}
+
+/// A public key, or a request to generate one.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Key {
+    Given(PublicKey),
+    New,
+}
+
+/// A meter's time-of-use program.
+#[derive(Debug)]
+pub(super) enum Windows {
+    Listed(Vec<BandWindow>),
+    OfTariff,
+}
+
+/// What a line says. A point or meter is there with its first column.
+#[derive(Debug, Default)]
+pub(super) struct Line {
+    pub(super) line: u64,
+    pub(super) participant: String,
+    pub(super) key: Option<Key>,
+    pub(super) building: Option<u16>,
+    pub(super) tariff: Option<u16>,
+    pub(super) generation: Option<u32>,
+    pub(super) connection: Option<u32>,
+    pub(super) metering: Option<Metering>,
+    pub(super) meter: Option<MeterKindArg>,
+    pub(super) meter_key: Option<Key>,
+    pub(super) rated: Option<u32>,
+    pub(super) register: Option<WattHours>,
+    pub(super) ratio: Option<Ratio>,
+    pub(super) asset: Option<String>,
+    /// The asset number or ID of the parent meter.
+    pub(super) parent: Option<String>,
+    pub(super) is_main: bool,
+    pub(super) mode: Option<ReadingMode>,
+    pub(super) profile: Option<LoadProfile>,
+    pub(super) windows: Option<Windows>,
+    /// The opening time-of-use registers.
+    pub(super) bands: Option<[WattHours; BANDS]>,
+    pub(super) from: Option<Moment>,
+    pub(super) party: Party,
+}
+
+impl Line {
+    /// Parses all rows. The first line of each point receives the values from its other lines.
+    pub(super) fn all(rows: &[ListRow]) -> Result<Vec<Line>, Failure> {
+        let mut lines: Vec<Line> = Vec::new();
+        let mut firsts = BTreeMap::new();
+        for row in rows {
+            let line = Line::of(row)?;
+            let first = *firsts
+                .entry((line.participant.clone(), line.building))
+                .or_insert(lines.len());
+            if let Some(first) = lines.get_mut(first) {
+                let merged = [
+                    ("tariff", merge(&mut first.tariff, line.tariff)),
+                    ("generation", merge(&mut first.generation, line.generation)),
+                    ("connection", merge(&mut first.connection, line.connection)),
+                    ("metering", merge(&mut first.metering, line.metering)),
+                ];
+                if let Some((name, _)) = merged.iter().find(|(_, agrees)| !agrees) {
+                    let what = format!(
+                        "{name} conflicts with an earlier row for the metering point of line {}",
+                        first.line
+                    );
+                    return Err(at(
+                        line.line,
+                        (
+                            what,
+                            "use the same value, or leave one cell empty".to_owned(),
+                        ),
+                    ));
+                }
+            }
+            lines.push(line);
+        }
+        Ok(lines)
+    }
+
+    fn of(row: &ListRow) -> Result<Line, Failure> {
+        let meter = read(row, "meter", meter)?;
+        let mut bands: Option<[WattHours; BANDS]> = None;
+        for (band, field) in FIELDS[FIELDS.len() - BANDS..].iter().enumerate() {
+            if let Some(value) = read(row, field.name, register)? {
+                bands.get_or_insert_default()[band] = value;
+            }
+        }
+        Ok(Line {
+            line: row.line,
+            participant: row.cells[0].clone(),
+            key: read(row, "key", key)?,
+            building: read(row, "building", number)?,
+            tariff: read(row, "tariff", number)?,
+            generation: read(row, "generation", power)?,
+            connection: read(row, "connection", power)?,
+            metering: read(row, "metering", choice::<MeteringArg>)?.map(Metering::from),
+            meter: meter.map(|(kind, _)| kind),
+            is_main: meter.is_some_and(|(_, is_main)| is_main),
+            meter_key: read(row, "meter key", key)?,
+            rated: read(row, "rated", power)?,
+            register: read(row, "register", register)?,
+            ratio: read(row, "ratio", ratio)?,
+            asset: read(row, "asset", identifier)?,
+            parent: read(row, "parent", identifier)?,
+            mode: read(row, "mode", choice)?,
+            profile: read(row, "profile", |text| args::profile(&english(text)))?,
+            windows: read(row, "windows", windows)?,
+            bands,
+            from: read(row, "from", moment)?,
+            party: Party {
+                legal_name: read(row, "legal name", sentence)?.unwrap_or_default(),
+                tax_id: read(row, "tax id", identifier)?
+                    .unwrap_or_default()
+                    .to_uppercase(),
+                address: read(row, "address", sentence)?.unwrap_or_default(),
+                bank: read(row, "bank", sentence)?.unwrap_or_default(),
+                bank_account: read(row, "bank account", identifier)?.unwrap_or_default(),
+                payment_days: read(row, "payment days", payment_term)?,
+            },
+        })
+    }
+}
+
+/// A number of days. Zero marks a prepaid account.
+fn payment_term(text: &str) -> Result<u16, String> {
+    match text.to_lowercase().trim_end_matches('费') {
+        "prepaid" | "预付" => Ok(0),
+        "postpaid" | "后付" => Ok(wattle_reports::account::PAYMENT_DAYS),
+        days => number(days.trim_end_matches('天')),
+    }
+}
+
+fn key(text: &str) -> Result<Key, String> {
+    match &english(text)[..] {
+        "new" => Ok(Key::New),
+        _ => text
+            .parse::<PublicKey>()
+            .map(Key::Given)
+            .map_err(|error| error.to_string()),
+    }
+}
+
+/// A meter's kind, and whether it is a main meter.
+fn meter(text: &str) -> Result<(MeterKindArg, bool), String> {
+    match &english(text)[..] {
+        "main" | "main-import" => Ok((MeterKindArg::Import, true)),
+        "main-export" => Ok((MeterKindArg::Export, true)),
+        _ => Ok((
+            choice(text).map_err(|list| list + ", main-import, main-export")?,
+            false,
+        )),
+    }
+}
+
+fn register(text: &str) -> Result<WattHours, String> {
+    amount::energy(if text == "0" { "0Wh" } else { text })
+}
+
+fn ratio(text: &str) -> Result<Ratio, String> {
+    let whole = text.strip_suffix(".0").or(text.strip_suffix(".00"));
+    values::ratio(whole.unwrap_or(text))
+}
+
+fn moment(text: &str) -> Result<Moment, String> {
+    text.parse()
+        .or_else(|error| wattle_files::local_time(text).ok_or(error)?.parse())
+}
+
+fn windows(text: &str) -> Result<Windows, String> {
+    if english(text) == "tariff" {
+        return Ok(Windows::OfTariff);
+    }
+    let text = text.nfkc().collect::<String>().replace(';', " ");
+    text.split_whitespace()
+        .map(args::window)
+        .collect::<Result<_, _>>()
+        .map(Windows::Listed)
+}
+
+fn sentence(text: &str) -> Result<String, String> {
+    let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
+    Some(text)
+        .filter(|text| is_text(text))
+        .ok_or_else(|| tr!("the text is too long or has invisible characters"))
+}
+
+fn identifier(text: &str) -> Result<String, String> {
+    let text = sentence(&text.trim_start_matches('\'').nfkc().collect::<String>())?;
+    if text.contains(['.', '+']) && text.to_uppercase().contains("E+") {
+        return Err(tr!(
+            "a spreadsheet rounded it, so format the column as text"
+        ));
+    }
+    Some(text)
+        .filter(|text| is_name(text))
+        .ok_or_else(|| tr!("the text is too long or has invisible characters"))
+}
+
+/// Fills in a missing value. Returns false if the two conflict.
+fn merge<T: Copy + PartialEq>(first: &mut Option<T>, later: Option<T>) -> bool {
+    later.is_none_or(|later| *first.get_or_insert(later) == later)
+}
+
+fn read<T>(
+    row: &ListRow,
+    name: &str,
+    parse: impl Fn(&str) -> Result<T, String>,
+) -> Result<Option<T>, Failure> {
+    let field = FIELDS.iter().position(|field| field.name == name);
+    let text = &row.cells[field.expect("a listed field")];
+    (!matches!(&text[..], "" | "-" | "/" | "—" | "无"))
+        .then(|| parse(text))
+        .transpose()
+        .map_err(|error| {
+            let what = tr!("invalid {0} {1}: {2}", name, format!("{text:?}"), error);
+            at(row.line, (what, tr!("correct the cell")))
+        })
+}
+
+/// `3`, `3.0`, `3#` or `3号楼`.
+fn number(text: &str) -> Result<u16, String> {
+    let text = text.trim_matches(['#', '号', '楼', '栋', '幢', '厂', '房', ' ']);
+    let number = text
+        .replace(',', ".")
+        .parse::<f64>()
+        .ok()
+        .filter(|_| !text.ends_with(",000"));
+    number
+        .and_then(|number| number.to_string().parse().ok())
+        .ok_or_else(|| "expected a whole number up to 65535".to_owned())
+}
+
+/// A rating in kVA or kWp is an upper limit of as many kW.
+fn power(text: &str) -> Result<u32, String> {
+    let lower = text.to_lowercase();
+    match ["kva", "kwp", "千伏安"]
+        .iter()
+        .find_map(|unit| lower.strip_suffix(unit))
+    {
+        Some(number) => amount::power(&format!("{number}kW")),
+        None => amount::power(text),
+    }
+}
+
+/// The English keyword for a cell.
+fn english(text: &str) -> String {
+    let name = match text.trim_end_matches('表') {
+        "用电" | "负荷" => "load",
+        "发电" | "光伏" | "pv" | "PV" => "generation",
+        "充电" => "charge",
+        "放电" => "discharge",
+        "下网" => "import",
+        "上网" => "export",
+        "关口" | "并网点" => "connection",
+        "总" | "总表正向" => "main-import",
+        "总表反向" => "main-export",
+        "自动" | "远程" | "自动抄" | "远程抄" => "interval",
+        "人工" | "手抄" | "人工抄" | "每月" | "manual" | "monthly" => "periodic",
+        "全天" | "全天均匀" | "三班" => "flat",
+        "白班" => "day-shift",
+        "夜班" => "night-shift",
+        "日照" => "daylight",
+        "同电价" => "tariff",
+        "生成" => "new",
+        other => other,
+    };
+    name.to_lowercase()
+}
+
+fn choice<T: ValueEnum>(text: &str) -> Result<T, String> {
+    T::from_str(&english(text), true).map_err(|_| {
+        let values = T::value_variants().iter().filter_map(T::to_possible_value);
+        let names: Vec<String> = values.map(|value| value.get_name().to_owned()).collect();
+        format!("expected one of {}", names.join(", "))
+    })
+}

@@ -1,0 +1,76 @@
+//! Keys that an import generates. They are saved before anything is registered.
+
+use std::path::PathBuf;
+
+use tr::tr;
+use wattle_client::keyfile;
+use wattle_formats::keys::{PublicKey, SigningKey};
+use zeroize::Zeroizing;
+
+use crate::client::failure::{Exit, Failure};
+use crate::client::park::REGISTRAR_KEY;
+use crate::client::secret;
+use crate::client::settings::Settings;
+
+pub(super) struct Keys<'a> {
+    settings: &'a Settings,
+    new: Vec<(PathBuf, Zeroizing<[u8; 32]>)>,
+}
+
+impl<'a> Keys<'a> {
+    pub(super) fn new(settings: &'a Settings) -> Keys<'a> {
+        Keys {
+            settings,
+            new: Vec::new(),
+        }
+    }
+
+    /// The key of this name in the data directory, saved or not.
+    pub(super) fn find(&self, name: &str) -> Result<Option<SigningKey>, Failure> {
+        let path = self.settings.data_dir()?.join(name);
+        match self.new.iter().find(|(new, _)| *new == path) {
+            Some((_, seed)) => Ok(Some(SigningKey::from_seed(seed))),
+            None => path
+                .exists()
+                .then(|| secret::read_key(self.settings, &path))
+                .transpose(),
+        }
+    }
+
+    /// Generates a key, or reuses the one that an interrupted import left.
+    pub(super) fn provide(&mut self, name: &str) -> Result<PublicKey, Failure> {
+        if let Some(key) = self.find(name)? {
+            return Ok(key.public());
+        }
+        let mut seed = Zeroizing::new([0; 32]);
+        getrandom::fill(&mut *seed)
+            .map_err(|error| Failure::new(Exit::Failure, error.to_string(), tr!("try again")))?;
+        let public = SigningKey::from_seed(&seed).public();
+        self.new.push((self.settings.data_dir()?.join(name), seed));
+        Ok(public)
+    }
+
+    /// Writes the new keys and returns their paths.
+    pub(super) fn save(&self, no_passphrase: bool) -> Result<Vec<PathBuf>, Failure> {
+        if self.new.is_empty() {
+            return Ok(Vec::new());
+        }
+        let is_plain =
+            no_passphrase || !keyfile::is_encrypted(&self.settings.key_path(REGISTRAR_KEY)?)?;
+        let passphrase = secret::new_passphrase(self.settings, is_plain)?;
+        for (path, seed) in &self.new {
+            keyfile::write(path, seed, passphrase.as_ref().map(|text| text.as_str()))?;
+        }
+        let directory = self.settings.data_dir()?.display();
+        eprintln!(
+            "{}",
+            tr!(
+                "Generated {0} key files in {1}. Back them up, and hand each \
+                 tenant-ID.pem to its tenant.",
+                self.new.len(),
+                directory
+            )
+        );
+        Ok(self.new.iter().map(|(path, _)| path.clone()).collect())
+    }
+}

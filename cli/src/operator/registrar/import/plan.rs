@@ -1,0 +1,501 @@
+//! Works out which registrations a tenant list still needs, and assigns their IDs.
+
+mod meters;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use tr::tr;
+use wattle_client::api::{RegisteredKey, Registry};
+use wattle_formats::billing::Party;
+use wattle_formats::event::Action;
+use wattle_formats::keys::PublicKey;
+use wattle_formats::metering::BillingRead;
+use wattle_formats::registration::{
+    MeterId, Metering, Participant, ParticipantId, Point, Registration, Role, TariffId,
+};
+use wattle_market::interval::DeliveryInterval;
+use wattle_market::point::{BuildingId, PointId};
+
+use super::columns::{Key, Line};
+use super::on_line;
+use crate::client::failure::Failure;
+use crate::client::time_argument::ParkClock;
+use crate::client::{park, participant};
+
+/// Names that stand for the landlord, unless a participant has them.
+const LANDLORD: [&str; 2] = [wattle_defaults::park::OPERATOR_NAME, "园区"];
+
+/// One registration, with the line that asks for it.
+#[derive(Debug, Clone)]
+pub(super) struct Planned {
+    pub(super) line: u64,
+    pub(super) what: String,
+    pub(super) step: Step,
+}
+
+#[derive(Debug, Clone)]
+pub(super) enum Step {
+    /// Can share an event with others.
+    Listed(Registration),
+    Alone(Action),
+}
+
+/// When new points and meters start.
+#[derive(Clone, Copy)]
+pub(super) struct Start {
+    /// For rows without a date.
+    pub(super) default: DeliveryInterval,
+    /// For rows with an earlier date.
+    pub(super) earliest: DeliveryInterval,
+    pub(super) clock: ParkClock,
+}
+
+/// Returns the public key of a key file, generating it if necessary.
+type KeySource<'a> = &'a mut dyn FnMut(&str) -> Result<PublicKey, Failure>;
+
+/// What an import has to do.
+#[derive(Default)]
+pub(super) struct Work {
+    pub(super) planned: Vec<Planned>,
+    /// How many records were registered before.
+    pub(super) known: usize,
+    /// The legal details in the list, each with its first line.
+    pub(super) details: BTreeMap<ParticipantId, (u64, Party)>,
+    /// Opening time-of-use registers, which the meters' own keys sign.
+    pub(super) opening: Vec<(MeterId, BillingRead)>,
+    pub(super) warnings: Vec<String>,
+}
+
+/// The registry as it will be.
+struct Plan<'a> {
+    registry: &'a Registry,
+    lines: &'a [Line],
+    start: Start,
+    generate: KeySource<'a>,
+    participants: Vec<Participant>,
+    keys: Vec<(PublicKey, Role)>,
+    points: Vec<Point>,
+    meters: Vec<meters::Listed<'a>>,
+    work: Work,
+    /// What was registered before, each once.
+    known: BTreeSet<String>,
+    /// How many participants, keys and points of the lists above were registered before.
+    before: [usize; 3],
+}
+
+pub(super) fn plan<'a>(
+    lines: &'a [Line],
+    (registry, keys): (&'a Registry, &[RegisteredKey]),
+    start: Start,
+    generate: KeySource<'a>,
+) -> Result<Work, Failure> {
+    let open = registry.points.iter().filter(|point| point.until.is_none());
+    let points: Vec<Point> = open.map(|point| point.point.clone()).collect();
+    let mut plan = Plan {
+        registry,
+        lines,
+        start,
+        generate,
+        before: [registry.participants.len(), keys.len(), points.len()],
+        participants: registry.participants.clone(),
+        keys: keys.iter().map(|key| (key.key, key.role)).collect(),
+        points,
+        meters: meters::registered(registry),
+        work: Work::default(),
+        known: BTreeSet::new(),
+    };
+    for line in lines {
+        plan.add(line)
+            .map_err(|failure| on_line(line.line, failure))?;
+    }
+    plan.install_meters()?;
+    Ok(Work {
+        known: plan.known.len(),
+        ..plan.work
+    })
+}
+
+/// `new`, with its empty fields taken from `old`.
+pub(super) fn updated(old: &Party, new: &Party) -> Party {
+    let text = |old: &String, new: &String| if new.is_empty() { old } else { new }.clone();
+    Party {
+        legal_name: text(&old.legal_name, &new.legal_name),
+        tax_id: text(&old.tax_id, &new.tax_id),
+        address: text(&old.address, &new.address),
+        bank: text(&old.bank, &new.bank),
+        bank_account: text(&old.bank_account, &new.bank_account),
+        payment_days: new.payment_days.or(old.payment_days),
+    }
+}
+
+impl<'a> Plan<'a> {
+    fn add(&mut self, line: &'a Line) -> Result<(), Failure> {
+        if line.is_main && line.party == Party::default() {
+            return self.meter(line, None);
+        }
+        let participant = self.participant(line)?;
+        self.details(line, participant)?;
+        let role = Role::Tenant(participant);
+        let key = match line.key {
+            Some(Key::Given(key)) => Some(key),
+            Some(Key::New) if self.keys.iter().all(|known| known.1 != role) => {
+                Some((self.generate)(&format!("tenant-{participant}.pem"))?)
+            }
+            _ => None,
+        };
+        if let Some(key) = key {
+            let what = format!("key {key} of {}", line.participant);
+            if self.is_new_key(key, role, &what)? {
+                self.push(
+                    line.line,
+                    what,
+                    Step::Listed(Registration::Key { key, role }),
+                );
+            }
+        }
+        match line.building.map(BuildingId) {
+            _ if line.is_main => self.meter(line, None),
+            Some(building) if self.has_left(line, participant, building)? => {
+                self.warn(
+                    line,
+                    tr!(
+                        "skipped because the tenant has moved out. For a new lease, enter its \
+                         date in the from column"
+                    ),
+                );
+                Ok(())
+            }
+            Some(building) => {
+                let point = self.point(line, participant, building)?;
+                self.meter(line, Some(point))
+            }
+            None if line.meter.is_some() || line.connection.or(line.generation).is_some() => {
+                Err(Failure::usage(
+                    tr!("the building is missing"),
+                    tr!("enter the building number, or clear the ratings and meter"),
+                ))
+            }
+            None => Ok(()),
+        }
+    }
+
+    fn push(&mut self, line: u64, what: String, step: Step) {
+        self.work.planned.push(Planned { line, what, step });
+    }
+
+    fn warn(&mut self, line: &Line, text: String) {
+        self.work
+            .warnings
+            .push(tr!("warning: line {0}: {1}", line.line, text));
+        self.work.warnings.dedup();
+    }
+
+    fn start(&mut self, line: &Line) -> Result<DeliveryInterval, Failure> {
+        let Start {
+            default,
+            earliest,
+            clock,
+        } = self.start;
+        let from = line.from.map_or(Ok(default), |from| from.first(clock))?;
+        let billed_from = self.registry.billing.as_ref().map(|billing| billing.from);
+        if from < earliest && billed_from.is_some_and(|first| first <= from) {
+            return Err(Failure::usage(
+                tr!("the start date has passed"),
+                tr!("add --reason to bill from that date, or clear the cell"),
+            ));
+        }
+        // A lease that is older than the park's billing starts with the other rows.
+        Ok(if from < earliest { default } else { from })
+    }
+
+    /// Whether the row repeats a tenancy that has ended.
+    fn has_left(
+        &self,
+        line: &Line,
+        participant: ParticipantId,
+        building: BuildingId,
+    ) -> Result<bool, Failure> {
+        let is_here =
+            |point: &Point| (point.participant, point.building) == (participant, building);
+        let ended = self
+            .registry
+            .points
+            .iter()
+            .filter(|row| is_here(&row.point))
+            .filter_map(|row| row.until)
+            .max();
+        let is_new = |key| self.keys.iter().all(|known| known.0 != key);
+        let is_new_meter = matches!(line.meter_key, Some(Key::Given(key)) if is_new(key));
+        let from = line
+            .from
+            .map(|from| from.first(self.start.clock))
+            .transpose()?;
+        Ok(from < ended && !is_new_meter && !self.points.iter().any(is_here))
+    }
+
+    fn details(&mut self, line: &Line, participant: ParticipantId) -> Result<(), Failure> {
+        if line.party == Party::default() {
+            return Ok(());
+        }
+        // A spreadsheet keeps only 15 digits of a number.
+        for number in [&line.party.bank_account, &line.party.tax_id] {
+            if number.len() > 17
+                && number.ends_with("00")
+                && number.bytes().all(|it| it.is_ascii_digit())
+            {
+                self.warn(
+                    line,
+                    tr!("check that a spreadsheet has not rounded {}", number),
+                );
+            }
+        }
+        let (first, party) = self
+            .work
+            .details
+            .entry(participant)
+            .or_insert((line.line, Party::default()));
+        if updated(party, &line.party) != updated(&line.party, party) {
+            return Err(Failure::usage(
+                tr!("the legal details differ from those in line {}", first),
+                tr!("use the same value, or leave one cell empty"),
+            ));
+        }
+        *party = updated(party, &line.party);
+        Ok(())
+    }
+
+    fn participant(&mut self, line: &Line) -> Result<ParticipantId, Failure> {
+        let name = &line.participant;
+        if name.is_empty() {
+            return Err(Failure::usage(
+                "the participant is missing",
+                "enter the tenant's name in every row",
+            ));
+        }
+        let place = self
+            .participants
+            .iter()
+            .position(|known| known.name == *name);
+        if let Some(place) = place {
+            if place < self.before[0] {
+                self.known.insert(name.clone());
+            }
+            return Ok(self.participants[place].id);
+        }
+        if LANDLORD.contains(&&name[..])
+            && let Some(row) = self.registry.month_terms.last()
+        {
+            return Ok(row.terms.residue_owner);
+        }
+        participant::check_new(&self.participants, name)
+            .map_err(|(what, next)| Failure::usage(what, next))?;
+        let used = self.participants.iter().map(|known| known.id.0);
+        let id = ParticipantId(park::free_id(None, used));
+        let name = name.clone();
+        let what = format!("participant {name} (#{id})");
+        let participant = Participant { id, name };
+        self.participants.push(participant.clone());
+        self.push(
+            line.line,
+            what,
+            Step::Listed(Registration::Participant(participant)),
+        );
+        Ok(id)
+    }
+
+    /// Whether a key has to be registered; it is remembered.
+    fn is_new_key(&mut self, key: PublicKey, role: Role, what: &str) -> Result<bool, Failure> {
+        let place = self.keys.iter().position(|(known, _)| *known == key);
+        match place {
+            Some(place) if self.keys[place].1 == role => {
+                if place < self.before[1] {
+                    self.known.insert(key.to_string());
+                }
+                Ok(false)
+            }
+            Some(_) => Err(Failure::usage(
+                format!("{what} is already in use"),
+                "use a separate key for each tenant and meter",
+            )),
+            None => {
+                self.keys.push((key, role));
+                Ok(true)
+            }
+        }
+    }
+
+    /// The participant's point in a building: the one that is there, or a new one.
+    fn point(
+        &mut self,
+        line: &Line,
+        participant: ParticipantId,
+        building: BuildingId,
+    ) -> Result<Point, Failure> {
+        let points = self.points.iter().enumerate();
+        let mut same = points
+            .filter(|(_, point)| (point.participant, point.building) == (participant, building));
+        match (same.next(), same.next()) {
+            (Some((place, point)), None) => {
+                for (name, stated, registered) in [
+                    ("generation", line.generation, point.generation_w),
+                    ("connection", line.connection, point.connection_w),
+                ] {
+                    if let Some(stated) = stated.filter(|stated| *stated != registered) {
+                        return Err(Failure::usage(
+                            format!(
+                                "{name} is {stated} W, but {} is registered with {registered} W",
+                                point.id
+                            ),
+                            "correct or clear the cell (imports never change a point)",
+                        ));
+                    }
+                }
+                if place < self.before[2] {
+                    self.known.insert(point.id.to_string());
+                }
+                return Ok(point.clone());
+            }
+            (Some(_), Some(_)) => {
+                return Err(Failure::usage(
+                    format!("{} has several points in {building}", line.participant),
+                    "register this line with wattle registrar meter",
+                ));
+            }
+            (None, _) => {}
+        }
+        let connection_w = line.connection.ok_or_else(|| {
+            Failure::usage(
+                format!("{} has no point in {building} yet", line.participant),
+                "enter the connection rating, such as 250kW",
+            )
+        })?;
+        let used = self
+            .registry
+            .points
+            .iter()
+            .map(|row| &row.point)
+            .chain(&self.points)
+            .map(|known| known.id.0);
+        let point = Point {
+            id: PointId(park::free_id(None, used)),
+            participant,
+            building,
+            tariff: TariffId(line.tariff.unwrap_or(1)),
+            generation_w: line.generation.unwrap_or(0),
+            connection_w,
+            metering: line.metering.unwrap_or(Metering::LoadMeter),
+            from: self.start(line)?,
+        };
+        self.points.push(point.clone());
+        let id = point.id;
+        let what = format!("point {} of {} in {building}", id.0, line.participant);
+        self.push(
+            line.line,
+            what,
+            Step::Listed(Registration::Point(point.clone())),
+        );
+        Ok(point)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::columns::FIELDS;
+    use super::*;
+    use crate::client::registry_fixture::registry;
+    use wattle_formats::keys::SigningKey;
+
+    fn key(seed: u8) -> PublicKey {
+        SigningKey::from_seed(&[seed; 32]).public()
+    }
+
+    fn lines(table: &str) -> Result<Vec<Line>, String> {
+        let table = wattle_files::records(table.as_bytes(), &FIELDS, &Default::default());
+        Line::all(&table.map_err(|error| error.to_string())?.rows)
+            .map_err(|error| error.to_string())
+    }
+
+    #[test]
+    fn rows_of_one_point_are_merged_unless_they_conflict() {
+        let table = "租户,楼号,发电功率(kW),接入功率\nmill,3号楼,,630kVA\nmill,3.0,2E+02,\n";
+        let first = &lines(table).unwrap()[0];
+        assert_eq!(
+            (first.generation, first.connection),
+            (Some(200_000), Some(630_000))
+        );
+        assert!(lines(&format!("{table}mill,3,150,\n")).is_err());
+    }
+
+    /// What a table asks for, in a park in which acme has key 1.
+    fn planned(table: &str) -> Result<(Vec<String>, usize), String> {
+        let known = RegisteredKey {
+            key: key(1),
+            role: Role::Tenant(ParticipantId(7)),
+            added: 1,
+            revoked: None,
+            frozen: false,
+            expired: false,
+            until: None,
+        };
+        let start = Start {
+            default: DeliveryInterval(9),
+            earliest: DeliveryInterval(9),
+            clock: 480.into(),
+        };
+        let work = plan(
+            &lines(table)?,
+            (&registry(&[(7, "acme")]), &[known]),
+            start,
+            &mut |_| Ok(key(9)),
+        );
+        let Work { planned, known, .. } = work.map_err(|failure| failure.to_string())?;
+        let words = |what: &str| what.split(' ').take(2).collect::<Vec<_>>().join(" ");
+        Ok((
+            planned.iter().map(|item| words(&item.what)).collect(),
+            known,
+        ))
+    }
+
+    #[test]
+    fn a_line_registers_what_is_not_there_yet() {
+        let (acme, load, roof) = (key(1), key(2), key(3));
+        let table = format!(
+            "租户;公钥;楼号;connection;meter;meter_key;Rated\n\
+             acme;{acme};3;1MW;load;{load};1MW\n\
+             acme;;3;;generation;{roof};200kW\n\
+             mill;;;;;;\n"
+        );
+        let (planned, known) = planned(&table).unwrap();
+        assert_eq!(
+            planned,
+            ["point 1", "meter 1", "meter 2", "participant mill"]
+        );
+        assert_eq!(known, 2, "acme and its key");
+    }
+
+    #[test]
+    fn what_cannot_be_registered_is_named() {
+        let (one, two) = (key(1), key(2));
+        for (table, expected) in [
+            ("name\nacme\n".to_owned(), "\"name\""),
+            ("key\n\n".to_owned(), "column:NAME=participant"),
+            ("participant\nACME\n".to_owned(), "similar to acme"),
+            (format!("participant,key\nmill,{one}\n"), "already in use"),
+            (
+                "participant,building\nacme,3\n".to_owned(),
+                "no point in building 3",
+            ),
+            (
+                format!("participant,building,connection,meter key\nacme,3,1kW,{two}\n"),
+                "incomplete",
+            ),
+            (
+                "participant,rated\nacme,5\n".to_owned(),
+                "line 2: invalid rated \"5\"",
+            ),
+        ] {
+            let error = planned(&table).unwrap_err();
+            assert!(error.contains(expected), "{error}");
+        }
+    }
+}

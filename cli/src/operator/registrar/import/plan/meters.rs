@@ -1,0 +1,494 @@
+//! The meters of a tenant list.
+
+use tr::tr;
+use wattle_client::api::{InstalledMeter, Registry};
+use wattle_formats::event::Action;
+use wattle_formats::metering::{Amendment, BillingRead, MeterSetup};
+use wattle_formats::registration::{
+    BoundaryMeter, Meter, MeterId, MeterKind, Point, Ratio, Registration, Role, TariffId,
+};
+use wattle_market::interval::DeliveryInterval;
+use wattle_market::point::PointId;
+use wattle_market::units::WattHours;
+use wattle_reports::bands;
+
+use super::{Plan, Step};
+use crate::client::failure::Failure;
+use crate::client::meter_setup::args::ReadingMode;
+use crate::client::park;
+use crate::operator::registrar::import::columns::{Key, Line, Windows};
+use crate::operator::registrar::import::on_line;
+
+const LATEST: DeliveryInterval = DeliveryInterval(u64::MAX);
+
+/// A display without decimals drops up to 1 kWh from each register.
+const BANDS_TOLERANCE_WH: u128 = 5_000;
+
+/// A registered or planned meter.
+pub(super) struct Listed<'a> {
+    id: MeterId,
+    /// A main meter has none.
+    point: Option<PointId>,
+    kind: MeterKind,
+    from: DeliveryInterval,
+    asset: Option<String>,
+    /// The row that describes it.
+    line: Option<&'a Line>,
+    /// An installation that waits for its parent.
+    pending: Option<(String, Meter, MeterSetup)>,
+}
+
+fn installed(registry: &Registry, id: MeterId) -> Option<&InstalledMeter> {
+    registry
+        .billing
+        .as_ref()?
+        .meters
+        .iter()
+        .find(|meter| meter.meter == id)
+}
+
+pub(super) fn registered(registry: &Registry) -> Vec<Listed<'_>> {
+    let own = registry
+        .meters
+        .iter()
+        .map(|it| (it.id, Some(it.point), it.kind, it.from));
+    let main = registry
+        .boundary
+        .iter()
+        .map(|it| (it.id, None, it.kind, it.from));
+    let listed = |(id, point, kind, from)| {
+        let installed = installed(registry, id);
+        let point = installed.and_then(|it| it.point(LATEST)).or(point);
+        Listed {
+            id,
+            point,
+            kind,
+            from,
+            asset: installed.and_then(|it| it.setup(LATEST).asset),
+            line: None,
+            pending: None,
+        }
+    };
+    own.chain(main).map(listed).collect()
+}
+
+impl<'a> Plan<'a> {
+    pub(super) fn meter(&mut self, line: &'a Line, point: Option<Point>) -> Result<(), Failure> {
+        let rated = line
+            .rated
+            .or(line.connection)
+            .or(point.as_ref().map(|it| it.connection_w));
+        let is_empty = line.meter_key.is_none()
+            && line.rated.is_none()
+            && line.asset.is_none()
+            && line.ratio.is_none();
+        let (kind, rated_w) = match (line.meter, rated) {
+            (None, _) if is_empty => return Ok(()),
+            (Some(kind), Some(rated)) => (kind.into(), rated),
+            _ => {
+                return Err(Failure::usage(
+                    tr!("the meter's details are incomplete"),
+                    tr!("fill in the meter and rated columns"),
+                ));
+            }
+        };
+        let point_id = point.as_ref().map(|point| point.id);
+        let tariff = point
+            .as_ref()
+            .map_or(wattle_defaults::park::TARIFF, |point| point.tariff);
+        if let Some(place) = self.existing(line, point_id, kind)? {
+            return self.revisit(line, place, (point_id, tariff));
+        }
+        let id = MeterId(park::free_id(
+            None,
+            self.meters.iter().map(|meter| meter.id.0),
+        ));
+        let from = match point {
+            // A new point's meters start with it, unless their rows have a date.
+            Some(point)
+                if line.from.is_none() && self.points[self.before[2]..].contains(&point) =>
+            {
+                point.from
+            }
+            _ => self
+                .start(line)?
+                .max(point.map(|point| point.from).unwrap_or_default()),
+        };
+        let what = match point_id {
+            Some(point) => format!("meter {id} of {} at {point}", line.participant),
+            None => format!("meter {id}, main meter"),
+        };
+        let key = match line.meter_key {
+            Some(Key::Given(key)) => key,
+            _ => (self.generate)(&park::meter_key(id))?,
+        };
+        self.is_new_key(key, Role::Meter(id), &format!("the key of {what}"))?;
+        let (setup, register) = (
+            self.setup(line, tariff, from)?,
+            line.register.unwrap_or_default(),
+        );
+        let mut pending = None;
+        match (
+            point_id.map(|point| Meter {
+                id,
+                point,
+                kind,
+                key,
+                from,
+                register,
+                rated_w,
+            }),
+            setup,
+        ) {
+            (Some(meter), None) => {
+                self.push(line.line, what, Step::Listed(Registration::Meter(meter)))
+            }
+            (Some(meter), Some(setup)) => pending = Some((what, meter, setup)),
+            (None, setup) => {
+                let main = BoundaryMeter {
+                    id,
+                    kind,
+                    key,
+                    from,
+                    register,
+                    rated_w,
+                };
+                self.push(
+                    line.line,
+                    what,
+                    Step::Alone(Action::RegisterBoundaryMeter(main)),
+                );
+                self.describe_main(line, (id, from, rated_w), setup);
+            }
+        }
+        self.meters.push(Listed {
+            id,
+            point: point_id,
+            kind,
+            from,
+            asset: line.asset.clone(),
+            line: Some(line),
+            pending,
+        });
+        self.open_bands(line, id, from)
+    }
+
+    /// Recognizes a registered meter by its key, its asset number, or else its point and kind.
+    fn existing(
+        &self,
+        line: &Line,
+        point: Option<PointId>,
+        kind: MeterKind,
+    ) -> Result<Option<usize>, Failure> {
+        let all = || self.meters.iter();
+        let by_asset =
+            all().position(|it| it.asset.is_some() && it.asset == line.asset && it.kind == kind);
+        if let Some(first) = by_asset.and_then(|place| self.meters[place].line) {
+            return Err(Failure::usage(
+                tr!("line {} has the same asset number", first.line),
+                tr!("correct the cell"),
+            ));
+        }
+        if let Some(Key::Given(key)) = line.meter_key {
+            let before = &self.keys[..self.before[1]];
+            return Ok(all()
+                .position(|it| before.contains(&(key, Role::Meter(it.id))))
+                .or(by_asset));
+        }
+        let is_named = |it: &Listed<'_>| {
+            it.asset.is_some()
+                && (line.asset.is_some() || self.lines.iter().any(|row| row.asset == it.asset))
+        };
+        Ok(by_asset.or_else(|| {
+            all().position(|it| {
+                (it.point, it.kind) == (point, kind) && it.line.is_none() && !is_named(it)
+            })
+        }))
+    }
+
+    /// Completes an interrupted import of a meter, and reports changes that an import cannot make.
+    fn revisit(
+        &mut self,
+        line: &'a Line,
+        place: usize,
+        (point, tariff): (Option<PointId>, TariffId),
+    ) -> Result<(), Failure> {
+        self.meters[place].line = Some(line);
+        let Listed {
+            id,
+            from,
+            point: registered,
+            ..
+        } = self.meters[place];
+        self.known.insert(format!("meter {id}"));
+        let Some(meter) = installed(self.registry, id) else {
+            return Ok(());
+        };
+        let old = meter.setup(LATEST);
+        let scale = |ratio: Ratio| ratio.primary(WattHours(1_000_000));
+        let is_fresh = self
+            .registry
+            .billing
+            .iter()
+            .any(|billing| billing.from <= from)
+            && meter.setups.is_empty()
+            && meter.ratios.is_empty();
+        if point != registered {
+            self.warn(
+                line,
+                tr!(
+                    "meter {} belongs to another point. To hand it over, use wattle registrar \
+                     meter-assign",
+                    id
+                ),
+            );
+        } else if line.is_main && is_fresh {
+            let setup = self.setup(line, tariff, from)?;
+            self.describe_main(line, (id, from, meter.rated_w), setup);
+        } else if line
+            .ratio
+            .is_some_and(|ratio| scale(ratio) != scale(meter.ratio(LATEST)))
+            || line
+                .mode
+                .is_some_and(|mode| (mode == ReadingMode::Periodic) != old.periodic)
+            || line.profile.is_some() && line.profile != old.profile
+            || line.asset.is_some() && line.asset != old.asset
+            || line.parent.is_some()
+                && self
+                    .parent(line)
+                    .is_ok_and(|it| it.map(|it| it.id) != old.parent)
+        {
+            self.warn(
+                line,
+                tr!(
+                    "meter {} is registered with other details, which are kept. To change \
+                     them, use wattle metering amend",
+                    id
+                ),
+            );
+        }
+        match line.bands.is_some() && point == registered {
+            true => self.open_bands(line, id, from),
+            false => Ok(()),
+        }
+    }
+
+    /// The attributes under the billing rules, except for the parent. `None` for a plain meter.
+    fn setup(
+        &mut self,
+        line: &Line,
+        tariff: TariffId,
+        from: DeliveryInterval,
+    ) -> Result<Option<MeterSetup>, Failure> {
+        let mut setup = MeterSetup {
+            periodic: line.mode == Some(ReadingMode::Periodic),
+            profile: line.profile.clone(),
+            ..MeterSetup::default()
+        };
+        setup.windows = match &line.windows {
+            None => Vec::new(),
+            Some(Windows::Listed(windows)) => windows.clone(),
+            Some(Windows::OfTariff) => {
+                let versions = self
+                    .registry
+                    .tariffs
+                    .iter()
+                    .filter(|row| row.id == tariff && row.from <= from);
+                versions
+                    .max_by_key(|row| row.from)
+                    .and_then(bands::windows)
+                    .filter(|all| !all.is_empty())
+                    .ok_or_else(|| {
+                        Failure::usage(
+                            tr!("the tariff's prices do not identify its time-of-use bands"),
+                            tr!("list the windows, such as peak=08:00-11:00 valley=00:00-06:00"),
+                        )
+                    })?
+            }
+        };
+        let is_plain = setup == MeterSetup::default()
+            && line.parent.is_none()
+            && line.ratio.is_none_or(|ratio| ratio == Ratio::ONE);
+        let is_covered = self
+            .registry
+            .billing
+            .iter()
+            .any(|billing| billing.from <= from);
+        if is_plain && (line.asset.is_none() || !is_covered) {
+            return Ok(None);
+        }
+        if !is_covered {
+            return Err(Failure::usage(
+                tr!("ratios, sub-meters and periodic reads need the billing rules"),
+                tr!(
+                    "in a new park, run wattle registrar start first. Otherwise clear those \
+                     cells, and set a ratio with wattle registrar meter-ratio"
+                ),
+            ));
+        }
+        if setup.periodic && setup.profile.is_none() && !line.is_main {
+            return Err(Failure::usage(
+                tr!(
+                    "a periodic meter needs a load profile, which affects its time-of-use \
+                     charges"
+                ),
+                tr!("enter flat, day-shift, night-shift or daylight in the profile column"),
+            ));
+        }
+        Ok(Some(MeterSetup {
+            asset: line.asset.clone(),
+            ..setup
+        }))
+    }
+
+    /// A main meter's registration has no attributes, so an amendment adds them.
+    fn describe_main(
+        &mut self,
+        line: &Line,
+        (meter, from, rated_w): (MeterId, DeliveryInterval, u32),
+        setup: Option<MeterSetup>,
+    ) {
+        let Some(setup) = setup else { return };
+        let (ratio, reason) = (line.ratio.unwrap_or(Ratio::ONE), tr!("initial setup"));
+        let action = Action::AmendMeter(Box::new(Amendment {
+            meter,
+            from,
+            ratio,
+            rated_w,
+            setup,
+            reason,
+        }));
+        self.push(
+            line.line,
+            format!("attributes of meter {meter}"),
+            Step::Alone(action),
+        );
+    }
+
+    fn open_bands(
+        &mut self,
+        line: &Line,
+        id: MeterId,
+        from: DeliveryInterval,
+    ) -> Result<(), Failure> {
+        let (register, bands) = (
+            line.register.unwrap_or_default(),
+            line.bands.unwrap_or_default(),
+        );
+        let sum: i128 = bands.iter().map(|band| i128::from(band.0)).sum();
+        let adds_up = sum.abs_diff(register.0.into()) <= BANDS_TOLERANCE_WH;
+        match (line.windows.is_some(), line.bands.is_some()) {
+            (false, false) => {}
+            (false, true) => {
+                return Err(Failure::usage(
+                    tr!("time-of-use registers need the meter's windows"),
+                    tr!("enter tariff in the windows column, or list them"),
+                ));
+            }
+            _ if adds_up => self.work.opening.push((
+                id,
+                BillingRead {
+                    interval: from.minus(1),
+                    register,
+                    bands: Some(bands),
+                },
+            )),
+            (true, true) => {
+                return Err(Failure::usage(
+                    tr!("the time-of-use registers do not add up to the total"),
+                    tr!(
+                        "correct them, or clear them and use wattle metering read --allow-mismatch"
+                    ),
+                ));
+            }
+            (true, false) => self.warn(
+                line,
+                tr!(
+                    "without opening time-of-use registers, the first period is billed by \
+                     profile"
+                ),
+            ),
+        }
+        Ok(())
+    }
+
+    /// Every meter is behind the main meter, so that is no parent.
+    fn parent(&self, line: &Line) -> Result<Option<&Listed<'a>>, Failure> {
+        let Some(name) = &line.parent else {
+            return Ok(None);
+        };
+        let possible = || {
+            self.meters
+                .iter()
+                .filter(|it| matches!(it.kind, MeterKind::Load | MeterKind::Import))
+        };
+        let found = possible()
+            .find(|it| it.asset == line.parent)
+            .or_else(|| possible().find(|it| it.id.to_string() == *name));
+        let found = found.ok_or_else(|| {
+            Failure::usage(
+                tr!("unknown parent meter {}", name),
+                tr!("give the asset number or ID of a load or import meter"),
+            )
+        })?;
+        Ok(Some(found).filter(|it| it.point.is_some()))
+    }
+
+    /// Plans the waiting installations, parents first.
+    pub(super) fn install_meters(&mut self) -> Result<(), Failure> {
+        loop {
+            let (before, mut waiting) = (self.work.planned.len(), None);
+            for place in 0..self.meters.len() {
+                let Listed {
+                    line: Some(line),
+                    pending: Some(_),
+                    ..
+                } = self.meters[place]
+                else {
+                    continue;
+                };
+                let parent = self
+                    .parent(line)
+                    .map_err(|failure| on_line(line.line, failure))?;
+                let (is_ready, parent) = (
+                    parent.is_none_or(|it| it.pending.is_none()),
+                    parent.map(|it| it.id),
+                );
+                let Some((what, meter, setup)) = self.meters[place].pending.take_if(|_| is_ready)
+                else {
+                    waiting = Some(line.line);
+                    continue;
+                };
+                if setup.periodic && parent.is_some() {
+                    self.warn(
+                        line,
+                        tr!("the parent of a periodic sub-meter gets no park certificates"),
+                    );
+                }
+                let (ratio, setup) = (
+                    line.ratio.unwrap_or(Ratio::ONE),
+                    Box::new(MeterSetup { parent, ..setup }),
+                );
+                self.push(
+                    line.line,
+                    what,
+                    Step::Alone(Action::InstallMeter {
+                        meter,
+                        ratio,
+                        setup,
+                    }),
+                );
+            }
+            let Some(line) = waiting else { return Ok(()) };
+            if self.work.planned.len() == before {
+                return Err(on_line(
+                    line,
+                    Failure::usage(
+                        tr!("the parent meters form a loop"),
+                        tr!("correct the cell"),
+                    ),
+                ));
+            }
+        }
+    }
+}

@@ -1,0 +1,266 @@
+//! `wattle registrar spot …`: prices that follow the market's.
+
+use std::path::PathBuf;
+
+use clap::{Args as ClapArgs, Subcommand};
+use wattle_client::api::Registry;
+use wattle_files::{PriceOptions, PriceTable};
+use wattle_formats::event::Action;
+use wattle_formats::registration::TariffId;
+use wattle_formats::spot::{SPOT_PRICES_MAX, SpotTerms};
+use wattle_market::interval::DeliveryInterval;
+use wattle_market::spot::SpotFormula;
+use wattle_market::units::Price;
+use wattle_words::{amount, shown};
+
+use crate::client::failure::{Exit, Failure};
+use crate::client::output::Output;
+use crate::client::park::{Park, REGISTRAR_KEY};
+use crate::client::review::{self, ReviewArgs};
+use crate::client::time_argument::Moment;
+use crate::client::{folder, formula, meter_file};
+
+/// `wattle registrar spot …`.
+#[derive(Debug, Subcommand)]
+pub(crate) enum SpotCommand {
+    /// Index retail, feed-in and export prices to the spot price, which is known after delivery
+    ///
+    /// A formula is a multiple of the spot price m plus an offset, such as m+0.08 or 0.95m-0.01.
+    /// Feed-in and export prices must stay below every tenant's retail price.
+    Set(SpotSetArgs),
+    /// Return to fixed tariffs and prices
+    End {
+        /// Effective from this interval [default: the next open interval]
+        #[arg(long, value_name = "TIME")]
+        from: Option<Moment>,
+        #[command(flatten)]
+        review: ReviewArgs,
+    },
+    /// Import and sign spot prices from a table
+    ///
+    /// Accepts a CSV file or workbook with one price or one day per row, at 15-minute or hourly
+    /// resolution. Prices are in CNY/kWh unless the header specifies CNY/MWh.
+    Prices(SpotPricesArgs),
+}
+
+/// `wattle registrar spot set`.
+#[derive(Debug, ClapArgs)]
+pub(crate) struct SpotSetArgs {
+    /// Retail price formula
+    #[arg(long, value_name = "FORMULA", value_parser = formula::parse)]
+    pub(crate) retail: SpotFormula,
+
+    /// Retail price formula for one tariff, such as 2=m+0.06; repeatable
+    #[arg(long, value_name = "ID=FORMULA", value_parser = formula::parse_of_tariff)]
+    pub(crate) tariff: Vec<(TariffId, SpotFormula)>,
+
+    /// Feed-in price formula for on-site generation
+    #[arg(long, value_name = "FORMULA", value_parser = formula::parse)]
+    pub(crate) feed_in: SpotFormula,
+
+    /// Price formula for all other exports [default: the feed-in formula]
+    #[arg(long, value_name = "FORMULA", value_parser = formula::parse)]
+    pub(crate) export: Option<SpotFormula>,
+
+    /// Price floor under the spot market's rules
+    #[arg(long, value_name = "PRICE", value_parser = amount::price, allow_hyphen_values = true)]
+    pub(crate) floor: Price,
+
+    /// Price cap under the spot market's rules
+    #[arg(long, value_name = "PRICE", value_parser = amount::price)]
+    pub(crate) cap: Price,
+
+    /// Effective from this interval [default: the next open interval]
+    #[arg(long, value_name = "TIME")]
+    pub(crate) from: Option<Moment>,
+
+    #[command(flatten)]
+    pub(crate) review: ReviewArgs,
+}
+
+/// `wattle registrar spot prices`.
+#[derive(Debug, ClapArgs)]
+pub(crate) struct SpotPricesArgs {
+    /// CSV file or workbook
+    pub(crate) file: PathBuf,
+
+    /// Source of the prices; for a correction, include the reason
+    #[arg(long, value_name = "TEXT")]
+    pub(crate) source: String,
+
+    /// Record the prices as forecasts, such as day-ahead prices, before gate closure
+    #[arg(long)]
+    pub(crate) estimate: bool,
+
+    /// Part of the price column's header, if the table has several
+    #[arg(long, value_name = "TEXT")]
+    pub(crate) column: Option<String>,
+
+    /// Whether timestamps mark the start or end of an interval [default: detected from the table]
+    #[arg(long, value_name = "END", value_parser = ["start", "end"])]
+    pub(crate) times: Option<String>,
+
+    /// How to read the table, such as MWh, sheet=NAME or only:COLUMN=VALUE; repeatable
+    #[arg(long = "as", value_name = "OPTION")]
+    pub(crate) words: Vec<String>,
+
+    /// Preview the prices without signing anything
+    #[arg(long)]
+    pub(crate) dry_run: bool,
+}
+
+pub(super) fn run(
+    command: &SpotCommand,
+    park: &Park<'_>,
+    registry: &Registry,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let (action, args) = match command {
+        SpotCommand::Set(args) => (set(args, park, registry)?, &args.review),
+        SpotCommand::End { from, review } => {
+            let from = park.next_open(*from)?;
+            (Action::SetSpotTerms { from, terms: None }, review)
+        }
+        SpotCommand::Prices(args) => return prices(args, park, registry, output),
+    };
+    review::submit(action, args, (park, registry), output)
+}
+
+fn set(args: &SpotSetArgs, park: &Park<'_>, registry: &Registry) -> Result<Action, Failure> {
+    let mut tariffs = args.tariff.clone();
+    tariffs.sort_by_key(|(id, _)| *id);
+    let terms = SpotTerms {
+        floor: args.floor,
+        cap: args.cap,
+        feed_in: args.feed_in,
+        export: args.export.unwrap_or(args.feed_in),
+        retail: args.retail,
+        tariffs,
+    };
+    terms
+        .check()
+        .map_err(|error| Failure::of(Exit::Usage, &error, "correct the formulas or the bounds"))?;
+    let least = [terms.floor, terms.cap].map(|market| {
+        let (retail, feed_in) = (terms.retail.price(market), terms.feed_in.price(market));
+        Price(retail.0 - feed_in.0)
+    });
+    let from = park.next_open(args.from)?;
+    let wheeling = registry.price_schedule(&park.genesis).terms(from).wheeling;
+    if least.into_iter().min() <= Some(wheeling) {
+        eprintln!(
+            "warning: the wheeling charge ({wheeling}) is at least the spread \
+             between retail and feed-in prices, so the surplus pool will rarely \
+             trade"
+        );
+    }
+    Ok(Action::SetSpotTerms {
+        from,
+        terms: Some(terms),
+    })
+}
+
+/// Signs a table's prices, each run of intervals under a signature of its own.
+fn prices(
+    args: &SpotPricesArgs,
+    park: &Park<'_>,
+    registry: &Registry,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let limit = wattle_files::limits::LIST_BYTES_MAX as u64 + 1;
+    let bytes = folder::read_at_most(&args.file, limit)?;
+    let options = PriceOptions {
+        utc_offset_minutes: park.offset(),
+        ends: args.times.as_ref().map(|times| times == "end"),
+        column: args.column.as_deref(),
+    };
+    let table = wattle_files::prices_as(&bytes, options, &meter_file::options(&args.words)?)
+        .map_err(|error| Failure::of(Exit::Usage, &error, "correct the table"))?;
+    meter_file::show(&table.how);
+    check(&table, registry, park)?;
+    eprintln!("{}", told(&table, park));
+    if args.dry_run {
+        return Ok(());
+    }
+    let key = park.key(REGISTRAR_KEY)?;
+    let mut last = None;
+    for (first, prices) in runs(&table) {
+        let action = Action::SetSpotPrices {
+            first,
+            prices,
+            is_estimate: args.estimate,
+            source: args.source.clone(),
+        };
+        let recorded = park.submit(&key, action)?;
+        recorded.check()?;
+        last = Some(recorded);
+    }
+    match last {
+        Some(recorded) => recorded.print(output),
+        None => Ok(()),
+    }
+}
+
+/// How the table was read.
+fn told(table: &PriceTable, park: &Park<'_>) -> String {
+    let ends = table.prices.keys();
+    let ends = ends.clone().next().zip(ends.last());
+    let period = ends.map_or_else(String::new, |(first, last)| {
+        let text = |interval: DeliveryInterval| park.interval_text(interval);
+        format!("{} to {}", text(*first), text(last.next()))
+    });
+    let values = || table.prices.values().copied();
+    let [least, most] = [values().min(), values().max()].map(Option::unwrap_or_default);
+    let (names, unit) = (
+        if table.ends { "ends" } else { "starts" },
+        if table.per_mwh { "MWh" } else { "kWh" },
+    );
+    format!(
+        "{period}: {} intervals priced from {} to {}; read as {}-minute prices \
+         in CNY/{unit}, with times marking interval {names}",
+        table.prices.len(),
+        shown::price(least),
+        shown::unit_price(most),
+        table.minutes,
+    )
+}
+
+/// What the ledger would refuse, said with the place.
+fn check(table: &PriceTable, registry: &Registry, park: &Park<'_>) -> Result<(), Failure> {
+    for (interval, price) in &table.prices {
+        let at = park.interval_text(*interval);
+        let terms = registry.spot.as_ref().and_then(|spot| spot.at(*interval));
+        let Some((terms, _)) = terms else {
+            return Err(Failure::usage(
+                format!("spot pricing is not active at {at}"),
+                "activate it with: wattle registrar spot set",
+            ));
+        };
+        if !(terms.floor..=terms.cap).contains(price) {
+            return Err(Failure::usage(
+                format!(
+                    "{price} at {at} is outside the spot price limits of {} to {}",
+                    terms.floor, terms.cap
+                ),
+                "check the unit, and use --as MWh for prices in CNY/MWh",
+            ));
+        }
+    }
+    Ok(())
+}
+
+/// Intervals that follow each other, with their prices.
+fn runs(table: &PriceTable) -> Vec<(DeliveryInterval, Vec<Price>)> {
+    let mut runs: Vec<(DeliveryInterval, Vec<Price>)> = Vec::new();
+    for (interval, price) in &table.prices {
+        match runs.last_mut() {
+            Some((first, prices))
+                if first.plus(prices.len() as u64) == *interval
+                    && prices.len() < SPOT_PRICES_MAX =>
+            {
+                prices.push(*price);
+            }
+            _ => runs.push((*interval, vec![*price])),
+        }
+    }
+    runs
+}

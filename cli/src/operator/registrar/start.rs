@@ -1,0 +1,210 @@
+//! `wattle registrar start`: what a park should have before it settles real money.
+
+use serde::Serialize;
+use tr::tr;
+use wattle_client::api::{EventOutcome, Registry};
+use wattle_defaults::park::MONTH_TERMS;
+use wattle_defaults::start::Choices;
+use wattle_formats::event::Action;
+use wattle_market::grid_bill::GridTerms;
+use wattle_market::interval::DeliveryInterval;
+use wattle_words::shown;
+
+use super::args::StartArgs;
+use crate::client::failure::{Exit, Failure};
+use crate::client::output::Output;
+use crate::client::park::{Park, REGISTRAR_KEY};
+use crate::client::published;
+use crate::client::start_plan::{is_billing, plan};
+
+/// One thing that a park should have.
+#[derive(Debug, Serialize)]
+struct Step {
+    what: String,
+    /// Since when, where this command has put it in force or would.
+    from: Option<DeliveryInterval>,
+    /// What became of it; none if it was already set or is postponed, and with `--dry-run`.
+    outcome: Option<EventOutcome>,
+    #[serde(skip)]
+    told: String,
+}
+
+pub(super) fn run(
+    args: &StartArgs,
+    park: &Park<'_>,
+    registry: &Registry,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let from = park.next_open(None)?;
+    let mut steps = Vec::new();
+    let mut planned = plan(registry, &choices(args, registry)?, from, park.offset())?;
+    planned.retain(|(_, action)| !(args.no_billing && action.as_ref().is_some_and(is_billing)));
+    planned.extend(resale_cap(args, registry, from)?);
+    // Whether tenants pay the utility's demand price depends on their leases, so it is no default.
+    if registry.month_terms.is_empty() && args.demand.is_none() && !args.no_month_close {
+        let plain = published::current(&registry.tariffs, from).filter(|row| row.prices.is_some());
+        let table = plain.filter_map(published::recognize).next();
+        if let Some(charges) = table.and_then(published::monthly_charges) {
+            eprintln!("note: {charges}; without --demand, tenants pay no demand charge");
+        }
+    }
+    for action in planned.iter().filter_map(|(_, action)| action.as_ref()) {
+        if matches!(action, Action::SetMonthClose { .. })
+            && (args.demand.is_some() || args.fee.is_some())
+        {
+            crate::client::review::prices(
+                action,
+                park,
+                registry,
+                args.yes || args.dry_run,
+                output,
+            )?;
+        }
+    }
+    let has_work = planned.iter().any(|(_, action)| action.is_some());
+    let key = match has_work && !args.dry_run {
+        true => Some(park.key(REGISTRAR_KEY)?),
+        false => None,
+    };
+    for (what, action) in planned {
+        let from = match action {
+            Some(Action::ActivateRules { from, .. }) => from,
+            _ => from,
+        };
+        let since = park.interval_text(from);
+        let mut step = Step {
+            told: format!("{what}: already active"),
+            what,
+            from: action.as_ref().map(|_| from),
+            outcome: None,
+        };
+        match (action, &key) {
+            (None, _) => {}
+            // Nodes accept these actions only while they can confirm each other's versions.
+            (Some(action), Some(_))
+                if needs_all_nodes(&action) && !park.status.unreached.is_empty() =>
+            {
+                eprintln!(
+                    "warning: not set: {}; repeat this command when all nodes are online",
+                    step.what
+                );
+                step.told = format!("{}: postponed", step.what);
+            }
+            (Some(_), None) => step.told = format!("{}: would take effect at {since}", step.what),
+            (Some(action), Some(key)) => {
+                let is_optional = is_billing(&action);
+                let recorded = match park.submit(key, action) {
+                    // Older nodes reject it before it enters the ledger.
+                    Err(Failure::Told(told)) if is_optional && told.exit == Exit::Refused => {
+                        eprintln!(
+                            "{}",
+                            tr!(
+                                "warning: the billing rules were not activated ({}). \
+                                 Upgrade all nodes, then run: \
+                                 wattle registrar rules activate billing",
+                                told.chain[0]
+                            )
+                        );
+                        continue;
+                    }
+                    recorded => recorded?,
+                };
+                recorded.check().inspect_err(|_| {
+                    eprintln!(
+                        "{} was rejected; the earlier steps remain in effect",
+                        step.what
+                    );
+                })?;
+                let staged = recorded.staged_text();
+                step.told = format!("{}: effective {since}; {staged}", step.what);
+                step.outcome = Some(recorded.outcome);
+            }
+        }
+        steps.push(step);
+    }
+    if registry.boundary.is_empty() {
+        eprintln!("{}", without_main_meter());
+    }
+    output.print(&steps, |writer| {
+        steps
+            .iter()
+            .try_for_each(|step| writeln!(writer, "{}", step.told))
+    })
+}
+
+/// What a park loses until its main meter is registered.
+pub(super) fn without_main_meter() -> String {
+    tr!(
+        "note: no main meter is registered. Without one, tenants are not in the \
+         surplus pool by default, so their solar energy earns only the feed-in \
+         price. Losses are unknown, and a wrong transformer ratio can go \
+         unnoticed. Add a main-import row to the tenant list, or use wattle \
+         registrar boundary add"
+    )
+}
+
+fn needs_all_nodes(action: &Action) -> bool {
+    is_billing(action)
+        || matches!(
+            action,
+            Action::SetCalendar(_) | Action::SetCalendarTariff { .. } | Action::SetGridTerms { .. }
+        )
+}
+
+/// The legal limit is local and unconfirmed, so a cap is suggested but never assumed.
+fn resale_cap(
+    args: &StartArgs,
+    registry: &Registry,
+    from: DeliveryInterval,
+) -> Result<Option<(String, Option<Action>)>, Failure> {
+    let current = registry
+        .grid
+        .last()
+        .map(|row| row.terms.as_ref().and_then(|terms| terms.resale_cap_bp));
+    let Some(cap) = args.resale_cap else {
+        if current.is_none() && !args.no_month_close {
+            eprintln!(
+                "{}",
+                tr!(
+                    "note: the markup on grid energy is not capped. Shanghai is reported to \
+                     allow at most 10%; check your local rule and set it with --resale-cap"
+                )
+            );
+        }
+        return Ok(None);
+    };
+    if current.is_some_and(|current| current != Some(cap)) {
+        return Err(Failure::usage(
+            tr!("the park already has different grid terms"),
+            tr!("change them with wattle registrar grid set"),
+        ));
+    }
+    let terms = Some(GridTerms {
+        steps: Vec::new(),
+        resale_cap_bp: Some(cap),
+    });
+    let what = format!("resale cap {}", shown::percent(i128::from(cap)));
+    Ok(Some((
+        what,
+        current
+            .is_none()
+            .then_some(Action::SetGridTerms { from, terms }),
+    )))
+}
+
+fn choices(args: &StartArgs, registry: &Registry) -> Result<Choices, Failure> {
+    let current = registry.month_terms.last().map(|row| row.terms);
+    let mut terms = current.unwrap_or(MONTH_TERMS);
+    terms.prices.demand = args.demand.map_or(terms.prices.demand, |price| price.0);
+    terms.prices.fee = args.fee.unwrap_or(terms.prices.fee);
+    if current.is_some_and(|current| current != terms) {
+        return Err(Failure::usage(
+            tr!("the park already has a different demand charge or fee"),
+            tr!("change them with wattle registrar month-close set"),
+        ));
+    }
+    Ok(Choices {
+        cap: args.cap,
+        month_terms: (!args.no_month_close).then_some(terms),
+    })
+}

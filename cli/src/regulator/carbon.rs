@@ -1,0 +1,41 @@
+//! `wattle carbon`: emissions and green energy reports.
+
+pub(crate) mod args;
+pub(crate) mod green;
+
+use wattle_analysis::green_use::GreenUse;
+use wattle_verdict::reports::carbon::Carbon;
+
+use crate::client::declaration;
+use crate::client::export::{Export, factors, nothing_settled};
+use crate::client::failure::Failure;
+use crate::client::output::{Output, ReportFormat};
+use crate::client::park::{Park, TENANT_KEY};
+use crate::client::settings::Settings;
+use args::CarbonCommand;
+use green::own;
+
+pub(crate) fn run(
+    command: &CarbonCommand,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let args = match command {
+        CarbonCommand::Report(args) => args,
+        CarbonCommand::Green(args) => return green::run(args, output),
+        CarbonCommand::Own(args) => return own::run(args, settings, output),
+        CarbonCommand::Declare(args) => {
+            let park = Park::open(settings)?;
+            let action = declaration::declared(args)?;
+            return park.submit(&park.key(TENANT_KEY)?, action)?.print(output);
+        }
+    };
+    output.check_format(args.format != ReportFormat::Text)?;
+    let set = factors(args.factors.as_deref())?;
+    let export = Export::open(&args.export)?;
+    let (from, to) = export.settled_period(args.year, args.month)?;
+    let uses = GreenUse::read(&export.directory, from, to)?;
+    let intervals = (args.year.is_some() || args.month.is_some()).then(|| to.0 - from.0 + 1);
+    let report = Carbon::new(export.basis((from, to))?, &uses, intervals, set);
+    output.report(&report.ok_or_else(nothing_settled)?, args.format)
+}

@@ -1,0 +1,44 @@
+//! `wattle carbon green`: green energy by consumption, and the park's compliance indicators.
+
+pub(crate) mod own;
+
+use tr::tr;
+use wattle_analysis::green_trace::GreenTrace;
+use wattle_verdict::reports::green::{Green, Origin};
+
+use super::args::CarbonGreenArgs;
+use crate::client::export::{Export, factors, nothing_settled};
+use crate::client::failure::{Exit, Failure};
+use crate::client::output::{Output, ReportFormat};
+use crate::client::verified::stocks;
+
+pub(super) fn run(args: &CarbonGreenArgs, output: &mut Output<'_>) -> Result<(), Failure> {
+    output.check_format(args.format != ReportFormat::Text)?;
+    let factors = factors(args.factors.as_deref())?;
+    let export = Export::open(&args.export)?;
+    let period = export.settled_period(args.year, args.month)?;
+    let resume = args.export.resume.as_deref();
+    let log = export.genesis.origin();
+    let mut known = resume
+        .map(|path| stocks::read(path, &log))
+        .transpose()?
+        .unwrap_or_default();
+    let mut trace = GreenTrace::read_with(&export.directory, period, &known)?;
+    if let Some(path) = resume {
+        known.append(&mut trace.stocks);
+        stocks::write(path, &log, &known)?;
+    }
+    let origin = Origin::Export(Box::new(export.basis(period)?));
+    let report = Green::new(origin, export.genesis.body(), &trace, (args.year, factors));
+    let report = report.ok_or_else(nothing_settled)?;
+    output.report(&report, args.format)?;
+    let failures = report.failures(args.max_estimated);
+    if !args.check || failures.is_empty() {
+        return Ok(());
+    }
+    Err(Failure::new(
+        Exit::Failure,
+        tr!("the compliance check failed: {}", failures.join("; ")),
+        tr!("submit any missing readings, and review the indicators in the report"),
+    ))
+}

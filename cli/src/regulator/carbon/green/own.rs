@@ -1,0 +1,137 @@
+//! `wattle carbon own`: what a tenant used of the park's green energy, by a node of the park and
+//! without an export of everybody's log.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use tr::tr;
+use wattle_analysis::green_trace::{GreenTrace, ParkUse, PointUse};
+use wattle_client::api::{GreenMonth, GreenPark};
+use wattle_market::interval::DeliveryInterval;
+use wattle_reports::labels::extent_text;
+use wattle_verdict::reports::green::{Green, Origin};
+
+use crate::client::export::of_year;
+use crate::client::failure::{Exit, Failure};
+use crate::client::output::{Output, ReportFormat};
+use crate::client::park::Park;
+use crate::client::settings::Settings;
+use crate::regulator::carbon::args::CarbonOwnArgs;
+
+/// The node works out month by month. So often it is asked again while it does.
+const ASKED_MAX: usize = 200;
+
+const PAUSE: Duration = Duration::from_millis(200);
+
+pub(crate) fn run(
+    args: &CarbonOwnArgs,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    output.check_format(args.format != ReportFormat::Text)?;
+    let park = Park::open(settings)?;
+    let offset = park.offset();
+    let settled = DeliveryInterval::containing(park.status.park_time_ms);
+    let period = match (args.year, args.month) {
+        (Some(year), _) => of_year(year, offset)?,
+        (None, Some(month)) => month.intervals(offset)?,
+        // The last month that is over.
+        (None, None) => {
+            let this = settled.last_of_month(offset);
+            let before = this.minus(31 * DeliveryInterval::PER_DAY);
+            // A new park has only the present one.
+            let before = before.max(park.genesis.body().first_interval);
+            (before, before.last_of_month(offset))
+        }
+    };
+    let (client, participant) = park.private_of(&args.who)?;
+    let mut trace = GreenTrace::default();
+    let (mut at, mut log) = (period.0.max(park.genesis.body().first_interval), None);
+    while at <= period.1.min(settled) {
+        let month = asked(|| Ok(client.green(participant, at)?))?;
+        log = Some(month.log);
+        add(&mut trace, &month);
+        at = at.last_of_month(offset).next();
+    }
+    let nothing = || {
+        Failure::new(
+            Exit::Failure,
+            tr!("nothing has been settled in this period yet"),
+            tr!("choose another --month"),
+        )
+    };
+    let log = log.ok_or_else(nothing)?;
+    let registry = park.client.registry()?;
+    let points = registry.points.iter().map(|known| &known.point);
+    trace.owners = points.map(|point| (point.id, point.participant)).collect();
+    let names = registry.participants.into_iter();
+    trace.names = names.map(|known| (known.id, known.name)).collect();
+    let origin = Origin::Node {
+        verified: false,
+        log: serde_json::json!(log),
+        extent: extent_text(&log),
+    };
+    let report = Green::new(origin, park.genesis.body(), &trace, (None, None));
+    output.report(&report.ok_or_else(nothing)?, args.format)
+}
+
+/// Asks until the month is worked out.
+fn asked(ask: impl Fn() -> Result<GreenMonth, Failure>) -> Result<GreenMonth, Failure> {
+    for _ in 0..ASKED_MAX {
+        let month = ask()?;
+        if month.reached == month.month {
+            return Ok(month);
+        }
+        eprintln!("{}", tr!("calculated up to {}", month.reached));
+        std::thread::sleep(PAUSE);
+    }
+    Err(Failure::new(
+        Exit::Failure,
+        tr!("the node is still calculating the report"),
+        tr!("try again shortly, and the calculation will resume"),
+    ))
+}
+
+fn add(trace: &mut GreenTrace, month: &GreenMonth) {
+    let GreenPark {
+        generated,
+        used,
+        green,
+        stored,
+        returned,
+        exported,
+        exchange_w,
+        ..
+    } = month.park;
+    let park: &mut ParkUse = &mut trace.park;
+    for (sum, more) in [
+        (&mut park.generated, generated),
+        (&mut park.used, used),
+        (&mut park.green, green),
+        (&mut park.stored, stored),
+        (&mut park.returned, returned),
+        (&mut park.exported, exported),
+    ] {
+        *sum += i128::from(more.0);
+    }
+    park.exchange_w = park.exchange_w.max(exchange_w.into());
+    for of in &month.points {
+        let mut more = PointUse::default();
+        more.used = of.used.0.into();
+        more.green = of.green.0.into();
+        more.green_not_measured = of.green_not_measured.0.into();
+        more.not_measured = of.not_measured;
+        *trace.points.entry(of.point).or_default() += more;
+    }
+    trace.restatements.extend(&month.restatements);
+    trace.withheld = trace.withheld.max(month.withheld);
+    trace.intervals += month.intervals;
+    trace.provisional += month.provisional;
+    if let Some((first, last)) = month.settled {
+        let begin = trace.range.map_or(first, |(begin, _)| begin);
+        trace.range = Some((begin, last));
+    }
+    let settings = month.settings.iter();
+    let settings: BTreeMap<_, _> = settings.map(|row| (row.from, row.terms.clone())).collect();
+    trace.settings.extend(settings);
+}

@@ -1,0 +1,137 @@
+//! `wattle checkpoint …`: logs of other parks, as this one records them.
+
+use clap::Subcommand;
+use tr::tr;
+use wattle_client::api::FollowedLogs;
+use wattle_client::follow::{FollowError, Found, look};
+use wattle_reports::labels::extent_text;
+use wattle_words::table::Table;
+
+use crate::client::failure::{Exit, Failure};
+use crate::client::output::Output;
+use crate::client::park::{Park, TENANT_KEY};
+use crate::client::settings::Settings;
+
+/// `wattle checkpoint …`.
+#[derive(Debug, Subcommand)]
+pub(crate) enum CheckpointCommand {
+    /// List the followed ledgers and their recorded checkpoints
+    List,
+    /// Record a followed ledger's checkpoint, signed with a node key (--key)
+    ///
+    /// Fetches the checkpoint and the tiles for a consistency proof from the other park's node. A
+    /// node configured with `event_key` and `[[follow]]` does this automatically every hour.
+    Record {
+        /// Address of a node in the other park, such as http://10.1.0.2:8080
+        #[arg(long, value_name = "URL")]
+        from: String,
+    },
+}
+
+pub(crate) fn run(
+    command: &CheckpointCommand,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let park = Park::open(settings)?;
+    match command {
+        CheckpointCommand::List => {
+            let logs = park.client.logs()?;
+            let offset = park.offset();
+            output.print(&logs, |writer| {
+                table(&logs, offset)
+                    .write(writer, "this park does not monitor another park's ledger")?;
+                writeln!(writer, "{}", extent_text(&logs.log))
+            })
+        }
+        CheckpointCommand::Record { from } => record(&park, from, settings, output),
+    }
+}
+
+fn table(followed: &FollowedLogs, offset: i16) -> Table {
+    let header = [
+        "log", ">size", "recorded", ">entry", "stage", ">by node", "state",
+    ];
+    let mut table = Table::new(&header);
+    for log in &followed.logs {
+        let state = match &log.contradiction {
+            None if log.latest.is_none() => "-".to_owned(),
+            None => "consistent".to_owned(),
+            Some(found) => format!(
+                "CONFLICT at size {}: entries {} and {}",
+                found.size, found.leaf, found.other_leaf
+            ),
+        };
+        let mut row = vec![log.origin.clone()];
+        match &log.latest {
+            Some(latest) => row.extend([
+                latest.size.to_string(),
+                wattle_words::moment::time_text(latest.recorded_at_ms, offset),
+                latest.leaf.to_string(),
+                followed.log.stage(latest.leaf).name().to_owned(),
+                latest.node.to_string(),
+            ]),
+            None => row.extend(["-", "never", "-", "-", "-"].map(str::to_owned)),
+        }
+        row.push(state);
+        table.row(row);
+    }
+    table
+}
+
+fn record(
+    park: &Park<'_>,
+    from: &str,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let other = settings.client_of_stranger(from)?;
+    match look(&other, &park.client.logs()?.logs).map_err(failure)? {
+        Found::NothingNew { origin, size } => Err(Failure::new(
+            Exit::Failure,
+            tr!(
+                "{origin} has no new checkpoint: size {size} is already recorded",
+                origin,
+                size
+            ),
+            tr!("try again after the other park seals more entries"),
+        )),
+        Found::Checkpoint {
+            size,
+            contradicts,
+            action,
+            ..
+        } => {
+            if contradicts {
+                eprintln!(
+                    "{}",
+                    tr!(
+                        "The other park signed conflicting checkpoints at size {size}. Recording \
+                         the conflict.",
+                        size
+                    )
+                );
+            }
+            park.submit(&park.key(TENANT_KEY)?, action)?.print(output)
+        }
+    }
+}
+
+fn failure(error: FollowError) -> Failure {
+    match error {
+        FollowError::Fetch { what, source } => {
+            let mut failure = Failure::from(source);
+            if let Failure::Told(told) = &mut failure {
+                told.chain
+                    .insert(0, format!("cannot fetch the other ledger's {what}"));
+            }
+            failure.with_next("check --from")
+        }
+        FollowError::Refused { .. } => Failure::of(
+            Exit::Verification,
+            &error,
+            "keep that checkpoint, try another node of that park, and contact its operator",
+        ),
+        other => Failure::of(Exit::Failure, &other, "try another node of that park"),
+    }
+}

@@ -1,0 +1,45 @@
+//! `wattle log`: exports, verifies and inspects the ledger.
+
+pub(crate) mod args;
+mod compare;
+mod cut;
+mod export;
+mod policy;
+mod tables;
+mod verifier;
+pub(crate) mod verify;
+mod view;
+
+use crate::client::failure::Failure;
+use crate::client::output::Output;
+use crate::client::settings::Settings;
+use args::LogCommand;
+
+pub(crate) fn run(
+    command: &LogCommand,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    match command {
+        LogCommand::Export {
+            out,
+            from,
+            witnessed,
+            since,
+        } => export::run(
+            (out, since.as_deref()),
+            from.as_deref(),
+            *witnessed,
+            settings,
+            output,
+        ),
+        LogCommand::Verifier { out } => verifier::run(out, output),
+        LogCommand::Verify(args) => verify::run(args, output),
+        LogCommand::Compare(args) => compare::run(args, settings, output),
+        LogCommand::View(args) => view::run(args, output),
+        LogCommand::Tables(args) => tables::run(args, output),
+        LogCommand::Cut(args) => cut::run(args, output),
+        LogCommand::NextPolicy(args) => policy::next(args, output),
+        LogCommand::Policy { genesis, witnesses } => policy::run(genesis, witnesses, output),
+    }
+}

@@ -1,0 +1,405 @@
+//! `wattle log compare`: two exports or checkpoints of one log, and where they part.
+
+use std::io;
+use std::path::{Path, PathBuf};
+
+use serde::Serialize;
+use tr::tr;
+use wattle_formats::evidence::Evidence;
+use wattle_formats::export::{self, Source as _};
+use wattle_formats::genesis::Genesis;
+use wattle_formats::hash::Hash;
+use wattle_formats::log::difference::first_difference;
+use wattle_formats::log::note::MAX_NOTE_BYTES;
+use wattle_formats::log::proof::{prove_prefix, root};
+use wattle_formats::log::{Checkpoint, Note, Policy, TileHashes, TilePath};
+use wattle_region::archive::Files;
+use wattle_verify::content;
+use wattle_verify::recovery::{self, Discarded};
+use wattle_words::shown;
+use wattle_words::terminal::line;
+
+use super::args::CompareArgs;
+use crate::client::evidence::{proves_nothing, tell};
+use crate::client::failure::{Exit, Failure};
+use crate::client::folder;
+use crate::client::output::Output;
+use crate::client::settings::Settings;
+use crate::client::trust::{GENESIS_FILE, read_genesis};
+use crate::client::verified::{progress, read_policy};
+
+/// Bytes of a hash tile.
+const TILE_BYTES_MAX: usize = 256 * 32;
+
+/// An export's hashes.
+type Hashes<'a> = TileHashes<Box<dyn FnMut(&TilePath) -> io::Result<Vec<u8>> + 'a>>;
+
+/// A head of a log, with its hashes where it is an export's.
+struct Side {
+    path: PathBuf,
+    note: Note,
+    checkpoint: Checkpoint,
+    export: Option<Files>,
+}
+
+/// What the comparison shows.
+#[derive(Debug, Serialize)]
+struct Compared<'a> {
+    sizes: [u64; 2],
+    /// Whether a policy was used to check who signed them.
+    signatures_verified: bool,
+    /// Whether the larger log continues the smaller; none where the files do not tell.
+    agree: Option<bool>,
+    /// The first entry that differs, where both are exports.
+    first_difference: Option<u64>,
+    evidence: Option<&'a Path>,
+    /// The restore that explains the difference.
+    discarded: Option<Discarded>,
+}
+
+pub(crate) fn run(
+    args: &CompareArgs,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let policy = args.policy.as_deref().map(read_policy).transpose()?;
+    let (one, other) = (Side::read(&args.one)?, Side::read(&args.other)?);
+    for path in [&args.one, &args.other]
+        .into_iter()
+        .filter(|path| crate::client::verified::is_export(path))
+    {
+        crate::client::verified::open_any(path, args.policy.iter().chain(&args.genesis))?;
+    }
+    let (small, large) = if one.checkpoint.size() <= other.checkpoint.size() {
+        (one, other)
+    } else {
+        (other, one)
+    };
+    for side in [&small, &large] {
+        side.check(small.checkpoint.origin())?;
+    }
+    let discarded = discarded(&small, &large)?;
+    let kept = |export: &Files| recovery::precedes_restore(export, &small.checkpoint);
+    match (
+        small.check_policy(policy.as_ref()),
+        large.check_policy(policy.as_ref()),
+    ) {
+        // No policy knows the voters on both sides of a restore.
+        (Ok(()), Err(_)) if discarded.is_some() => {}
+        (Err(_), Ok(())) if discarded.is_some() || large.export.as_ref().is_some_and(kept) => {}
+        (small, large) => small.and(large)?,
+    }
+    let agree = match discarded {
+        Some(_) => Some(false),
+        None => agree(&small, &large)?,
+    };
+    let first_difference = match agree {
+        Some(false) => difference(&small, &large)?,
+        _ => None,
+    };
+    let evidence = args
+        .evidence
+        .as_deref()
+        .filter(|_| agree == Some(false) && discarded.is_none());
+    let compared = Compared {
+        sizes: [small.checkpoint.size(), large.checkpoint.size()],
+        agree,
+        signatures_verified: policy.is_some() && discarded.is_none(),
+        first_difference,
+        evidence,
+        discarded,
+    };
+    output.print(&compared, |writer| {
+        compared.write(writer)?;
+        match policy {
+            Some(_) => Ok(()),
+            None => line(
+                writer,
+                &tr!("NOT VERIFIED: signatures are not checked without --policy."),
+            ),
+        }
+    })?;
+    if let Some(discarded) = discarded {
+        let next = tr!("keep both copies, and check the restore: wattle log verify");
+        return Err(
+            crate::client::verified::discarded(discarded.restore.size, discarded.seen)
+                .with_next(next),
+        );
+    }
+    match agree {
+        Some(true) => Ok(()),
+        Some(false) => {
+            let genesis = genesis(args, settings, [&small, &large])?;
+            let evidence = evidence_of(&genesis, policy.as_ref(), &small, &large)?;
+            if let Some(out) = &args.evidence {
+                folder::write_new(out, evidence.bytes(), false)?;
+            }
+            if !output.is_json() {
+                tell(&evidence, policy.as_ref(), output)?;
+            }
+            Err(contradiction(args))
+        }
+        None => Err(Failure::new(
+            Exit::Failure,
+            tr!("these files cannot show whether the longer ledger extends the shorter one"),
+            tr!(
+                "use the export with {} entries instead of its checkpoint",
+                large.checkpoint.size()
+            ),
+        )),
+    }
+}
+
+/// The restore on one side that discarded entries of the other, unless they differ before it.
+fn discarded(small: &Side, large: &Side) -> Result<Option<Discarded>, Failure> {
+    let by =
+        |restored: &Side, other: &Side| recovery::discards(restored.export.as_ref()?, &other.note);
+    let Some(found) = by(small, large).or_else(|| by(large, small)) else {
+        return Ok(None);
+    };
+    let is_explained = agree(small, large)? != Some(true)
+        && difference(small, large)?.is_none_or(|entry| entry >= found.restore.size);
+    Ok(is_explained.then_some(found))
+}
+
+fn contradiction(args: &CompareArgs) -> Failure {
+    let next = match &args.evidence {
+        Some(out) => tr!(
+            "send {} to the park's operator or the regulator",
+            out.display()
+        ),
+        None => tr!("rerun with --evidence FILE to save the proof"),
+    };
+    Failure::new(
+        Exit::Verification,
+        tr!("the two copies of the ledger conflict"),
+        next,
+    )
+}
+
+impl Compared<'_> {
+    fn write(&self, writer: &mut dyn io::Write) -> io::Result<()> {
+        let [small, large] = self.sizes;
+        match (self.agree, self.first_difference) {
+            (Some(true), _) if small == large => line(
+                writer,
+                &tr!(
+                    "identical: both have {small} entries and the same root hash",
+                    small
+                ),
+            ),
+            (Some(true), _) => {
+                let more = large - small;
+                line(
+                    writer,
+                    &tr!(
+                        "consistent: the ledger of {large} entries extends that of {small} by \
+                         {more}",
+                        large,
+                        small,
+                        more
+                    ),
+                )
+            }
+            (Some(false), Some(entry)) => line(
+                writer,
+                &tr!("the ledgers first differ at entry {entry}", entry),
+            ),
+            (Some(false), None) | (None, _) => Ok(()),
+        }
+    }
+}
+
+impl Side {
+    fn read(path: &Path) -> Result<Side, Failure> {
+        let (bytes, export) = if crate::client::verified::is_export(path) {
+            let directory = crate::client::verified::open_any(path, [])?;
+            let file = path.join("checkpoint");
+            let bytes = directory.read("checkpoint", MAX_NOTE_BYTES);
+            let bytes = bytes.map_err(|error| Failure::file("read", &file, &error))?;
+            let bytes = bytes.ok_or_else(|| {
+                Failure::new(
+                    Exit::Failure,
+                    tr!(
+                        "{} is not an export: the checkpoint file is missing",
+                        path.display()
+                    ),
+                    tr!("specify the directory that contains `checkpoint` and `tile/`"),
+                )
+            })?;
+            (bytes, Some(directory))
+        } else {
+            (folder::read(path)?, None)
+        };
+        let wrong = |error: &dyn std::error::Error| named(path, error);
+        let note = Note::parse(&bytes).map_err(|error| wrong(&error))?;
+        let checkpoint = Checkpoint::parse(note.text()).map_err(|error| wrong(&error))?;
+        Ok(Side {
+            path: path.to_owned(),
+            note,
+            checkpoint,
+            export,
+        })
+    }
+
+    /// Checks that it is of this log, and that an export's hashes lead to its checkpoint.
+    fn check(&self, origin: &str) -> Result<(), Failure> {
+        if self.checkpoint.origin() != origin {
+            return Err(Failure::new(
+                Exit::Failure,
+                tr!("these are different ledgers and cannot be compared"),
+                tr!("use two exports or checkpoints from the same park"),
+            ));
+        }
+        let Some(mut hashes) = self.hashes() else {
+            return Ok(());
+        };
+        let found =
+            root(&mut hashes, self.checkpoint.size()).map_err(|error| named(&self.path, &error))?;
+        if found == *self.checkpoint.root() {
+            return self.check_entries();
+        }
+        Err(Failure::new(
+            Exit::Verification,
+            tr!(
+                "the hashes in {} do not match its checkpoint",
+                self.path.display()
+            ),
+            tr!("download the export again, because a damaged copy is not evidence"),
+        ))
+    }
+
+    /// Checks that the entries are those of the hashes: a copy can be changed and keep both its
+    /// hashes and its checkpoint.
+    fn check_entries(&self) -> Result<(), Failure> {
+        let Some(directory) = &self.export else {
+            return Ok(());
+        };
+        let mut hashed = progress("hashed");
+        let changed = match content::check(directory, &self.checkpoint, &mut hashed) {
+            Ok(()) => return Ok(()),
+            Err(changed) => changed,
+        };
+        let path = self.path.display();
+        let what = match changed.entry {
+            Some(entry) => tr!(
+                "{0} was altered: entry {1} differs from what was signed",
+                path,
+                entry
+            ),
+            None => tr!("{0} was altered or damaged: {1}", path, changed.reason),
+        };
+        let next = tr!(
+            "keep it unchanged, and get details with: wattle log verify {} --policy FILE",
+            shown::argument(path)
+        );
+        Err(Failure::new(Exit::Verification, what, next))
+    }
+
+    /// A policy must know the log, and none of its keys' lines may be bad.
+    fn check_policy(&self, policy: Option<&Policy>) -> Result<(), Failure> {
+        let Some(policy) = policy else {
+            return Ok(());
+        };
+        let verdict = policy.evaluate(&self.note);
+        if verdict.bad.is_empty() && !verdict.log_signatures.is_empty() {
+            return Ok(());
+        }
+        Err(Failure::new(
+            Exit::Verification,
+            tr!(
+                "{} does not have the signatures that the policy requires",
+                self.path.display()
+            ),
+            tr!(
+                "keep it unchanged, and get details with: wattle log verify {} --policy FILE",
+                shown::argument(self.path.display())
+            ),
+        ))
+    }
+
+    fn hashes(&self) -> Option<Hashes<'_>> {
+        let directory = self.export.as_ref()?;
+        let read = move |path: &TilePath| {
+            let full = path.full().map(|full| full.to_string());
+            let names = std::iter::once(path.to_string()).chain(full);
+            for name in names {
+                if let Some(bytes) = directory.read(&name, TILE_BYTES_MAX)? {
+                    return Ok(bytes);
+                }
+            }
+            Err(io::Error::new(
+                io::ErrorKind::NotFound,
+                "the file is missing",
+            ))
+        };
+        Some(TileHashes::new(self.checkpoint.size(), Box::new(read)))
+    }
+}
+
+/// Whether the larger log begins with the smaller one; none where no file shows it.
+fn agree(small: &Side, large: &Side) -> Result<Option<bool>, Failure> {
+    if small.checkpoint.size() == large.checkpoint.size() {
+        return Ok(Some(small.checkpoint.root() == large.checkpoint.root()));
+    }
+    let Some(mut hashes) = large.hashes() else {
+        return Ok(None);
+    };
+    let prefix =
+        root(&mut hashes, small.checkpoint.size()).map_err(|error| named(&large.path, &error))?;
+    Ok(Some(prefix == *small.checkpoint.root()))
+}
+
+fn difference(small: &Side, large: &Side) -> Result<Option<u64>, Failure> {
+    let (Some(mut first), Some(mut second)) = (small.hashes(), large.hashes()) else {
+        return Ok(None);
+    };
+    first_difference(&mut first, &mut second, small.checkpoint.size())
+        .map_err(|error| Failure::of(Exit::Failure, &error, tr!("download the export again")))
+}
+
+fn evidence_of(
+    genesis: &Genesis,
+    policy: Option<&Policy>,
+    small: &Side,
+    large: &Side,
+) -> Result<Evidence, Failure> {
+    let (older, newer) = (small.checkpoint.size(), large.checkpoint.size());
+    let path: Vec<Hash> = match large.hashes() {
+        Some(mut hashes) if older < newer => {
+            prove_prefix(&mut hashes, older, newer).map_err(|error| named(&large.path, &error))?
+        }
+        _ => Vec::new(),
+    };
+    let own = genesis.policy();
+    let notes = [small.note.clone(), large.note.clone()];
+    Evidence::two_heads_by(policy.unwrap_or(&own), genesis, notes, path)
+        .map_err(|error| proves_nothing(&error))
+}
+
+/// The genesis that names the signers: the file's that was given, an export's, the data folder's.
+fn genesis(args: &CompareArgs, settings: &Settings, sides: [&Side; 2]) -> Result<Genesis, Failure> {
+    if let Some(path) = &args.genesis {
+        return read_genesis(path);
+    }
+    if let Some(directory) = sides.iter().find_map(|side| side.export.as_ref()) {
+        return export::genesis(directory)
+            .map_err(|error| Failure::of(Exit::Failure, &error, tr!("specify --genesis FILE")));
+    }
+    read_genesis(&settings.data_dir()?.join(GENESIS_FILE)).map_err(|failure| {
+        failure.with_next(tr!("specify the park's genesis file with --genesis FILE"))
+    })
+}
+
+fn named(path: &Path, error: &dyn std::error::Error) -> Failure {
+    let mut failure = Failure::of(
+        Exit::Failure,
+        error,
+        tr!("get a new copy from the original source"),
+    );
+    if let Failure::Told(told) = &mut failure {
+        told.chain
+            .insert(0, tr!("{} cannot be read", path.display()));
+    }
+    failure
+}

@@ -1,0 +1,153 @@
+//! `wattle log export`: a copy of the ledger, or of its new entries.
+
+use std::io::{self, IsTerminal as _, Write as _};
+use std::path::{Path, PathBuf};
+
+use serde::Serialize;
+use tr::tr;
+use wattle_client::export::{ExportError, Exported, Origin, Plain};
+use wattle_formats::hash::Hash;
+use wattle_words::terminal::line;
+
+use crate::client::destination::{Destination, is_zip};
+use crate::client::failure::Failure;
+use crate::client::increment::Since;
+use crate::client::output::Output;
+use crate::client::park::{EXPORT_KEYS, Park};
+use crate::client::restore::failure;
+use crate::client::settings::Settings;
+use crate::client::verified;
+use crate::client::verified::check_follows;
+
+/// What was copied.
+#[derive(Debug, Serialize)]
+struct Copied {
+    folder: PathBuf,
+    origin: String,
+    size: u64,
+    root: Hash,
+    files: u64,
+    bytes: u64,
+    /// The size of the export that was extended or that an increment follows, or 0.
+    previous: u64,
+    transferred: u64,
+}
+
+pub(crate) fn run(
+    (out, since): (&Path, Option<&Path>),
+    from: Option<&str>,
+    witnessed: bool,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let explain = |error| match (&error, from) {
+        (ExportError::Fetch { .. }, Some(place)) => Failure::from(error).with_next(tr!(
+            "check that {place} serves the directory that contains checkpoint and tile/",
+            place
+        )),
+        (_, None) => failure(error, since.unwrap_or(out), settings),
+        _ => error.into(),
+    };
+    let known = since.map(Since::read).transpose()?;
+    let (files, plain, client);
+    let origin = match from {
+        Some(place) if is_delivery(Path::new(place)) => {
+            files = verified::open_any(Path::new(place), [])?;
+            let extended = || {
+                Since::read(&out.join("checkpoint"))
+                    .unwrap_or_default()
+                    .size()
+            };
+            check_follows(&files, known.as_ref().map_or_else(extended, Since::size))?;
+            Origin::Files(&files)
+        }
+        Some(place) => {
+            plain = match Plain::is_server(place) {
+                true => Plain::Server(Box::new(settings.client_of_stranger(place)?)),
+                false => Plain::at(place)?,
+            };
+            Origin::Plain(&plain)
+        }
+        None => {
+            let park = Park::open(settings)?;
+            client = park.private_client(park.first_key(&EXPORT_KEYS)?)?;
+            Origin::Node(&client)
+        }
+    };
+    let note = match origin {
+        Origin::Node(client) if witnessed => client.witnessed_checkpoint()?,
+        _ => origin.checkpoint().map_err(explain)?,
+    };
+    let exported = if known.is_some() || is_zip(out) {
+        let (known, mut out) = (known.unwrap_or_default(), Destination::create(out)?);
+        known.check(&note)?;
+        let copied = counting(|progress| known.copy((origin, &note), &mut out, progress));
+        let copied = copied.map_err(explain)?;
+        let (files, bytes) = out.finish()?;
+        Exported {
+            files,
+            bytes,
+            ..copied
+        }
+    } else {
+        counting(|progress| origin.extend(&note, out, progress)).map_err(explain)?
+    };
+    let copied = Copied {
+        folder: out.to_owned(),
+        origin: exported.checkpoint.origin().to_owned(),
+        size: exported.checkpoint.size(),
+        root: *exported.checkpoint.root(),
+        files: exported.files,
+        bytes: exported.bytes,
+        previous: exported.previous,
+        transferred: exported.transferred,
+    };
+    print(&copied, output)
+}
+
+fn print(copied: &Copied, output: &mut Output<'_>) -> Result<(), Failure> {
+    let out = &copied.folder;
+    output.print(copied, |writer| {
+        line(
+            writer,
+            &tr!(
+                "copied {0} entries to {1}: {2} files, {3} bytes\nroot {4}",
+                copied.size - copied.previous,
+                out.display(),
+                copied.files,
+                copied.bytes,
+                copied.root
+            ),
+        )
+    })?;
+    let advice = match copied.previous {
+        0 => tr!(
+            "Not verified yet. Run: wattle log verify {} --policy FILE",
+            out.display()
+        ),
+        previous => tr!(
+            "These entries follow the first {0} and are not verified yet. Run: wattle log verify {1} --policy FILE --resume FILE",
+            previous,
+            out.display()
+        ),
+    };
+    eprintln!("{advice}");
+    Ok(())
+}
+
+/// Whether a path is a ZIP file or an extracted increment, rather than a full directory.
+fn is_delivery(path: &Path) -> bool {
+    path.is_file() || path.join(wattle_archive::increment::FILE).exists()
+}
+
+/// Counts the copied files on a terminal.
+fn counting<T>(copy: impl FnOnce(&dyn Fn(u64, u64)) -> T) -> T {
+    if !io::stderr().is_terminal() {
+        return copy(&|_, _| {});
+    }
+    let copied = copy(&|done, of| {
+        let _ = write!(io::stderr(), "\r{}", tr!("{0} of {1} files", done, of));
+    });
+    eprintln!();
+    copied
+}

@@ -1,0 +1,36 @@
+//! `wattle log policy` and `next-policy`: the policy that trusts a genesis' founding nodes, or
+//! those who vote later.
+
+use std::path::Path;
+
+use wattle_formats::log::note::VerifierKey;
+
+use super::args::NextPolicyArgs;
+use crate::client::failure::Failure;
+use crate::client::output::Output;
+use crate::client::policy::{PolicyFile, successor, with_witnesses};
+use crate::client::trust::read_genesis;
+use crate::client::verified::read_policy;
+
+pub(crate) fn run(
+    path: &Path,
+    witnesses: &[VerifierKey],
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let genesis = read_genesis(path)?;
+    let shown = PolicyFile {
+        origin: genesis.origin(),
+        policy: with_witnesses(&genesis.policy().to_string(), witnesses)?,
+    };
+    output.print(&shown, |writer| write!(writer, "{}", shown.policy))
+}
+
+/// Follows the registrar's signed events from the voters that a policy trusts to those of the end.
+pub(crate) fn next(args: &NextPolicyArgs, output: &mut Output<'_>) -> Result<(), Failure> {
+    let policy = read_policy(&args.policy)?;
+    let trusted = args.resume.iter().chain([&args.policy]);
+    let mut source = crate::client::verified::open_any(&args.folder, trusted)?;
+    let resumed = crate::client::verified::resume(&mut source, args.resume.as_deref())?;
+    let shown = successor(&source, &policy, resumed, args.accept_recovery)?;
+    output.print(&shown, |writer| write!(writer, "{}", shown.policy))
+}

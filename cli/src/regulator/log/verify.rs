@@ -1,0 +1,390 @@
+//! `wattle log verify`: a copy of the log against a policy, offline.
+
+mod view;
+
+use std::io::{self, Write};
+use std::path::{Path, PathBuf};
+
+use tr::tr;
+use wattle_formats::log::policy::Policy;
+use wattle_formats::log::tiles::TilePath;
+use wattle_formats::log::{Checkpoint, Note};
+use wattle_formats::registration::NodeId;
+use wattle_market::interval::Timestamp;
+use wattle_region::archive::Files;
+use wattle_verdict::page;
+use wattle_verdict::told::{self, meaning};
+use wattle_verdict::verdict;
+use wattle_verdict::verdict::{Verdict, status_text};
+use wattle_verify::claim::{Report, Status};
+use wattle_verify::view::is_view;
+use wattle_verify::voters::VoterReport;
+use wattle_verify::witnessed::{self, Seen, compare};
+use wattle_verify::{Options, recovery, verify_month};
+use wattle_words::document::Document;
+use wattle_words::shown;
+use wattle_words::terminal::{line, paragraph};
+use wattle_words::text::printable;
+
+use super::args::VerifyArgs;
+use crate::client::failure::{Exit, Failure};
+use crate::client::folder;
+use crate::client::output::Output;
+use crate::client::verified::{self, finding_text, progress, read_policy, verdict};
+use crate::client::witness_view::WitnessViewArgs;
+
+/// How many of the files that are not covered are shown one by one.
+const NOT_COVERED_SHOWN_MAX: usize = 20;
+
+pub(crate) fn run(args: &VerifyArgs, output: &mut Output<'_>) -> Result<(), Failure> {
+    let policy_text = folder::read(&args.policy)?;
+    let policy = read_policy(&args.policy)?;
+    let trusted = [&args.policy]
+        .into_iter()
+        .chain(&args.resume)
+        .chain(&args.earlier);
+    let mut source = verified::open_any(&args.folder, trusted)?;
+    let seen = read_views(&args.witnesses)?;
+    if args.view || is_view(&source) {
+        if !seen.is_empty() {
+            return Err(Failure::usage(
+                tr!("a participant view cannot be checked against a witness"),
+                tr!("use the full export, or omit --witness"),
+            ));
+        }
+        return view::run(args, (&source, &policy), output);
+    }
+    let note = args
+        .earlier
+        .as_ref()
+        .and_then(|path| Note::parse(&folder::read(path).ok()?).ok());
+    let discarded = note.and_then(|note| recovery::discards(&source, &note));
+    let earlier = match args.earlier.as_ref().filter(|_| discarded.is_none()) {
+        Some(path) => Some(read_checkpoint(path, &policy, &source)?),
+        None => None,
+    };
+    let resumed = verified::resume(&mut source, args.resume.as_deref())?;
+    let options = Options {
+        earlier: earlier.as_ref(),
+        resumed,
+        at: None,
+    };
+    let month = match args.month {
+        Some(month) => Some(month.local()?),
+        None => None,
+    };
+    let mut progress = progress("verified");
+    let mut verified = verify_month(&source, &policy, options, month, &mut progress);
+    let report = &mut verified.report;
+    if let Some(discarded) = discarded {
+        report.discard(discarded);
+    }
+    let views = match seen.is_empty() {
+        true => Vec::new(),
+        false => compare(&source, &policy, &args.witnesses.keys, &seen, report),
+    };
+    let told = told::told(report, &source, &args.folder.display().to_string());
+    let found = Verdict::of(report, &policy_text, told, crate::version()).about(report, month);
+    output.print(&found.among(&report.claims), |writer| {
+        write(writer, report, &found)?;
+        views.iter().try_for_each(|view| write_view(writer, view))?;
+        writeln!(writer)?;
+        paragraph(writer, &found.reason)
+    })?;
+    let is_empty = verdict::is_empty_month(report, month);
+    if let Some(path) = args.report.as_ref().filter(|_| !is_empty) {
+        write_page(path, (report, &found), args)?;
+    }
+    if !report.is_ok() {
+        return Err(verdict(report));
+    }
+    if is_empty {
+        return Err(Failure::new(
+            Exit::Verification,
+            tr!("the export has no settlement to verify for this month"),
+            tr!("choose another --month, or download a newer export"),
+        ));
+    }
+    if let Some(path) = &args.resume {
+        verified::keep(path, &mut verified)?;
+        eprintln!(
+            "{}",
+            tr!(
+                "saved the resume point for the next verification to {}",
+                path.display()
+            )
+        );
+    }
+    Ok(())
+}
+
+/// Writes the page that a regulator signs.
+fn write_page(
+    path: &Path,
+    found: (&Report, &Verdict<'_>),
+    args: &VerifyArgs,
+) -> Result<(), Failure> {
+    let mut command = format!(
+        "wattle log verify {} --policy {}",
+        shown::argument(args.folder.display()),
+        shown::argument(args.policy.display())
+    );
+    if let Some(month) = args.month {
+        command.push_str(&format!(" --month {month}"));
+    }
+    let mut flag = |name: &str, value: &dyn std::fmt::Display| {
+        command += &format!(" --{name} {}", shown::argument(value))
+    };
+    args.resume
+        .iter()
+        .for_each(|path| flag("resume", &path.display()));
+    args.earlier
+        .iter()
+        .for_each(|path| flag("earlier", &path.display()));
+    args.witnesses
+        .views
+        .iter()
+        .for_each(|path| flag("witness", &path.display()));
+    args.witnesses
+        .keys
+        .iter()
+        .for_each(|key| flag("witness-key", key));
+    let now = u64::try_from(jiff::Timestamp::now().as_millisecond()).unwrap_or_default();
+    let offset = found.0.summary.utc_offset_minutes;
+    let made = page::Made {
+        on: &wattle_words::moment::minute_text(Timestamp(now), offset),
+        command: &command,
+    };
+    let mut bytes = Vec::new();
+    page::write(&mut bytes, found, made)?;
+    folder::write_new(path, &bytes, false)?;
+    if found.1.holds() {
+        let text = tr!("saved the printable report to {}", path.display());
+        eprintln!("{text}");
+    }
+    Ok(())
+}
+
+/// A checkpoint that was kept: it must have been good when it was.
+fn read_checkpoint(path: &Path, policy: &Policy, export: &Files) -> Result<Checkpoint, Failure> {
+    let useless = |reason: String| {
+        let what = format!("{}: {reason}", path.display());
+        let next = tr!("set --earlier to the `checkpoint` file of an export that you verified");
+        Failure::new(Exit::Failure, what, next)
+    };
+    let note = Note::parse(&folder::read(path)?).map_err(|error| useless(error.to_string()))?;
+    let checkpoint = Checkpoint::parse(note.text()).map_err(|error| useless(error.to_string()))?;
+    if !policy.evaluate(&note).satisfied && !recovery::precedes_restore(export, &checkpoint) {
+        return Err(useless(tr!(
+            "this checkpoint does not have the signatures that the policy requires"
+        )));
+    }
+    Ok(checkpoint)
+}
+
+fn read_views(args: &WitnessViewArgs) -> Result<Vec<Seen>, Failure> {
+    let read = |path: &PathBuf| {
+        Seen::parse(&folder::read(path)?).map_err(|reason| {
+            let what = tr!(
+                "invalid witness checkpoint {0}: {reason}",
+                path.display(),
+                reason
+            );
+            Failure::new(
+                Exit::Failure,
+                what,
+                tr!("fetch it again: wattle witness fetch"),
+            )
+        })
+    };
+    args.views.iter().map(read).collect()
+}
+
+/// How new the export is beside what a witness has seen.
+fn write_view(writer: &mut dyn Write, view: &witnessed::View) -> io::Result<()> {
+    let times = view.cosigned.iter();
+    for (name, seconds) in times {
+        let time = wattle_words::moment::seconds_text(*seconds);
+        line(
+            writer,
+            &tr!(
+                "witnessed {0} entries at {time} by {1}",
+                view.size,
+                printable(name),
+                time
+            ),
+        )?;
+    }
+    let seconds = view.seconds_behind;
+    match view.entries_ahead {
+        0 => line(
+            writer,
+            &tr!("  the export ends at the witnessed checkpoint"),
+        ),
+        ahead @ 1.. => line(
+            writer,
+            &tr!("  the export is newer by {ahead} entries", ahead),
+        ),
+        behind => line(
+            writer,
+            &tr!(
+                "  the export is BEHIND by {0} entries, and its cosignatures by {seconds} s",
+                -behind,
+                seconds
+            ),
+        ),
+    }
+}
+
+fn write(writer: &mut dyn Write, report: &Report, verdict: &Verdict<'_>) -> io::Result<()> {
+    write_claims(writer, report)?;
+    if let Some(voters) = &report.voters {
+        write_voters(writer, voters)?;
+    }
+    let mut results = Document::new(String::new());
+    page::add_results(&mut results, (report, verdict));
+    results.write_text(writer)?;
+    write_not_covered(writer, &report.not_covered)?;
+    for told in &verdict.findings {
+        writeln!(writer)?;
+        paragraph(writer, &told.sentence)?;
+        if let Some(more) = &told.more {
+            writeln!(writer, "  {}{more}", tr!("details: "))?;
+        }
+    }
+    Ok(())
+}
+
+/// The findings, and what was checked.
+fn write_claims(writer: &mut dyn Write, report: &Report) -> io::Result<()> {
+    let widest = report
+        .claims
+        .iter()
+        .map(|finding| finding.claim.len())
+        .max();
+    let width = widest.unwrap_or(0);
+    for finding in &report.claims {
+        let text = match (finding.status, finding.reason.as_str()) {
+            (Status::Ok, "") => match meaning(finding.claim) {
+                Some(meaning) => format!("{}  {meaning}", status_text(finding)),
+                None => status_text(finding),
+            },
+            _ => finding_text(finding),
+        };
+        writeln!(writer, "{:width$}  {}", finding.claim, printable(&text))?;
+    }
+    if let (Some(origin), Some(root)) = (&report.origin, &report.root) {
+        line(
+            writer,
+            &tr!(
+                "\nledger {0}\n{1} entries, root {root}",
+                printable(origin),
+                report.size,
+                root
+            ),
+        )?;
+        if report.from > 0 {
+            line(writer, &tr!("verified starting at entry {}", report.from))?;
+        }
+    }
+    for (name, seconds) in &report.cosigners {
+        let offset = report.summary.utc_offset_minutes;
+        let time = Timestamp(seconds.saturating_mul(1_000));
+        let time = wattle_words::moment::time_text(time, offset);
+        line(
+            writer,
+            &tr!("cosigned {time} by {0}", printable(name), time),
+        )?;
+    }
+    Ok(())
+}
+
+/// Who votes by the log, beside whom the policy trusts.
+fn write_voters(writer: &mut dyn Write, voters: &VoterReport) -> io::Result<()> {
+    let list = |nodes: &[NodeId]| {
+        let nodes: Vec<String> = nodes.iter().map(NodeId::to_string).collect();
+        nodes.join(", ")
+    };
+    let often = match voters.steps {
+        0 => tr!("before these entries"),
+        steps => tr!("{steps} times", steps),
+    };
+    line(
+        writer,
+        &tr!(
+            "\nvoting nodes changed {often}, most recently in entry {0}; current nodes: {1}",
+            voters.since,
+            list(&voters.voters),
+            often
+        ),
+    )?;
+    let seal = match voters.is_sealed {
+        true => tr!("sealed by the ledger's current voting nodes"),
+        false => tr!("NOT sealed by the ledger's current voting nodes"),
+    };
+    line(
+        writer,
+        &tr!(
+            "{seal}: {0} of {1} cosigned, {2} needed",
+            voters.cosigned.len(),
+            voters.voters.len(),
+            voters.quorum,
+            seal
+        ),
+    )?;
+    match voters.vouched {
+        Some(size) => line(
+            writer,
+            &tr!(
+                "the signatures that your policy requires cover {size} entries",
+                size
+            ),
+        ),
+        None => line(
+            writer,
+            &tr!(
+                "no checkpoint has the signatures that your policy requires; export from another \
+                 node"
+            ),
+        ),
+    }
+}
+
+fn write_not_covered(writer: &mut dyn Write, paths: &[String]) -> io::Result<()> {
+    let (older, paths): (Vec<&String>, Vec<&String>) =
+        paths.iter().partition(|path| is_of_the_log(path));
+    if !older.is_empty() {
+        let count = older.len();
+        paragraph(
+            writer,
+            &tr!(
+                "\nskipped {count} files that belong to other checkpoints",
+                count
+            ),
+        )?;
+    }
+    if paths.is_empty() {
+        return Ok(());
+    }
+    let count = paths.len();
+    paragraph(
+        writer,
+        &tr!(
+            "\nskipped {count} files that the checkpoint does not cover:",
+            count
+        ),
+    )?;
+    for path in paths.into_iter().take(NOT_COVERED_SHOWN_MAX) {
+        writeln!(writer, "  {}", printable(path))?;
+    }
+    if count > NOT_COVERED_SHOWN_MAX {
+        paragraph(writer, &tr!("  and {} more", count - NOT_COVERED_SHOWN_MAX))?;
+    }
+    Ok(())
+}
+
+/// Whether a file has its place in a node's folder: tiles, and checkpoints by their sizes.
+fn is_of_the_log(path: &str) -> bool {
+    let size = path.strip_prefix("checkpoints/");
+    path.parse::<TilePath>().is_ok() || size.is_some_and(|size| size.parse::<u64>().is_ok())
+}

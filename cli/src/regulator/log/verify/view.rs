@@ -1,0 +1,187 @@
+//! `wattle log verify --view`: one participant's view, as far as it goes, with his own sums.
+
+use std::io::{self, Write};
+
+use serde::Serialize;
+use tr::tr;
+use wattle_formats::hex;
+use wattle_formats::log::policy::Policy;
+use wattle_formats::registration::ParticipantId;
+use wattle_market::units::Money;
+use wattle_region::archive::Files;
+use wattle_verify::claim::Finding;
+use wattle_verify::summary::ParticipantSummary;
+use wattle_verify::view::{ViewReport, verify_view};
+use wattle_words::shown;
+use wattle_words::table::Table;
+use wattle_words::terminal::{line, paragraph};
+use wattle_words::text::printable;
+
+use super::{write_claims, write_not_covered};
+use crate::client::failure::{Exit, Failure};
+use crate::client::output::Output;
+use crate::client::verified::{progress, verdict};
+use crate::regulator::log::args::VerifyArgs;
+
+/// What is printed with `--json`.
+#[derive(Serialize)]
+struct Found<'a> {
+    claims: &'a [Finding],
+    participant: Option<ParticipantId>,
+    /// Leaves in the view.
+    leaves: u64,
+    /// Leaves of the log.
+    size: u64,
+    keys: Vec<Key>,
+    trades: u64,
+    recovery: &'a [wattle_formats::recovery::Record],
+    sums: Option<&'a ParticipantSummary>,
+}
+
+#[derive(Serialize)]
+struct Key {
+    key: String,
+    role: String,
+    sequence: u64,
+}
+
+pub(super) fn run(
+    args: &VerifyArgs,
+    (directory, policy): (&Files, &Policy),
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let view = verify_view(directory, policy, &mut progress("verified"));
+    let own = view.header.map(|header| header.participant);
+    let key = |key: &wattle_verify::view::OwnKey| Key {
+        key: hex::encode(&key.key.0),
+        role: key.role.to_string(),
+        sequence: key.sequence,
+    };
+    let found = Found {
+        claims: &view.report.claims,
+        participant: own,
+        leaves: view.header.map_or(0, |header| header.leaves),
+        size: view.report.size,
+        keys: view.keys.iter().map(key).collect(),
+        trades: view.trades,
+        recovery: &view.report.summary.recovery,
+        sums: own
+            .filter(|_| view.holds())
+            .and_then(|own| view.report.summary.participants.get(&own)),
+    };
+    output.print(&found, |writer| write(writer, &view, &found))?;
+    if !view.holds() {
+        return Err(verdict(&view.report));
+    }
+    match args.view {
+        true => Ok(()),
+        false => Err(Failure::new(
+            Exit::Verification,
+            tr!(
+                "this is a participant view: its entries passed, but the rest of the ledger was \
+                 not checked"
+            ),
+            tr!("use the full export, or add --view to accept a participant view"),
+        )),
+    }
+}
+
+fn write(writer: &mut dyn Write, view: &ViewReport, found: &Found<'_>) -> io::Result<()> {
+    write_claims(writer, &view.report)?;
+    let Some(participant) = found.participant.filter(|_| view.holds()) else {
+        return paragraph(
+            writer,
+            &tr!(
+                "Verification failed: this view is altered or damaged. Keep it, and request another."
+            ),
+        );
+    };
+    let name = found.sums.map_or("", |sums| sums.name.as_str());
+    line(
+        writer,
+        &tr!(
+            "view of {0} (participant {participant}): {1} of {2} entries\n",
+            printable(name),
+            found.leaves,
+            found.size,
+            participant
+        ),
+    )?;
+    if let Some(sums) = found.sums {
+        write_sums(writer, sums, found.trades)?;
+    }
+    let mut keys = Table::new(&[
+        &tr!("participant's key"),
+        &tr!("role"),
+        &tr!(">last sequence"),
+    ]);
+    for key in &found.keys {
+        keys.row(vec![
+            key.key.clone(),
+            key.role.clone(),
+            key.sequence.to_string(),
+        ]);
+    }
+    writeln!(writer)?;
+    keys.write(
+        writer,
+        &tr!("this view has no events signed by the participant"),
+    )?;
+    paragraph(
+        writer,
+        &tr!(
+            "\nThe sequence numbers have no gaps. Only the key's owner can confirm that no later \
+             events were omitted: wattle key show"
+        ),
+    )?;
+    for case in &view.report.summary.convictions {
+        line(writer, &wattle_verdict::coverage::double_signing(case))?;
+    }
+    for record in found.recovery {
+        paragraph(
+            writer,
+            &wattle_verdict::recovery::describe(record, view.report.summary.utc_offset_minutes),
+        )?;
+    }
+    write_not_covered(writer, &view.report.not_covered)?;
+    writeln!(writer)?;
+    paragraph(
+        writer,
+        &tr!(
+            "Verification passed: {0} entries of {1} are in the signed ledger and are consistent. Other participants' entries were not checked.",
+            found.leaves,
+            printable(name)
+        ),
+    )
+}
+
+fn write_sums(writer: &mut dyn Write, sums: &ParticipantSummary, trades: u64) -> io::Result<()> {
+    let mut table = Table::new(&[&tr!("participant's entries"), &tr!(">total")]);
+    let posted = [
+        sums.credit,
+        sums.funds,
+        Money(sums.charges.0.saturating_neg()),
+        Money(sums.cut.0.saturating_neg()),
+        sums.covered,
+        sums.residue,
+    ];
+    let balance: i128 = posted.iter().map(|money| i128::from(money.0)).sum();
+    let (energy, money) = (shown::energy, |money: Money| shown::amount(money));
+    let rows = [
+        (tr!("order fills"), trades.to_string()),
+        (tr!("sold forward"), energy(sums.sold_forward)),
+        (tr!("bought forward"), energy(sums.bought_forward)),
+        (tr!("sold in the pool"), energy(sums.pool_sold)),
+        (tr!("bought in the pool"), energy(sums.pool_bought)),
+        (tr!("generated"), energy(sums.generated)),
+        (tr!("used"), energy(sums.used)),
+        (tr!("settled"), money(sums.credit)),
+        (tr!("at grid prices only"), money(sums.grid_alone)),
+        (tr!("deposits and withdrawals"), money(sums.funds)),
+        (tr!("balance of all postings"), shown::money(balance)),
+    ];
+    for (name, value) in rows {
+        table.row(vec![name, value]);
+    }
+    table.write(writer, "")
+}

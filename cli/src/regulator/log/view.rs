@@ -1,0 +1,129 @@
+//! `wattle log view`: one participant's view of a whole export.
+
+use std::path::{Path, PathBuf};
+
+use serde::Serialize;
+use tr::tr;
+use wattle_formats::registration::ParticipantId;
+use wattle_formats::view::{MakeError, Registry, gather, make};
+use wattle_words::terminal::line;
+use wattle_words::text::printable;
+
+use super::args::ViewArgs;
+use crate::client::destination::Destination;
+use crate::client::export;
+use crate::client::failure::{Exit, Failure};
+use crate::client::leaves::Leaves;
+use crate::client::output::Output;
+use crate::client::verified::progress;
+
+/// What was made.
+#[derive(Debug, Serialize)]
+struct Made {
+    folder: PathBuf,
+    participant: ParticipantId,
+    name: String,
+    /// Leaves in the view.
+    leaves: u64,
+    /// Leaves of the log.
+    size: u64,
+    files: u64,
+    bytes: u64,
+    is_verified: bool,
+}
+
+pub(crate) fn run(args: &ViewArgs, output: &mut Output<'_>) -> Result<(), Failure> {
+    must_not_be_there(&args.out)?;
+    let leaves = Leaves::open(&args.leaves)?;
+    if let Some(view) = leaves.view {
+        return Err(Failure::usage(
+            tr!(
+                "this directory is already a view for participant {}",
+                view.participant
+            ),
+            tr!("create views from the full export"),
+        ));
+    }
+    let registry = gather(&leaves.directory)?;
+    let (participant, name) = who(&registry, &args.participant)?;
+    let mut out = Destination::create(&args.out)?;
+    let made = make(
+        &leaves.directory,
+        participant,
+        &mut progress("read"),
+        &mut |path, bytes| out.file(path, bytes),
+    );
+    let made = made.map_err(|error| match error {
+        MakeError::Entries(source) => source.into(),
+        _ => Failure::of(Exit::Failure, &error, tr!("download the export again")),
+    })?;
+    let (files, bytes) = out.finish()?;
+    let made = Made {
+        folder: args.out.clone(),
+        participant,
+        name,
+        leaves: made.header.leaves,
+        size: made.size,
+        files,
+        bytes,
+        is_verified: leaves.is_verified,
+    };
+    output.print(&made, |writer| {
+        line(
+            writer,
+            &tr!(
+                "{0} of {1} entries concern {2} (participant {3}): {4} files, {5} bytes in {6}",
+                made.leaves,
+                made.size,
+                printable(&made.name),
+                made.participant,
+                made.files,
+                made.bytes,
+                made.folder.display()
+            ),
+        )?;
+        writeln!(writer, "{}", export::worth(made.is_verified))
+    })?;
+    eprintln!(
+        "{}",
+        tr!(
+            "The recipient can verify it with: wattle log verify {} --view --policy FILE",
+            args.out.display()
+        )
+    );
+    Ok(())
+}
+
+/// Refuses a folder that is there: nothing is ever mixed with other files.
+pub(super) fn must_not_be_there(out: &Path) -> Result<(), Failure> {
+    match out.exists() {
+        false => Ok(()),
+        true => Err(Failure::new(
+            Exit::Failure,
+            tr!("{} already exists", out.display()),
+            tr!("choose another --out"),
+        )),
+    }
+}
+
+fn who(registry: &Registry, text: &str) -> Result<(ParticipantId, String), Failure> {
+    let id = text.parse().ok().map(ParticipantId);
+    let mut known = registry.participants();
+    let found = known.find(|(other, name)| *name == text || Some(*other) == id);
+    found
+        .map(|(id, name)| (id, name.to_owned()))
+        .ok_or_else(|| {
+            let names: Vec<String> = registry
+                .participants()
+                .take(20)
+                .map(|(_, name)| printable(name))
+                .collect();
+            Failure::usage(
+                tr!(
+                    "participant {text} was not found in this ledger",
+                    text = format!("{text:?}")
+                ),
+                tr!("choose one of: {}", names.join(", ")),
+            )
+        })
+}

@@ -1,0 +1,97 @@
+//! `wattle balance`: the account balance and what is due.
+
+use std::io::{self, Write};
+
+use serde::Serialize;
+use wattle_checks::participant::Whose;
+use wattle_client::Client;
+use wattle_client::api::{Balance, Position, Registry};
+use wattle_formats::registration::ParticipantId;
+use wattle_reports::account::Customer;
+use wattle_reports::balance::AccountSummary;
+use wattle_reports::draft::calculated;
+use wattle_reports::labels::extent_text;
+use wattle_words::document::Block;
+use wattle_words::shown;
+use wattle_words::terminal::paragraph;
+use wattle_words::text::printable;
+
+use crate::client::failure::Failure;
+use crate::client::output::Output;
+use crate::client::park::{Park, WhoArgs};
+use crate::client::settings::Settings;
+
+/// An account as the ledger has posted it, and after the draft.
+#[derive(Debug, Serialize)]
+pub(super) struct AccountReport {
+    #[serde(flatten)]
+    pub(super) posted: Balance,
+    /// The age of the data, if the node is out of sync.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    stale_ms: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    position: Option<Position>,
+    pub(super) account: AccountSummary,
+}
+
+pub(crate) fn run(
+    args: &WhoArgs,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let park = Park::open(settings)?;
+    let (client, participant) = park.reader_of(args)?;
+    let registry = park.client.registry()?;
+    let report = AccountReport::fetch(&park, &registry, &client, participant)?;
+    output.print(&report, |writer| {
+        writeln!(
+            writer,
+            "{}",
+            printable(&Whose::of(&registry, participant).to_string())
+        )?;
+        report.write(writer)?;
+        if let Some(position) = &report.position {
+            paragraph(writer, &calculated(position.calculated_ms, park.offset()))?;
+        }
+        writeln!(writer, "{}", extent_text(&report.posted.log))
+    })
+}
+
+impl AccountReport {
+    pub(super) fn fetch(
+        park: &Park<'_>,
+        registry: &Registry,
+        client: &Client,
+        participant: ParticipantId,
+    ) -> Result<AccountReport, Failure> {
+        let position = client.position(participant)?;
+        let customer = Customer::new(
+            client.invoices(participant)?,
+            registry,
+            (park.today(), park.offset()),
+        );
+        let posted = client.balance(participant)?;
+        let unbilled = position.map(|it| it.unbilled).unwrap_or_default();
+        Ok(AccountReport {
+            account: AccountSummary::new(&customer, &posted, unbilled, park.today()),
+            stale_ms: client.stale_ms(),
+            position: position.map(|it| it.with_balance(posted.balance)),
+            posted,
+        })
+    }
+
+    /// The figures, any request for payment, and the funds for orders.
+    pub(super) fn write(&self, writer: &mut dyn Write) -> io::Result<()> {
+        let figures = self.account.figures().into_iter();
+        Block::Figures(
+            figures
+                .map(|(label, amount)| (label, shown::money(amount)))
+                .collect(),
+        )
+        .write_text(writer)?;
+        if let Some(request) = self.account.request() {
+            writeln!(writer, "{}\n{}", request.title, request.text)?;
+        }
+        paragraph(writer, &self.account.order_funds())
+    }
+}

@@ -1,0 +1,67 @@
+//! `wattle open`: a node's pages in a browser, signed in.
+
+use std::io::IsTerminal as _;
+use std::process::{Command, Stdio};
+
+use serde::Serialize;
+use tr::tr;
+use wattle_words::language::{Language, spoken};
+use wattle_words::terminal::line;
+
+use super::status;
+use crate::client::failure::{Exit, Failure};
+use crate::client::output::Output;
+use crate::client::park::Park;
+use crate::client::settings::Settings;
+
+/// The program that opens an address in the user's browser.
+const OPENER: &str = if cfg!(target_os = "macos") {
+    "open"
+} else {
+    "xdg-open"
+};
+
+/// The page.
+#[derive(Debug, Serialize)]
+struct Opened {
+    url: String,
+}
+
+pub(crate) fn run(
+    only_print: bool,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let park = Park::open(settings)?;
+    let key = status::key(settings)?.ok_or_else(|| {
+        Failure::new(
+            Exit::Failure,
+            tr!("the data directory has no key to sign in with"),
+            tr!("specify one with --key, or create one: wattle key new"),
+        )
+    })?;
+    let client = park.private_client(key)?;
+    let ticket = client.session()?.ticket;
+    // The browser may ask for another language than was asked for here.
+    let to = match spoken() {
+        Language::English => "",
+        Language::Chinese => "&to=/mine?lang=zh-CN",
+    };
+    // A ticket is good at the node that gave it.
+    let url = format!("{}/open?ticket={ticket}{to}", client.url());
+    show(Opened { url }, only_print, output)
+}
+
+fn show(opened: Opened, only_print: bool, output: &mut Output<'_>) -> Result<(), Failure> {
+    output.print(&opened, |writer| line(writer, &opened.url))?;
+    if !only_print && !output.is_json() && std::io::stdout().is_terminal() {
+        // Where there is no browser, the address is there to be copied.
+        let _ = Command::new(OPENER)
+            .arg(&opened.url)
+            .stdin(Stdio::null())
+            .stdout(Stdio::null())
+            .stderr(Stdio::null())
+            .spawn();
+    }
+    Ok(())
+}

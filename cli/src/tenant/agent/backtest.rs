@@ -1,0 +1,192 @@
+//! `wattle agent backtest`: what a battery would have saved, by a file of readings.
+
+use serde::Serialize;
+use tr::tr;
+use wattle_agent::limits::HORIZON;
+use wattle_agent::prelude::*;
+use wattle_files::{MeterFile, Series as MeterSeries};
+use wattle_formats::registration::MeterKind;
+use wattle_market::calendar::{Calendar, DayKind};
+use wattle_market::tariff::CalendarTariff;
+use wattle_words::terminal::paragraph;
+
+use super::args::BacktestArgs;
+use super::months::{self, Way};
+use crate::client::failure::{Exit, Failure};
+use crate::client::output::Output;
+use crate::client::{meter_file, published, tariff_file};
+
+/// All of China has one clock, by which its tariffs go.
+const CHINA_MINUTES: i16 = 480;
+
+/// What was found.
+#[derive(Debug, Serialize)]
+struct Report {
+    /// How the file was read.
+    how: Vec<String>,
+    /// The first quarter of an hour that is judged, and the first one after them.
+    from: DeliveryInterval,
+    until: DeliveryInterval,
+    site: Site,
+    ways: Vec<Way>,
+}
+
+pub(super) fn run(args: &BacktestArgs, output: &mut Output<'_>) -> Result<(), Failure> {
+    let mut site = super::site(&args.battery)?;
+    let (tariff, holidays, demand) = tariff(args)?;
+    let published = demand.map(|price| Money(price.0 * 1_000));
+    site.demand_charge = site
+        .demand_charge
+        .or(published)
+        .filter(|charge| charge.0 > 0);
+    // Inverters report nothing at night, which must not remove the night's load.
+    let words = [&["nights=zero".to_owned()], &args.words[..]].concat();
+    let file = meter_file::read(&args.file, &meter_file::options(&words)?)?;
+    let (load, sun) = site_series(&file)?;
+    let period = file.period();
+    let from = period
+        .start
+        .plus(u64::from(args.learn) * DeliveryInterval::PER_DAY);
+    if from >= period.end {
+        let days = (period.end.0 - period.start.0) / DeliveryInterval::PER_DAY;
+        return Err(Failure::usage(
+            tr!(
+                "the file covers {0} days, but the first {1} are reserved for training the \
+                 forecast",
+                days,
+                args.learn
+            ),
+            tr!("provide more days of readings, or reduce --learn"),
+        ));
+    }
+    let days = days()?;
+    let prices = Prices::by(period.start, period.end.plus(HORIZON as u64), |interval| {
+        let kind = DayKind::among(interval, CHINA_MINUTES, &holidays);
+        let buy = tariff.price(interval, CHINA_MINUTES, kind);
+        let sell = args.feed_in;
+        Some(Rate { buy, sell })
+    });
+    let prices = prices.map_err(|error| super::told(&error))?;
+    let mut bare = site.clone();
+    bare.reserve = None;
+    let mut test = Backtest::new(&bare, &load, &prices, &days, from..period.end);
+    test.sun = sun.as_ref();
+    let weather = super::weather::read_during(&args.weather, from..period.end, CHINA_MINUTES)?;
+    test.weather = weather.as_ref();
+    test.critical = site.reserve;
+    let ways = [
+        ("nothing", tr!("no battery"), Strategy::Nothing),
+        ("greedy", tr!("self-use"), Strategy::Greedy),
+        ("clock", tr!("timer"), Strategy::Clock),
+        ("agent", tr!("optimizer"), Strategy::Agent),
+        ("foresight", tr!("foresight"), Strategy::Foresight),
+    ];
+    let run = |test: &Backtest<'_>, (way, title, strategy)| {
+        let months = test.run(strategy).map_err(|error| super::told(&error))?;
+        Ok(Way { way, title, months })
+    };
+    let ways = ways.into_iter().map(|way| run(&test, way));
+    let mut ways = ways.collect::<Result<Vec<Way>, Failure>>()?;
+    if site.reserve.is_some() {
+        test.site = &site;
+        let reserve = ("reserve", tr!("with reserve"), Strategy::Agent);
+        ways.push(run(&test, reserve)?);
+    }
+    meter_file::show(&file.how);
+    meter_file::show(&file.warnings());
+    let report = Report {
+        how: file.how.clone(),
+        from,
+        until: period.end,
+        ways,
+        site: site.clone(),
+    };
+    output.print(&report, |writer| {
+        months::table(&report.ways).write(writer, "")?;
+        writeln!(writer)?;
+        months::peaks(&report.ways).write(writer, "")?;
+        writeln!(writer)?;
+        let mut sentences = months::sums(&report.ways, "agent");
+        sentences.push(months::demand_text(&site));
+        sentences.extend(months::partial_text(&site, &days, [from, period.end]));
+        for sentence in sentences {
+            paragraph(writer, &sentence)?;
+        }
+        let rules = tr!(
+            "The two baseline strategies are self-use, which stores surplus solar for later \
+             consumption, and timer, which charges off-peak and discharges at peak prices. \
+             Trading within the park is excluded."
+        );
+        paragraph(writer, &rules)
+    })
+}
+
+/// The energy prices, their holidays and the demand price. Forecasts use the national holidays.
+fn tariff(args: &BacktestArgs) -> Result<(CalendarTariff, Vec<Calendar>, Option<Price>), Failure> {
+    match (&args.published, &args.days) {
+        (Some(name), _) => {
+            let table = published::tariff(name, None)?;
+            Ok((table.prices.clone(), table.calendars(), table.demand))
+        }
+        (None, Some(path)) => Ok((tariff_file::read_days(path)?, published::calendars(), None)),
+        (None, None) => Err(Failure::usage(
+            tr!("no tariff was specified"),
+            tr!("specify --published or --days"),
+        )),
+    }
+}
+
+/// The clock of China with the holidays that the program knows.
+fn days() -> Result<Days, Failure> {
+    let known = published::calendars();
+    Days::new(CHINA_MINUTES, known).map_err(|error| super::told(&error))
+}
+
+/// Load and sun of all meters together. What a meter at the grid took and gave is all that matters
+/// to a battery there, if no meter of the load is known.
+fn site_series(file: &MeterFile) -> Result<(Series, Option<Series>), Failure> {
+    let has = |kind| file.series.iter().any(|series| series.kind == Some(kind));
+    let (used, given) = match has(MeterKind::Import) && !has(MeterKind::Load) {
+        true => (MeterKind::Import, MeterKind::Export),
+        false => (MeterKind::Load, MeterKind::Generation),
+    };
+    let of = |kind: MeterKind| {
+        let series = file.series.iter();
+        series.filter(move |series| series.kind.unwrap_or(MeterKind::Load) == kind)
+    };
+    let load = sum(file, of(used))?;
+    let load = load.ok_or_else(|| {
+        Failure::new(
+            Exit::Usage,
+            tr!("the file has no load meter"),
+            tr!("specify what the meter measures with --as"),
+        )
+    })?;
+    Ok((load, sum(file, of(given))?))
+}
+
+/// Meters together: a quarter of an hour without one of them is a gap.
+fn sum<'a>(
+    file: &MeterFile,
+    meters: impl Iterator<Item = &'a MeterSeries>,
+) -> Result<Option<Series>, Failure> {
+    let period = file.period();
+    let mut all: Option<Vec<Option<WattHours>>> = None;
+    for meter in meters {
+        let energies = meter.energies().map_err(meter_file::failure)?;
+        let energies = (period.start.0..period.end.0).map(|at| energies.get(DeliveryInterval(at)));
+        let energies: Vec<Option<WattHours>> = energies.collect();
+        all = Some(match all {
+            None => energies,
+            Some(sums) => {
+                let pairs = sums.into_iter().zip(energies);
+                let add = |(sum, more): (Option<WattHours>, Option<WattHours>)| {
+                    Some(WattHours(sum?.0.saturating_add(more?.0)))
+                };
+                pairs.map(add).collect()
+            }
+        });
+    }
+    let series = all.map(|energies| Series::new(period.start, energies));
+    series.transpose().map_err(|error| super::told(&error))
+}

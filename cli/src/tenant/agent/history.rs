@@ -1,0 +1,371 @@
+//! What a point used, gave and paid until now, from a node: all that an agent learns from.
+
+use tr::tr;
+use wattle_agent::controller::{History, history_start, month_start};
+use wattle_agent::limits::HORIZON;
+use wattle_agent::prelude::*;
+use wattle_client::api::{Extent, MeasuredInterval, SettledLine};
+use wattle_formats::registration::{CarbonFactor, RuleSet, TariffId};
+use wattle_market::interval::Timestamp;
+use wattle_market::point::PointId;
+use wattle_market::schedule::{PriceRecords, PriceSchedule};
+use wattle_market::settlement::supply::Supply;
+use wattle_ordered::Map;
+
+use super::args::PointArgs as AgentPointArgs;
+use crate::client::accounts::lines;
+use crate::client::failure::Failure;
+use crate::client::park::Park;
+use crate::client::point::point_of;
+use crate::client::settings::Settings;
+
+/// How far back a simulated battery is replayed: five weeks.
+pub(super) const LEARNS: u64 = 5 * DeliveryInterval::PER_WEEK;
+
+/// What is told for a quarter of an hour reaches its battery before it begins.
+const AHEAD_MS: u64 = 60_000;
+
+/// A point's past, and the prices that are known of its future.
+pub(super) struct Past {
+    pub(super) point: PointId,
+    pub(super) now: DeliveryInterval,
+    pub(super) load: Series,
+    pub(super) sun: Option<Series>,
+    /// What its storages took, or below zero gave, if it has any.
+    pub(super) stored: Option<Series>,
+    /// What a weather service expects, if one was asked.
+    pub(super) weather: Option<Weather>,
+    pub(super) prices: Prices,
+    pub(super) days: Days,
+    pub(super) offset: i16,
+    pub(super) log: Extent,
+    pub(super) park_time: Timestamp,
+    pub(super) speed: u64,
+    /// The next interval that orders reach.
+    pub(super) next_open: DeliveryInterval,
+    /// The wheeling charge of each interval in the planning horizon.
+    pub(super) wheeling: Map<DeliveryInterval, Price>,
+    /// What a kilowatt-hour from the grid emits.
+    pub(super) factor: CarbonFactor,
+    /// Rule sets that the park has activated.
+    pub(super) rules: Vec<RuleSet>,
+    /// The solar contracts that deliver in the next open interval.
+    pub(super) supplies: Vec<Supply>,
+    /// The park's demand price per kW in this month, if it bills one.
+    demand_charge: Option<Money>,
+    /// The contracted power, where the park shares a capacity charge instead.
+    contract_w: Option<u32>,
+}
+
+impl Past {
+    /// Reads it from a node, from an interval on or as far back as the controller looks.
+    pub(super) fn read(
+        args: &AgentPointArgs,
+        since: Option<DeliveryInterval>,
+        settings: &Settings,
+    ) -> Result<Past, Failure> {
+        let park = Park::open(settings)?;
+        let (client, participant) = park.private_of(&args.who)?;
+        let registry = park.client.registry()?;
+        let point = point_of(args.point, &args.who, settings)?;
+        let known = registry.points.iter().find(|known| known.point.id == point);
+        let known = known.filter(|known| known.point.participant == participant);
+        let known = known.ok_or_else(|| {
+            Failure::usage(
+                tr!(
+                    "point {0} does not belong to participant {1}",
+                    point.0,
+                    participant
+                ),
+                tr!("wattle park list points"),
+            )
+        })?;
+        let now = DeliveryInterval::containing(park.status.park_time_ms.plus_millis(AHEAD_MS));
+        let offset = park.offset();
+        let days = Days::new(offset, registry.calendars.clone());
+        let days = days.map_err(|error| super::told(&error))?;
+        let learns = history_start(&days, now);
+        let from = since.map_or(learns, |since| since.min(learns));
+        let from = from.max(known.point.from).min(now);
+        let mut lines = lines(&client, participant, (from, now))?;
+        lines.retain(|line| line.point == point);
+        let mut measured: Map<_, _> = lines
+            .iter()
+            .filter_map(MeasuredInterval::of)
+            .map(|own| (own.interval, own))
+            .collect();
+        // Settlements lack late readings and the last hour. Older nodes have nothing else.
+        for first in (from.0..now.0).step_by(28 * 96).map(DeliveryInterval) {
+            let profile = client.load_profile(
+                (participant, point),
+                first,
+                first.plus(28 * 96).min(now).minus(1),
+            )?;
+            measured.extend(
+                profile
+                    .into_iter()
+                    .flat_map(|profile| profile.intervals)
+                    .map(|own| (own.interval, own)),
+            );
+        }
+        let read = measured
+            .values()
+            .map(|own| (own.interval, [own.load, own.generation, own.stored]));
+        let (load, sun, stored) = series(&read.collect::<Vec<_>>())?;
+        // A month is billed on the terms of its first invoiced interval.
+        let billed = registry
+            .month_close_from
+            .map(|first| first.max(month_start(&days, now)));
+        let billed = billed.filter(|first| days.month(*first) == days.month(now));
+        let shared = registry
+            .capacity
+            .as_ref()
+            .filter(|capacity| billed.and_then(|first| capacity.at(first)).is_some());
+        let terms = registry
+            .month_terms
+            .iter()
+            .filter(|row| Some(row.from) <= billed && shared.is_none());
+        let demand = terms
+            .max_by_key(|row| row.from)
+            .map(|row| row.terms.prices.demand);
+        let schedule = registry.price_schedule(&park.genesis);
+        let wheeling = horizon(now).map(|at| (at, schedule.terms(at).wheeling));
+        let prices = prices(&schedule, known.point.tariff, &lines, (from, now), &days)?;
+        let contracts = client
+            .billing(Some(participant))?
+            .into_iter()
+            .flat_map(|status| status.contracts);
+        Ok(Past {
+            supplies: contracts
+                .filter_map(|contract| contract.at(park.status.next_open()))
+                .collect(),
+            point,
+            now,
+            load,
+            sun,
+            stored,
+            weather: None,
+            prices,
+            days,
+            offset,
+            factor: registry.factor.clone(),
+            rules: registry.rules.clone().unwrap_or_default(),
+            log: registry.log,
+            park_time: park.status.park_time_ms,
+            speed: park.status.speed(),
+            next_open: park.status.next_open(),
+            wheeling: wheeling.collect(),
+            demand_charge: demand.map(|price| Money(price * 1_000)),
+            contract_w: shared.and_then(|capacity| capacity.contract(point, now)),
+        })
+    }
+
+    pub(super) fn history(&self) -> History<'_> {
+        History {
+            load: &self.load,
+            sun: self.sun.as_ref(),
+            weather: self.weather.as_ref(),
+            prices: &self.prices,
+            days: &self.days,
+        }
+    }
+
+    /// The site with the park's terms in place of options that were not given.
+    pub(super) fn site(&self, typed: &Site) -> Site {
+        let mut site = typed.clone();
+        site.demand_charge = site
+            .demand_charge
+            .or(self.demand_charge)
+            .filter(|charge| charge.0 > 0);
+        site.connection_watts = site.connection_watts.or(self.contract_w);
+        site
+    }
+
+    /// The month's highest interval import, given what a battery drew in each interval.
+    pub(super) fn peak_with(
+        &self,
+        battery: impl Fn(DeliveryInterval) -> Option<WattHours>,
+    ) -> WattHours {
+        let import = |at| {
+            let sun = self
+                .sun
+                .as_ref()
+                .and_then(|sun| sun.get(at))
+                .unwrap_or_default();
+            Some(self.load.get(at)?.0 - sun.0 + battery(at).unwrap_or_default().0)
+        };
+        let month = (month_start(&self.days, self.now).0..self.now.0).map(DeliveryInterval);
+        WattHours(month.filter_map(import).fold(0, i64::max))
+    }
+
+    /// The month's highest metered interval import.
+    pub(super) fn peak(&self) -> WattHours {
+        self.peak_with(|at| self.stored.as_ref()?.get(at))
+    }
+}
+
+/// What a point used, what it generated, and what its storages took.
+type Energies = [WattHours; 3];
+
+/// The load, which a roof without any has too; the others if there ever was any.
+fn series(
+    read: &[(DeliveryInterval, Energies)],
+) -> Result<(Series, Option<Series>, Option<Series>), Failure> {
+    let of = |place: usize| {
+        let readings = read.iter().map(|(at, energies)| (*at, energies[place]));
+        let readings: Vec<(DeliveryInterval, WattHours)> = readings.collect();
+        Series::of_readings(&readings).map_err(|error| super::told(&error))
+    };
+    let if_any = |place: usize| {
+        let mut energies = read.iter().map(|(_, energies)| energies[place]);
+        let is_any = energies.any(|energy| energy != WattHours::ZERO);
+        is_any.then(|| of(place)).transpose()
+    };
+    Ok((of(0)?, if_any(1)?, if_any(2)?))
+}
+
+fn horizon(now: DeliveryInterval) -> impl Iterator<Item = DeliveryInterval> {
+    (0..HORIZON as u64).map(move |later| now.plus(later))
+}
+
+/// The prices recorded at settlement, and the schedule's for all other intervals.
+fn prices(
+    schedule: &PriceSchedule<impl PriceRecords>,
+    tariff: TariffId,
+    lines: &[SettledLine],
+    (from, now): (DeliveryInterval, DeliveryInterval),
+    days: &Days,
+) -> Result<Prices, Failure> {
+    let settled: Map<_, _> = lines.iter().map(|line| (line.interval, line)).collect();
+    let known = |at, price: fn(&SettledLine) -> Option<Price>| {
+        let recorded = |at| price(settled.get(&at)?);
+        recorded(at).or_else(|| {
+            // Without an estimate the schedule assumes the midpoint; history predicts better.
+            let (spot, expected) = schedule.records.spot(at)?;
+            (expected == spot.middle()).then(|| expected_price(at, days, recorded))?
+        })
+    };
+    let prices = Prices::by(from, now.plus(HORIZON as u64), |at| {
+        let buy = known(at, |line| Some(line.retail)).or_else(|| schedule.retail(tariff, at))?;
+        let sell = known(at, |line| line.feed_in).unwrap_or_else(|| schedule.terms(at).feed_in);
+        Some(Rate { buy, sell })
+    });
+    prices.map_err(|error| super::told(&error))
+}
+
+#[cfg(test)]
+impl Past {
+    /// Four weeks of a point that uses 10 kWh in each quarter of an hour, at 0.80 and 0.40 CNY/kWh.
+    pub(super) fn example(now: DeliveryInterval, rules: Vec<RuleSet>) -> Past {
+        let from = now.minus(28 * DeliveryInterval::PER_DAY);
+        let load = (from.0..now.0).map(|at| (DeliveryInterval(at), WattHours(10_000)));
+        let rate = Rate {
+            buy: Price(800_000),
+            sell: Price(400_000),
+        };
+        Past {
+            point: PointId(1),
+            now,
+            load: Series::of_readings(&load.collect::<Vec<_>>()).unwrap(),
+            sun: None,
+            stored: None,
+            weather: None,
+            prices: Prices::by(from, now.plus(HORIZON as u64), |_| Some(rate)).unwrap(),
+            days: Days::new(480, Vec::new()).unwrap(),
+            offset: 480,
+            log: Extent::default(),
+            park_time: now.start(),
+            speed: 1,
+            next_open: now.plus(1),
+            wheeling: horizon(now).map(|at| (at, Price(50_000))).collect(),
+            factor: CarbonFactor {
+                name: String::new(),
+                year: 2022,
+                milligrams_per_kwh: 420_000,
+                source: String::new(),
+            },
+            rules,
+            demand_charge: None,
+            contract_w: None,
+            supplies: Vec::new(),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_interval_has_its_own_selling_price() {
+        use serde_json::{from_value, json};
+        use wattle_market::schedule::Rates;
+        use wattle_market::settlement::ParkTerms;
+        use wattle_market::spot::SpotTerms;
+
+        /// A Thursday.
+        const NOW: DeliveryInterval = DeliveryInterval(1_980_928 + 96);
+        struct Estimates(SpotTerms);
+        impl PriceRecords for Estimates {
+            fn fixed_terms(&self, _: DeliveryInterval) -> ParkTerms {
+                wattle_defaults::park::TERMS
+            }
+            fn rates(&self, _: TariffId, _: DeliveryInterval) -> Option<Rates<'_>> {
+                Some(Rates::Fixed(Price(1)))
+            }
+            fn spot(&self, at: DeliveryInterval) -> Option<(&SpotTerms, Price)> {
+                Some((&self.0, Price(if at == NOW.next() { 900 } else { 500 })))
+            }
+            fn active_tariffs(&self, _: DeliveryInterval) -> impl Iterator<Item = TariffId> {
+                [TariffId(1)].into_iter()
+            }
+            fn has_one_connection(&self, _: DeliveryInterval) -> bool {
+                false
+            }
+        }
+        let plus = |add: i64| json!({ "factor": 1_000_000, "add": add });
+        let spot = json!({
+            "floor": 0, "cap": 1_000, "tariffs": [],
+            "feed_in": plus(-10), "export": plus(-10), "retail": plus(200),
+        });
+        let schedule = PriceSchedule {
+            records: Estimates(from_value(spot).unwrap()),
+            utc_offset_minutes: 480,
+            fair_from: None,
+        };
+        let yesterday = NOW.minus(96);
+        let line = json!({
+            "interval": yesterday, "point": 1, "retail": 300, "feed_in": 90, "standing": "final",
+        });
+        let (lines, days) = (
+            [from_value(line).unwrap()],
+            Days::new(480, Vec::new()).unwrap(),
+        );
+        let prices = prices(&schedule, TariffId(1), &lines, (yesterday, NOW), &days).unwrap();
+        let rates = [yesterday, NOW, NOW.next(), NOW.plus(2)].map(|at| prices.at(at).unwrap());
+        assert_eq!(rates.map(|rate| rate.sell.0), [90, 90, 890, 490]);
+        assert_eq!(rates.map(|rate| rate.buy.0), [300, 300, 1_100, 700]);
+    }
+
+    #[test]
+    fn a_roof_without_load_can_be_forecast() {
+        let now = DeliveryInterval(2_000_000);
+        let day = DeliveryInterval::PER_DAY;
+        let read = (1..=28 * day).rev().map(|before| {
+            let at = now.minus(before);
+            let generated = if at.0 % day > day / 2 { 500 } else { 0 };
+            (at, [WattHours::ZERO, WattHours(generated), WattHours::ZERO])
+        });
+        let (load, sun, stored) = series(&read.collect::<Vec<_>>()).unwrap();
+        assert!(stored.is_none());
+        let days = Days::new(480, Vec::new()).unwrap();
+        let load = Forecast::load(&load, now, &days).unwrap();
+        let sun = Forecast::sun(&sun.unwrap(), None, now).unwrap();
+        let most = |forecast: &Forecast| {
+            let quarters = forecast.quarters().iter();
+            quarters.map(|quarter| quarter.middle).fold(0.0, f64::max)
+        };
+        assert!(most(&load) < 1.0);
+        assert!(most(&sun) > 300.0);
+    }
+}

@@ -1,0 +1,123 @@
+//! What the agent knew, expected and told the battery: a line for each quarter of an hour, so that
+//! a decision can be looked at afterwards.
+
+use std::fs::{self, OpenOptions};
+use std::io;
+use std::io::Write as _;
+use std::path::{Path, PathBuf};
+
+use serde::{Deserialize, Serialize};
+use wattle_agent::forecast::Quantiles;
+use wattle_agent::plan::Trouble;
+use wattle_agent::prelude::*;
+use wattle_agent::setpoint::Setpoint;
+
+use super::history::{LEARNS, Past};
+use super::shifting::Asked;
+use super::trade::Order;
+use crate::client::failure::Failure;
+use crate::client::settings::Settings;
+
+/// A quarter of an hour.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(super) struct Note {
+    pub(super) at: DeliveryInterval,
+    /// What the battery would hold at its beginning.
+    pub(super) held: WattHours,
+    pub(super) setpoint: Setpoint,
+    pub(super) reason: Reason,
+    pub(super) load: Quantiles,
+    pub(super) sun: Option<Quantiles>,
+    pub(super) buy: Price,
+    pub(super) sell: Price,
+    /// Why the simple rule decided, if it did.
+    pub(super) trouble: Option<Trouble>,
+    /// What it ordered, if it may trade.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) order: Option<Order>,
+    /// What it asked neighbors for, for loads that can move.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) asked: Option<Asked>,
+    pub(super) site: Site,
+}
+
+/// The file of a point's notes: a line for each.
+pub(super) struct Notes {
+    path: PathBuf,
+    notes: Vec<Note>,
+}
+
+impl Notes {
+    pub(super) fn open(point: u32, settings: &Settings) -> Result<Notes, Failure> {
+        let path = settings.data_dir()?.join(format!("agent-{point}.jsonl"));
+        let text = match fs::read_to_string(&path) {
+            Ok(text) => text,
+            Err(error) if error.kind() == io::ErrorKind::NotFound => String::new(),
+            Err(error) => return Err(Failure::file("read", &path, &error)),
+        };
+        // A power cut may leave half a line, which nobody needs.
+        let notes = text
+            .lines()
+            .filter_map(|line| serde_json::from_str(line).ok());
+        let mut notes: Vec<Note> = notes.collect();
+        notes.sort_by_key(|note| note.at);
+        Ok(Notes { path, notes })
+    }
+
+    pub(super) fn add(&mut self, note: Note) -> Result<(), Failure> {
+        let write = |path: &Path| {
+            let mut file = OpenOptions::new().create(true).append(true).open(path)?;
+            let line = serde_json::to_string(&note).map_err(io::Error::other)?;
+            // A line of its own, whatever the one before it ends with.
+            file.write_all(format!("\n{line}\n").as_bytes())
+        };
+        write(&self.path).map_err(|error| Failure::file("write", &self.path, &error))?;
+        self.notes.push(note);
+        Ok(())
+    }
+
+    pub(super) fn at(&self, interval: DeliveryInterval) -> Option<&Note> {
+        let place = self.notes.binary_search_by_key(&interval, |note| note.at);
+        place.ok().map(|place| &self.notes[place])
+    }
+
+    /// What the battery would hold now: as it was told, against what was used and generated, or was
+    /// expected to be where that is not measured yet. Also returns the month's peak with it.
+    pub(super) fn simulate(&self, past: &Past, site: &Site) -> (WattHours, WattHours) {
+        let half = WattHours(site.battery.capacity.0 / 2);
+        let since = past.now.minus(LEARNS);
+        // Another battery's charge says nothing.
+        let known = self.notes.iter().filter(|note| {
+            (since..past.now).contains(&note.at) && note.site.battery == site.battery
+        });
+        let (mut held, mut drawn) = (None, wattle_ordered::Map::new());
+        for note in known {
+            let expected = |of: Quantiles| WattHours(of.middle as i64);
+            let load = past.load.get(note.at);
+            let sun = past.sun.as_ref().and_then(|sun| sun.get(note.at));
+            let energies = (
+                load.unwrap_or_else(|| expected(note.load)),
+                sun.unwrap_or_else(|| note.sun.map_or(WattHours::ZERO, expected)),
+            );
+            let before = held.unwrap_or(note.held);
+            let after = *held.insert(site.held_after(&note.setpoint, before, energies));
+            let energy = match (after.0 - before.0) as f64 {
+                gain @ 0.0.. => gain / site.battery.charge_efficiency,
+                loss => loss * site.battery.discharge_efficiency,
+            };
+            drawn.insert(note.at, WattHours(energy as i64));
+        }
+        let battery = |at| {
+            drawn
+                .get(&at)
+                .copied()
+                .or_else(|| past.stored.as_ref()?.get(at))
+        };
+        (held.unwrap_or(half), past.peak_with(battery))
+    }
+
+    /// All of them, in order.
+    pub(super) fn all(&self) -> &[Note] {
+        &self.notes
+    }
+}

@@ -1,0 +1,275 @@
+//! `wattle agent plan`: what a battery should do in the next two days, and why.
+
+use std::io::{self, Write};
+use std::time::Duration;
+
+use maud::{Markup, html};
+use serde::Serialize;
+use tr::tr;
+use wattle_agent::controller::Controller;
+use wattle_agent::prelude::*;
+use wattle_client::api::Extent;
+use wattle_reports::labels::extent_text;
+use wattle_words::document::{Block, Document};
+use wattle_words::shown;
+use wattle_words::table::Table;
+use wattle_words::terminal::paragraph;
+
+use super::args::PlanArgs;
+use super::history::Past;
+use super::shifting::{self, Loads, Wanted};
+use super::steer::Steered;
+use super::weather;
+use crate::client::failure::{Exit, Failure};
+use crate::client::output::{Output, PageFormat};
+use crate::client::settings::Settings;
+
+/// How long a plan may take before the simple rule decides.
+const TIME_MOST: Duration = Duration::from_secs(2);
+
+/// The plan with what it is for.
+#[derive(Debug, Serialize)]
+struct Report<'a> {
+    point: u32,
+    site: &'a Site,
+    /// What the battery holds at its beginning.
+    held: WattHours,
+    peak: Peak,
+    /// When the loads run that can move.
+    runs: Vec<shifting::Run>,
+    #[serde(flatten)]
+    plan: Plan,
+    /// The log that the readings were taken from.
+    log: Extent,
+}
+
+/// Peak demand in watts: metered this month, and expected during the plan.
+#[derive(Debug, Serialize)]
+struct Peak {
+    month_w: i64,
+    without_battery_w: i64,
+    with_battery_w: i64,
+}
+
+impl Peak {
+    fn of(plan: &Plan, past: &Past) -> Peak {
+        let highest = |import: fn(&Step) -> i64| {
+            plan.steps
+                .iter()
+                .map(|step| 4 * import(step) / i64::from(step.quarters))
+                .fold(0, i64::max)
+        };
+        Peak {
+            month_w: 4 * past.peak().0,
+            without_battery_w: highest(|step| {
+                step.bought.0 - step.sold.0 - step.charged.0 + step.given.0
+            }),
+            with_battery_w: highest(|step| step.bought.0 - step.sold.0),
+        }
+    }
+
+    fn text(&self, site: &Site) -> String {
+        let [month, without, with] = [self.month_w, self.without_battery_w, self.with_battery_w]
+            .map(|watts| shown::decimal(watts.into(), 1_000, 1));
+        let peaks = tr!(
+            "Peak demand so far this month: {0} kW. Expected in this period: {1} kW \
+             without the battery, {2} kW with it.",
+            month,
+            without,
+            with
+        );
+        format!("{peaks} {}", super::months::demand_text(site))
+    }
+}
+
+/// Steps of a plan that follow each other for the same reason.
+struct Stretch {
+    from: DeliveryInterval,
+    until: DeliveryInterval,
+    charged: i128,
+    given: i128,
+    held: WattHours,
+    reason: Reason,
+    price: Price,
+}
+
+pub(super) fn run(
+    args: &PlanArgs,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    output.check_format(args.format != PageFormat::Text)?;
+    let site = &super::site(&args.battery)?;
+    let mut past = Past::read(&args.point, None, settings)?;
+    past.weather = weather::read_from(&args.weather, past.now, past.offset)?;
+    let site = &past.site(site);
+    let held = match Steered::new(&args.gateway) {
+        Some(steered) => steered.held(site)?,
+        None => args.held.unwrap_or(WattHours(site.battery.capacity.0 / 2)),
+    };
+    let loads = Loads::new(&args.movable, &past);
+    let plan = make(&past, site, (held, past.peak()), &loads)?.0;
+    let wanted = loads.wanted(&plan, &past);
+    let report = Report {
+        point: past.point.0,
+        site,
+        held,
+        peak: Peak::of(&plan, &past),
+        runs: loads.runs(&plan),
+        plan,
+        log: past.log,
+    };
+    output.print(&report, |writer| match args.format {
+        PageFormat::Text => write(writer, (&report, wanted.as_ref()), &past),
+        PageFormat::Html => html(writer, &report, past.offset),
+    })
+}
+
+/// Plans from what is known now; also gives the forecasts of load and sun.
+pub(super) fn make(
+    past: &Past,
+    site: &Site,
+    (held, peak): (WattHours, WattHours),
+    loads: &Loads,
+) -> Result<(Plan, Forecast, Option<Forecast>), Failure> {
+    let outlook = Controller::new(site, past.history()).outlook(past.now);
+    let outlook = outlook.map_err(|error| super::told(&error))?;
+    let mut fixed = outlook.load.clone();
+    loads.existing.iter().for_each(|load| fixed.exclude(load));
+    let mut situation = outlook.situation(held, peak);
+    situation.load = &fixed;
+    situation.movable = &loads.windows;
+    situation.time_most = Some(TIME_MOST);
+    let plan = Plan::make(site, &situation);
+    let plan = plan
+        .map_err(|error| Failure::of(Exit::Failure, &error, tr!("check the planning options")))?;
+    Ok((plan, outlook.load, outlook.sun))
+}
+
+/// A reason in a few words.
+pub(super) fn reason_text(reason: Reason) -> String {
+    match reason {
+        Reason::StoresSun => tr!("store solar"),
+        Reason::FillsInCheapHours => tr!("charge off-peak"),
+        Reason::FillsReserve => tr!("refill reserve"),
+        Reason::ServesDearHours => tr!("supply at peak"),
+        Reason::SellsInDearHours => tr!("sell at peak"),
+        Reason::CutsPeak => tr!("peak shaving"),
+        Reason::KeepsReserve => tr!("keep reserve"),
+        Reason::WaitsForDearerHours => tr!("wait for peak"),
+        Reason::Full => tr!("full"),
+        Reason::Empty => tr!("empty"),
+        _ => tr!("as planned"),
+    }
+}
+
+fn stretches(plan: &Plan) -> Vec<Stretch> {
+    let mut stretches: Vec<Stretch> = Vec::new();
+    for step in &plan.steps {
+        let until = step.from.plus(u64::from(step.quarters));
+        match stretches.last_mut() {
+            Some(last) if last.reason == step.reason && last.price == step.price => {
+                last.until = until;
+                last.charged += i128::from(step.charged.0);
+                last.given += i128::from(step.given.0);
+                last.held = step.held;
+            }
+            _ => stretches.push(Stretch {
+                from: step.from,
+                until,
+                charged: step.charged.0.into(),
+                given: step.given.0.into(),
+                held: step.held,
+                reason: step.reason,
+                price: step.price,
+            }),
+        }
+    }
+    stretches
+}
+
+fn table(plan: &Plan, offset: i16) -> Table {
+    let numbers = [
+        tr!("charge"),
+        tr!("discharge"),
+        tr!("stored"),
+        tr!("CNY/kWh"),
+    ]
+    .map(|head| format!(">{head}"));
+    let mut table = Table::of(
+        [tr!("from"), tr!("until")]
+            .into_iter()
+            .chain(numbers)
+            .chain([tr!("reason")]),
+    );
+    for row in stretches(plan) {
+        let (_, until) = wattle_words::moment::day_and_time(row.until, offset);
+        table.row([
+            wattle_words::moment::plain_text(row.from, offset),
+            until,
+            shown::short_kwh(row.charged),
+            shown::short_kwh(row.given),
+            shown::short_kwh(row.held.0.into()),
+            shown::price(row.price),
+            reason_text(row.reason),
+        ]);
+    }
+    table
+}
+
+fn expected(plan: &Plan) -> String {
+    let (bill, without) = (i128::from(plan.bill.0), i128::from(plan.bill_without.0));
+    tr!(
+        "Energy is in kWh. Expected energy cost for this period: {0}, compared with {1} without \
+         the battery. This excludes trading within the park and the value of the remaining \
+         charge.",
+        shown::money(bill),
+        shown::money(without)
+    )
+}
+
+fn write(
+    writer: &mut dyn Write,
+    (report, wanted): (&Report<'_>, Option<&Wanted>),
+    past: &Past,
+) -> io::Result<()> {
+    table(&report.plan, past.offset).write(writer, "")?;
+    writeln!(writer)?;
+    shifting::write(writer, (&report.runs, wanted), report.point, past)?;
+    if let Some(trouble) = &report.plan.trouble {
+        paragraph(writer, &trouble.to_string())?;
+    }
+    paragraph(writer, &expected(&report.plan))?;
+    paragraph(writer, &report.peak.text(report.site))?;
+    writeln!(writer, "{}", extent_text(&report.log))
+}
+
+/// What the battery holds, as a line over the two days.
+fn chart(plan: &Plan, capacity: WattHours) -> Markup {
+    let first = plan.steps.first().map_or(0, |step| step.from.0);
+    let points = plan.steps.iter().map(|step| {
+        let later = step.from.0 + u64::from(step.quarters) - first;
+        let height = step.held.0 * 100 / capacity.0.max(1);
+        format!("{},{}", later * 4, 100 - height)
+    });
+    let points: Vec<String> = points.collect();
+    html! { svg viewBox="0 -4 768 108" role="img" width="100%" {
+        title { (tr!("state of charge")) }
+        path d="M0 0H768M0 100H768" stroke="currentColor" opacity=".3" {}
+        polyline points=(points.join(" ")) fill="none" stroke="#0b8f68" stroke-width="2" {}
+    } }
+}
+
+fn html(writer: &mut dyn Write, report: &Report<'_>, offset: i16) -> io::Result<()> {
+    let mut document = Document::new(tr!("Battery dispatch plan for point {}", report.point));
+    document.text(expected(&report.plan));
+    document.text(report.peak.text(report.site));
+    let capacity = report.site.battery.capacity;
+    document.push(Block::Html(chart(&report.plan, capacity)));
+    let capacity = shown::short_kwh(capacity.0.into());
+    document.notes([tr!("State of charge, 0 to {} kWh", capacity)]);
+    document.table(table(&report.plan, offset));
+    document.notes(report.runs.iter().map(|run| run.text(offset)));
+    document.notes([extent_text(&report.log)]);
+    document.write_html(writer)
+}

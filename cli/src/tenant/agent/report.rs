@@ -1,0 +1,252 @@
+//! `wattle agent report`: what the plans came to, or would have, beside the simple rules.
+
+use serde::Serialize;
+use tr::tr;
+use wattle_agent::prelude::*;
+use wattle_agent::savings::Saving;
+use wattle_efficiency::date::Date;
+use wattle_efficiency::report::EfficiencyReport;
+use wattle_formats::registration::CarbonFactor;
+use wattle_reports::labels::extent_text;
+use wattle_words::document::{Block, Document};
+use wattle_words::shown;
+
+use super::args::ReportArgs as AgentReportArgs;
+use super::history::Past;
+use super::journal::{Note, Notes};
+use super::months::{self, Way, margin};
+use crate::client::failure::{Exit, Failure};
+use crate::client::output::{Output, PageFormat};
+use crate::client::park::Park;
+use crate::client::point::point_of;
+use crate::client::settings::Settings;
+
+/// The change in consumption since the first plan, against the adjusted baseline.
+#[derive(Debug, Clone, Copy, Serialize)]
+struct Unused {
+    energy: WattHours,
+    margin: WattHours,
+    days: usize,
+    baseline_from: DeliveryInterval,
+    baseline_days: usize,
+}
+
+/// What the battery came to, beside the simple rules.
+#[derive(Debug, Serialize)]
+struct Report {
+    point: u32,
+    from: DeliveryInterval,
+    until: DeliveryInterval,
+    /// Quarters of an hour that were planned.
+    planned: usize,
+    ways: Vec<Way>,
+    /// What it saved beside the better simple rule, and beside no battery.
+    beside_rule: Saving,
+    beside_nothing: Saving,
+    /// Energy that was not used at all; none: it cannot be determined.
+    unused: Option<Unused>,
+    factor: CarbonFactor,
+    log: wattle_client::api::Extent,
+}
+
+pub(super) fn report(
+    args: &AgentReportArgs,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    output.check_format(args.format != PageFormat::Text)?;
+    let point = point_of(args.point.point, &args.point.who, settings)?.0;
+    let notes = Notes::open(point, settings)?;
+    let last = notes.all().last().cloned();
+    let last = last.ok_or_else(|| {
+        Failure::new(
+            Exit::Failure,
+            tr!("no dispatch plan has been recorded for point {} yet", point),
+            tr!(
+                "wattle agent run --point {} --battery ENERGY --power POWER",
+                point
+            ),
+        )
+    })?;
+    // Another battery is another story.
+    let same = notes.all().iter().rev();
+    let same = same.take_while(|note| {
+        (note.site.battery, note.site.reserve) == (last.site.battery, last.site.reserve)
+    });
+    let from = same.last().map_or(last.at, |note| note.at);
+    let past = Past::read(
+        &args.point,
+        Some(from.minus(4 * DeliveryInterval::PER_WEEK)),
+        settings,
+    )?;
+    let until = last.at.next().min(past.load.end());
+    if until <= from {
+        return Err(Failure::new(
+            Exit::Failure,
+            tr!("none of the planned intervals has been settled yet"),
+            tr!("try again later: intervals are settled one hour after delivery"),
+        ));
+    }
+    let ways = ways(&past, (&notes, &last), (from, until))?;
+    let months = |name: &str| {
+        ways.iter()
+            .find(|way| way.way == name)
+            .map(|way| &*way.months)
+    };
+    let own = months("metered").or(months("paper")).unwrap_or_default();
+    let rule = months::rule(&ways).map_or(&[][..], |way| &way.months);
+    let planned = notes.all().iter();
+    let planned = planned.filter(|note| (from..until).contains(&note.at));
+    let report = Report {
+        point,
+        from,
+        until,
+        planned: planned.count(),
+        beside_rule: Saving::between(rule, own),
+        beside_nothing: Saving::between(months("nothing").unwrap_or_default(), own),
+        unused: unused(args, &past, from, settings)?,
+        factor: past.factor,
+        log: past.log,
+        ways,
+    };
+    let mut document = document(&report, past.offset);
+    document.notes(months::partial_text(&last.site, &past.days, [from, until]));
+    document.notes([extent_text(&report.log)]);
+    output.document(&report, &document, args.format)
+}
+
+fn unused(
+    args: &AgentReportArgs,
+    past: &Past,
+    from: DeliveryInterval,
+    settings: &Settings,
+) -> Result<Option<Unused>, Failure> {
+    let (client, participant) = Park::open(settings)?.private_of(&args.point.who)?;
+    let since = Date::of(from, past.offset).to_string();
+    let analysis =
+        client.efficiency::<EfficiencyReport>((participant, past.point), Some(&since))?;
+    let estimate = analysis.and_then(|analysis| analysis.report.progress.combined);
+    Ok(estimate.map(|estimate| Unused {
+        energy: WattHours((estimate.kwh * 1e3) as i64),
+        margin: WattHours((estimate.margin_kwh * 1e3) as i64),
+        days: estimate.days,
+        baseline_from: estimate.baseline_from.first(past.offset),
+        baseline_days: estimate.baseline_days,
+    }))
+}
+
+/// The same months without a battery, by simple rules, by what was planned, and by what the meters
+/// of a real battery say.
+fn ways(
+    past: &Past,
+    (notes, last): (&Notes, &Note),
+    (from, until): (DeliveryInterval, DeliveryInterval),
+) -> Result<Vec<Way>, Failure> {
+    let mut test = Backtest::new(
+        &last.site,
+        &past.load,
+        &past.prices,
+        &past.days,
+        from..until,
+    );
+    test.sun = past.sun.as_ref();
+    test.critical = last.site.reserve;
+    let told = |interval| notes.at(interval).map(|note| note.setpoint);
+    let runs = [
+        ("nothing", tr!("no battery"), test.run(Strategy::Nothing)),
+        ("greedy", tr!("self-use"), test.run(Strategy::Greedy)),
+        ("clock", tr!("timer"), test.run(Strategy::Clock)),
+        ("paper", tr!("simulated"), test.run_told(&told)),
+    ];
+    let metered = past.stored.as_ref().map(|stored| {
+        let months = test.run_measured(stored);
+        ("metered", tr!("metered"), months)
+    });
+    let ways = runs.into_iter().chain(metered).map(|(way, title, months)| {
+        let months = months.map_err(|error| super::told(&error))?;
+        Ok(Way { way, title, months })
+    });
+    ways.collect()
+}
+
+impl Report {
+    /// The way that counts: what really happened, where a battery is there.
+    fn own(&self) -> &'static str {
+        let is_metered = self.ways.iter().any(|way| way.way == "metered");
+        if is_metered { "metered" } else { "paper" }
+    }
+
+    /// The figures that are not among the months'.
+    fn sentences(&self, offset: i16) -> Vec<String> {
+        let avoided = self
+            .beside_nothing
+            .avoided_ug(self.factor.milligrams_per_kwh);
+        let weight = shown::kilograms(avoided.abs());
+        let carbon = match avoided {
+            ..0 => tr!(
+                "{} kg more than without a battery, due to battery losses",
+                weight
+            ),
+            _ => tr!("{} kg less than without a battery", weight),
+        };
+        let factor = &self.factor;
+        let unused = tr!("For consumption savings, see `wattle efficiency report`.");
+        let planned = tr!(
+            "Planned: {0} of {1} intervals since {2}.",
+            self.planned,
+            self.until.0 - self.from.0,
+            wattle_words::moment::plain_text(self.from, offset)
+        );
+        let carbon = tr!(
+            "CO2 emissions: {0} (emission factor: {1}, {2}).",
+            carbon,
+            factor.name,
+            factor.year
+        );
+        let mut sentences = months::sums(&self.ways, self.own());
+        sentences.extend([carbon, unused, planned]);
+        sentences
+    }
+}
+
+fn document(report: &Report, offset: i16) -> Document {
+    let mut document = Document::new(tr!("Battery savings at point {}", report.point));
+    let period = format!(
+        "{} – {}",
+        wattle_words::moment::plain_text(report.from, offset),
+        wattle_words::moment::plain_text(report.until, offset)
+    );
+    document.notes([period]);
+    let money = report.beside_rule;
+    let grid = report.beside_nothing;
+    let verified = report
+        .unused
+        .filter(|unused| unused.energy.0.abs() > unused.margin.0);
+    let figures = [
+        (
+            tr!("savings over the best baseline strategy"),
+            shown::money(money.money.0.into()),
+            money.money_margin.map(|money| shown::money(money.0.into())),
+        ),
+        (
+            tr!("grid import avoided by the battery"),
+            format!("{} kWh", shown::short_kwh(grid.bought.0.into())),
+            grid.bought_margin
+                .map(|energy| shown::short_kwh(energy.0.into())),
+        ),
+        (
+            tr!("reduction in consumption"),
+            verified.map_or_else(
+                || tr!("cannot be determined"),
+                |unused| format!("{} kWh", shown::short_kwh(unused.energy.0.into())),
+            ),
+            verified.map(|unused| shown::short_kwh(unused.margin.0.into())),
+        ),
+    ];
+    let figures = figures.map(|(name, value, chance)| (name, value + &margin(chance)));
+    document.push(Block::Figures(figures.into()));
+    document.table(months::table(&report.ways));
+    document.table(months::peaks(&report.ways));
+    document.notes(report.sentences(offset));
+    document
+}

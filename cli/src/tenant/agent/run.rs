@@ -1,0 +1,219 @@
+//! `wattle agent run`: plans for each quarter of an hour, and has the battery and the market
+//! follow.
+
+use std::thread;
+use std::time::{Duration, Instant};
+
+use tr::tr;
+use wattle_agent::prelude::*;
+use wattle_agent::setpoint::Setpoint;
+use wattle_market::interval::Timestamp;
+use wattle_words::shown;
+
+use super::args::{PointArgs as AgentPointArgs, WeatherArgs};
+use super::history::Past;
+use super::journal::{Note, Notes};
+use super::movable::MovableLoad;
+use super::plan::{make, reason_text};
+use super::shifting::{Asked, Loads, Wanted};
+use super::steer::Steered;
+use super::trade::Order;
+use super::weather;
+use crate::client::failure::Failure;
+use crate::client::point::point_of;
+use crate::client::settings::Settings;
+
+/// Milliseconds before a quarter of an hour begins, at which it is planned.
+const BEFORE_MS: u64 = 30_000;
+
+/// After a node did not answer it is asked again, and this often the battery is told what to do.
+const AGAIN: Duration = Duration::from_secs(60);
+
+/// How long before a joint auction neighbors are asked for the energy of loads that can move.
+const ASKS_BEFORE_MS: u64 = 2 * 3_600_000;
+
+/// What follows the plans.
+pub(super) struct Way {
+    /// The battery; without, what it would do stays on paper.
+    pub(super) steered: Option<Steered>,
+    /// Whether orders are placed.
+    pub(super) trades: bool,
+    /// Loads that can move.
+    pub(super) movable: Vec<MovableLoad>,
+    /// What a weather service says, read again for each plan.
+    pub(super) weather: WeatherArgs,
+    /// Whether it ends after one plan.
+    pub(super) once: bool,
+}
+
+/// The last plan, and the park's clock when it was made.
+struct Made {
+    plan: Plan,
+    park_time: Timestamp,
+    speed: u64,
+    at: Instant,
+}
+
+impl Made {
+    /// The quarter of an hour that it is now.
+    fn now(&self) -> DeliveryInterval {
+        let passed = u64::try_from(self.at.elapsed().as_millis()).unwrap_or(u64::MAX);
+        let passed = passed.saturating_mul(self.speed);
+        DeliveryInterval::containing(self.park_time.plus_millis(passed))
+    }
+
+    /// How long nothing is to be planned.
+    fn wait(&self) -> Duration {
+        let next = DeliveryInterval::containing(self.park_time.plus_millis(2 * BEFORE_MS));
+        let next = next.next().start().0 - BEFORE_MS;
+        let next = next.saturating_sub(self.park_time.0) / self.speed;
+        Duration::from_millis(next.max(1_000))
+    }
+}
+
+pub(super) fn run(
+    args: &AgentPointArgs,
+    site: &Site,
+    mut way: Way,
+    settings: &Settings,
+) -> Result<(), Failure> {
+    // Resolved once, so that a point registered later does not affect a running agent.
+    let point = point_of(args.point, &args.who, settings)?.0;
+    let args = &AgentPointArgs {
+        point: Some(point),
+        ..args.clone()
+    };
+    let mut notes = Notes::open(point, settings)?;
+    let mut last = None;
+    loop {
+        let wait = match step(args, site, &way, &mut notes, settings) {
+            Ok(made) => last.insert(made).wait(),
+            // What was typed does not become right by waiting.
+            Err(failure) if way.once || failure.is_usage() => return Err(failure),
+            Err(failure) => {
+                eprintln!("{failure}");
+                AGAIN
+            }
+        };
+        if way.once {
+            return Ok(());
+        }
+        let until = Instant::now() + wait;
+        while let Some(left) = until.checked_duration_since(Instant::now()) {
+            if let Some(steered) = &mut way.steered
+                && let Some(setpoint) = setpoint(&notes, last.as_ref())
+                && let Err(failure) = steered.follow(site, &setpoint)
+            {
+                // Without orders the battery follows its own device.
+                eprintln!("{failure}");
+            }
+            thread::sleep(left.min(AGAIN));
+        }
+    }
+}
+
+/// What the battery has to do now. While no node answers, that is what the last plan says.
+fn setpoint(notes: &Notes, last: Option<&Made>) -> Option<Setpoint> {
+    let last = last?;
+    let now = last.now();
+    let noted = notes.at(now).map(|note| note.setpoint);
+    noted.or_else(|| last.plan.setpoint(now))
+}
+
+/// Plans for the next quarter of an hour.
+fn step(
+    args: &AgentPointArgs,
+    site: &Site,
+    way: &Way,
+    notes: &mut Notes,
+    settings: &Settings,
+) -> Result<Made, Failure> {
+    let mut past = Past::read(args, None, settings)?;
+    match weather::read_from(&way.weather, past.now, past.offset) {
+        Ok(weather) => past.weather = weather,
+        // The last weeks still say something of the sun.
+        Err(failure) => eprintln!("{failure}"),
+    }
+    let site = &past.site(site);
+    let (held, peak) = match &way.steered {
+        Some(steered) => (steered.held(site)?, past.peak()),
+        None => notes.simulate(&past, site),
+    };
+    let loads = Loads::new(&way.movable, &past);
+    let (plan, load, sun) = make(&past, site, (held, peak), &loads)?;
+    if notes.at(past.now).is_none() {
+        let asked = notes.all().iter().filter_map(|note| note.asked.as_ref());
+        let asked: Vec<&Asked> = asked.collect();
+        for run in loads.beginning(&plan, past.now, &asked) {
+            eprintln!("{}", run.text(past.offset));
+        }
+        let (order, wanted) = match way.trades {
+            true => (
+                order(&past, (&load, sun.as_ref()), &asked),
+                wanted(&past, (&loads, &plan), &asked),
+            ),
+            false => (None, None),
+        };
+        let rate = past.prices.at(past.now);
+        let note = plan.steps.first().zip(rate).map(|(step, rate)| Note {
+            at: past.now,
+            held,
+            setpoint: step.setpoint,
+            reason: step.reason,
+            load: load.quarters()[0],
+            sun: sun.as_ref().map(|sun| sun.quarters()[0]),
+            buy: rate.buy,
+            sell: rate.sell,
+            trouble: plan.trouble,
+            order,
+            asked: wanted.as_ref().map(|wanted| wanted.asked.clone()),
+            site: site.clone(),
+        });
+        if let Some(note) = note {
+            eprintln!(
+                "{}",
+                tr!(
+                    "{0}: {1}; state of charge {2} kWh",
+                    wattle_words::moment::plain_text(note.at, past.offset),
+                    reason_text(note.reason),
+                    shown::short_kwh(note.held.0.into())
+                )
+            );
+            // Written down first: what is signed twice would be ordered twice.
+            notes.add(note)?;
+            // One that is refused does not keep the other back.
+            let ordered = order.map(|order| order.place(past.point.0, past.offset, settings));
+            let asked = wanted.map(|wanted| wanted.place(past.point.0, settings));
+            ordered
+                .into_iter()
+                .chain(asked)
+                .collect::<Result<(), _>>()?;
+        }
+    }
+    Ok(Made {
+        plan,
+        park_time: past.park_time,
+        speed: past.speed,
+        at: Instant::now(),
+    })
+}
+
+/// The order for the next open interval, without what neighbors were asked for already.
+fn order(
+    past: &Past,
+    (load, sun): (&Forecast, Option<&Forecast>),
+    asked: &[&Asked],
+) -> Option<Order> {
+    let order = Order::next(past, load, sun)?;
+    let asked = asked.iter().map(|asked| asked.at(order.interval).0);
+    order.beside(WattHours(asked.sum()))
+}
+
+/// Tomorrow's energy of loads that can move, once a day. Late, so that forecasts and prices are the
+/// newest.
+fn wanted(past: &Past, (loads, plan): (&Loads, &Plan), asked: &[&Asked]) -> Option<Wanted> {
+    let wanted = loads.wanted(plan, past)?;
+    let is_asked = asked.iter().any(|asked| asked.day == wanted.asked.day);
+    let is_time = past.park_time.plus_millis(ASKS_BEFORE_MS) >= wanted.due;
+    (!is_asked && is_time).then_some(wanted)
+}

@@ -1,0 +1,359 @@
+//! When loads that can move should run, and the bundle that asks neighbors for their energy.
+
+use std::collections::BTreeMap;
+use std::io::{self, Write};
+
+use serde::{Deserialize, Serialize};
+use tr::tr;
+use wattle_agent::prelude::*;
+use wattle_formats::registration::{Role, RuleSet};
+use wattle_market::interval::{LocalQuarter, Timestamp};
+use wattle_market::joint::Leg;
+use wattle_market::limits::BUNDLE_LEGS_MAX;
+use wattle_market::order::Side;
+use wattle_market::point::PointId;
+use wattle_office::plan::order::block_placement;
+use wattle_state::joint::joint_auction_due;
+use wattle_words::shown;
+use wattle_words::table::Table;
+use wattle_words::terminal::{line, paragraph};
+
+use super::history::Past;
+use super::movable::MovableLoad;
+use crate::client::failure::Failure;
+use crate::client::park::{Park, TENANT_KEY};
+use crate::client::settings::Settings;
+
+/// A hundredth of a yuan.
+const CENT: i64 = Money::YUAN.0 / 100;
+
+/// A part of a plan in which a load runs.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Run {
+    name: String,
+    from: DeliveryInterval,
+    until: DeliveryInterval,
+    energy: WattHours,
+}
+
+impl Run {
+    /// One sentence.
+    pub(super) fn text(&self, offset: i16) -> String {
+        tr!(
+            "{0} runs from {1} until {2} and uses {3} kWh.",
+            self.name,
+            wattle_words::moment::plain_text(self.from, offset),
+            wattle_words::moment::plain_text(self.until, offset),
+            shown::short_kwh(self.energy.0.into())
+        )
+    }
+}
+
+/// Loads with their hours, as a plan takes them.
+pub(super) struct Loads {
+    names: Vec<String>,
+    pub(super) windows: Vec<Movable>,
+    /// The windows of loads that past readings include.
+    pub(super) existing: Vec<Movable>,
+}
+
+impl Loads {
+    pub(super) fn new(loads: &[MovableLoad], past: &Past) -> Loads {
+        let (mut names, mut windows, mut existing) = (Vec::new(), Vec::new(), Vec::new());
+        for load in loads {
+            for window in load.windows(past.now, past.offset) {
+                names.push(load.name.clone());
+                windows.push(window);
+                existing.extend((!load.is_new).then_some(window));
+            }
+        }
+        Loads {
+            names,
+            windows,
+            existing,
+        }
+    }
+
+    /// When the loads run whose hours begin with an interval: later plans leave them to who began
+    /// them. Where neighbors were asked for their energy, they run as it was asked for.
+    pub(super) fn beginning(
+        &self,
+        plan: &Plan,
+        now: DeliveryInterval,
+        asked: &[&Asked],
+    ) -> Vec<Run> {
+        let mut runs = Vec::new();
+        for (place, window) in self.windows.iter().enumerate() {
+            if window.earliest != now {
+                continue;
+            }
+            let is_within = |run: &&Run| {
+                run.name == self.names[place]
+                    && run.from >= window.earliest
+                    && run.until <= window.latest.next()
+            };
+            let known = asked.iter().flat_map(|asked| &asked.runs);
+            let known: Vec<Run> = known.filter(is_within).cloned().collect();
+            match known.is_empty() {
+                true => runs.extend(self.runs_of(&[place], plan)),
+                false => runs.extend(known),
+            }
+        }
+        runs
+    }
+
+    /// What neighbors can be asked for: the energy of loads whose hours end tomorrow, so that each
+    /// is asked for once. None where there is no joint auction, it is too late, or nothing runs.
+    pub(super) fn wanted(&self, plan: &Plan, past: &Past) -> Option<Wanted> {
+        let day = tomorrow(past);
+        let ends = |place: &usize| {
+            let latest = self.windows[*place].latest;
+            (day..day.plus(DeliveryInterval::PER_DAY)).contains(&latest)
+        };
+        let places: Vec<usize> = (0..self.names.len()).filter(ends).collect();
+        Wanted::of(self.runs_of(&places, plan), past)
+    }
+
+    /// When each runs: quarter hours that follow each other with the same power are one run.
+    pub(super) fn runs(&self, plan: &Plan) -> Vec<Run> {
+        let places: Vec<usize> = (0..self.names.len()).collect();
+        self.runs_of(&places, plan)
+    }
+
+    fn runs_of(&self, places: &[usize], plan: &Plan) -> Vec<Run> {
+        let mut runs: Vec<Run> = Vec::new();
+        for place in places {
+            let (name, first) = (&self.names[*place], runs.len());
+            for step in &plan.steps {
+                let energy = step.moved.get(*place).copied().unwrap_or(WattHours::ZERO);
+                if energy <= WattHours::ZERO {
+                    continue;
+                }
+                let until = step.from.plus(u64::from(step.quarters));
+                let power = |run: &Run| run.energy.0 / (run.until.0 - run.from.0) as i64;
+                let own = energy.0 / i64::from(step.quarters);
+                match runs[first..].last_mut() {
+                    Some(last) if last.until == step.from && (power(last) - own).abs() <= 1 => {
+                        last.until = until;
+                        last.energy.0 += energy.0;
+                    }
+                    _ => runs.push(Run {
+                        name: name.clone(),
+                        from: step.from,
+                        until,
+                        energy,
+                    }),
+                }
+            }
+        }
+        runs
+    }
+}
+
+/// The first interval of tomorrow.
+fn tomorrow(past: &Past) -> DeliveryInterval {
+    let today = LocalQuarter::of(past.now, past.offset).quarter_of_day;
+    past.now.plus(DeliveryInterval::PER_DAY - u64::from(today))
+}
+
+/// Energy that neighbors were asked for.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Asked {
+    /// The first interval of the day.
+    pub(super) day: DeliveryInterval,
+    /// What it is for.
+    runs: Vec<Run>,
+    /// Watt-hours by interval.
+    needed: BTreeMap<u64, i64>,
+}
+
+impl Asked {
+    /// What was asked for in an interval.
+    pub(super) fn at(&self, interval: DeliveryInterval) -> WattHours {
+        WattHours(self.needed.get(&interval.0).copied().unwrap_or(0))
+    }
+}
+
+/// The energy of tomorrow's runs, as it is asked for in the joint auction: all of it or nothing, at
+/// no worse a price than the grid's.
+pub(super) struct Wanted {
+    pub(super) asked: Asked,
+    /// When the auction is held.
+    pub(super) due: Timestamp,
+    /// The most that all of it may cost, in hundredths of a yuan, so that it is never above the
+    /// grid's price.
+    cents: i64,
+}
+
+impl Wanted {
+    fn of(runs: Vec<Run>, past: &Past) -> Option<Wanted> {
+        if !past.rules.contains(&RuleSet::JointAuction) {
+            return None;
+        }
+        let day = tomorrow(past);
+        let due = joint_auction_due(day);
+        if past.park_time >= due {
+            return None;
+        }
+        let hours = day.0..day.0 + DeliveryInterval::PER_DAY;
+        // Loads that run at the same time are one leg of an interval: the ledger takes no two.
+        let mut needed: BTreeMap<u64, i64> = BTreeMap::new();
+        for run in &runs {
+            let energy = run.energy.0 / (run.until.0 - run.from.0) as i64;
+            for at in run.from.0.max(hours.start)..run.until.0.min(hours.end) {
+                *needed.entry(at).or_default() += energy;
+            }
+        }
+        needed.retain(|_, energy| *energy > 0);
+        if !(1..=BUNDLE_LEGS_MAX).contains(&needed.len()) {
+            return None;
+        }
+        let mut most = 0;
+        for (at, energy) in &needed {
+            let at = DeliveryInterval(*at);
+            let price = past.prices.at(at)?.buy.0 - past.wheeling.get(&at)?.0;
+            most += i128::from(price.max(0)) * i128::from(*energy);
+        }
+        Some(Wanted {
+            asked: Asked { day, runs, needed },
+            due,
+            cents: i64::try_from(most / i128::from(CENT)).ok()?,
+        })
+    }
+
+    /// What a person types to ask for it.
+    fn command(&self, point: u32, offset: i16) -> String {
+        let mut legs = String::new();
+        for (first, length, energy) in stretches(&self.asked.needed) {
+            let at =
+                wattle_words::moment::plain_text(DeliveryInterval(first), offset).replace(' ', "T");
+            legs += &format!(" --leg {at}/{length}=buy:{energy}Wh");
+        }
+        let (yuan, rest) = (self.cents / 100, self.cents % 100);
+        format!("wattle bundle place --point {point} --limit -{yuan}.{rest:02}{legs}")
+    }
+
+    /// Signs and sends it. Without an outcome it waits in the outbox, and goes first next time.
+    pub(super) fn place(&self, point: u32, settings: &Settings) -> Result<(), Failure> {
+        let park = Park::open(settings)?;
+        let key = park.key(TENANT_KEY)?;
+        if !matches!(park.role_of(&key.public())?, Role::Tenant(_)) {
+            eprintln!(
+                "{}",
+                tr!("no day-ahead bid was placed: block orders require the tenant's own key")
+            );
+            return Ok(());
+        }
+        let leg = |(at, energy): (&u64, &i64)| Leg {
+            interval: DeliveryInterval(*at),
+            side: Side::Buy,
+            quantity: WattHours(*energy),
+        };
+        let legs: Vec<_> = self.asked.needed.iter().map(leg).collect();
+        let action = block_placement(PointId(point), &legs, Money(-self.cents * CENT));
+        let recorded = park.submit(&key, action)?;
+        let energy: i64 = self.asked.needed.values().sum();
+        let text = tr!(
+            "day-ahead bid for {0} kWh, costing at most {1}",
+            shown::short_kwh(energy.into()),
+            shown::amount(Money(self.cents * CENT))
+        );
+        eprintln!("{text}: {}", recorded.staged_text());
+        recorded.check()
+    }
+}
+
+/// Intervals that follow each other with the same energy: the first, how many, and the energy of
+/// each.
+fn stretches(needed: &BTreeMap<u64, i64>) -> Vec<(u64, u64, i64)> {
+    let mut stretches: Vec<(u64, u64, i64)> = Vec::new();
+    for (at, energy) in needed {
+        match stretches.last_mut() {
+            Some((first, length, of)) if *first + *length == *at && of == energy => *length += 1,
+            _ => stretches.push((*at, 1, *energy)),
+        }
+    }
+    stretches
+}
+
+/// The runs as a table, and the bundle for them.
+pub(super) fn write(
+    writer: &mut dyn Write,
+    (runs, wanted): (&[Run], Option<&Wanted>),
+    point: u32,
+    past: &Past,
+) -> io::Result<()> {
+    if runs.is_empty() {
+        return Ok(());
+    }
+    let heads = [tr!("load"), tr!("from"), tr!("until"), ">kWh".to_owned()];
+    let mut table = Table::new(&heads.each_ref().map(String::as_str));
+    for run in runs {
+        table.row(vec![
+            run.name.clone(),
+            wattle_words::moment::plain_text(run.from, past.offset),
+            wattle_words::moment::plain_text(run.until, past.offset),
+            shown::short_kwh(run.energy.0.into()),
+        ]);
+    }
+    table.write(writer, "")?;
+    writeln!(writer)?;
+    if let Some(wanted) = wanted {
+        let command = wanted.command(point, past.offset);
+        paragraph(
+            writer,
+            &tr!(
+                "Tomorrow's energy may be cheaper within the park. To place an all-or-nothing \
+                 bid, run:"
+            ),
+        )?;
+        line(writer, &command)?;
+        writeln!(writer)?;
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// 2026-07-01 00:00 in Shanghai.
+    const JULY: DeliveryInterval = DeliveryInterval(1_980_928);
+
+    #[test]
+    fn neighbors_are_asked_for_tomorrow_s_runs_until_noon_and_never_beyond_the_grid_s_price() {
+        let run = |from: u64, until: u64, energy| Run {
+            name: "chargers".to_owned(),
+            from: JULY.plus(from),
+            until: JULY.plus(until),
+            energy: WattHours(energy),
+        };
+        // Of the first only what is left after midnight counts.
+        let runs = vec![run(92, 100, 80_000), run(98, 102, 20_000)];
+        let wanted = |quarter, rules| {
+            let past = Past::example(JULY.plus(quarter), rules);
+            Wanted::of(runs.clone(), &past)
+        };
+        let joint = vec![RuleSet::JointAuction];
+        let found = wanted(40, joint.clone()).unwrap();
+        assert_eq!(
+            (found.asked.day, found.due),
+            (JULY.plus(96), JULY.plus(48).start())
+        );
+        assert_eq!(found.asked.at(JULY.plus(98)), WattHours(15_000));
+        // 60 kWh at 0.75: 0.80 less what carriage costs.
+        assert_eq!(
+            found.command(3, 480),
+            "wattle bundle place --point 3 --limit -45.00 --leg 2026-07-02T00:00/2=buy:10000Wh --leg \
+             2026-07-02T00:30/2=buy:15000Wh --leg 2026-07-02T01:00/2=buy:5000Wh"
+        );
+        assert!(wanted(48, joint).is_none());
+        assert!(wanted(40, Vec::new()).is_none());
+    }
+
+    #[test]
+    fn equal_intervals_in_a_row_are_one_stretch() {
+        let needed = BTreeMap::from([(4, 10), (5, 10), (6, 30), (8, 30), (9, 30)]);
+        assert_eq!(stretches(&needed), [(4, 2, 10), (6, 1, 30), (8, 2, 30)]);
+    }
+}

@@ -1,0 +1,258 @@
+//! `wattle bundle …`: orders over several intervals, for the day-ahead joint auction.
+
+pub(crate) mod args;
+mod leg;
+
+use serde::Serialize;
+use tr::tr;
+use wattle_client::api::{ClosedBundle, EventOutcome};
+use wattle_formats::derived::BundleState;
+use wattle_formats::event::{Action, OrderId};
+use wattle_market::collateral::bundle_collateral;
+use wattle_market::interval::{DeliveryInterval, LocalQuarter};
+use wattle_market::joint::Leg;
+use wattle_market::order::Side;
+use wattle_market::units::{Money, WattHours};
+use wattle_office::plan::order::block;
+use wattle_reports::labels::extent_text;
+use wattle_state::joint::joint_auction_due;
+use wattle_words::shown;
+use wattle_words::table::Table;
+use wattle_words::terminal::line;
+
+use crate::client::failure::Failure;
+use crate::client::order_name::short;
+use crate::client::output::Output;
+use crate::client::park::{Park, RangeArgs, TENANT_KEY};
+use crate::client::point::own_point;
+use crate::client::review;
+use crate::client::settings::Settings;
+use args::{BundleCommand, BundlePlaceArgs};
+
+pub(crate) fn run(
+    command: &BundleCommand,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let park = Park::open(settings)?;
+    match command {
+        BundleCommand::Place(args) => place(args, (&park, settings), output),
+        BundleCommand::List(args) => list(args, &park, output),
+        BundleCommand::Cancel { bundle } => {
+            let key = park.key(TENANT_KEY)?;
+            // Bundles are not among the open orders; one of another key is named whole.
+            let bundle = bundle.resolve(&key.public(), || Ok(Vec::new()))?;
+            park.submit(&key, Action::CancelBundle { bundle })?
+                .print(output)
+        }
+    }
+}
+
+/// A bundle's event, with the name that it has from now on.
+#[derive(Debug, Serialize)]
+struct Placed<'a> {
+    #[serde(flatten)]
+    outcome: &'a EventOutcome,
+    /// None if it was refused.
+    bundle: Option<String>,
+}
+
+fn place(
+    args: &BundlePlaceArgs,
+    (park, settings): (&Park<'_>, &Settings),
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let typed = match &args.file {
+        Some(path) => leg::read(path)?,
+        None => args.legs.clone(),
+    };
+    let legs = leg::spread(&typed, park.clock())?;
+    let point = own_point(args.point, settings)?;
+    let mut plan = block(
+        point,
+        &legs,
+        args.limit,
+        park.office(&park.client.registry()?),
+    )?;
+    review::plan(&plan, park, args.yes, output)?;
+    if args.dry_run {
+        return worst_case(&legs, args.limit, park, output);
+    }
+    let day = legs.first().map(|leg| day_of(leg.interval, park.offset()));
+    let recorded = park.submit(&park.key(TENANT_KEY)?, plan.actions.remove(0))?;
+    let body = recorded.event.body();
+    let id = OrderId {
+        key: body.author,
+        sequence: body.sequence,
+        item: 0,
+    };
+    let is_accepted = recorded.outcome.first_refusal().is_none();
+    let placed = Placed {
+        outcome: &recorded.outcome,
+        bundle: is_accepted.then(|| id.to_string()),
+    };
+    output.print(&placed, |writer| {
+        writeln!(writer, "{}", recorded.staged_text())?;
+        match (&placed.bundle, day) {
+            (Some(bundle), Some(day)) => {
+                let due = wattle_words::moment::time_text(joint_auction_due(day), park.offset());
+                line(
+                    writer,
+                    &tr!(
+                        "block order {bundle}\nthe day-ahead auction runs at {due}",
+                        bundle,
+                        due
+                    ),
+                )
+            }
+            _ => Ok(()),
+        }
+    })?;
+    recorded.check()
+}
+
+/// The first interval of the local day.
+fn day_of(interval: DeliveryInterval, utc_offset_minutes: i16) -> DeliveryInterval {
+    let quarter = LocalQuarter::of(interval, utc_offset_minutes).quarter_of_day;
+    interval.minus(u64::from(quarter))
+}
+
+/// A bundle that was not sent.
+#[derive(Debug, Serialize)]
+struct WorstCase<'a> {
+    legs: &'a [Leg],
+    limit: Money,
+    collateral: Money,
+}
+
+/// Prints the most that it can cost; nothing is signed or sent.
+fn worst_case(
+    legs: &[Leg],
+    limit: Money,
+    park: &Park<'_>,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let registry = park.client.registry()?;
+    let schedule = registry.price_schedule(&park.genesis);
+    let collateral =
+        bundle_collateral(legs, limit, |at| schedule.collateral(at)).ok_or_else(|| {
+            Failure::usage(
+                tr!("the block order's collateral is too large to calculate"),
+                tr!("check the units"),
+            )
+        })?;
+    let worst = WorstCase {
+        legs,
+        limit,
+        collateral,
+    };
+    output.print(&worst, |writer| {
+        line(
+            writer,
+            &tr!(
+                "{0}\ncollateral {collateral}: the worst case, in which all energy sold is \
+             undelivered and bought back at the shortfall price, including wheeling charges on \
+             purchases",
+                legs_text(legs),
+                collateral
+            ),
+        )
+    })?;
+    eprintln!(
+        "{}",
+        tr!(
+            "Nothing was signed or sent. Placing the order would reserve this amount from your \
+             available balance."
+        )
+    );
+    Ok(())
+}
+
+/// All legs in a few words, like `buys 20.000 kWh in 2 intervals, sells …`.
+fn legs_text(legs: &[Leg]) -> String {
+    let side = |side: Side| {
+        let of_side = || legs.iter().filter(|leg| leg.side == side);
+        let energy = of_side().fold(0i64, |sum, leg| sum.saturating_add(leg.quantity.0));
+        let energy = shown::energy(WattHours(energy));
+        let text = match side {
+            Side::Buy => {
+                tr!(
+                    "buys {0} in one interval" | "buys {0} in {n} intervals" % of_side().count(),
+                    energy
+                )
+            }
+            Side::Sell => tr!(
+                "sells {0} in one interval" | "sells {0} in {n} intervals" % of_side().count(),
+                energy
+            ),
+        };
+        of_side().next().map(|_| text)
+    };
+    let sides: Vec<String> = [Side::Buy, Side::Sell]
+        .into_iter()
+        .filter_map(side)
+        .collect();
+    sides.join(", ")
+}
+
+fn list(args: &RangeArgs, park: &Park<'_>, output: &mut Output<'_>) -> Result<(), Failure> {
+    let (from, to) = park.period(&args.period)?;
+    let key = park.key(TENANT_KEY)?;
+    let mut table = Table::new(&[
+        &tr!("day"),
+        &tr!("block order"),
+        &tr!("legs"),
+        &tr!(">limit, CNY"),
+        &tr!("state"),
+    ]);
+    let own = key.public();
+    let (client, participant) = park.private_with(key, &args.who)?;
+    let bundles = client.bundles(participant, from, to)?;
+    let day = |day: DeliveryInterval| wattle_words::moment::day_and_time(day, park.offset()).0;
+    let yuan = |money: Money| shown::yuan(money.0.into());
+    for open in &bundles.open {
+        let due = wattle_words::moment::minute_text(open.auction_due, park.offset());
+        table.row(vec![
+            day(open.day),
+            short(&open.bundle, &own),
+            legs_text(&open.legs),
+            yuan(open.limit),
+            tr!("open until {}", due),
+        ]);
+    }
+    for closed in &bundles.closed {
+        table.row(vec![
+            day(closed.day),
+            short(&closed.bundle, &own),
+            legs_text(&closed.legs),
+            yuan(closed.limit),
+            state_text(closed),
+        ]);
+    }
+    output.print(&bundles, |writer| {
+        table.write(
+            writer,
+            &tr!(
+                "no block orders are open or fall in this period; choose another with --from and \
+                 --to"
+            ),
+        )?;
+        writeln!(writer, "{}", extent_text(&bundles.log))
+    })
+}
+
+fn state_text(closed: &ClosedBundle) -> String {
+    match (closed.state, closed.surplus) {
+        (BundleState::Accepted, _) => {
+            tr!(
+                "filled, net {}",
+                shown::amount(closed.cash.unwrap_or_default())
+            )
+        }
+        (BundleState::Rejected, Some(surplus)) if surplus > Money::ZERO => {
+            tr!("limit met but not filled")
+        }
+        (BundleState::Rejected, _) => tr!("not filled"),
+        (BundleState::LeftOut, _) => tr!("excluded: market halted"),
+    }
+}

@@ -1,0 +1,157 @@
+//! `wattle key …`: make, show and replace one's key.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use clap::Subcommand;
+use serde::Serialize;
+use tr::tr;
+use wattle_formats::event::{Action, rotation_message};
+use wattle_formats::keys::{PublicKey, SigningKey};
+use wattle_formats::registration::{MeterId, Role};
+
+use crate::client::failure::Failure;
+use crate::client::output::Output;
+use crate::client::park::{Park, TENANT_KEY, meter_key};
+use crate::client::secret::{self, make};
+use crate::client::settings::Settings;
+
+/// `wattle key …`.
+#[derive(Debug, Subcommand)]
+pub(crate) enum KeyCommand {
+    /// Create a key and print the public key to give to the registrar
+    New {
+        /// Create a key for this meter, saved as meter-ID.pem in the data directory
+        #[arg(long, value_name = "ID")]
+        meter: Option<u32>,
+        /// Store the key unencrypted, for unattended use
+        #[arg(long)]
+        no_passphrase: bool,
+    },
+    /// Print your public key
+    Show,
+    /// Replace your key with a new one
+    ///
+    /// Both keys sign the change, and the old key is revoked. Its file is kept next to the new one.
+    /// If the rotation is interrupted, run the command again to resume.
+    Rotate {
+        /// Store the new key unencrypted
+        #[arg(long)]
+        no_passphrase: bool,
+    },
+}
+
+/// A key's public half and where its private half lies.
+#[derive(Debug, Serialize)]
+struct Shown {
+    key: PublicKey,
+    file: PathBuf,
+}
+
+pub(crate) fn run(
+    command: &KeyCommand,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let path = settings.key_path(TENANT_KEY)?;
+    match command {
+        KeyCommand::New {
+            meter,
+            no_passphrase,
+        } => {
+            let (path, added_with) = match meter {
+                Some(id) => (
+                    settings.key_path(&meter_key(MeterId(*id)))?,
+                    "wattle registrar meter --meter-key KEY …",
+                ),
+                None => (path, "wattle registrar key add KEY --tenant NAME"),
+            };
+            let key = make(settings, &path, *no_passphrase)?;
+            show(&key, path, output)?;
+            eprintln!(
+                "{}",
+                tr!(
+                    "Send the public key above to the park's registrar, who registers it with: \
+                     {added_with}",
+                    added_with
+                )
+            );
+            if meter.is_none() {
+                eprintln!(
+                    "{}",
+                    tr!("Do not copy the key file. Create a separate key on each computer.")
+                );
+            }
+            Ok(())
+        }
+        KeyCommand::Show => show(&secret::read_key(settings, &path)?, path, output),
+        KeyCommand::Rotate { no_passphrase } => rotate(settings, &path, *no_passphrase, output),
+    }
+}
+
+fn show(key: &SigningKey, file: PathBuf, output: &mut Output<'_>) -> Result<(), Failure> {
+    let shown = Shown {
+        key: key.public(),
+        file,
+    };
+    output.print(&shown, |writer| writeln!(writer, "{}", shown.key))
+}
+
+/// The new key lies in FILE.new before anything is sent, and takes FILE's place once the park has
+/// recorded it; so whatever interrupts this, both keys are there and repeating finishes it.
+fn rotate(
+    settings: &Settings,
+    path: &Path,
+    no_passphrase: bool,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let park = Park::open(settings)?;
+    let old = secret::read_key(settings, path)?;
+    let new_path = with_suffix(path, "new");
+    let new = if new_path.exists() {
+        eprintln!("{}", tr!("resuming key rotation to {}", new_path.display()));
+        secret::read_key(settings, &new_path)?
+    } else {
+        make(settings, &new_path, no_passphrase)?
+    };
+    if park.client.key(&new.public()).is_err() {
+        let message = rotation_message(&park.genesis.park(), &old.public(), &new.public());
+        let action = Action::RotateKey {
+            new: new.public(),
+            proof: new.sign(&message),
+        };
+        let recorded = park.submit(&old, action)?;
+        recorded.check()?;
+        eprintln!("{}", tr!("key rotation: {}", recorded.staged_text()));
+    }
+    let kept = with_suffix(path, &format!("old-{}", &old.public().to_string()[..8]));
+    fs::rename(path, &kept).map_err(|error| Failure::file("rename", path, &error))?;
+    fs::rename(&new_path, path).map_err(|error| Failure::file("rename", &new_path, &error))?;
+    eprintln!(
+        "{}",
+        tr!(
+            "the old key is no longer valid; its file was saved as {}",
+            kept.display()
+        )
+    );
+    if park
+        .client
+        .key(&new.public())
+        .is_ok_and(|key| key.role == Role::Registrar)
+    {
+        eprintln!(
+            "{}",
+            tr!(
+                "Installed TLS certificates remain valid. If authority.pem may have been copied, \
+                 replace them: wattle node certificate --new-ca"
+            )
+        );
+    }
+    show(&new, path.to_owned(), output)
+}
+
+fn with_suffix(path: &Path, suffix: &str) -> PathBuf {
+    let mut name = path.file_name().unwrap_or_default().to_owned();
+    name.push(format!(".{suffix}"));
+    path.with_file_name(name)
+}

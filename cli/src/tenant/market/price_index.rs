@@ -1,0 +1,56 @@
+//! `wattle price-index`: what a kilowatt-hour cost within the park, day by day.
+
+use tr::tr;
+use wattle_formats::derived::AveragePrice;
+use wattle_reports::labels::extent_text;
+use wattle_words::moment::day_and_time;
+use wattle_words::shown;
+use wattle_words::table::Table;
+
+use crate::client::failure::Failure;
+use crate::client::output::Output;
+use crate::client::park::{Park, PeriodArgs, parts};
+use crate::client::settings::Settings;
+
+pub(crate) fn run(
+    args: &PeriodArgs,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let park = Park::open(settings)?;
+    let index = parts(
+        park.period(args)?,
+        |from, to| park.client.price_index(from, to),
+        |all, mut more| {
+            all.days.append(&mut more.days);
+            all.log = more.log;
+        },
+    )?;
+    let mut table = Table::new(&[
+        &tr!("day"),
+        &tr!(">forward, kWh"),
+        &tr!(">price"),
+        &tr!(">pool, kWh"),
+        &tr!(">price"),
+        &tr!(">total, kWh"),
+        &tr!(">price"),
+    ]);
+    for day in &index.days {
+        let (date, _) = day_and_time(day.day, park.offset());
+        let mut row = vec![date];
+        for AveragePrice { volume, price } in [day.auction, day.pool, day.together] {
+            row.push(shown::kwh(volume.0.into()));
+            row.push(price.map_or_else(|| "-".to_owned(), shown::price));
+        }
+        table.row(row);
+    }
+    output.print(&index, |writer| {
+        let nothing = tr!(
+            "No price index for this period. The registrar must enable it (wattle registrar \
+             rules activate price-index). Each day is then priced once its last interval is \
+             settled."
+        );
+        table.write(writer, &nothing)?;
+        writeln!(writer, "{}", extent_text(&index.log))
+    })
+}

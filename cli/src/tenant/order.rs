@@ -1,0 +1,338 @@
+//! `wattle order …`: place, change, cancel and list orders.
+
+pub(crate) mod args;
+mod change;
+mod worst_case;
+
+use serde::Serialize;
+use tr::tr;
+use wattle_checks::order::Now;
+use wattle_client::api::{EventOutcome, ItemOutcome, OpenOrder, Trade};
+use wattle_formats::event::{OrderId, OrderItem};
+use wattle_formats::keys::{PublicKey, SigningKey};
+use wattle_formats::registration::ParticipantId;
+use wattle_market::order::Side;
+use wattle_market::units::Money;
+use wattle_office::plan::order as planner;
+use wattle_office::plan::order::{Execution, Trader};
+use wattle_reports::labels::extent_text;
+use wattle_words::shown;
+use wattle_words::table::Table;
+
+use crate::client::failure::Failure;
+use crate::client::order_name::short;
+use crate::client::output::Output;
+use crate::client::park::{Park, Recorded, TENANT_KEY, WhoArgs};
+use crate::client::point::own_point;
+use crate::client::review;
+use crate::client::settings::Settings;
+use crate::client::trade_table::{self, side_text};
+use args::{CancelArgs, OrderCommand, OrderOptions, PlaceArgs, SideArg, TradeArgs};
+
+pub(crate) fn run(
+    command: &OrderCommand,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let park = Park::open(settings)?;
+    match command {
+        OrderCommand::Place(args) => {
+            let items = items(args, &park, settings)?;
+            place(&items, &args.options, &park, output)
+        }
+        OrderCommand::Cancel(args) => cancel(args, &park, output),
+        OrderCommand::Change(args) => change::change(args, &park, output),
+        OrderCommand::CancelAll(args) => change::cancel_all(args, &park, output),
+        OrderCommand::List(args) => list(args, &park, output),
+    }
+}
+
+/// `wattle buy` and `wattle sell`.
+pub(crate) fn trade(
+    side: Side,
+    args: &TradeArgs,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let count = args.at.map_or(1, |at| at.intervals);
+    let quantities = match args.per_interval || count == 1 {
+        true => vec![args.energy; count.into()],
+        false => wattle_checks::order::split(args.energy, count.into())
+            .map_err(|(what, next)| Failure::usage(what, next))?,
+    };
+    // This may prompt for a passphrase, so it comes before the park's clock is read.
+    let point = own_point(args.options.point, settings)?;
+    let park = Park::open(settings)?;
+    let first = park.next_open(args.at.map(|at| at.start))?;
+    let item = |(later, quantity)| OrderItem {
+        point,
+        interval: first.plus(later),
+        side,
+        quantity,
+        limit: args.price,
+    };
+    let items: Vec<OrderItem> = (0..).zip(quantities).map(item).collect();
+    place(&items, &args.options, &park, output)
+}
+
+/// An event of orders, with the names that its orders have from now on.
+#[derive(Debug, Serialize)]
+struct Placed<'a> {
+    #[serde(flatten)]
+    outcome: &'a EventOutcome,
+    /// In the order of the outcome's items; none where the item was refused.
+    orders: Vec<Option<String>>,
+    /// What immediate orders traded; none: they are no such orders.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    trades: Option<Vec<Trade>>,
+}
+
+fn place(
+    items: &[OrderItem],
+    args: &OrderOptions,
+    park: &Park<'_>,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let registry = park.client.registry()?;
+    let key = match args.dry_run {
+        true => None,
+        false => Some(park.key(TENANT_KEY)?),
+    };
+    let participant = match &key {
+        // A program gets the ledger's own outcome for an unknown key.
+        _ if output.is_json() => None,
+        Some(key) => Some(park.holder(&key.public())?),
+        None => park.holder_unasked()?,
+    };
+    let funds = key
+        .as_ref()
+        .zip(participant)
+        .map(|(key, id)| funds(park, key, id))
+        .transpose()?
+        .flatten();
+    let now = now(park);
+    let mut trader = Trader::new(&now, participant);
+    trader.funds = funds
+        .as_ref()
+        .map(|(open, available)| (&open[..], *available));
+    let mut execution = Execution::default();
+    (
+        execution.minimum,
+        execution.is_all_or_nothing,
+        execution.is_immediate,
+    ) = (args.minimum, args.fill_or_kill, args.immediate);
+    let mut plan = planner::place(items, execution, trader, park.office(&registry));
+    review::plan(&plan, park, args.yes, output)?;
+    let Some(key) = key else {
+        return worst_case::print(items, park, output);
+    };
+    let recorded = park.submit(&key, plan.actions.remove(0))?;
+    report(args, (items, &recorded, &key), park, output)
+}
+
+/// Prints what became of the orders.
+fn report(
+    args: &OrderOptions,
+    (items, recorded, key): (&[OrderItem], &Recorded, &SigningKey),
+    park: &Park<'_>,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let outcome = &recorded.outcome;
+    let sequence = recorded.event.body().sequence;
+    let own = key.public();
+    let ids = (0..items.len()).map(|item| OrderId {
+        key: own,
+        sequence,
+        item: u16::try_from(item).expect("at most 768 orders are typed at once"),
+    });
+    // An action that was refused whole has one outcome for all its items.
+    let told = |place: usize| outcome.items.get(place).or(outcome.items.first());
+    let is_accepted = |place| told(place).is_some_and(ItemOutcome::is_accepted);
+    let orders: Vec<Option<String>> = ids
+        .enumerate()
+        .map(|(place, id)| is_accepted(place).then(|| id.to_string()))
+        .collect();
+    let mut table = Table::new(&[
+        &tr!("interval"),
+        &tr!("side"),
+        &tr!(">kWh"),
+        &tr!(">limit"),
+        &tr!("outcome"),
+        &tr!("order"),
+    ]);
+    for ((place, item), order) in items.iter().enumerate().zip(&orders) {
+        table.row(vec![
+            park.interval_text(item.interval),
+            side_text(item.side),
+            shown::kwh(item.quantity.0.into()),
+            shown::price(item.limit),
+            match told(place) {
+                Some(told) if told.is_accepted() => tr!("accepted"),
+                Some(told) => told.name.clone(),
+                None => String::new(),
+            },
+            order
+                .as_ref()
+                .map_or_else(|| "-".to_owned(), |id| short(id, &own)),
+        ]);
+    }
+    let trades = if args.immediate && orders.iter().any(Option::is_some) {
+        Some(traded(items, &orders, park, key)?)
+    } else {
+        None
+    };
+    let placed = Placed {
+        outcome,
+        orders,
+        trades,
+    };
+    output.print(&placed, |writer| {
+        table.write(writer, "")?;
+        writeln!(writer, "{}", recorded.staged_text())?;
+        let Some(trades) = &placed.trades else {
+            return Ok(());
+        };
+        let nothing = tr!("No matching orders were available, so the order was cancelled.");
+        trade_table::table(park, trades).write(writer, &nothing)
+    })?;
+    recorded.check()
+}
+
+/// The trades of orders that were just placed: they are recorded with the orders' own event.
+fn traded(
+    items: &[OrderItem],
+    orders: &[Option<String>],
+    park: &Park<'_>,
+    key: &SigningKey,
+) -> Result<Vec<Trade>, Failure> {
+    let intervals = || items.iter().map(|item| item.interval);
+    let (Some(from), Some(to)) = (intervals().min(), intervals().max()) else {
+        return Ok(Vec::new());
+    };
+    let participant = park.holder(&key.public())?;
+    let client = park.private_client(key.clone())?;
+    let mut trades = client.trades(participant, from, to)?.trades;
+    trades.retain(|trade| orders.contains(&Some(trade.order.clone())));
+    Ok(trades)
+}
+
+fn items(
+    args: &PlaceArgs,
+    park: &Park<'_>,
+    settings: &Settings,
+) -> Result<Vec<OrderItem>, Failure> {
+    let first = args.interval.interval(park.clock())?;
+    let point = own_point(args.options.point, settings)?;
+    let item = |later: u16| OrderItem {
+        point,
+        interval: first.plus(u64::from(later)),
+        side: match args.side {
+            SideArg::Buy => Side::Buy,
+            SideArg::Sell => Side::Sell,
+        },
+        quantity: args.quantity,
+        limit: args.limit,
+    };
+    Ok((0..args.intervals).map(item).collect())
+}
+
+fn now(park: &Park<'_>) -> Now {
+    Now {
+        first: park.genesis.body().first_interval,
+        time: park.status.park_time_ms,
+        next_open: park.status.next_open(),
+        utc_offset_minutes: park.offset(),
+    }
+}
+
+/// A participant's open orders and available funds, if the key may read them.
+fn funds(
+    park: &Park<'_>,
+    key: &SigningKey,
+    participant: ParticipantId,
+) -> Result<Option<(Vec<OpenOrder>, Money)>, Failure> {
+    let client = park.private_client(key.clone())?;
+    let funds = client
+        .orders(participant)
+        .ok()
+        .zip(client.balance(participant).ok());
+    Ok(funds.map(|(open, balance)| (open.orders, balance.available)))
+}
+
+pub(crate) fn cancel(
+    args: &CancelArgs,
+    park: &Park<'_>,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let key = park.key(TENANT_KEY)?;
+    let own = key.public();
+    let orders = args.orders.iter();
+    let orders = orders.map(|name| name.resolve(&own, || open_orders(park, &key)));
+    let orders = orders.collect::<Result<Vec<OrderId>, _>>()?;
+    // A program gets the ledger's own outcome, refused or not, and so does a key that may not read.
+    if let Some(open) = open_orders(park, &key).ok().filter(|_| !output.is_json()) {
+        for (name, order) in args.orders.iter().zip(&orders) {
+            let text = order.to_string();
+            if open.iter().all(|known| known.order != text) {
+                return Err(not_open(&name.to_string()));
+            }
+        }
+    }
+    let action = planner::cancel(orders);
+    park.submit(&key, action)?.print(output)
+}
+
+/// The failure of somebody who means an order that is not there.
+fn not_open(name: &str) -> Failure {
+    Failure::usage(
+        tr!("open order {} was not found", name),
+        tr!("check the order ID with: wattle orders"),
+    )
+}
+
+/// The open orders of the participant with this key.
+fn open_orders(park: &Park<'_>, key: &SigningKey) -> Result<Vec<OpenOrder>, Failure> {
+    let participant = park.holder(&key.public())?;
+    Ok(park
+        .private_client(key.clone())?
+        .orders(participant)?
+        .orders)
+}
+
+pub(crate) fn list(
+    args: &WhoArgs,
+    park: &Park<'_>,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let key = park.key(TENANT_KEY)?;
+    let own = key.public();
+    let (client, participant) = park.private_with(key, args)?;
+    let open = client.orders(participant)?;
+    let table = table(&open.orders, &own, park);
+    output.print(&open, |writer| {
+        table.write(writer, &tr!("no open orders"))?;
+        writeln!(writer, "{}", extent_text(&open.log))
+    })
+}
+
+fn table(orders: &[OpenOrder], own: &PublicKey, park: &Park<'_>) -> Table {
+    let mut table = Table::new(&[
+        &tr!("interval"),
+        &tr!(">point"),
+        &tr!("side"),
+        &tr!(">kWh"),
+        &tr!(">limit"),
+        &tr!("order"),
+    ]);
+    for order in orders {
+        table.row(vec![
+            park.interval_text(order.interval),
+            order.point.0.to_string(),
+            side_text(order.side),
+            shown::kwh(order.quantity.0.into()),
+            shown::price(order.limit),
+            short(&order.order, own),
+        ]);
+    }
+    table
+}

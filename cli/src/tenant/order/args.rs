@@ -1,0 +1,158 @@
+//! Arguments of `wattle order`.
+
+use clap::{ArgGroup, Args as ClapArgs, Subcommand, ValueEnum};
+use wattle_market::units::{Price, WattHours};
+use wattle_words::amount;
+
+use crate::client::order_name::OrderName;
+use crate::client::park::WhoArgs;
+use crate::client::time_argument::{Moment, TimeRange};
+
+/// `wattle order …`.
+#[derive(Debug, Subcommand)]
+pub(crate) enum OrderCommand {
+    /// Place an order for one or more delivery intervals
+    Place(PlaceArgs),
+    /// Cancel orders, up to five minutes before gate closure
+    Cancel(CancelArgs),
+    /// Amend an open order's quantity or price, keeping its ID
+    Change(ChangeArgs),
+    /// Cancel all open orders that can still be cancelled
+    CancelAll(CancelAllArgs),
+    /// List your open orders
+    List(WhoArgs),
+}
+
+/// Buy or sell.
+#[derive(Debug, Clone, Copy, ValueEnum)]
+pub(crate) enum SideArg {
+    /// Buy energy
+    Buy,
+    /// Sell energy
+    Sell,
+}
+
+/// `wattle order place`.
+#[derive(Debug, ClapArgs)]
+pub(crate) struct PlaceArgs {
+    /// Interval start, in park time or with a UTC offset: 12:00, 'tomorrow 12:00' or
+    /// 2026-11-24T10:00
+    #[arg(long, value_name = "TIME")]
+    pub(crate) interval: Moment,
+
+    /// Repeat the order for this many consecutive intervals
+    #[arg(long, value_name = "N", default_value_t = 1,
+        value_parser = clap::value_parser!(u16).range(1..=768))]
+    pub(crate) intervals: u16,
+
+    /// Order side
+    #[arg(long, value_enum)]
+    pub(crate) side: SideArg,
+
+    /// Energy per interval, such as 12.5kWh or 12500Wh
+    #[arg(long, value_name = "ENERGY", value_parser = amount::energy, allow_hyphen_values = true)]
+    pub(crate) quantity: WattHours,
+
+    /// Limit price in CNY/kWh: the maximum for a purchase, the minimum for a sale
+    #[arg(long, visible_alias = "price", value_name = "PRICE", value_parser = amount::price,
+        allow_hyphen_values = true)]
+    pub(crate) limit: Price,
+
+    #[command(flatten)]
+    pub(crate) options: OrderOptions,
+}
+
+/// `wattle buy` and `wattle sell`.
+#[derive(Debug, ClapArgs)]
+pub(crate) struct TradeArgs {
+    /// Total energy, such as 20kWh, split evenly over the 15-minute intervals of --at
+    #[arg(value_name = "ENERGY", value_parser = amount::energy)]
+    pub(crate) energy: WattHours,
+
+    /// Limit price in CNY/kWh: the maximum for a purchase, the minimum for a sale
+    #[arg(long, alias = "limit", value_parser = amount::price, allow_hyphen_values = true)]
+    pub(crate) price: Price,
+
+    /// Delivery time in park time: 11:00 for one interval, or a range within one day, such as
+    /// 11:00-14:00, 'tomorrow 11:00-14:00' or 2026-11-24T11:00-14:00 [default: the next open
+    /// interval]
+    #[arg(long, value_name = "WHEN")]
+    pub(crate) at: Option<TimeRange>,
+
+    /// Order ENERGY in each interval instead of splitting it
+    #[arg(long)]
+    pub(crate) per_interval: bool,
+
+    #[command(flatten)]
+    pub(crate) options: OrderOptions,
+}
+
+/// Options shared by all commands that place orders.
+#[derive(Debug, ClapArgs)]
+pub(crate) struct OrderOptions {
+    /// Metering point [default: your only point]
+    #[arg(long)]
+    pub(crate) point: Option<u32>,
+
+    /// Minimum fill per interval; trade at least this much or nothing
+    #[arg(long, value_name = "ENERGY", value_parser = amount::energy)]
+    pub(crate) minimum: Option<WattHours>,
+
+    /// Fill each interval's order completely or not at all
+    #[arg(long, conflicts_with = "minimum")]
+    pub(crate) fill_or_kill: bool,
+
+    /// Fill what is available now and cancel the rest; continuous trading only
+    #[arg(long)]
+    pub(crate) immediate: bool,
+
+    /// Show the maximum cost without signing or sending anything
+    #[arg(long)]
+    pub(crate) dry_run: bool,
+
+    /// Skip the confirmation of a limit far above the retail price or far below the feed-in price
+    #[arg(long)]
+    pub(crate) yes: bool,
+}
+
+/// `wattle order cancel`.
+#[derive(Debug, ClapArgs)]
+pub(crate) struct CancelArgs {
+    /// Short IDs from `wattle orders`, such as 7-0, or full IDs
+    #[arg(value_name = "ORDER", required = true)]
+    pub(crate) orders: Vec<OrderName>,
+}
+
+/// `wattle order change`.
+#[derive(Debug, ClapArgs)]
+#[command(group(ArgGroup::new("change").required(true).multiple(true).args(["quantity", "limit"])))]
+pub(crate) struct ChangeArgs {
+    /// Order ID from `wattle orders`
+    #[arg(value_name = "ORDER")]
+    pub(crate) order: OrderName,
+
+    /// New quantity, such as 12.5kWh or 12500Wh [default: unchanged]
+    #[arg(long, value_name = "ENERGY", value_parser = amount::energy, allow_hyphen_values = true)]
+    pub(crate) quantity: Option<WattHours>,
+
+    /// New limit price, in CNY/kWh [default: unchanged]
+    #[arg(long, visible_alias = "price", value_name = "PRICE", value_parser = amount::price,
+        allow_hyphen_values = true)]
+    pub(crate) limit: Option<Price>,
+
+    /// Skip the confirmation of a limit far above the retail price or far below the feed-in price
+    #[arg(long)]
+    pub(crate) yes: bool,
+}
+
+/// `wattle order cancel-all`.
+#[derive(Debug, ClapArgs)]
+pub(crate) struct CancelAllArgs {
+    /// Cancel only this metering point's orders
+    #[arg(long)]
+    pub(crate) point: Option<u32>,
+
+    /// Cancel only orders for the interval that starts at this time
+    #[arg(long, value_name = "TIME")]
+    pub(crate) interval: Option<Moment>,
+}

@@ -1,0 +1,98 @@
+//! `wattle order change` and `wattle order cancel-all`.
+
+use tr::tr;
+use wattle_formats::event::OrderChange;
+use wattle_market::point::PointId;
+use wattle_office::plan::order as planner;
+use wattle_office::plan::order::Trader;
+
+use super::args::{CancelAllArgs, ChangeArgs};
+use super::{not_open, now, open_orders};
+use crate::client::failure::Failure;
+use crate::client::output::Output;
+use crate::client::park::{Park, TENANT_KEY};
+use crate::client::review;
+
+/// Another quantity or limit for an open order; what is not named stays.
+pub(super) fn change(
+    args: &ChangeArgs,
+    park: &Park<'_>,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let key = park.key(TENANT_KEY)?;
+    let order = args
+        .order
+        .resolve(&key.public(), || open_orders(park, &key))?;
+    let name = order.to_string();
+    let orders = open_orders(park, &key)?;
+    let open = orders.iter().find(|open| open.order == name);
+    let (quantity, limit) = match (args.quantity, args.limit, open) {
+        (Some(quantity), Some(limit), _) => (quantity, limit),
+        (_, _, None) => return Err(not_open(&args.order.to_string())),
+        (quantity, limit, Some(open)) => (
+            quantity.unwrap_or(open.quantity),
+            limit.unwrap_or(open.limit),
+        ),
+    };
+    let (registry, now) = (park.client.registry()?, now(park));
+    let balance = park
+        .private_client(key.clone())?
+        .balance(park.holder(&key.public())?)?;
+    let mut trader = Trader::new(&now, None);
+    trader.funds = Some((&orders, balance.available));
+    let mut plan = planner::change(
+        vec![OrderChange {
+            order,
+            quantity,
+            limit,
+        }],
+        trader,
+        park.office(&registry),
+    );
+    review::plan(&plan, park, args.yes, output)?;
+    park.submit(&key, plan.actions.remove(0))?.print(output)
+}
+
+/// All open orders that are not firm, of one point or interval where it is named.
+pub(super) fn cancel_all(
+    args: &CancelAllArgs,
+    park: &Park<'_>,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let key = park.key(TENANT_KEY)?;
+    let interval = args
+        .interval
+        .map(|interval| interval.interval(park.clock()))
+        .transpose()?;
+    let point = args.point.map(PointId);
+    let count = || -> Result<usize, Failure> {
+        let orders = open_orders(park, &key)?;
+        let meant = orders.iter().filter(|order| {
+            point.is_none_or(|point| order.point == point)
+                && interval.is_none_or(|interval| order.interval == interval)
+        });
+        Ok(meant.count())
+    };
+    let before = count()?;
+    park.submit(&key, planner::cancel_all(point, interval))?
+        .print(output)?;
+    let stay = count()?;
+    let taken = before.saturating_sub(stay);
+    eprintln!(
+        "{}",
+        tr!("1 order cancelled" | "{n} orders cancelled" % taken)
+    );
+    if stay > 0 {
+        eprintln!(
+            "{}",
+            tr!(
+                "1 order remains open: orders cannot be cancelled within five minutes of gate \
+             closure"
+                    | "{n} orders remain open: orders cannot be cancelled within five minutes of \
+             gate closure"
+                        % stay
+            )
+        );
+    }
+    Ok(())
+}

@@ -1,0 +1,96 @@
+//! What orders can cost at most: the collateral that the ledger would hold for them.
+
+use serde::Serialize;
+use tr::tr;
+use wattle_checks::price::worst_case;
+use wattle_formats::event::OrderItem;
+use wattle_market::order::Side;
+use wattle_market::units::Money;
+use wattle_words::shown;
+use wattle_words::table::Table;
+
+use crate::client::failure::Failure;
+use crate::client::output::Output;
+use crate::client::park::Park;
+use crate::client::trade_table::side_text;
+
+/// One order that was not sent.
+#[derive(Debug, Serialize)]
+struct Priced<'a> {
+    #[serde(flatten)]
+    order: &'a OrderItem,
+    collateral: Money,
+}
+
+/// All of them.
+#[derive(Debug, Serialize)]
+struct WorstCase<'a> {
+    orders: Vec<Priced<'a>>,
+    total: Money,
+}
+
+/// Prints the worst case; nothing is signed or sent.
+pub(super) fn print(
+    items: &[OrderItem],
+    park: &Park<'_>,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let registry = park.client.registry()?;
+    let too_large = || {
+        Failure::usage(
+            tr!("the order's maximum cost is too large to calculate"),
+            tr!("check the units of the quantity and price"),
+        )
+    };
+    let mut table = Table::new(&[
+        &tr!("interval"),
+        &tr!("side"),
+        &tr!(">kWh"),
+        &tr!(">limit"),
+        &tr!(">collateral, CNY"),
+    ]);
+    let (mut orders, mut total) = (Vec::new(), Money::ZERO);
+    for order in items {
+        let collateral = worst_case(order, &registry, &park.genesis).ok_or_else(too_large)?;
+        total = total.checked_add(collateral).ok_or_else(too_large)?;
+        table.row(vec![
+            park.interval_text(order.interval),
+            side_text(order.side),
+            shown::kwh(order.quantity.0.into()),
+            shown::price(order.limit),
+            shown::yuan(collateral.0.into()),
+        ]);
+        orders.push(Priced { order, collateral });
+    }
+    let why = match items.first().map(|order| order.side) {
+        Some(Side::Sell) => {
+            tr!(
+                "if you deliver nothing and the full quantity is bought back at the shortfall \
+             price"
+            )
+        }
+        _ => tr!(
+            "if the full quantity is bought at your limit price, including the wheeling \
+             charge"
+        ),
+    };
+    let worst = WorstCase { orders, total };
+    output.print(&worst, |writer| {
+        table.write(writer, "")?;
+        writeln!(
+            writer,
+            "{}",
+            tr!("Maximum cost: {0}, {1}", shown::amount(total), why)
+        )
+    })?;
+    eprintln!("{}", unsent());
+    Ok(())
+}
+
+/// The message after a dry run: nothing was sent.
+pub(crate) fn unsent() -> String {
+    tr!(
+        "Dry run: nothing was signed or sent. This amount would be reserved as \
+             collateral."
+    )
+}

@@ -1,0 +1,155 @@
+//! `wattle outbox …`: signed events that have no outcome yet.
+
+use clap::Subcommand;
+use serde::Serialize;
+use tr::tr;
+use wattle_client::api::EventOutcome;
+use wattle_formats::event::SignedEvent;
+use wattle_formats::hash::Hash;
+use wattle_formats::keys::PublicKey;
+use wattle_words::table::Table;
+
+use crate::client::failure::Failure;
+use crate::client::output::Output;
+use crate::client::park::{self, Park};
+use crate::client::settings::Settings;
+use crate::client::stage::outcome_stage;
+
+/// `wattle outbox …`.
+#[derive(Debug, Subcommand)]
+pub(crate) enum OutboxCommand {
+    /// List signed events that are awaiting confirmation
+    List,
+    /// Resend pending events; an event is never applied twice
+    Resend,
+}
+
+/// One waiting event.
+#[derive(Debug, Serialize)]
+struct Waiting {
+    event: Hash,
+    key: PublicKey,
+    sequence: u64,
+    action: &'static str,
+}
+
+/// One event that was sent again.
+#[derive(Debug, Serialize)]
+struct Resent {
+    #[serde(flatten)]
+    event: Waiting,
+    outcome: Option<EventOutcome>,
+    error: Option<String>,
+}
+
+pub(crate) fn run(
+    command: &OutboxCommand,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    match command {
+        OutboxCommand::List => list(settings, output),
+        OutboxCommand::Resend => resend(settings, output),
+    }
+}
+
+fn waiting(event: &SignedEvent) -> Waiting {
+    let body = event.body();
+    Waiting {
+        event: event.hash(),
+        key: body.author,
+        sequence: body.sequence,
+        action: body.action.name(),
+    }
+}
+
+fn list(settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
+    let events = park::open_outbox(settings)?.waiting()?;
+    let rows: Vec<Waiting> = events.iter().map(waiting).collect();
+    let mut table = Table::new(&[
+        &tr!("action"),
+        &tr!(">sequence"),
+        &tr!("key"),
+        &tr!("event"),
+    ]);
+    for row in &rows {
+        table.row(vec![
+            row.action.to_owned(),
+            row.sequence.to_string(),
+            row.key.to_string(),
+            row.event.to_string(),
+        ]);
+    }
+    output.print(&rows, |writer| {
+        table.write(writer, &tr!("the outbox is empty"))
+    })
+}
+
+/// Sends what waits, by key and sequence; the first failure gives the exit code.
+fn resend(settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
+    let park = Park::open(settings)?;
+    let outbox = park.outbox()?;
+    let (mut rows, mut first_failure) = (
+        Vec::new(),
+        crate::client::restore::resend(&park, settings).err(),
+    );
+    let mut stuck: Option<PublicKey> = None;
+    for event in outbox.waiting()? {
+        let key = event.body().author;
+        let result = match stuck {
+            Some(stuck) if stuck == key => None,
+            _ => Some(park.send(&event)),
+        };
+        let (outcome, error) = match result {
+            None => (
+                None,
+                Some(tr!("queued behind an earlier event from the same key")),
+            ),
+            Some(Ok(outcome)) => (Some(outcome), None),
+            Some(Err(failure)) => {
+                stuck = outbox.waiting()?.contains(&event).then_some(key);
+                let text = match &failure {
+                    Failure::Told(told) => told.chain.join(": "),
+                    Failure::BrokenPipe => return Err(failure),
+                };
+                first_failure.get_or_insert(failure);
+                (None, Some(text))
+            }
+        };
+        let event = waiting(&event);
+        rows.push(Resent {
+            event,
+            outcome,
+            error,
+        });
+    }
+    let mut table = Table::new(&[
+        &tr!("action"),
+        &tr!(">sequence"),
+        &tr!("outcome"),
+        &tr!("state"),
+    ]);
+    for row in &rows {
+        let told = match (&row.outcome, &row.error) {
+            (Some(outcome), _) => match outcome.first_refusal() {
+                Some((_, item)) => tr!("entry {0}, rejected: {1}", outcome.leaf, item.name),
+                None => tr!("entry {}, accepted", outcome.leaf),
+            },
+            (None, error) => error.clone().unwrap_or_default(),
+        };
+        let state = row.outcome.as_ref().map(outcome_stage);
+        table.row(vec![
+            row.event.action.to_owned(),
+            row.event.sequence.to_string(),
+            told,
+            state.unwrap_or_else(|| "-".to_owned()),
+        ]);
+    }
+    output.print(&rows, |writer| {
+        table.write(writer, &tr!("the outbox is empty"))
+    })?;
+    match first_failure {
+        Some(failure) => Err(failure),
+        None => Ok(()),
+    }
+}

@@ -1,0 +1,122 @@
+//! `wattle pool show`: standing instructions and weekly schedules.
+
+use serde::Serialize;
+use tr::tr;
+use wattle_client::api::{Extent, RegisteredPoint};
+use wattle_formats::event::ScheduleEntry;
+use wattle_market::point::PointId;
+use wattle_market::units::Price;
+use wattle_reports::labels::extent_text;
+use wattle_reports::schedule::period_text;
+use wattle_words::shown;
+use wattle_words::table::Table;
+
+use super::args::PoolShowArgs;
+use crate::client::failure::Failure;
+use crate::client::output::Output;
+use crate::client::park::Park;
+use crate::client::settings::Settings;
+
+#[derive(Debug, Serialize)]
+struct Instructions {
+    points: Vec<Instruction>,
+    /// False if the node is too old to report more than the entry for the next gate closure.
+    schedules_complete: bool,
+    log: Extent,
+}
+
+#[derive(Debug, Serialize)]
+struct Instruction {
+    point: PointId,
+    enrolled: bool,
+    ask_limit: Price,
+    bid_limit: Option<Price>,
+    schedule: Vec<ScheduleEntry>,
+}
+
+pub(crate) fn run(
+    args: &PoolShowArgs,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let park = Park::open(settings)?;
+    let (client, participant) = park.private_of(&args.who)?;
+    let open = client.orders(participant)?;
+    let mut points = park.client.registry()?.points;
+    points.retain(|known| {
+        known.point.participant == participant && args.point.is_none_or(|id| id == known.point.id.0)
+    });
+    if let (Some(id), []) = (args.point, &points[..]) {
+        return Err(Failure::usage(
+            tr!("metering point {} does not belong to this account", id),
+            tr!("omit --point to see all your points"),
+        ));
+    }
+    let instruction = |known: &RegisteredPoint| Instruction {
+        point: known.point.id,
+        enrolled: known.enrolled,
+        ask_limit: known.ask_limit,
+        bid_limit: known.bid_limit,
+        schedule: match &open.schedules {
+            Some(all) => {
+                let own = all.iter().find(|one| one.point == known.point.id);
+                own.map(|one| one.entries.clone()).unwrap_or_default()
+            }
+            None => known.scheduled.into_iter().collect(),
+        },
+    };
+    let all = Instructions {
+        points: points.iter().map(instruction).collect(),
+        schedules_complete: open.schedules.is_some(),
+        log: open.log,
+    };
+    if !all.schedules_complete {
+        let warning = tr!(
+            "warning: this node reports only the schedule entry for the next interval; ask \
+             the operator to upgrade it to see the full week"
+        );
+        eprintln!("{warning}");
+    }
+    output.print(&all, |writer| {
+        table(&all).write(writer, &tr!("this account has no metering point"))?;
+        writeln!(writer, "{}", extent_text(&all.log))
+    })
+}
+
+fn table(all: &Instructions) -> Table {
+    let mut table = Table::of([
+        tr!("point"),
+        tr!("applies"),
+        tr!("surplus pool"),
+        tr!(">min. sell, CNY/kWh"),
+        tr!(">max. buy, CNY/kWh"),
+    ]);
+    for one in &all.points {
+        let mut row = |when, enrolled: bool, ask: Price, bid: Option<Price>| {
+            let price = |limit: Option<Price>| match enrolled {
+                true => limit.map_or_else(|| tr!("grid parity"), shown::price),
+                false => "-".to_owned(),
+            };
+            let state = match enrolled {
+                true => tr!("enrolled"),
+                false => tr!("not enrolled"),
+            };
+            let ask = (ask > Price::ZERO).then_some(ask);
+            table.row([one.point.0.to_string(), when, state, price(ask), price(bid)]);
+        };
+        for entry in &one.schedule {
+            row(
+                period_text(entry),
+                entry.enrolled,
+                entry.ask_limit,
+                entry.bid_limit,
+            );
+        }
+        let rest = match one.schedule.is_empty() && all.schedules_complete {
+            true => tr!("at all times"),
+            false => tr!("outside the schedule"),
+        };
+        row(rest, one.enrolled, one.ask_limit, one.bid_limit);
+    }
+    table
+}

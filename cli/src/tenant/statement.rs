@@ -1,0 +1,90 @@
+//! `wattle statement`: a participant's settlements and account movements.
+
+pub(crate) mod args;
+mod explain;
+
+use tr::tr;
+use wattle_client::Client;
+use wattle_client::api::Statement;
+use wattle_formats::registration::ParticipantId;
+use wattle_market::interval::DeliveryInterval;
+use wattle_reports::estimates::Estimates;
+use wattle_reports::statement::{Account, moved};
+
+use crate::client::accounts::statements;
+use crate::client::failure::{Exit, Failure};
+use crate::client::output::{Output, ReportFormat};
+use crate::client::park::Park;
+use crate::client::settings::Settings;
+use args::{StatementArgs, StatementCommand};
+
+/// How often to read a statement again if the balance changed meanwhile.
+const ATTEMPTS: usize = 10;
+
+pub(crate) fn run(
+    args: &StatementArgs,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    if let Some(StatementCommand::Explain(args)) = &args.command {
+        return explain::run(args, settings, output);
+    }
+    output.check_format(args.format != ReportFormat::Text)?;
+    let park = Park::open(settings)?;
+    let period = match args.month {
+        Some(month) => month.intervals(park.offset())?,
+        None => park.period(&args.range.period)?,
+    };
+    let (client, participant) = park.reader_of(&args.range.who)?;
+    let registry = park.client.registry()?;
+    let known = registry
+        .participants
+        .into_iter()
+        .find(|known| known.id == participant);
+    let name = known.map(|known| known.name).unwrap_or_default();
+    let names = (park.genesis.body().name.clone(), name);
+    let (statement, closing) = fetch(&client, participant, period)?;
+    let mut account = Account::sum(statement, names, park.offset(), closing).ok_or_else(|| {
+        Failure::new(
+            Exit::Failure,
+            tr!("the node's postings do not add up to its totals"),
+            tr!("try another node with --url, and save an export as evidence: wattle log export"),
+        )
+    })?;
+    account.estimates = Estimates::of(&account.statement.lines, &registry.meters, park.offset());
+    account.park_display_name = registry.display_name;
+    if registry.billing.is_some() && args.format != ReportFormat::Csv {
+        account.position = client.position(participant)?;
+        account.add_true_ups(&client.invoices(participant)?.invoices);
+    }
+    output.report(&account, args.format)
+}
+
+/// Fetches a period's statement and its closing balance, which is the current balance minus all
+/// later movements.
+fn fetch(
+    client: &Client,
+    participant: ParticipantId,
+    (from, to): (DeliveryInterval, DeliveryInterval),
+) -> Result<(Statement, i128), Failure> {
+    for _ in 0..ATTEMPTS {
+        let balance = client.balance(participant)?.balance;
+        let mut statement = Statement::empty(participant, from, to);
+        statements(client, participant, (from, to), |one| {
+            statement.log = one.log;
+            statement.lines.extend(one.lines);
+            statement.funds.extend(one.funds);
+            statement.charges.extend(one.charges);
+        })?;
+        let now = DeliveryInterval::containing(client.status()?.park_time_ms);
+        let mut after = 0;
+        statements(client, participant, (to.next(), now), |one| {
+            after += moved(&one)
+        })?;
+        if client.balance(participant)?.balance == balance {
+            return Ok((statement, i128::from(balance.0) - after));
+        }
+    }
+    let what = tr!("the balance kept changing while the statement was read");
+    Err(Failure::new(Exit::Failure, what, tr!("try again")))
+}

@@ -1,0 +1,127 @@
+//! What the final run made of it, and why.
+
+use std::io;
+
+use tr::tr;
+use wattle_analysis::explain::{Adjustment, Amount, MeterUsed};
+use wattle_formats::derived::Standing;
+use wattle_market::settlement::PostingKind;
+use wattle_market::units::Money;
+use wattle_ordered::Map;
+use wattle_reports::labels::{kind_name, meter_name};
+use wattle_words::table::Table;
+use wattle_words::terminal::paragraph;
+
+use super::Page;
+
+fn sum(amounts: &[Amount], kind: PostingKind) -> i128 {
+    let of_kind = amounts.iter().filter(|amount| amount.kind == kind);
+    of_kind.map(|amount| i128::from(amount.amount.0)).sum()
+}
+
+fn money(sum: i128) -> String {
+    i64::try_from(sum).map_or_else(|_| format!("{sum} nCNY"), |sum| Money(sum).to_string())
+}
+
+impl Page<'_, '_> {
+    /// How far it has come, and what changed since it was first settled.
+    pub(super) fn adjustment(&mut self) -> io::Result<()> {
+        let of = self.of;
+        if let Some(adjustment) = &of.adjustment {
+            return self.adjusted(adjustment);
+        }
+        let sentence = match of.standing {
+            Standing::Only => return Ok(()),
+            Standing::Provisional => {
+                tr!("Provisional: this interval awaits final settlement.")
+            }
+            Standing::Final => tr!("Final: final settlement made no adjustment for this point."),
+            Standing::Held => {
+                tr!("Final settlement is on hold, so the initial settlement still applies.")
+            }
+        };
+        writeln!(self.writer, "{sentence}")
+    }
+
+    fn adjusted(&mut self, adjustment: &Adjustment) -> io::Result<()> {
+        let of = self.of;
+        paragraph(
+            self.writer,
+            &tr!(
+                "Final: the initial settlement was adjusted (entry {}). The steps below show the \
+                 final settlement.",
+                adjustment.entry
+            ),
+        )?;
+        paragraph(self.writer, &tr!("\nWhat changed"))?;
+        for change in &adjustment.meters {
+            match &change.before {
+                Some(before) => {
+                    let line = tr!("  {} at initial settlement:", name(&change.after));
+                    writeln!(self.writer, "{line}")?;
+                    self.meter(before)?;
+                }
+                None => paragraph(
+                    self.writer,
+                    &tr!("  {} is now included.", name(&change.after)),
+                )?,
+            }
+        }
+        if adjustment.meters.is_empty() {
+            paragraph(self.writer, &tr!("  This point's readings did not change."))?;
+        }
+        for (point, entry) in &adjustment.others {
+            paragraph(
+                self.writer,
+                &tr!(
+                    "  The energy at {point} changed (entry {entry}), which affects the \
+                     allocation in the pool and the park.",
+                    point,
+                    entry
+                ),
+            )?;
+        }
+        let mut table = Table::new(&[
+            &tr!("  posting"),
+            &tr!(">initial"),
+            &tr!(">final"),
+            &tr!(">difference"),
+        ]);
+        let before = adjustment.before.as_ref();
+        let earlier = before.map_or(&[][..], |before| &before.amounts);
+        let posted: Map<_, _> = adjustment.postings.iter().copied().collect();
+        for kind in PostingKind::ALL {
+            let (was, is) = (sum(earlier, kind), sum(&of.amounts, kind));
+            if was != 0 || is != 0 {
+                let difference = posted.get(&kind).copied().unwrap_or(Money::ZERO);
+                table.row(vec![
+                    format!("  {}", kind_name(kind)),
+                    money(was),
+                    money(is),
+                    difference.to_string(),
+                ]);
+            }
+        }
+        let all = posted.values().map(|amount| i128::from(amount.0)).sum();
+        table.row(vec![
+            tr!("  total"),
+            before
+                .map_or(Money::ZERO, |before| before.credit)
+                .to_string(),
+            of.credit.to_string(),
+            money(all),
+        ]);
+        table.write(self.writer, "")?;
+        if before.is_none() {
+            paragraph(
+                self.writer,
+                &tr!("  Initial settlement was on hold, so nothing had been posted."),
+            )?;
+        }
+        Ok(())
+    }
+}
+
+fn name(meter: &MeterUsed) -> String {
+    tr!("Meter {0} ({1})", meter.meter, meter_name(meter.kind))
+}

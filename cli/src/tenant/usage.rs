@@ -1,0 +1,87 @@
+//! `wattle days`: what one's days came to.
+
+use clap::Args as ClapArgs;
+use wattle_market::interval::{DeliveryInterval, LocalMonth, LocalQuarter};
+use wattle_reports::daily::Daily;
+
+use crate::client::failure::Failure;
+use crate::client::output::{Output, ReportFormat};
+use crate::client::park::{Park, PeriodArgs, WhoArgs, parts};
+use crate::client::settings::Settings;
+use crate::client::time_argument::{Moment, Month};
+
+/// `wattle days`.
+#[derive(Debug, ClapArgs)]
+pub(crate) struct DaysArgs {
+    #[command(flatten)]
+    pub(crate) who: WhoArgs,
+
+    /// First day [default: a week ago]
+    #[arg(long, value_name = "TIME")]
+    pub(crate) from: Option<Moment>,
+
+    /// Last day [default: today]
+    #[arg(long, value_name = "TIME")]
+    pub(crate) to: Option<Moment>,
+
+    /// Calendar month in park time, instead of --from and --to
+    #[arg(long, value_name = "YYYY-MM", conflicts_with_all = ["from", "to"])]
+    pub(crate) month: Option<Month>,
+
+    /// Output format
+    #[arg(long, value_enum, default_value_t = ReportFormat::Text)]
+    pub(crate) format: ReportFormat,
+}
+
+pub(crate) fn run(
+    args: &DaysArgs,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    output.check_format(args.format != ReportFormat::Text)?;
+    let park = Park::open(settings)?;
+    let period = match args.month {
+        Some(month) => month.intervals(park.offset())?,
+        None => week(args, &park)?,
+    };
+    let (client, participant) = park.reader_of(&args.who)?;
+    // The node answers with its latest draft, so wait until that is current.
+    let billing = client.billing(Some(participant))?.unwrap_or_default();
+    let last = LocalMonth::of(period.1, park.offset());
+    if billing.months.iter().any(|open| open.month <= last) {
+        client.draft(Some(participant))?;
+    }
+    let days = parts(
+        period,
+        |from, to| client.days(participant, from, to),
+        |all, mut more| {
+            all.days.append(&mut more.days);
+            more.restatements
+                .retain(|change| !all.restatements.contains(change));
+            all.restatements.append(&mut more.restatements);
+            all.is_drafted |= more.is_drafted;
+            all.log = more.log;
+        },
+    )?;
+    output.report(
+        &Daily {
+            days,
+            utc_offset_minutes: park.offset(),
+        },
+        args.format,
+    )
+}
+
+/// A week of whole days, unless others are named: the sum of half a day looks like that of a day.
+fn week(args: &DaysArgs, park: &Park<'_>) -> Result<(DeliveryInterval, DeliveryInterval), Failure> {
+    let (from, to) = match (args.from, args.to) {
+        (None, Some(to)) => (None, to.last(park.clock())?),
+        (from, to) => {
+            let (first, last) = park.period(&PeriodArgs { from, to })?;
+            (from.map(|_| first), last)
+        }
+    };
+    let first = from.unwrap_or_else(|| to.minus(6 * DeliveryInterval::PER_DAY));
+    let quarter = LocalQuarter::of(first, park.offset()).quarter_of_day;
+    Ok((first.minus(quarter.into()), to))
+}
