@@ -1,5 +1,6 @@
 //! The top-level commands, their help, and their dispatch to the command groups.
 
+mod catalog;
 pub(crate) mod dispatch;
 mod help;
 #[cfg(test)]
@@ -165,7 +166,7 @@ pub(crate) enum Command {
     /// Submit and import meter readings
     #[command(subcommand)]
     Reading(MeterReadingCommand),
-    /// Manage meters and corrections under the billing rules
+    /// Install, read and correct meters
     #[command(subcommand)]
     Metering(MeteringCommand),
     /// Discover and test meters and inverters, and add them to a gateway
@@ -235,8 +236,12 @@ pub(crate) enum Command {
     /// List and resend pending signed events
     #[command(subcommand)]
     Outbox(OutboxCommand),
-    /// List all commands, global options and exit codes
-    Commands,
+    /// List the commands of each role, global options and exit codes
+    Commands {
+        /// Include specialist and superseded commands
+        #[arg(long)]
+        all: bool,
+    },
 }
 
 #[cfg(test)]

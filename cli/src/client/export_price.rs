@@ -22,14 +22,6 @@ pub(crate) struct ExportPriceArgs {
     pub(crate) export_above_retail: bool,
 }
 
-/// How far the default lies below the lowest retail price.
-const STEP: i64 = 10_000;
-
-/// The highest export price up to `wanted` that gives nothing away.
-pub(crate) fn below(wanted: Price, lowest: Price) -> Price {
-    wanted.min(Price((lowest.0 - STEP).max(0)))
-}
-
 /// The lowest retail price from the next gate on. Tariffs that later ones have replaced by then do
 /// not count.
 pub(crate) fn lowest(tariffs: &[RegisteredTariff], gate: DeliveryInterval) -> Option<Price> {
@@ -75,6 +67,7 @@ pub(crate) fn check(
 mod tests {
     use super::*;
     use wattle_formats::registration::TariffId;
+    use wattle_office::plan::prices::export_below as below;
 
     #[test]
     fn an_export_price_must_be_below_the_lowest_retail_price() {

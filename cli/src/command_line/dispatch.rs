@@ -2,7 +2,7 @@
 
 use wattle_market::order::Side;
 
-use super::{Command, help};
+use super::{Command, catalog};
 use crate::client::failure::Failure;
 use crate::client::output::Output;
 use crate::client::park::Park;
@@ -36,7 +36,7 @@ pub(crate) fn run(
         Command::Sell(args) => order::trade(Side::Sell, args, settings, output),
         Command::Orders(args) => order::list(args, &Park::open(settings)?, output),
         Command::Cancel(args) => order::cancel(args, &Park::open(settings)?, output),
-        Command::Commands => list(output),
+        Command::Commands { all } => catalog::run(*all, output),
         Command::Park(command) => park::run(command, settings, output),
         Command::Doctor => doctor::run(settings, output),
         Command::Backup(args) => backup::run(&args.out, settings, output),
@@ -80,13 +80,6 @@ pub(crate) fn run(
         Command::Evidence(command) => evidence::run(command, settings, output),
         Command::Outbox(command) => outbox::run(command, settings, output),
     }
-}
-
-fn list(output: &mut Output<'_>) -> Result<(), Failure> {
-    let root = help::tree();
-    let commands = help::descendants(&root);
-    let paths: Vec<&String> = commands.iter().map(|(path, _)| path).collect();
-    output.print(&paths, |writer| help::write_all(&root, writer))
 }
 
 /// Sentences that reports have in JSON too, where they stay English.

@@ -1,6 +1,4 @@
-//! The help that clap does not derive: the one-screen overview, examples and the command list.
-
-use std::io::{self, Write};
+//! The help that clap does not derive: the one-screen overview, examples and successors.
 
 use clap::Command;
 use tr::tr;
@@ -18,7 +16,6 @@ pub(crate) const EXAMPLES: &[&str] = &[
     "wattle sell 20kWh --price 0.55 --at 'tomorrow 12:00' --dry-run",
     "wattle orders --json",
     "wattle cancel 7-0 7-1",
-    "wattle order place --side buy --interval 12:00 --quantity 5kWh --limit 0.60",
     "wattle order change 7-0 --price 0.58",
     "wattle order cancel-all",
     "wattle pool show",
@@ -51,6 +48,7 @@ pub(crate) const EXAMPLES: &[&str] = &[
     "wattle treasurer deposits confirm --all",
     "wattle browser-key revoke --participant mill",
     "wattle registrar identifier set --meter 3 --asset 3130001 --reason survey",
+    "wattle metering read --meter 3 --register 1234.5kWh --at 2026-12-01T00:00",
     "wattle billing draft",
     "wattle billing approve",
     "wattle billing correct demand-price --demand 40 --month 2026-12 --reason typo",
@@ -61,6 +59,24 @@ pub(crate) const EXAMPLES: &[&str] = &[
     "wattle recovery replace registrar --new new.pem --with recovery.pem",
     "wattle doctor --data-dir /var/lib/wattle --url https://10.0.0.1:8080",
 ];
+
+/// Older spellings, which keep working, and the commands that replace them.
+pub(super) const SUPERSEDED: [(&str, &str); 8] = [
+    ("days", "wattle usage"),
+    ("invoice", "wattle bill"),
+    ("log verify", "wattle verify"),
+    ("order cancel", "wattle cancel"),
+    ("order list", "wattle orders"),
+    ("order place", "wattle buy, wattle sell"),
+    ("reading submit", "wattle metering read"),
+    ("registrar meter", "wattle metering install"),
+];
+
+/// A sentence that names what replaces a command.
+pub(super) fn successor(path: &str) -> Option<String> {
+    let (_, successor) = SUPERSEDED.iter().find(|(old, _)| *old == path)?;
+    Some(tr!("Superseded by: {}", successor))
+}
 
 /// Adds the overview and examples. No command is hidden, so man pages and completions have all.
 pub(crate) fn extend(root: Command) -> Command {
@@ -77,15 +93,19 @@ fn with_examples(command: Command, parent: &str) -> Command {
         rest.is_some_and(|rest| rest.is_empty() || rest.starts_with(' '))
     };
     let lines: Vec<&str> = EXAMPLES.iter().copied().filter(is_own).collect();
-    if lines.is_empty() {
-        return command;
-    }
-    command
-        .after_help(format!("{}\n  {}", tr!("Examples:"), lines.join("\n  ")))
-        .mut_subcommands(|child| with_examples(child, &path))
+    let examples =
+        (!lines.is_empty()).then(|| format!("{}\n  {}", tr!("Examples:"), lines.join("\n  ")));
+    let own = &path["wattle ".len()..];
+    let has_superseded = SUPERSEDED.iter().any(|(old, _)| old.starts_with(own));
+    let command = match successor(own).or(examples) {
+        Some(text) => command.after_help(text),
+        None if has_superseded => command,
+        None => return command,
+    };
+    command.mut_subcommands(|child| with_examples(child, &path))
 }
 
-fn summary(command: &Command) -> String {
+pub(super) fn summary(command: &Command) -> String {
     translated(&command.get_about().cloned().unwrap_or_default().to_string())
 }
 
@@ -121,7 +141,7 @@ fn overview(root: &Command) -> String {
 }
 
 /// The sources of settings, the data directory and the exit codes.
-fn settings() -> String {
+pub(super) fn settings() -> String {
     let sources = [
         ("--url", tr!("WATTLE_URL (comma-separated), wattle login")),
         (
@@ -178,22 +198,4 @@ pub(crate) fn descendants(parent: &Command) -> Vec<(String, &Command)> {
         all.extend(below.map(|(path, command)| (format!("{name} {path}"), command)));
     }
     all
-}
-
-/// `wattle commands`: one line per command, so that the output can be searched.
-pub(crate) fn write_all(root: &Command, writer: &mut dyn Write) -> io::Result<()> {
-    for (path, command) in descendants(root) {
-        writeln!(writer, "{path:<30}  {}", summary(command))?;
-    }
-    writeln!(writer, "\n{}", tr!("Global options"))?;
-    for option in root.get_arguments() {
-        let help = option.get_help().cloned().unwrap_or_default().to_string();
-        writeln!(
-            writer,
-            "  {:<28}  {}",
-            option.to_string(),
-            translated(&help)
-        )?;
-    }
-    writeln!(writer, "\n{}", settings())
 }

@@ -88,6 +88,43 @@ fn every_command_of_the_manual_is_understood() {
 }
 
 #[test]
+fn the_guides_teach_every_listed_command_and_no_superseded_one() {
+    let is_guide = |page: &PathBuf| {
+        !["reference", "internals"]
+            .iter()
+            .any(|it| page.iter().any(|part| part == *it))
+    };
+    let texts: Vec<_> = pages()
+        .into_iter()
+        .filter(is_guide)
+        .map(|page| fs::read_to_string(page).unwrap())
+        .collect();
+    let text = texts
+        .join(" ")
+        .split_whitespace()
+        .collect::<Vec<_>>()
+        .join(" ");
+    let mentions = |prefix: &str, path: &str| {
+        [" ", "`"]
+            .iter()
+            .any(|end| text.contains(&format!("{prefix}{path}{end}")))
+    };
+    let is_taught = |path: &&str| mentions("wattle ", path) || mentions("`", path);
+    let listed: Vec<_> = super::catalog::roles()
+        .into_iter()
+        .flat_map(|(_, paths)| paths)
+        .collect();
+    assert!(listed.len() <= 120, "{} commands are listed", listed.len());
+    let untaught: Vec<_> = listed.into_iter().filter(|path| !is_taught(path)).collect();
+    assert_eq!(untaught, [""; 0]);
+    let superseded = super::help::SUPERSEDED.map(|(old, _)| old);
+    assert_eq!(
+        superseded.into_iter().filter(is_taught).collect::<Vec<_>>(),
+        [""; 0]
+    );
+}
+
+#[test]
 fn every_example_parses_and_appears_in_the_help_of_its_command() {
     let mut parser = Args::command().term_width(80);
     for example in super::help::EXAMPLES {

@@ -25,14 +25,12 @@ pub(crate) fn run(
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
     let registry = park.client.registry()?;
-    if let MeteringCommand::Read(args) = command {
-        return typed_reading::read(args, (&park, &registry), output);
-    }
-    let billing = rules(&registry)?;
+    let billing = || rules(&registry);
     let action = match command {
         MeteringCommand::Install(args) => return install(args, &park, &registry, output),
-        MeteringCommand::Amend(args) => amend(args, installed(billing, args.meter)?, &park)?,
+        MeteringCommand::Amend(args) => amend(args, installed(billing()?, args.meter)?, &park)?,
         MeteringCommand::Demand(args) => {
+            billing()?;
             let mut plan = demand::plan(
                 PointId(args.point),
                 args.month,
@@ -43,14 +41,18 @@ pub(crate) fn run(
             review::plan(&plan, &park, false, output)?;
             plan.actions.remove(0)
         }
-        MeteringCommand::Read(_) => unreachable!("it also works without the billing rules"),
+        MeteringCommand::Read(args) => {
+            return typed_reading::read(args, (&park, &registry), output);
+        }
         MeteringCommand::Revise(args) => {
             return file::revise(args, (&park, &registry), output);
         }
-        MeteringCommand::List => return reports::list(billing, output),
-        MeteringCommand::Corrections(who) => return reports::corrections(who, &park, output),
+        MeteringCommand::List => return reports::list(billing()?, output),
+        MeteringCommand::Corrections(who) => {
+            return billing().and_then(|_| reports::corrections(who, &park, output));
+        }
         MeteringCommand::Losses { month } => {
-            return reports::losses(*month, (&registry, billing), &park, output);
+            return reports::losses(*month, (&registry, billing()?), &park, output);
         }
     };
     review::submit(action, &ReviewArgs::default(), (&park, &registry), output)

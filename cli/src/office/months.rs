@@ -6,8 +6,9 @@ use tr::tr;
 use wattle_client::api::{ClosedMonth, MonthsReport};
 use wattle_formats::books::{MonthTotals, View};
 use wattle_market::capacity::CapacityPrices;
-use wattle_market::units::{Money, Price, WattHours};
+use wattle_market::units::{Money, WattHours};
 use wattle_reports::labels::extent_text;
+use wattle_reports::markup::grid_text;
 use wattle_words::table::Table;
 use wattle_words::terminal::paragraph;
 use wattle_words::{shown, view};
@@ -89,38 +90,6 @@ fn lacking(month: &ClosedMonth) -> String {
         lacking.push(tr!("{} intervals on hold", month.held));
     }
     lacking.join(", ")
-}
-
-/// The park's price per kWh bought and the tenants' price per kWh sold, before refunds. Money for
-/// exports is in both sums, so a month with exports has no such price.
-fn grid_text(month: &ClosedMonth) -> Option<String> {
-    let bill = month
-        .bill
-        .as_ref()
-        .filter(|bill| bill.imported.0 > 0 && bill.exported.0 == 0)?;
-    let net = (month.collected, WattHours(-month.net.0));
-    let (revenue, sold) = month
-        .resale
-        .map_or(net, |resale| (resale.paid, resale.sold));
-    let price = |sum: Money, energy: i64| {
-        (energy > 0).then(|| Price(sum.0.saturating_add(energy / 2) / energy))
-    };
-    let (paid, collected) = (
-        price(bill.amount, bill.imported.0)?,
-        price(revenue, sold.0)?,
-    );
-    let part = shown::share(i128::from(collected.0) - i128::from(paid.0), paid.0.into());
-    let part = part.map_or_else(String::new, |part| {
-        let sign = if part < 0 { "-" } else { "+" };
-        format!(" ({sign}{})", shown::percent(part.abs()))
-    });
-    Some(tr!(
-        "{0}: for grid energy, the park paid {1} and tenants paid {2}{3}",
-        month.month,
-        shown::unit_price(paid),
-        shown::unit_price(collected),
-        part
-    ))
 }
 
 /// What the cap on resale came to.

@@ -194,7 +194,7 @@ fn extract(folder: &Path, entry: u64, out: &Path, output: &mut Output<'_>) -> Re
     let file = file.ok_or_else(|| {
         Failure::usage(
             tr!("entry {entry} contains no evidence", entry),
-            tr!("use an entry that `wattle log verify` lists under double-signing"),
+            tr!("use an entry that `wattle verify` lists under double-signing"),
         )
     })?;
     folder::write_new(out, &file, false)?;

@@ -62,7 +62,7 @@ pub(crate) fn run(
             let (path, added_with) = match meter {
                 Some(id) => (
                     settings.key_path(&meter_key(MeterId(*id)))?,
-                    "wattle registrar meter --meter-key KEY …",
+                    "wattle metering install --meter-key KEY …",
                 ),
                 None => (path, "wattle registrar key add KEY --tenant NAME"),
             };

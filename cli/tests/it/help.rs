@@ -27,7 +27,18 @@ fn help_fits_one_screen_in_both_languages() {
 #[test]
 fn command_list_includes_what_the_overview_omits() {
     let home = tempfile::tempdir().unwrap();
-    let text = wattle(home.path(), &["commands"]).succeeded().stdout;
+    let short = wattle(home.path(), &["commands"]).succeeded().stdout;
+    assert!(short.contains("\nBilling office:\nreading import ") && !short.contains("\ninvoice "));
+    let help = wattle(home.path(), &["order", "place", "--help"])
+        .succeeded()
+        .stdout;
+    assert!(
+        help.contains("Superseded by: wattle buy, wattle sell"),
+        "{help}"
+    );
+    let text = wattle(home.path(), &["commands", "--all"])
+        .succeeded()
+        .stdout;
     let json = wattle(home.path(), &["commands", "--json"]).json();
     for path in ["invoice", "manual", "registrar key lift-freeze"] {
         assert!(text.contains(&format!("\n{path} ")), "{path}");

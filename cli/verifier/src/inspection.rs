@@ -164,7 +164,7 @@ impl Inspection {
         let flag = month.map_or_else(String::new, |month| format!(" --month {month}"));
         let made = page::Made {
             on: &self.now,
-            command: &format!("wattle log verify {export} --policy {policy}{flag}"),
+            command: &format!("wattle verify {export} --policy {policy}{flag}"),
         };
         page::document((report, &self.verdict(report).about(report, month)), made)
     }

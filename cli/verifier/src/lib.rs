@@ -1,4 +1,4 @@
-//! The verifier of a park's log, for a browser: the same rules as `wattle log verify`, from the
+//! The verifier of a park's log, for a browser: the same rules as `wattle verify`, from the
 //! same code, in a page that loads nothing and sends nothing.
 //!
 //! `cli/verifier/make` builds this package for wasm32 and puts it, packed, beside the page in

@@ -299,7 +299,7 @@ pub fn meters(status: &Status, registry: Option<&Registry>) -> Vec<Problem> {
             ),
         };
         let mend = tr!(
-            "start its gateway, or enter a reading manually: wattle reading submit --meter {} \
+            "start its gateway, or enter a reading manually: wattle metering read --meter {} \
              --register ENERGY",
             one.meter
         );

@@ -37,7 +37,7 @@ pub fn regulator(status: &Status) -> Content {
             h2 { (tr!("On the command line")) }
             p.soft { (tr!("Recommended for daily checks and for ledgers larger than 1 GB. Later runs transfer and verify only new entries.")) }
             p { code { "wattle log export --out EXPORT" } }
-            p { code { "wattle log verify EXPORT --policy POLICY --resume STATE" } }
+            p { code { "wattle verify EXPORT --policy POLICY --resume STATE" } }
         }
         section {
             h2 { (tr!("Ledger status reported by this node")) }

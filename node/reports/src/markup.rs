@@ -2,11 +2,12 @@
 
 use serde::Serialize;
 use tr::tr;
-use wattle_client::api::ChargeKind;
+use wattle_client::api::{ChargeKind, ClosedMonth};
 use wattle_formats::bill::LineKind;
 use wattle_formats::billing::UtilityBill;
 use wattle_formats::registration::ParticipantId;
-use wattle_market::units::Money;
+use wattle_market::units::{Money, Price, WattHours};
+use wattle_words::shown;
 
 use crate::account::{Customer, EntryKind};
 use crate::invoice::Bill;
@@ -169,4 +170,36 @@ fn sums(customer: &Customer, bill: &Bill) -> (i128, i128, i128) {
         }
     }
     sums
+}
+
+/// The park's price per kWh bought and the tenants' price per kWh sold, before refunds. Money for
+/// exports is in both sums, so a month with exports has no such price.
+pub fn grid_text(month: &ClosedMonth) -> Option<String> {
+    let bill = month
+        .bill
+        .as_ref()
+        .filter(|bill| bill.imported.0 > 0 && bill.exported.0 == 0)?;
+    let net = (month.collected, WattHours(-month.net.0));
+    let (revenue, sold) = month
+        .resale
+        .map_or(net, |resale| (resale.paid, resale.sold));
+    let price = |sum: Money, energy: i64| {
+        (energy > 0).then(|| Price(sum.0.saturating_add(energy / 2) / energy))
+    };
+    let (paid, collected) = (
+        price(bill.amount, bill.imported.0)?,
+        price(revenue, sold.0)?,
+    );
+    let part = shown::share(i128::from(collected.0) - i128::from(paid.0), paid.0.into());
+    let part = part.map_or_else(String::new, |part| {
+        let sign = if part < 0 { "-" } else { "+" };
+        format!(" ({sign}{})", shown::percent(part.abs()))
+    });
+    Some(tr!(
+        "{0}: for grid energy, the park paid {1} and tenants paid {2}{3}",
+        month.month,
+        shown::unit_price(paid),
+        shown::unit_price(collected),
+        part
+    ))
 }

@@ -2,10 +2,9 @@
 
 use tr::tr;
 use wattle_formats::event::Action;
-use wattle_market::interval::DeliveryInterval;
 use wattle_market::resale::{AveragePricing, BillingTerms};
 use wattle_market::units::Price;
-use wattle_office::plan::prices::review_uplift;
+use wattle_office::plan::prices::{mean_retail, review_uplift};
 use wattle_words::document::Document;
 use wattle_words::shown;
 use wattle_words::table::Table;
@@ -44,7 +43,7 @@ pub(super) fn run(
         .zip(args.ceiling)
         .map(|(uplift_bp, ceiling)| AveragePricing {
             provisional: args.provisional.unwrap_or_else(|| {
-                mean_retail(from, context).clamp(Price::ZERO.min(ceiling), ceiling)
+                mean_retail(from, park.office(registry)).clamp(Price::ZERO.min(ceiling), ceiling)
             }),
             uplift_bp,
             ceiling,
@@ -67,15 +66,6 @@ pub(super) fn run(
         context,
         output,
     )
-}
-
-/// The first tariff's mean over a week.
-fn mean_retail(from: DeliveryInterval, (park, registry): Context<'_>) -> Price {
-    let schedule = registry.price_schedule(&park.genesis);
-    let tariff = registry.tariffs.iter().map(|row| row.id).min();
-    let week = (0..DeliveryInterval::PER_WEEK)
-        .filter_map(|step| schedule.retail(tariff?, from.plus(step)));
-    Price(week.map(|price| price.0).sum::<i64>() / DeliveryInterval::PER_WEEK as i64)
 }
 
 fn list((park, registry): Context<'_>, output: &mut Output<'_>) -> Result<(), Failure> {

@@ -40,9 +40,9 @@ pub(crate) struct ReadArgs {
     /// Meter ID
     #[arg(long, value_name = "ID")]
     pub(crate) meter: u32,
-    /// When the meter was read
+    /// Time of the reading, on a 15-minute boundary [default: the latest]
     #[arg(long, value_name = "TIME")]
-    pub(crate) at: Moment,
+    pub(crate) at: Option<Moment>,
     /// The total register, such as 1234.5kWh
     #[arg(long, value_name = "ENERGY", value_parser = amount::energy)]
     pub(crate) register: WattHours,

@@ -23,7 +23,8 @@ pub(super) fn read(
     (park, registry): (&Park<'_>, &Registry),
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let (meter, time) = (MeterId(args.meter), args.at.interval(park.clock())?);
+    let (meter, now) = (MeterId(args.meter), park.office(registry).now);
+    let time = args.at.map_or(Ok(now), |at| at.interval(park.clock()))?;
     if !args.band.is_empty() {
         crate::client::billing_rules::rules(registry)?;
     }

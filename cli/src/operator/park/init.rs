@@ -19,7 +19,7 @@ use wattle_formats::registration::{CarbonFactor, RuleSet};
 use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
 use wattle_market::settlement::ParkTerms;
 use wattle_market::tariff::Tariff;
-use wattle_office::plan::prices::review_new_park;
+use wattle_office::plan::prices::{export_below, review_new_park};
 use wattle_words::display_name;
 use wattle_words::moment::interval_text;
 use zeroize::Zeroizing;
@@ -323,9 +323,7 @@ fn draft(
     let limit = tariff
         .price_min()
         .filter(|_| !rules.contains(&RuleSet::Fairness));
-    let export = limit.map_or(terms.export, |lowest| {
-        export_price::below(terms.export, lowest)
-    });
+    let export = limit.map_or(terms.export, |lowest| export_below(terms.export, lowest));
     let export = args.export.or(file.export).unwrap_or(export);
     export_price::check(export, limit, args.allowed)?;
     let unset = PublicKey([0; 32]);

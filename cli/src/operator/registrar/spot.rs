@@ -11,6 +11,7 @@ use wattle_formats::spot::{SPOT_PRICES_MAX, SpotTerms};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::spot::SpotFormula;
 use wattle_market::units::Price;
+use wattle_office::plan::prices::least_spread;
 use wattle_words::{amount, shown};
 
 use crate::client::failure::{Exit, Failure};
@@ -140,13 +141,9 @@ fn set(args: &SpotSetArgs, park: &Park<'_>, registry: &Registry) -> Result<Actio
     terms
         .check()
         .map_err(|error| Failure::of(Exit::Usage, &error, "correct the formulas or the bounds"))?;
-    let least = [terms.floor, terms.cap].map(|market| {
-        let (retail, feed_in) = (terms.retail.price(market), terms.feed_in.price(market));
-        Price(retail.0 - feed_in.0)
-    });
     let from = park.next_open(args.from)?;
     let wheeling = registry.price_schedule(&park.genesis).terms(from).wheeling;
-    if least.into_iter().min() <= Some(wheeling) {
+    if least_spread(&terms) <= wheeling {
         eprintln!(
             "warning: the wheeling charge ({wheeling}) is at least the spread \
              between retail and feed-in prices, so the surplus pool will rarely \

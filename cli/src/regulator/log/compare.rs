@@ -120,7 +120,7 @@ pub(crate) fn run(
         }
     })?;
     if let Some(discarded) = discarded {
-        let next = tr!("keep both copies, and check the restore: wattle log verify");
+        let next = tr!("keep both copies, and check the restore: wattle verify");
         return Err(
             crate::client::verified::discarded(discarded.restore.size, discarded.seen)
                 .with_next(next),
@@ -290,7 +290,7 @@ impl Side {
             None => tr!("{0} was altered or damaged: {1}", path, changed.reason),
         };
         let next = tr!(
-            "keep it unchanged, and get details with: wattle log verify {} --policy FILE",
+            "keep it unchanged, and get details with: wattle verify {} --policy FILE",
             shown::argument(path)
         );
         Err(Failure::new(Exit::Verification, what, next))
@@ -312,7 +312,7 @@ impl Side {
                 self.path.display()
             ),
             tr!(
-                "keep it unchanged, and get details with: wattle log verify {} --policy FILE",
+                "keep it unchanged, and get details with: wattle verify {} --policy FILE",
                 shown::argument(self.path.display())
             ),
         ))

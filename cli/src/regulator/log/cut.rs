@@ -127,7 +127,7 @@ fn of_month(
         line(writer, &end_text(&part, month))?;
         let (folder, policy) = (args.out.display(), args.policy.display());
         let (folder, policy) = (shown::argument(folder), shown::argument(policy));
-        let command = format!("wattle log verify {folder} --policy {policy} --month {month}");
+        let command = format!("wattle verify {folder} --policy {policy} --month {month}");
         writeln!(
             writer,
             "{}{command}",

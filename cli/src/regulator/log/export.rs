@@ -122,11 +122,11 @@ fn print(copied: &Copied, output: &mut Output<'_>) -> Result<(), Failure> {
     })?;
     let advice = match copied.previous {
         0 => tr!(
-            "Not verified yet. Run: wattle log verify {} --policy FILE",
+            "Not verified yet. Run: wattle verify {} --policy FILE",
             out.display()
         ),
         previous => tr!(
-            "These entries follow the first {0} and are not verified yet. Run: wattle log verify {1} --policy FILE --resume FILE",
+            "These entries follow the first {0} and are not verified yet. Run: wattle verify {1} --policy FILE --resume FILE",
             previous,
             out.display()
         ),

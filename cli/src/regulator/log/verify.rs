@@ -1,4 +1,4 @@
-//! `wattle log verify`: a copy of the log against a policy, offline.
+//! `wattle verify`: a copy of the log against a policy, offline.
 
 mod view;
 
@@ -125,7 +125,7 @@ fn write_page(
     args: &VerifyArgs,
 ) -> Result<(), Failure> {
     let mut command = format!(
-        "wattle log verify {} --policy {}",
+        "wattle verify {} --policy {}",
         shown::argument(args.folder.display()),
         shown::argument(args.policy.display())
     );

@@ -87,7 +87,7 @@ pub(crate) fn run(args: &ViewArgs, output: &mut Output<'_>) -> Result<(), Failur
     eprintln!(
         "{}",
         tr!(
-            "The recipient can verify it with: wattle log verify {} --view --policy FILE",
+            "The recipient can verify it with: wattle verify {} --view --policy FILE",
             args.out.display()
         )
     );

@@ -2,10 +2,10 @@
 
 use serde::Serialize;
 use tr::tr;
-use wattle_checks::price::worst_case;
 use wattle_formats::event::OrderItem;
 use wattle_market::order::Side;
 use wattle_market::units::Money;
+use wattle_office::plan::order::collateral;
 use wattle_words::shown;
 use wattle_words::table::Table;
 
@@ -49,10 +49,9 @@ pub(super) fn print(
         &tr!(">limit"),
         &tr!(">collateral, CNY"),
     ]);
-    let (mut orders, mut total) = (Vec::new(), Money::ZERO);
-    for order in items {
-        let collateral = worst_case(order, &registry, &park.genesis).ok_or_else(too_large)?;
-        total = total.checked_add(collateral).ok_or_else(too_large)?;
+    let (each, total) = collateral(items, park.office(&registry)).ok_or_else(too_large)?;
+    let mut orders = Vec::new();
+    for (order, collateral) in items.iter().zip(each) {
         table.row(vec![
             park.interval_text(order.interval),
             side_text(order.side),

@@ -87,7 +87,7 @@ pub(super) fn run(
         "the recalculated values differ from the ledger: {}",
         explanation.differences.join(", ")
     );
-    let next = tr!("verify the export with: wattle log verify");
+    let next = tr!("verify the export with: wattle verify");
     Err(Failure::new(Exit::Verification, what, next))
 }
 

@@ -275,3 +275,15 @@ fn refusal(Refused { rule, told }: Refused) -> Refusal {
         None => rule.into(),
     }
 }
+
+/// The collateral that each order would reserve, and the total. `None` if it is too large.
+pub fn collateral(items: &[OrderItem], park: Park<'_>) -> Option<(Vec<Money>, Money)> {
+    let each: Vec<Money> = items
+        .iter()
+        .map(|it| worst_case(it, park.registry, park.genesis))
+        .collect::<Option<_>>()?;
+    let total = each
+        .iter()
+        .try_fold(Money::ZERO, |sum, it| sum.checked_add(*it))?;
+    Some((each, total))
+}

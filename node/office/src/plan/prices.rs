@@ -8,6 +8,7 @@ use wattle_formats::billing::MonthCloseTerms;
 use wattle_formats::event::Action;
 use wattle_formats::genesis::GenesisBody;
 use wattle_formats::registration::TariffId;
+use wattle_formats::spot::SpotTerms;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::settlement::ParkTerms;
 use wattle_market::tariff::{CalendarTariff, Tariff};
@@ -124,4 +125,24 @@ fn reordered(action: &Action, park: Park<'_>) -> Option<Doubt> {
     let text = tr!("A cheaper period now costs as much as a more expensive one, or more.");
     (!pairs.values().is_sorted_by(|a, b| a < b))
         .then(|| Doubt::question(DoubtCode::PriceOrder, text))
+}
+
+/// The first tariff's mean over a week.
+pub fn mean_retail(from: DeliveryInterval, park: Park<'_>) -> Price {
+    let schedule = park.registry.price_schedule(park.genesis);
+    let tariff = park.registry.tariffs.iter().map(|row| row.id).min();
+    let week = (0..DeliveryInterval::PER_WEEK)
+        .filter_map(|step| schedule.retail(tariff?, from.plus(step)));
+    Price(week.map(|price| price.0).sum::<i64>() / DeliveryInterval::PER_WEEK as i64)
+}
+
+/// The highest export price up to `wanted` that stays a fen below the lowest retail price.
+pub fn export_below(wanted: Price, lowest: Price) -> Price {
+    wanted.min(Price((lowest.0 - 10_000).max(0)))
+}
+
+/// The smallest difference between the retail and feed-in prices under spot terms.
+pub fn least_spread(terms: &SpotTerms) -> Price {
+    let spread = |market| Price(terms.retail.price(market).0 - terms.feed_in.price(market).0);
+    spread(terms.floor).min(spread(terms.cap))
 }

@@ -51,7 +51,7 @@ pub(crate) fn run(args: &ReplayArgs) -> Result<(), Failure> {
         writeln!(
             output,
             "Recorded in {out}/export; verify it with\n  \
-            wattle log verify {out}/export --policy {out}/policy\n"
+            wattle verify {out}/export --policy {out}/policy\n"
         )?;
     }
     writeln!(

@@ -14,8 +14,6 @@ pub(crate) enum MeterReadingCommand {
     /// Submit one register reading
     ///
     /// The reading is signed with the meter's key: --key, or meter-ID.pem in the data directory.
-    ///
-    /// Example: wattle reading submit --meter 3 --register 1234.5kWh
     Submit(SubmitArgs),
     /// Import meter readings from a CSV, Excel or Green Button file
     ///

@@ -14,7 +14,7 @@ impl From<Problem> for Failure {
 pub(super) fn remedy(cause: Cause) -> String {
     match cause {
         Cause::Unregistered => {
-            "check the ID, or register the meter with: wattle registrar meter".to_owned()
+            "check the ID, or register the meter with: wattle metering install".to_owned()
         }
         Cause::MappedTwice => "map each full name to its own ID with --map, or omit one with --as \
              'skip=NAME'"
@@ -69,7 +69,7 @@ pub(super) fn remedy(cause: Cause) -> String {
         Cause::Unconnected(meter, at) => format!(
             "import the missing period, fill it with --as nights=zero (solar) or \
              --as gaps=interpolate (up to an hour), or submit the reading and \
-             repeat the import: wattle reading submit --meter {meter} --at '{at}' \
+             repeat the import: wattle metering read --meter {meter} --at '{at}' \
              --register …"
         ),
         Cause::OutsideOpenMonths => tr!(

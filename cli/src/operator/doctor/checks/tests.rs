@@ -219,7 +219,7 @@ const MISTAKES: [Mistake; 38] = [
         let since = DeliveryInterval(2_000_000);
         one(seen).silent.first.push(SilentMeter { meter: MeterId(7), since });
         one(seen).silent.count = 1;
-    }, "meter 7 of participant mill (#1) has not reported", "wattle reading submit --meter 7"),
+    }, "meter 7 of participant mill (#1) has not reported", "wattle metering read --meter 7"),
     ("meters report", |seen| {
         one(seen).tree_size += 1;
         one(seen).silent.count = 30;

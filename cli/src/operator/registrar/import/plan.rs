@@ -358,7 +358,7 @@ impl<'a> Plan<'a> {
             (Some(_), Some(_)) => {
                 return Err(Failure::usage(
                     format!("{} has several points in {building}", line.participant),
-                    "register this line with wattle registrar meter",
+                    "register this line with wattle metering install",
                 ));
             }
             (None, _) => {}

@@ -1,4 +1,4 @@
-//! `wattle log verify --view`: one participant's view, as far as it goes, with his own sums.
+//! `wattle verify --view`: one participant's view, as far as it goes, with his own sums.
 
 use std::io::{self, Write};
 
