@@ -110,7 +110,7 @@ class Owners:
         if meter not in self.registered:
             return NOBODY
         (begin, first), points = self.registered[meter], self.measured[meter]
-        everyone = frozenset(self.owners[point] for point in (first, *points.values()))
+        everyone = frozenset(self.owners[point] for point in {begin: first, **points}.values())
         if len(everyone) < 2 or not intervals:
             return everyone
         found = set()
