@@ -110,7 +110,15 @@ test("double taps, other tabs and lost responses submit each order once", async 
   await submit(page, SIGN);
   // The same order, entered again on purpose, is a new one.
   await page.goto(review(4));
-  await submit(page, SIGN);
+  const [context] = await Promise.all([
+    page.waitForResponse("**/signing?*").then((response) => response.json()),
+    submit(page, SIGN),
+  ]);
+  // A node that is behind offers that order's sequence number again.
+  await page.goto(review(5));
+  await page.route("**/signing?*", (route) => route.fulfill({ json: context }));
+  assert.equal(await rejection(page, SIGN), "no_leader");
+  await page.unrouteAll();
   const quantities = (await account(page)).orders.map((order) => order.quantity / 1000);
   assert.deepEqual(quantities.sort(), [1, 2, 3, 4, 4]);
   assert.deepEqual((await api(page, "/v1/evidence")).evidence, []);

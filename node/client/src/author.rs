@@ -38,10 +38,13 @@ impl Author {
     /// Goes on after the events of this key that still wait in an outbox.
     pub fn skip_waiting(&mut self, outbox: &Outbox) -> std::io::Result<()> {
         let last = outbox.last_sequence(&self.key.public())?;
-        self.next_sequence = self
-            .next_sequence
-            .max(last.map_or(0, |sequence| sequence + 1));
+        last.into_iter().for_each(|last| self.skip_through(last));
         Ok(())
+    }
+
+    /// Goes on after a sequence number that is in use.
+    pub(crate) fn skip_through(&mut self, sequence: u64) {
+        self.next_sequence = self.next_sequence.max(sequence.saturating_add(1));
     }
 
     /// Signs an action as the next event; `issued_at` is what the author's clock says.

@@ -92,7 +92,8 @@ impl Outbox {
 
     /// Signs an action as a key's next event and stores it. Meanwhile no other process signs with
     /// this folder, so that no two of its events get one sequence. A key that has signed here
-    /// before signs without the park too.
+    /// before signs without the park too. A recorded sequence number is never used again, whatever
+    /// a node reports.
     ///
     /// # Errors
     /// [`OutboxError::File`], and [`OutboxError::Client`] where the park does not say the key's
@@ -143,6 +144,7 @@ impl Outbox {
     ) -> Result<SignedEvent, OutboxError> {
         let failed = |source| self.failed(source);
         author.skip_waiting(self).map_err(failed)?;
+        author.skip_through(self.last_recorded(&author.public()));
         let event = author.sign(action, issued_at);
         self.store(&event)?;
         let next = author.next_sequence().to_string();
@@ -160,7 +162,14 @@ impl Outbox {
     ) -> Result<Vec<(Hash, SignedEvent)>, OutboxError> {
         let _lock = self.lock()?;
         let mut author = Author::fetch(client, park, key.clone())?;
-        let next = author.next_sequence();
+        let (next, recorded_through) = (author.next_sequence(), self.last_recorded(&key.public()));
+        if next <= recorded_through {
+            let detail = tr!(
+                "the node has not received this key's event {} yet",
+                recorded_through
+            );
+            return Err(ClientError::NoQuorum { detail }.into());
+        }
         let mut renewed = Vec::new();
         for old in self.waiting_of(&key.public())? {
             let body = old.body();
@@ -258,6 +267,27 @@ impl Outbox {
     fn next_sequence(&self, key: &PublicKey) -> Option<u64> {
         let text = fs::read_to_string(self.next_path(key)).ok()?;
         text.trim().parse().ok()
+    }
+
+    /// The highest sequence number of a key that the park has confirmed to this outbox, or 0. A
+    /// node that is behind reports a lower one, and signing that again would be double-signing.
+    fn last_recorded(&self, key: &PublicKey) -> u64 {
+        let text = fs::read_to_string(self.recorded_path(key)).unwrap_or_default();
+        text.trim().parse().unwrap_or(0)
+    }
+
+    fn remember_recorded(&self, event: &SignedEvent) -> Result<(), OutboxError> {
+        let body = event.body();
+        if body.sequence <= self.last_recorded(&body.author) {
+            return Ok(());
+        }
+        let path = self.recorded_path(&body.author);
+        durable::replace(&path, body.sequence.to_string().as_bytes())
+            .map_err(|source| OutboxError::File { path, source })
+    }
+
+    fn recorded_path(&self, key: &PublicKey) -> PathBuf {
+        self.folder.join(format!("{key}.recorded"))
     }
 
     fn next_path(&self, key: &PublicKey) -> PathBuf {

@@ -144,6 +144,18 @@ const IN_FLIGHT_MS = 120_000;
 /** After these failures the node may still record the event. */
 const UNDECIDED = ["unconfirmed", "busy", "stopping", "too_slow", "internal"];
 
+/** The key and the sequence number that an event or its header starts with. @param {string} event */
+function position(event) {
+  const sequence = new DataView(bytes(event.slice(66, 82)).buffer).getBigUint64(0, true);
+  return { slot: `recorded ${event.slice(2, 66)}`, sequence };
+}
+
+/** Whether this browser saw a header's sequence number recorded. @param {string} header */
+async function isRecorded(header) {
+  const { slot, sequence } = position(header);
+  return sequence <= ((await stored((store) => store.get(slot))) ?? 0);
+}
+
 /** Sends an event until its result is known. @param {string} event @returns {Promise<Item[]>} */
 async function deliver(event) {
   for (let attempt = 0; attempt < 3; attempt++) {
@@ -151,7 +163,10 @@ async function deliver(event) {
     try {
       const request = { method: "POST", body: bytes(event), signal: AbortSignal.timeout(20_000) };
       const { items } = await fetchJson("/v1/events?wait_ms=8000", request);
-      if (items) return items;
+      if (!items) continue;
+      const { slot, sequence } = position(event);
+      if (!(await isRecorded(event))) await stored((store) => store.put(sequence, slot));
+      return items;
     } catch (error) {
       if (error instanceof Problem && !UNDECIDED.includes(error.name)) {
         return [{ name: error.name, code: error.code }];
@@ -198,6 +213,8 @@ async function runJob(key, actions, report) {
     if (!job.event) {
       const { event, header } = await signingContext(key);
       if (!header) throw new Problem({ name: "key_ended" });
+      // A node that is behind offers a sequence number that is already used.
+      if (await isRecorded(header)) throw new Problem({ name: "no_leader" });
       const body = header + actions[job.done];
       job.event = body + (await sign(key, event + body));
       await save();

@@ -146,3 +146,41 @@ fn a_stale_response_is_used_only_when_no_node_is_current() {
     let outdated = rejection.replacen('\n', "\nwattle-stale-ms: 9\n", 1);
     assert_eq!(read(&[answers(&outdated), node(2, None)]), (Some(2), None));
 }
+
+#[test]
+fn a_node_that_is_behind_never_gets_a_recorded_sequence_number_signed_again() {
+    use crate::outbox::OutboxError;
+    use crate::{Author, Outbox};
+    use wattle_formats::event::Action;
+    use wattle_formats::keys::SigningKey;
+    use wattle_formats::registration::Role;
+    use wattle_market::interval::Timestamp;
+
+    let (folder, key) = (
+        tempfile::tempdir().unwrap(),
+        SigningKey::from_seed(&[9; 32]),
+    );
+    let (outbox, signer) = (Outbox::open(folder.path()).unwrap(), (Hash::ZERO, &key));
+    let action = || (Action::PlaceImmediate(Vec::new()), Timestamp(0));
+    let recorded = Author::new(Hash::ZERO, key.clone(), 7).sign(action().0, Timestamp(0));
+    outbox
+        .confirm(
+            &recorded,
+            &EventOutcome::from_codes(recorded.hash(), 1, &[0]),
+        )
+        .unwrap();
+
+    let status = serde_json::json!({
+        "key": key.public(), "role": Role::Treasurer, "next_sequence": 7, "added": 0,
+    });
+    let behind = Client::new(&[answers(&format!("HTTP/1.1 200 OK\n\n{status}"))]).unwrap();
+    let event = outbox.sign(&behind, signer, action()).unwrap();
+    assert_eq!(event.body().sequence, 8);
+    // That node rejects the event as too far ahead, which is no reason to renumber it.
+    let error = outbox.renew(&behind, signer, 8).unwrap_err();
+    assert!(
+        matches!(error, OutboxError::Client(ClientError::NoQuorum { .. })),
+        "{error}"
+    );
+    assert_eq!(outbox.waiting().unwrap(), [event]);
+}

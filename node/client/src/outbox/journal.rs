@@ -33,6 +33,7 @@ impl Outbox {
             let path = self.journal(&event.body().author);
             append(&path, event).map_err(|source| OutboxError::File { path, source })?;
         }
+        self.remember_recorded(event)?;
         self.remove(event)
     }
 
