@@ -228,7 +228,7 @@ pub enum RuleSet {
     /// Pricing that participants cannot move with their own limits, and estimates that are
     /// reconciled at the next reading (rules.md, sections 23 and 24).
     Fairness,
-    /// rules.md, section 27: sub-meters, periodic reads, true-ups and revisions. Unreleased.
+    /// rules.md, section 27: sub-meters, periodic reads, true-ups and revisions.
     Billing,
 }
 
