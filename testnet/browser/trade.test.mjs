@@ -119,8 +119,10 @@ test("double taps, other tabs and lost responses submit each order once", async 
   await page.route("**/signing?*", (route) => route.fulfill({ json: context }));
   assert.equal(await rejection(page, SIGN), "no_leader");
   await page.unrouteAll();
+  await page.reload();
+  await submit(page, SIGN);
   const quantities = (await account(page)).orders.map((order) => order.quantity / 1000);
-  assert.deepEqual(quantities.sort(), [1, 2, 3, 4, 4]);
+  assert.deepEqual(quantities.sort(), [1, 2, 3, 4, 4, 5]);
   assert.deepEqual((await api(page, "/v1/evidence")).evidence, []);
   await submit(page, "#orders .card-head button");
   assert.deepEqual((await account(page)).orders, []);

@@ -9,7 +9,9 @@ use wattle_office::plan::Doubt;
 use wattle_words::document::{Document, Report};
 
 use crate::client::failure::Failure;
-use crate::office::browser_keys::SHORT_DIGITS;
+
+/// How many digits of a key are shown, and are enough to name it.
+pub(crate) const SHORT_DIGITS: usize = 8;
 
 /// The digits by which lists show a key.
 pub(crate) fn short(key: &PublicKey) -> String {

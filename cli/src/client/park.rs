@@ -1,6 +1,7 @@
 //! The park behind the nodes' addresses: pinned in the data folder, so that no event is ever
 //! signed for another one; and how an action is signed, stored and sent.
 
+use crate::client::settings::OUTBOX_FOLDER;
 use clap::Args as ClapArgs;
 use tr::tr;
 use wattle_client::api::{EventOutcome, Status};
@@ -54,9 +55,6 @@ pub(crate) struct RangeArgs {
     #[command(flatten)]
     pub(crate) period: PeriodArgs,
 }
-
-/// Signed events without outcome.
-pub(crate) const OUTBOX_FOLDER: &str = "outbox";
 
 /// The most that an action has in one event: beside it stand version, author, sequence, time and
 /// signature.

@@ -21,6 +21,9 @@ use crate::client::park::{Park, REGISTRAR_KEY, Recorded};
 use crate::client::question;
 use crate::client::settings::Settings;
 
+/// No text that the ledger accepts is wider than this.
+const PREVIEW_COLUMNS_MAX: usize = 400;
+
 /// Options of every change that can be backdated.
 #[derive(Debug, Default, ClapArgs)]
 pub(crate) struct ReviewArgs {
@@ -73,7 +76,8 @@ fn show(plan: &Plan) {
         .max();
     for (label, value) in &plan.preview {
         let padding = " ".repeat(width.unwrap_or(0) - terminal::width(label));
-        eprintln!("{}{padding}  {}", printable(label), printable(value));
+        let value = terminal::shortened(&printable(value), PREVIEW_COLUMNS_MAX);
+        eprintln!("{}{padding}  {value}", printable(label));
     }
     for note in &plan.notes {
         eprintln!("{}", tr!("note: {}", printable(note)));

@@ -17,6 +17,9 @@ use crate::client::failure::Failure;
 use crate::client::language::Language;
 use crate::client::{folder, trust};
 
+/// The folder of signed events that have no outcome yet.
+pub(crate) const OUTBOX_FOLDER: &str = "outbox";
+
 /// Options accepted by every command.
 #[derive(Debug, Clone, Default, ClapArgs)]
 #[command(next_help_heading = "Global options")]
@@ -217,10 +220,7 @@ impl Settings {
         if let Some(folder) = &self.data_dir
             && let Ok(genesis) = trust::read_genesis(&folder.join(trust::GENESIS_FILE))
         {
-            client.follow_restores(
-                genesis.park(),
-                &folder.join(crate::client::park::OUTBOX_FOLDER),
-            );
+            client.follow_restores(genesis.park(), &folder.join(OUTBOX_FOLDER));
         }
         Ok(client)
     }

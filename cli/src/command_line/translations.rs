@@ -63,7 +63,9 @@ fn sources(folder: &Path, found: &mut Vec<String>) {
         let path = entry.unwrap().path();
         if path.is_dir() {
             sources(&path, found);
-        } else if path.extension().is_some_and(|it| it == "rs") && !path.ends_with("translations.rs") {
+        } else if path.extension().is_some_and(|it| it == "rs")
+            && !path.ends_with("translations.rs")
+        {
             found.push(std::fs::read_to_string(&path).unwrap());
         }
     }

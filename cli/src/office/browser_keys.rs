@@ -1,5 +1,6 @@
 //! `wattle browser-key …`: lists and revokes the keys of phones and office browsers.
 
+use crate::client::output::SHORT_DIGITS;
 use clap::{ArgGroup, Args, Subcommand};
 use tr::tr;
 use wattle_checks::participant::Whose;
@@ -47,8 +48,6 @@ pub(crate) struct RevokeArgs {
     #[arg(long, conflicts_with = "participant")]
     pub(crate) with_invited: bool,
 }
-
-pub(crate) const SHORT_DIGITS: usize = 8;
 
 pub(crate) fn run(
     command: &BrowserKeyCommand,

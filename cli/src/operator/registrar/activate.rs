@@ -17,7 +17,6 @@ use crate::client::output::Output;
 use crate::client::park::{Park, REGISTRAR_KEY};
 use crate::client::time_argument::Moment;
 use crate::client::{question, review};
-use crate::office::billing::Context;
 
 pub(crate) fn run(
     from: Option<Moment>,
@@ -78,7 +77,7 @@ fn prepare(
     meter: &Meter,
     from: DeliveryInterval,
     key: &SigningKey,
-    (park, registry): Context<'_>,
+    (park, registry): (&Park<'_>, &Registry),
 ) -> Result<(), Failure> {
     let (id, reason) = (meter.id, tr!("read by hand"));
     let time = |at| time_argument(at, park.offset());
