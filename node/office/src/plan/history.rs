@@ -21,6 +21,8 @@ const MONTH: u64 = 31 * DAY;
 const PERIOD_MIN: u64 = 3 * DAY;
 /// Daily use that changes by this factor suggests a mistyped digit.
 const DOUBTFUL_FACTOR: i128 = 3;
+/// Below this daily energy a unit was probably vacant, or a park had hardly any surplus to export.
+const STANDSTILL_DAILY_WH: i128 = 2_000;
 /// A typed rise by this factor is more likely a mistake than the end of a shutdown.
 pub(super) const TYPED_WRONG_FACTOR: i128 = 5;
 /// Values that a device logged have no typing errors, but they can have the wrong unit or ratio.
@@ -62,8 +64,7 @@ impl Usage {
                 shown::short_kwh(daily),
                 shown::short_kwh(usual)
             ),
-            // A meter that stood still was probably in a vacant unit.
-            is_probably_wrong: usual > 0 && daily > usual * wrong_factor,
+            is_probably_wrong: usual >= STANDSTILL_DAILY_WH && daily > usual * wrong_factor,
         })
     }
 }
