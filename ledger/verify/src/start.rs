@@ -17,7 +17,7 @@ use wattle_formats::hash::Hash;
 use wattle_formats::limits::SNAPSHOT_BYTES_MAX;
 use wattle_formats::log::checkpoint::Checkpoint;
 use wattle_formats::log::proof::{
-    ProofError, ProveError, prove_consistency, prove_inclusion, verify_consistency,
+    self, ProofError, ProveError, prove_consistency, prove_inclusion, verify_consistency,
     verify_inclusion,
 };
 use wattle_formats::log::tiles::{
@@ -293,9 +293,14 @@ fn is_beginning(
         Err(error) => return Err(of_tiles(reason_of(&error).into())),
     };
     let (new, new_root) = (checkpoint.size(), checkpoint.root());
+    // A proof for a power of two starts from the old root, and cannot tell which root is wrong.
+    let mut are_tiles_sound = || {
+        let own = proof::root(&mut hashes, size);
+        own.is_ok_and(|own| verify_consistency(size, &own, new, new_root, &path).is_ok())
+    };
     match verify_consistency(size, root, new, new_root, &path) {
         Ok(()) => Ok(()),
-        Err(ProofError::OldRoot) => {
+        Err(error) if matches!(error, ProofError::OldRoot) || are_tiles_sound() => {
             let reason = reason!(
                 "the ledger's first {0} entries do not match root {1}",
                 size,
