@@ -5,10 +5,9 @@ pub(crate) mod months;
 
 use std::collections::BTreeMap;
 
-use wattle_formats::batch::Batch;
 use wattle_formats::event::{
-    Action, EventBody, OrderChange, OrderId, OrderItem, OrderWithMinimum, Reading, ScheduleEntry,
-    SignedEvent, rotation_message,
+    Action, OrderChange, OrderId, OrderItem, OrderWithMinimum, Reading, ScheduleEntry,
+    rotation_message,
 };
 use wattle_formats::genesis::{Genesis, GenesisBody};
 use wattle_formats::keys::SigningKey;
@@ -26,7 +25,7 @@ use wattle_market::point::{BuildingId, PointId};
 use wattle_market::settlement::ParkTerms;
 use wattle_market::tariff::Tariff;
 use wattle_market::units::{Money, Price, WattHours};
-use wattle_state::ledger::Ledger;
+use wattle_testkit::{Driver, Node};
 
 /// 2026-07-01 00:00 in Shanghai.
 pub(crate) const FIRST: DeliveryInterval = DeliveryInterval(1_980_928);
@@ -161,39 +160,30 @@ fn genesis() -> Genesis {
     Genesis::sign(&body, &key(REGISTRAR)).unwrap()
 }
 
-/// The ledger with the sequences of its authors.
+/// A driver with the registers of the day's meters.
 struct Recorder {
-    ledger: Ledger,
-    leaves: Vec<Vec<u8>>,
-    sequences: BTreeMap<u8, u64>,
+    driver: Driver,
     registers: BTreeMap<MeterId, i64>,
 }
 
 impl Recorder {
+    fn new(genesis: &Genesis) -> Recorder {
+        let node = Node::new(NODE, [202, 203, 204].map(key));
+        Recorder {
+            driver: Driver::from_genesis(genesis, node),
+            registers: BTreeMap::new(),
+        }
+    }
+
     /// Applies a batch of one event for each action; what a rule refuses is refused.
     fn batch(&mut self, now: Timestamp, actions: Vec<(u8, Action)>) {
-        let park = self.ledger.genesis().park();
-        let mut events = Vec::new();
-        for (seed, action) in actions {
-            let sequence = self.sequences.entry(seed).or_insert(0);
-            *sequence += 1;
-            let body = EventBody {
-                version: 0,
-                author: key(seed).public(),
-                sequence: *sequence,
-                issued_at: now,
-                action,
-            };
-            let event = SignedEvent::sign(&park, &body, &key(seed));
-            events.push(event.bytes().to_vec());
-        }
-        let batch = Batch::sign(park, (NODE, &key(204)), 1, now, events);
-        let applied = self.ledger.apply(1, &batch.encode());
-        assert_eq!(applied.refused, None);
+        self.driver.now = now;
+        let sign = |(seed, action)| self.driver.sign(&key(seed), action);
+        let events = actions.into_iter().map(sign).collect();
+        let applied = self.driver.batch(events);
         for outcome in &applied.outcomes {
             assert!(outcome.result.is_ok(), "{outcome:?}");
         }
-        self.leaves.extend(applied.leaves);
     }
 }
 
@@ -219,13 +209,7 @@ fn later_figures(at: &BTreeMap<(MeterId, u64), i64>) -> Vec<(u8, Action)> {
 impl Recorder {
     /// With its registry and orders.
     fn began() -> Recorder {
-        let genesis = genesis();
-        let mut recorder = Recorder {
-            leaves: vec![genesis.leaf()],
-            ledger: Ledger::found(&genesis),
-            sequences: BTreeMap::new(),
-            registers: BTreeMap::new(),
-        };
+        let mut recorder = Recorder::new(&genesis());
         let dawn = FIRST.gate_closure().minus_millis(600_000);
         recorder.batch(dawn, registrations());
         recorder.batch(dawn, orders());
@@ -234,8 +218,8 @@ impl Recorder {
 
     fn into_day(self) -> Day {
         Day {
-            genesis: self.ledger.genesis().clone(),
-            leaves: self.leaves,
+            genesis: self.driver.ledger.genesis().clone(),
+            leaves: self.driver.leaves,
         }
     }
 
@@ -279,7 +263,7 @@ impl Recorder {
             }
         }
         if step == 48 {
-            let park = self.ledger.genesis().park();
+            let park = self.driver.ledger.genesis().park();
             let (old, new) = (key(meter_seed(MeterId(1))), key(NEW_METER_KEY));
             let message = rotation_message(&park, &old.public(), &new.public());
             let rotate = Action::RotateKey {
@@ -538,7 +522,7 @@ impl Day {
         recorder.batch(FIRST.plus(END + 6).end(), later_figures(&at));
         let due = FIRST.final_run_due(480);
         let mut now = FIRST.plus(END + 7).end();
-        while recorder.ledger.next_due() <= due {
+        while recorder.driver.ledger.next_due() <= due {
             recorder.batch(now, Vec::new());
             now = due.min(now.plus_millis(86_400_000));
         }

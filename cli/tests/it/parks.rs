@@ -3,20 +3,19 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use wattle_client::{Author, keyfile};
-use wattle_formats::batch::Batch;
+use wattle_client::keyfile;
 use wattle_formats::event::Action;
 use wattle_formats::genesis::Genesis;
 use wattle_formats::hash::Hash;
 use wattle_formats::keys::SigningKey;
-use wattle_formats::log::checkpoint::Checkpoint;
-use wattle_formats::log::cosignature::Cosignature;
 use wattle_formats::log::note::Note;
 use wattle_formats::log::tiles::TileBuilder;
 use wattle_formats::registration::{NodeId, Participant, ParticipantId};
-use wattle_state::ledger::Ledger;
+use wattle_testkit::{Driver, Node};
 
 use super::program::wattle;
+
+const COSIGNED_AT: u64 = 1_782_000_000;
 
 /// A founded park of one node.
 pub(crate) struct Park {
@@ -51,34 +50,30 @@ impl Park {
     /// Genesis, a batch header, one registration and the seal that ends the batch.
     pub(crate) fn leaves(&self) -> Vec<Vec<u8>> {
         let registrar = keyfile::read(&self.path("park/registrar.pem"), None).unwrap();
-        let mut author = Author::new(self.genesis.park(), registrar, 1);
         let mill = Participant {
             id: ParticipantId(1),
             name: "mill".to_owned(),
         };
-        let start = self.genesis.body().first_interval.gate_closure();
-        let start = start.minus_millis(600_000);
-        let event = author.sign(Action::RegisterParticipant(mill), start);
-        self.leaves_of(vec![event.bytes().to_vec()])
+        let event = self
+            .driver()
+            .sign(&registrar, Action::RegisterParticipant(mill));
+        self.leaves_of(vec![event])
+    }
+
+    fn driver(&self) -> Driver {
+        let keys = ["log", "cosigner", "batch"].map(|name| self.node_key(name));
+        Driver::from_genesis(&self.genesis, Node::new(NodeId(1), keys))
     }
 
     /// Genesis, a batch of some events and the seal that ends it.
     pub(crate) fn leaves_of(&self, events: Vec<Vec<u8>>) -> Vec<Vec<u8>> {
-        let batch_key = self.node_key("batch");
-        let start = self.genesis.body().first_interval.gate_closure();
-        let start = start.minus_millis(600_000);
-        let mut ledger = Ledger::found(&self.genesis);
-        let mut leaves = vec![self.genesis.leaf()];
-        let park = self.genesis.park();
-        let batch = Batch::sign(park, (NodeId(1), &batch_key), 1, start, events);
-        let applied = ledger.apply(1, &batch.encode());
-        assert_eq!(applied.refused, None);
+        let mut driver = self.driver();
+        let applied = driver.batch(events);
         assert!(
             applied.sealed.is_some(),
             "the first event is sealed with its batch"
         );
-        leaves.extend(applied.leaves);
-        leaves
+        driver.leaves
     }
 
     pub(crate) fn node_key(&self, name: &str) -> SigningKey {
@@ -108,31 +103,21 @@ impl Park {
 
     pub(crate) fn export_of(&self, name: &str, leaves: &[Vec<u8>]) -> PathBuf {
         let directory = self.path(name);
-        let mut builder = TileBuilder::new();
-        for leaf in leaves {
-            builder.push(leaf);
+        for (path, bytes) in self
+            .driver()
+            .node
+            .export(&self.genesis, leaves, COSIGNED_AT)
+        {
+            write(&directory.join(path), &bytes);
         }
-        for file in builder.partials() {
-            write(&directory.join(file.path.to_string()), &file.bytes);
-        }
-        let note = self.signed(leaves.len() as u64, builder.root());
-        write(&directory.join("checkpoint"), note.to_string().as_bytes());
         directory
     }
 
     /// A head that the node's keys sign and cosign.
     pub(crate) fn signed(&self, size: u64, root: Hash) -> Note {
-        let checkpoint = Checkpoint::new(self.genesis.origin(), size, root).unwrap();
-        let mut note = checkpoint.to_note();
-        note.add(checkpoint.sign(&self.node_key("log"))).unwrap();
-        let cosigner = self.node_key("cosigner");
-        let cosignature = Cosignature::sign(&checkpoint.text(), 1_782_000_000, &cosigner).unwrap();
-        let name = self.genesis.cosigner_name(NodeId(1));
-        let line = cosignature
-            .to_note_signature(&name, &cosigner.public())
-            .unwrap();
-        note.add(line).unwrap();
-        note
+        self.driver()
+            .node
+            .checkpoint(&self.genesis, (size, root), COSIGNED_AT)
     }
 }
 

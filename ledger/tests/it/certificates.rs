@@ -1,6 +1,6 @@
 //! Certificates after their issue: moved, used, withdrawn, expired, rolled up and linked.
 
-use crate::it::park::{ALICE, BOB, FIRST, METERS, Park, REGISTRAR, TREASURER};
+use crate::it::park::{ALICE, BOB, FIRST, METERS, Park, REGISTRAR, TREASURER, key};
 use crate::it::runs;
 use crate::it::trading::{facts, refused, verifies};
 use wattle_formats::certificate::{
@@ -43,7 +43,15 @@ fn exported() -> Park {
     leave_pool(&mut park);
     assert_eq!(activate(&mut park, FIRST), [0]);
     park.read_all(FIRST, [1_000, 6_000, 3_000, 0]);
-    park.advance_to(FIRST.settlement_due());
+    for point in [ROOF, SHOP] {
+        let from = FIRST.plus(10);
+        assert_eq!(
+            park.submit(REGISTRAR, Action::EndPoint { point, from }),
+            [0]
+        );
+    }
+    // Certificates are released when their month closes.
+    park.finalize(FIRST, &key(TREASURER));
     park
 }
 
@@ -315,11 +323,6 @@ fn an_interval_that_did_not_change_becomes_final_as_well() {
 #[test]
 fn certificates_expire_two_years_after_the_begin_of_their_month() {
     let mut park = exported();
-    for point in [ROOF, SHOP] {
-        let from = FIRST.plus(10);
-        let end = Action::EndPoint { point, from };
-        assert_eq!(park.submit(REGISTRAR, end), [0]);
-    }
     let id = direct(FIRST);
     assert_eq!(park.submit(ALICE, transfer(2, id, 2_000)), [0]);
     let due = FIRST.certificates_expire(480);
@@ -359,7 +362,7 @@ fn link(interval: DeliveryInterval, units: u32, tradable: bool, number: &str) ->
 /// The last 24 intervals of July, in each of which Alice exports 50 kWh and uses 45.
 fn july() -> (Park, DeliveryInterval) {
     let first = DeliveryInterval(FIRST.0 + 31 * 96 - 24);
-    let mut park = Park::peopled_at(first);
+    let mut park = Park::legacy_at(first);
     leave_pool(&mut park);
     assert_eq!(activate(&mut park, first), [0]);
     for step in 0..24_u64 {

@@ -15,7 +15,10 @@ use wattle_verify::directory::Directory;
 /// Orders of every fate: used up after a change, cut short by a cancel of all, immediate with a
 /// rest, resting at the gate.
 fn settled() -> Park {
-    let mut park = Park::peopled();
+    settled_in(Park::peopled())
+}
+
+fn settled_in(mut park: Park) -> Park {
     add_carol(&mut park);
     let mode = set_mode(FIRST, MarketMode::Continuous);
     assert_eq!(park.submit(REGISTRAR, mode), [0]);
@@ -122,7 +125,7 @@ fn every_fill_and_every_fate_is_told_with_its_entry() {
 /// formats.md, section 11: a change here is a change of format.
 #[test]
 fn a_park_with_a_continuous_interval_has_this_root() {
-    let park = settled();
+    let park = settled_in(Park::legacy());
     assert_eq!(park.ledger.size(), 79);
     assert_eq!(
         park.ledger.root().to_string(),

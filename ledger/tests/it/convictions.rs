@@ -26,7 +26,10 @@ use wattle_verify::verify;
 const NODE: u8 = 30;
 
 fn recording() -> Park {
-    let mut park = Park::peopled();
+    recording_in(Park::peopled())
+}
+
+fn recording_in(mut park: Park) -> Park {
     let role = Role::Node(NodeId(1));
     let key = key(NODE).public();
     assert_eq!(park.submit(REGISTRAR, Action::AddKey { key, role }), [0]);
@@ -504,7 +507,7 @@ proptest! {
 /// Golden: docs/reference/formats.md, section 11.
 #[test]
 fn a_park_with_recorded_evidence_has_this_root() {
-    let mut park = recording();
+    let mut park = recording_in(Park::legacy());
     let own = genesis(&park);
     for (seed, sequence) in [(METERS[0], 7), (ALICE, 40), (METERS[0], 7)] {
         park.submit(NODE, file(&twice(&own, seed, sequence)));

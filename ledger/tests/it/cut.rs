@@ -227,23 +227,29 @@ fn failed(report: &Report) -> Vec<&'static str> {
 fn with_another_row(ledger: &mut Ledger) -> Vec<u8> {
     let bytes = ledger.snapshot().to_bytes();
     let old_root = ledger.snapshot().head().state_root;
-    // The last byte of the last row's value is a digit of no length.
-    let mut forged = bytes[..bytes.len() - 32].to_vec();
-    *forged.last_mut().unwrap() ^= 1;
     let finished = |mut forged: Vec<u8>| {
         forged.extend(wattle_formats::hash::sha256(&[&forged]).0);
         forged
     };
-    // Whoever forges reads the root that his rows have off a reader that refuses another.
-    let at = forged.windows(32).position(|part| part == old_root.0);
-    let at = at.unwrap();
-    let mut restoring = wattle_state::snapshot::Restoring::new(SignatureCheck::Verify);
-    restoring.push(&finished(forged.clone())).unwrap();
-    let root = restoring.root().unwrap();
-    forged[at..at + 32].copy_from_slice(&root.0);
-    let forged = finished(forged);
-    assert!(Ledger::restore(&forged, SignatureCheck::Verify).is_ok());
-    forged
+    let rows = &bytes[..bytes.len() - 32];
+    let at = rows
+        .windows(32)
+        .position(|part| part == old_root.0)
+        .unwrap();
+    let with_flipped = |place: usize| {
+        let mut forged = rows.to_vec();
+        forged[place] ^= 1;
+        // Whoever forges reads the root that his rows have off a reader that refuses another.
+        let mut restoring = wattle_state::snapshot::Restoring::new(SignatureCheck::Verify);
+        restoring.push(&finished(forged.clone())).ok()?;
+        forged[at..at + 32].copy_from_slice(&restoring.root()?.0);
+        let forged = finished(forged);
+        Ledger::restore(&forged, SignatureCheck::Verify)
+            .is_ok()
+            .then_some(forged)
+    };
+    // The last byte whose change leaves a sound state.
+    (at + 32..rows.len()).rev().find_map(with_flipped).unwrap()
 }
 
 #[test]
@@ -264,7 +270,7 @@ fn what_a_part_begins_with_fails_at_its_claim_when_it_is_doctored() {
     let report = forgery.judge(|files| drop(files.insert(state.clone(), other_row)));
     assert_eq!(failed(&report), ["replay"]);
     // Another park's, and the same park's at another seal.
-    let mut stranger = Park::founded_at(FIRST.next());
+    let mut stranger = Park::founded_at(FIRST.next(), &[]);
     let strange = stranger.ledger.snapshot().to_bytes();
     let report = forgery.judge(|files| drop(files.insert(state.clone(), strange)));
     assert_eq!(failed(&report), ["form"]);
@@ -310,10 +316,10 @@ fn a_tree_that_the_log_does_not_begin_with_is_found() {
     }
     let genesis = other.ledger.genesis();
     let all = whole(
-        &other.leaves[..*other.seals.last().unwrap() as usize],
+        &other.leaves[..other.seals.last().unwrap().size as usize],
         genesis,
     );
-    let (_, forked) = part(&all, &forgery.policy, *other.seals.last().unwrap());
+    let (_, forked) = part(&all, &forgery.policy, other.seals.last().unwrap().size);
     let report = forgery.judge(|files| {
         for name in ["start", "state/00000"] {
             files.insert(name.to_owned(), forked.0[name].clone());

@@ -24,7 +24,7 @@ fn activate(park: &mut Park, rules: RuleSet, from: DeliveryInterval) -> Vec<u16>
 
 /// A park that is fair from an interval on, and has final runs from its first.
 fn fair_park(first: DeliveryInterval, from: DeliveryInterval) -> Park {
-    let mut park = Park::peopled_at(first);
+    let mut park = Park::legacy_at(first);
     assert_eq!(activate(&mut park, RuleSet::FinalRuns, first), [0]);
     assert_eq!(activate(&mut park, RuleSet::Fairness, from), [0]);
     park
@@ -91,7 +91,7 @@ fn verified(park: &Park) {
 
 #[test]
 fn fairness_rests_on_final_runs() {
-    let mut park = Park::peopled();
+    let mut park = Park::legacy();
     let missing = Rejection::FinalRunsMissing.code();
     assert_eq!(activate(&mut park, RuleSet::Fairness, FIRST), [missing]);
     assert_eq!(activate(&mut park, RuleSet::FinalRuns, FIRST), [0]);

@@ -80,7 +80,7 @@ fn make_fair(park: &mut Park, connected: DeliveryInterval, fair: DeliveryInterva
 
 #[test]
 fn other_retail_prices_bring_back_the_feed_in_price_that_was_set() {
-    let mut later = Park::peopled();
+    let mut later = Park::legacy();
     make_fair(&mut later, FIRST, FIRST);
     other_retail_prices(later);
     // The same where the park began with these rules.
@@ -123,7 +123,7 @@ fn other_retail_prices(mut park: Park) {
 
 #[test]
 fn who_has_said_nothing_is_in_the_pool_of_a_fair_interval_behind_one_connection() {
-    let mut park = Park::peopled();
+    let mut park = Park::legacy();
     let newcomer = Action::RegisterPoint(wattle_formats::registration::Point {
         id: PointId(7),
         ..point(1)

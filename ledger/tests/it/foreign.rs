@@ -83,7 +83,10 @@ fn node_key(park: &mut Park) -> Vec<u16> {
 
 /// A park whose node records what it finds of the other.
 fn following() -> Park {
-    let mut park = Park::peopled();
+    following_in(Park::peopled())
+}
+
+fn following_in(mut park: Park) -> Park {
     assert_eq!(node_key(&mut park), [0]);
     assert_eq!(park.submit(REGISTRAR, follow(policy())), [0]);
     park
@@ -270,7 +273,7 @@ fn a_followed_log_has_a_policy_with_a_quorum() {
 /// Golden: docs/reference/formats.md, section 11.
 #[test]
 fn a_park_that_follows_a_log_has_this_root() {
-    let mut park = following();
+    let mut park = following_in(Park::legacy());
     assert_eq!(park.submit(NODE, record(0, 0, 5)), [0]);
     assert_eq!(park.submit(NODE, record(0, 5, 8)), [0]);
     assert_eq!(park.submit(NODE, record(1, 0, 8)), [0]);

@@ -33,7 +33,10 @@ fn activate(from: DeliveryInterval) -> Action {
 
 /// A park that holds joint auctions from [`DAY`] on.
 pub(crate) fn joint_park() -> Park {
-    let mut park = Park::peopled();
+    joint_park_in(Park::peopled())
+}
+
+fn joint_park_in(mut park: Park) -> Park {
     assert_eq!(park.submit(REGISTRAR, activate(DAY)), [0]);
     park
 }
@@ -190,7 +193,7 @@ fn a_battery_buys_at_noon_and_sells_in_the_evening() {
 /// A golden vector: docs/reference/formats.md names it, and a change here is a change of format.
 #[test]
 fn a_park_with_a_joint_auction_has_this_root() {
-    let mut park = joint_park();
+    let mut park = joint_park_in(Park::legacy());
     neighbor(&mut park);
     assert_eq!(park.submit(ALICE, battery(0)), [0]);
     assert_eq!(park.submit(ALICE, battery(500_000_000)), [0]);

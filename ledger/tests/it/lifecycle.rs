@@ -112,7 +112,7 @@ fn generation_is_certified_delivered_and_cancelled() {
 
 #[test]
 fn a_missing_reading_is_substituted_and_gives_no_certificate() {
-    let mut park = Park::peopled();
+    let mut park = Park::legacy();
     park.advance_to(FIRST.settlement_due());
     let settled: Vec<Fact> = facts(&park)
         .into_iter()
@@ -140,7 +140,10 @@ fn a_missing_reading_is_substituted_and_gives_no_certificate() {
 #[test]
 fn a_settled_interval_seals_and_the_seal_is_the_last_leaf() {
     let park = traded_and_settled();
-    assert_eq!(park.seals.last(), Some(&park.ledger.size()));
+    assert_eq!(
+        park.seals.last().map(|it| it.size),
+        Some(park.ledger.size())
+    );
     let last = Entry::decode(park.leaves.last().unwrap()).unwrap();
     assert!(matches!(last, Entry::Seal { .. }));
 }

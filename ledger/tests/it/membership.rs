@@ -56,7 +56,10 @@ fn present(park: &Park) -> Membership {
 
 /// A founded park whose registrar has made node 2 a voter, which it now is.
 fn with_two_voters() -> Park {
-    let mut park = Park::peopled();
+    with_two_voters_in(Park::peopled())
+}
+
+fn with_two_voters_in(mut park: Park) -> Park {
     assert_eq!(register(&mut park, 2), [0]);
     assert_eq!(set(&mut park, 2, NodeStanding::Voter), [0]);
     for standing in [NodeStanding::Learner, NodeStanding::Voter] {
@@ -343,7 +346,7 @@ fn verification_that_goes_on_after_the_last_change_still_tells_of_the_voters() {
 
 #[test]
 fn a_park_with_a_second_voter_has_this_root() {
-    let park = with_two_voters();
+    let park = with_two_voters_in(Park::legacy());
     assert_eq!(park.ledger.size(), 29);
     assert_eq!(
         park.ledger.root().to_string(),

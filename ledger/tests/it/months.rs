@@ -60,7 +60,7 @@ fn close_from(from: DeliveryInterval) -> Action {
 
 /// Begins with the last hour of July, with month closes; both points end with the month.
 pub(crate) fn park() -> Park {
-    let mut park = Park::peopled_at(LAST_HOUR);
+    let mut park = Park::legacy_at(LAST_HOUR);
     assert_eq!(activate(&mut park, LAST_HOUR), [0]);
     for action in [set_terms(LAST_HOUR, terms()), close_from(LAST_HOUR)] {
         assert_eq!(park.submit(REGISTRAR, action), [0]);
@@ -550,7 +550,7 @@ fn bills_and_payouts_are_bounded() {
 
 #[test]
 fn rules_come_in_their_order_and_from_an_open_gate() {
-    let mut park = Park::peopled_at(LAST_HOUR);
+    let mut park = Park::legacy_at(LAST_HOUR);
     let later = LAST_HOUR.plus(2);
     let close = |park: &mut Park, from| park.submit(REGISTRAR, close_from(from));
     let missing = refused(Rejection::FinalRunsMissing);
@@ -771,7 +771,10 @@ fn a_park_with_a_bill_and_a_default_has_this_root() {
     assert_eq!(park.submit(TREASURER, record(900 * YUAN)), [0]);
     park.now = park.now.plus_millis(61_000);
     assert_eq!(park.submit(TREASURER, declare(2, JULY)), [0]);
-    assert_eq!(park.seals.last(), Some(&(park.leaves.len() as u64)));
+    assert_eq!(
+        park.seals.last().map(|it| it.size),
+        Some(park.leaves.len() as u64)
+    );
     let last = wattle_formats::hash::sha256(&[park.leaves.last().unwrap()]);
     let found = (
         park.ledger.size(),

@@ -29,7 +29,7 @@ fn named(id: u32, name: &str) -> Participant {
 
 #[test]
 fn a_list_registers_whatever_its_items_allow_each_other() {
-    let mut park = Park::peopled();
+    let mut park = Park::legacy();
     let role = Role::Tenant(CAROLS_ID);
     let carols = Point {
         participant: CAROLS_ID,
@@ -116,7 +116,7 @@ fn a_full_hour_holds_up_no_halt_and_no_revocation() {
         role: Role::Tenant(ParticipantId(1)),
     };
     let full = Err(Rejection::QuotaExceeded);
-    for (mut park, urgent) in [(Park::peopled(), &full), (fair(), &Ok(vec![0]))] {
+    for (mut park, urgent) in [(Park::legacy(), &full), (fair(), &Ok(vec![0]))] {
         fill_hour(&mut park, REGISTRAR);
         let mut result = |action: &Action| {
             let next = park.ledger.next_sequence(&key(REGISTRAR).public());
@@ -133,7 +133,7 @@ fn a_full_hour_holds_up_no_halt_and_no_revocation() {
 
 #[test]
 fn the_next_hour_is_open_before_anything_is_recorded_in_it() {
-    let mut park = Park::peopled();
+    let mut park = Park::legacy();
     fill_hour(&mut park, REGISTRAR);
     let sequence = park.ledger.next_sequence(&key(REGISTRAR).public()).unwrap();
     let action = Action::RegisterParticipant(named(3, "carol"));
@@ -164,7 +164,7 @@ fn names_are_what_people_can_read_and_tell_apart() {
         ("a\nb", bad, bad),
         ("", bad, bad),
     ] {
-        for (mut park, expected) in [(Park::peopled(), plain), (fair(), fair_too)] {
+        for (mut park, expected) in [(Park::legacy(), plain), (fair(), fair_too)] {
             let action = Action::RegisterParticipant(named(3, name));
             assert_eq!(park.submit(REGISTRAR, action), [expected], "{name:?}");
         }
@@ -179,7 +179,7 @@ fn a_deposit_needs_a_reference_that_can_be_read() {
         reference: reference.to_owned(),
     };
     let bad = [Rejection::BadName.code()];
-    let (mut plain, mut fair) = (Park::peopled(), fair());
+    let (mut plain, mut fair) = (Park::legacy(), fair());
     for reference in ["", "\u{1b}[31mICBC", &"x".repeat(TEXT_BYTES_MAX + 1)] {
         assert_eq!(plain.submit(TREASURER, deposit(reference)), [0]);
         assert_eq!(fair.submit(TREASURER, deposit(reference)), bad);

@@ -1,16 +1,15 @@
 //! An own log replayed: it comes to the state that was there, and foreign bytes do not get in.
 
-use crate::it::park::{FIRST, Park, REGISTRAR, TREASURER, node_key};
+use crate::it::park::{FIRST, Park, REGISTRAR, TREASURER};
 use crate::it::runs;
 use std::collections::BTreeMap;
 use std::convert::Infallible;
-use wattle_formats::batch::Batch;
 use wattle_formats::entry::Entry;
 use wattle_formats::event::Action;
 use wattle_formats::keys::{PublicKey, SigningKey};
 use wattle_formats::log::Checkpoint;
 use wattle_formats::log::tiles::{BoundError, TileBuilder, TileFile, TileKind, TilePath};
-use wattle_formats::registration::{NodeId, ParticipantId, Role};
+use wattle_formats::registration::{ParticipantId, Role};
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::Money;
@@ -117,10 +116,7 @@ fn refused_keys_come_to_the_state_that_was_there() {
     // Who goes on from there checks keys as ever.
     let weak = PublicKey(weak);
     let event = park.event(REGISTRAR, Action::AddKey { key: weak, role });
-    let (leader, name) = (node_key(1, 4), NodeId(1));
-    let genesis = park.ledger.genesis().park();
-    let batch = Batch::sign(genesis, (name, &leader), 1, park.now, vec![event]);
-    let applied = again.apply(1, &batch.encode());
+    let applied = again.apply(1, &park.propose(vec![event]));
     let outcome = applied.outcomes[0].result.clone().unwrap().outcome;
     assert_eq!(outcome, [refused]);
 }

@@ -3,11 +3,11 @@
 #![allow(clippy::unwrap_used)]
 
 use std::collections::BTreeMap;
-use wattle_formats::batch::Batch;
+use std::ops::{Deref, DerefMut};
 use wattle_formats::change::ChangeBatch;
-use wattle_formats::event::{Action, EventBody, OrderItem, Reading, SignedEvent};
+use wattle_formats::event::{Action, OrderItem, Reading};
 use wattle_formats::genesis::{Genesis, GenesisBody};
-use wattle_formats::keys::{PublicKey, SigningKey};
+use wattle_formats::keys::SigningKey;
 use wattle_formats::nodes::{MemberChange, NodeRecord};
 use wattle_formats::registration::{
     CarbonFactor, Meter, MeterId, MeterKind, Metering, NodeId, Participant, ParticipantId, Point,
@@ -20,6 +20,7 @@ use wattle_market::settlement::ParkTerms;
 use wattle_market::tariff::Tariff;
 use wattle_market::units::{Money, Price, WattHours};
 use wattle_state::ledger::{Applied, Ledger, SignatureCheck};
+use wattle_testkit::{Driver, Node};
 
 /// 2026-07-01 00:00 in Shanghai.
 pub(crate) const FIRST: DeliveryInterval = DeliveryInterval(1_980_928);
@@ -81,56 +82,78 @@ pub(crate) fn genesis_body(nodes: u64) -> GenesisBody {
     }
 }
 
-/// A ledger, the sequences of its authors, and every leaf it made.
+pub(crate) fn node(id: u64) -> Node {
+    Node::new(NodeId(id), [2, 3, 4].map(|role| node_key(id, role)))
+}
+
+/// A driver whose signers are named by their seeds.
 pub(crate) struct Park {
-    pub(crate) ledger: Ledger,
-    pub(crate) leaves: Vec<Vec<u8>>,
-    pub(crate) now: Timestamp,
-    sequences: BTreeMap<PublicKey, u64>,
+    driver: Driver,
     /// A second ledger that was read back from a snapshot of the first and goes on beside it.
     restored: Option<Ledger>,
     batches: u64,
-    pub(crate) seals: Vec<u64>,
+}
+
+impl Deref for Park {
+    type Target = Driver;
+
+    fn deref(&self) -> &Driver {
+        &self.driver
+    }
+}
+
+impl DerefMut for Park {
+    fn deref_mut(&mut self) -> &mut Driver {
+        &mut self.driver
+    }
 }
 
 impl Park {
-    /// A founded park, ten minutes before the first gate, with nothing registered.
+    /// A park with the default rules and no tenants, ten minutes before the first gate.
     pub(crate) fn founded() -> Park {
-        Park::founded_at(FIRST)
+        Park::founded_at(FIRST, &[])
     }
 
-    /// A founded park with another first interval.
-    pub(crate) fn founded_at(first: DeliveryInterval) -> Park {
-        Park::founded_with(first, &[])
-    }
-
-    /// The same with rule sets that it begins with.
-    pub(crate) fn founded_with(first: DeliveryInterval, rules: &[RuleSet]) -> Park {
+    /// The same with another first interval, and with optional rule sets.
+    pub(crate) fn founded_at(first_interval: DeliveryInterval, optional: &[RuleSet]) -> Park {
         let body = GenesisBody {
-            first_interval: first,
+            first_interval,
+            ..genesis_body(1)
+        };
+        Park::of(Driver::found(&body, optional, &key(REGISTRAR), node(1)))
+    }
+
+    /// An empty park with only these rule sets.
+    pub(crate) fn founded_with(first_interval: DeliveryInterval, rules: &[RuleSet]) -> Park {
+        let body = GenesisBody {
+            first_interval,
             ..genesis_body(1)
         };
         let genesis = Genesis::sign_with_rules(&body, rules, &key(REGISTRAR)).unwrap();
-        let ledger = Ledger::found(&genesis);
+        Park::of(Driver::from_genesis(&genesis, node(1)))
+    }
+
+    fn of(driver: Driver) -> Park {
         Park {
-            leaves: vec![genesis.leaf()],
+            driver,
             restored: None,
             batches: 0,
-            ledger,
-            now: first.gate_closure().minus_millis(600_000),
-            sequences: BTreeMap::new(),
-            seals: Vec::new(),
         }
     }
 
-    /// A park with Alice and Bob, their points and meters, and 1,000 yuan each.
+    /// A park with the default rules, Alice and Bob, their points and meters, and 1,000 yuan each.
     pub(crate) fn peopled() -> Park {
-        Park::peopled_at(FIRST)
+        Park::founded().with_people()
+    }
+
+    /// The same without any rule set, as the first parks were founded.
+    pub(crate) fn legacy() -> Park {
+        Park::legacy_at(FIRST)
     }
 
     /// The same with another first interval.
-    pub(crate) fn peopled_at(first: DeliveryInterval) -> Park {
-        Park::founded_at(first).with_people()
+    pub(crate) fn legacy_at(first: DeliveryInterval) -> Park {
+        Park::founded_with(first, &[]).with_people()
     }
 
     /// A founded park with these two.
@@ -189,38 +212,19 @@ impl Park {
 
     /// Signs an action with the author's next sequence.
     pub(crate) fn event(&mut self, seed: u8, action: Action) -> Vec<u8> {
-        let author = key(seed).public();
-        let sequence = self.sequences.entry(author).or_insert(0);
-        *sequence += 1;
-        let sequence = *sequence;
-        self.event_with_sequence(seed, sequence, action)
+        self.driver.sign(&key(seed), action)
     }
 
     pub(crate) fn event_with_sequence(&self, seed: u8, sequence: u64, action: Action) -> Vec<u8> {
-        let author = key(seed);
-        let body = EventBody {
-            version: 0,
-            author: author.public(),
-            sequence,
-            issued_at: self.now,
-            action,
-        };
-        SignedEvent::sign(&self.ledger.genesis().park(), &body, &author)
-            .bytes()
-            .to_vec()
+        self.driver.sign_with_sequence(&key(seed), sequence, action)
     }
 
     /// Applies a batch at the park's time.
     pub(crate) fn batch(&mut self, events: Vec<Vec<u8>>) -> Applied {
-        let park = self.ledger.genesis().park();
-        let leader = node_key(1, 4);
-        let batch = Batch::sign(park, (NodeId(1), &leader), 1, self.now, events);
-        let applied = self.ledger.apply(1, &batch.encode());
+        let batch = self.driver.propose(events);
+        let applied = self.driver.apply(&batch);
         assert_eq!(applied.refused, None);
-        self.go_on_restored(&batch.encode(), &applied);
-        self.leaves.extend(applied.leaves.iter().cloned());
-        self.seals
-            .extend(applied.sealed.iter().map(|checkpoint| checkpoint.size()));
+        self.go_on_restored(&batch, &applied);
         applied
     }
 
@@ -251,11 +255,8 @@ impl Park {
         let park = self.ledger.genesis().park();
         let key = node_key(leader, 4);
         let step = ChangeBatch::sign(park, (NodeId(leader), &key), 1, self.now, change);
-        let applied = self.ledger.apply(1, &step.encode());
+        let applied = self.driver.apply(&step.encode());
         self.go_on_restored(&step.encode(), &applied);
-        self.leaves.extend(applied.leaves.iter().cloned());
-        self.seals
-            .extend(applied.sealed.iter().map(|checkpoint| checkpoint.size()));
         applied
     }
 
@@ -313,34 +314,7 @@ pub(crate) fn write_export(leaves: &[Vec<u8>], genesis: &Genesis, directory: &st
 
 /// The files of such an export.
 pub(crate) fn files_of(leaves: &[Vec<u8>], genesis: &Genesis) -> BTreeMap<String, Vec<u8>> {
-    use wattle_formats::log::checkpoint::Checkpoint;
-    use wattle_formats::log::cosignature::Cosignature;
-    use wattle_formats::log::tiles::TileBuilder;
-    let mut builder = TileBuilder::new();
-    for leaf in leaves {
-        builder.push(leaf);
-    }
-    let mut files = builder.take_full();
-    files.extend(builder.partials());
-    let files = files.into_iter();
-    let mut files: BTreeMap<String, Vec<u8>> = files
-        .map(|file| (file.path.to_string(), file.bytes))
-        .collect();
-    let size = leaves.len() as u64;
-    let checkpoint = Checkpoint::new(genesis.origin(), size, builder.root()).unwrap();
-    let mut note = checkpoint.to_note();
-    note.add(checkpoint.sign(&node_key(1, 2))).unwrap();
-    let cosigner = node_key(1, 3);
-    let cosignature = Cosignature::sign(&checkpoint.text(), 1_782_000_000, &cosigner).unwrap();
-    let name = genesis.cosigner_name(NodeId(1));
-    note.add(
-        cosignature
-            .to_note_signature(&name, &cosigner.public())
-            .unwrap(),
-    )
-    .unwrap();
-    files.insert("checkpoint".to_owned(), note.to_string().into_bytes());
-    files
+    node(1).export(genesis, leaves, 1_782_000_000)
 }
 
 pub(crate) fn point(id: u32) -> Point {

@@ -147,7 +147,7 @@ fn receipts_of_others_promise_nothing() {
     let refusal = later.verify(id, nodes, &honest.event);
     assert_eq!(refusal, Err(ReceiptError::BadSignature(NodeId(1))));
 
-    let elsewhere = Park::founded_at(DeliveryInterval(FIRST.0 + 96));
+    let elsewhere = Park::founded_at(DeliveryInterval(FIRST.0 + 96), &[]);
     let refusal = honest.verify(elsewhere.ledger.genesis().park(), nodes);
     assert!(refusal.is_err());
 

@@ -1,10 +1,9 @@
 //! The recovery key, restores and editions.
 
 use crate::it::park::{
-    ALICE, METERS, Park, REGISTRAR, REGULATOR, TREASURER, key, node_key, node_record,
+    ALICE, FIRST, METERS, Park, REGISTRAR, REGULATOR, TREASURER, key, node_record,
 };
 use crate::it::runs::{self, LAST_HOUR};
-use wattle_formats::batch::Batch;
 use wattle_formats::edition::EDITIONS;
 use wattle_formats::event::{Action, Reading, rotation_message};
 use wattle_formats::hash::Hash;
@@ -28,11 +27,8 @@ fn request(park: &Park, operation: Operation, signers: &[u8]) -> Request {
 }
 
 fn batch(park: &mut Park, leader: u64, events: Vec<Vec<u8>>) -> Applied {
-    let signer = (NodeId(leader), &node_key(leader, 4));
-    let batch = Batch::sign(park.ledger.genesis().park(), signer, 1, park.now, events);
-    let applied = park.ledger.apply(1, &batch.encode());
-    park.leaves.extend(applied.leaves.clone());
-    applied
+    let batch = crate::it::park::node(leader).batch(park.ledger.genesis().park(), park.now, events);
+    park.apply(&batch.encode())
 }
 
 /// Submits through the current voter, with the ledger's next sequence.
@@ -278,7 +274,7 @@ fn payouts_and_the_month_wait_until_the_recovery_is_finished() {
 
 #[test]
 fn the_edition_only_rises() {
-    let park = &mut Park::founded();
+    let park = &mut Park::founded_with(FIRST, &[]);
     assert_eq!(park.ledger.edition(EDITIONS), 0);
     for (edition, code) in [(4, 607), (5, 0), (5, 607), (0, 607)] {
         assert_eq!(submit(park, REGISTRAR, Action::SetEdition(edition)), code);

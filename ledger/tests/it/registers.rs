@@ -299,7 +299,7 @@ proptest! {
     /// is the sum of any intervals for each segment in all of them.
     #[test]
     fn registers_count_what_the_device_counted(steps in prop::collection::vec(step(), 12)) {
-        let mut park = Park::peopled_at(LAST_HOUR);
+        let mut park = Park::legacy_at(LAST_HOUR);
         let rules = wattle_formats::registration::RuleSet::FinalRuns;
         let activate = Action::ActivateRules { rules, from: LAST_HOUR };
         prop_assert_eq!(park.submit(REGISTRAR, activate), vec![0]);

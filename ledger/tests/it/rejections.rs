@@ -167,7 +167,7 @@ fn readings_that_cannot_be_are_refused() {
             register: WattHours(register),
         }])
     };
-    let mut park = Park::peopled();
+    let mut park = Park::legacy();
     let meter = METERS[0];
     let mut submit = |action| park.submit(meter, action);
     assert_eq!(

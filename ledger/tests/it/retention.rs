@@ -47,7 +47,7 @@ fn records(park: &Park, table: u8) -> u64 {
 
 #[test]
 fn registers_go_when_no_rule_can_ask_for_them_and_the_latest_stays() {
-    let mut park = Park::peopled();
+    let mut park = Park::legacy();
     park.advance_to(FIRST.end());
     assert_eq!(read(&mut park, 0, FIRST, 700), [0]);
     live(&mut park, 3, 90);
@@ -78,7 +78,7 @@ fn registers_go_when_no_rule_can_ask_for_them_and_the_latest_stays() {
 
 #[test]
 fn with_a_final_run_registers_stay_until_it_is_over() {
-    let mut park = Park::peopled();
+    let mut park = Park::legacy();
     assert_eq!(activate(&mut park, FIRST), [0]);
     live(&mut park, 3, 110);
     let course = *park.ledger.state().runs.course().unwrap();
@@ -90,7 +90,7 @@ fn with_a_final_run_registers_stay_until_it_is_over() {
 
 #[test]
 fn certificates_and_pins_go_too() {
-    let mut park = Park::peopled();
+    let mut park = Park::legacy();
     park.advance_to(FIRST.gate_closure());
     park.read_all(FIRST, [5_000, 0, 1_000, 9_000]);
     park.advance_to(FIRST.settlement_due());
@@ -111,7 +111,7 @@ fn certificates_and_pins_go_too() {
 /// The state's size depends on how far it looks back and not on how long the park is there.
 #[test]
 fn the_state_does_not_grow_with_the_log() {
-    let mut park = Park::peopled();
+    let mut park = Park::legacy();
     live(&mut park, 3, 80);
     let tables = [
         table_number::READINGS,

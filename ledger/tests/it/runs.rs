@@ -48,7 +48,7 @@ pub(crate) fn activate(park: &mut Park, from: DeliveryInterval) -> Vec<u16> {
 
 /// A park that begins with the last hour of July, with a final run.
 pub(crate) fn park() -> Park {
-    let mut park = Park::peopled_at(LAST_HOUR);
+    let mut park = Park::legacy_at(LAST_HOUR);
     assert_eq!(activate(&mut park, LAST_HOUR), [0]);
     park
 }
@@ -461,8 +461,8 @@ fn an_export_with_a_final_run_passes_every_claim() {
     assert_eq!(read(&mut park, 1, LAST_HOUR, 6_000), [0]);
     catch_up(&mut park, due());
     assert_eq!(
-        park.seals.last(),
-        Some(&park.ledger.size()),
+        park.seals.last().map(|it| it.size),
+        Some(park.ledger.size()),
         "a closed month seals"
     );
     let folder = tempfile::tempdir().unwrap();
@@ -595,7 +595,7 @@ fn a_reading_after_the_final_run_is_due_is_refused_with_its_code() {
 
 #[test]
 fn a_park_without_the_rules_has_no_final_run_and_freezes_no_key() {
-    let mut park = Park::peopled_at(LAST_HOUR);
+    let mut park = Park::legacy_at(LAST_HOUR);
     park.advance_to(LAST_HOUR.end());
     assert_eq!(read(&mut park, 0, LAST_HOUR, 1_000), [0]);
     assert_eq!(
@@ -616,7 +616,7 @@ fn a_park_without_the_rules_has_no_final_run_and_freezes_no_key() {
 
 #[test]
 fn the_rules_start_at_an_open_gate_and_cannot_be_moved_once_they_cover_something() {
-    let mut park = Park::peopled_at(LAST_HOUR);
+    let mut park = Park::legacy_at(LAST_HOUR);
     let rules = RuleSet::FinalRuns;
     let from = LAST_HOUR.plus(9);
     let activation = Action::ActivateRules { rules, from };
@@ -647,7 +647,7 @@ fn the_rules_start_at_an_open_gate_and_cannot_be_moved_once_they_cover_something
 
 #[test]
 fn a_whole_month_becomes_final_in_bounded_batches() {
-    let mut park = Park::peopled();
+    let mut park = Park::legacy();
     assert_eq!(activate(&mut park, FIRST), [0]);
     let due = FIRST.final_run_due(OFFSET);
     catch_up(&mut park, due.minus_millis(1));

@@ -19,7 +19,7 @@ fn silent(park: &Park, now: Timestamp) -> Vec<(u32, DeliveryInterval)> {
 
 #[test]
 fn a_register_is_overdue_an_interval_after_its_own() {
-    let mut park = Park::peopled();
+    let mut park = Park::legacy();
     // Before anybody could have reported.
     assert_eq!(silent(&park, FIRST.plus(2).start().minus_millis(1)), []);
     park.read_all(FIRST, [1_000, 6_000, 6_000, 10]);
@@ -31,7 +31,7 @@ fn a_register_is_overdue_an_interval_after_its_own() {
 
 #[test]
 fn nobody_expects_registers_of_a_point_that_has_ended() {
-    let mut park = Park::peopled();
+    let mut park = Park::legacy();
     let (point, from) = (PointId(2), FIRST.plus(4));
     assert_eq!(
         park.submit(REGISTRAR, Action::EndPoint { point, from }),
@@ -92,7 +92,7 @@ fn a_point_trades_for_a_week_before_its_meters_are_read() {
 
 #[test]
 fn parks_without_the_rules_of_fairness_ask_for_no_reading() {
-    let mut park = Park::peopled();
+    let mut park = Park::legacy();
     let week = FIRST.plus(DeliveryInterval::PER_WEEK);
     park.advance_to(week.start());
     // There, silence has cost her what her meter is rated at.

@@ -59,7 +59,7 @@ fn sign(park: &mut Park, first: DeliveryInterval, prices: &[i64], is_estimate: b
 
 /// A park whose prices follow the market's from its first interval on.
 fn spot_park(first: DeliveryInterval) -> Park {
-    let mut park = Park::peopled_at(first);
+    let mut park = Park::legacy_at(first);
     assert_eq!(activate(&mut park, first), [0]);
     let fairness = Action::ActivateRules {
         rules: RuleSet::Fairness,
@@ -164,7 +164,7 @@ fn what_was_not_delivered_stays_covered_until_the_price_is_there() {
 
 #[test]
 fn formulas_and_prices_are_checked() {
-    let mut park = Park::peopled();
+    let mut park = Park::legacy();
     let missing = refused(Rejection::FairnessMissing);
     assert_eq!(set(&mut park, FIRST, Some(terms())), missing);
     let mut park = spot_park(FIRST);

@@ -36,7 +36,7 @@ fn energytag(yield_bp: u16) -> CertificatePolicy {
 
 /// Alice has a battery, and everyone trades with the grid alone.
 fn with_battery(first: DeliveryInterval) -> Park {
-    let mut park = Park::peopled_at(first);
+    let mut park = Park::legacy_at(first);
     leave_pool(&mut park);
     for (place, kind) in [MeterKind::Charge, MeterKind::Discharge]
         .into_iter()

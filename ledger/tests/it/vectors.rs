@@ -82,7 +82,7 @@ fn a_batch_header_has_these_bytes() {
 
 #[test]
 fn a_park_with_a_settled_interval_has_this_root() {
-    let mut park = Park::peopled();
+    let mut park = Park::legacy();
     let sell = Action::PlaceOrders(vec![order(1, Side::Sell, 4_000, 500_000)]);
     park.submit(ALICE, sell);
     park.read_all(FIRST, [1_000, 6_000, 6_000, 0]);
@@ -101,7 +101,7 @@ fn a_park_with_a_settled_interval_has_this_root() {
 /// The second verifier computes this root too.
 #[test]
 fn a_park_with_a_fair_interval_has_this_root() {
-    let mut park = Park::peopled();
+    let mut park = Park::legacy();
     for rules in [RuleSet::FinalRuns, RuleSet::Fairness] {
         let activate = Action::ActivateRules { rules, from: FIRST };
         assert_eq!(park.submit(REGISTRAR, activate), [0]);

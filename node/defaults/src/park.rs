@@ -113,3 +113,11 @@ pub fn genesis_body(
         factor: carbon_factor(),
     }
 }
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn the_test_kit_founds_parks_with_the_default_rules() {
+        assert_eq!(super::RULES, wattle_testkit::DEFAULT_RULES);
+    }
+}

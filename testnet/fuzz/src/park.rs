@@ -6,7 +6,6 @@
 //! Signatures are taken as given, since no fuzzer finds one; proofs within actions are not.
 
 use std::sync::OnceLock;
-use wattle_formats::batch::Batch;
 use wattle_formats::codec;
 use wattle_formats::entry::Entry;
 use wattle_formats::event::{Action, EventBody, SignedEvent};
@@ -18,12 +17,13 @@ use wattle_formats::registration::{
     Role, TariffId,
 };
 use wattle_formats::rejection::Rejection;
-use wattle_market::interval::{DeliveryInterval, Timestamp};
+use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::{BuildingId, PointId};
 use wattle_market::settlement::ParkTerms;
 use wattle_market::tariff::Tariff;
 use wattle_market::units::{Money, Price, WattHours};
 use wattle_state::ledger::{Ledger, SignatureCheck};
+use wattle_testkit::{Driver, Node};
 
 /// 2026-07-31 12:00 in Shanghai: a month ends soon.
 pub const FIRST: DeliveryInterval = DeliveryInterval(1_980_928 + 30 * 96 + 48);
@@ -40,6 +40,11 @@ const BATCHES_MAX: u32 = 24;
 /// The key of a seed.
 pub fn key(seed: u8) -> SigningKey {
     SigningKey::from_seed(&[seed; 32])
+}
+
+/// The park's one node.
+pub(crate) fn node() -> Node {
+    Node::new(NodeId(1), [42, 43, 44].map(key))
 }
 
 /// The genesis of the park.
@@ -135,8 +140,7 @@ pub fn founding() -> Vec<(u8, Action)> {
 /// A park as it runs.
 #[derive(Debug, Clone)]
 struct Running {
-    ledger: Ledger,
-    now: Timestamp,
+    driver: Driver,
     /// Whether its state is one that a log leads to.
     honest: bool,
 }
@@ -148,8 +152,7 @@ impl Running {
             let ledger = Ledger::with_signatures(&genesis(), SignatureCheck::AlreadyVerified);
             let now = FIRST.gate_closure().minus_millis(600_000);
             let mut running = Running {
-                ledger,
-                now,
+                driver: Driver::resume(ledger, node(), now),
                 honest: true,
             };
             for (seed, action) in founding() {
@@ -165,8 +168,8 @@ impl Running {
         let body = EventBody {
             version: 0,
             author,
-            sequence: self.ledger.next_sequence(&author).unwrap_or(1),
-            issued_at: self.now,
+            sequence: self.driver.ledger.next_sequence(&author).unwrap_or(1),
+            issued_at: self.driver.now,
             action,
         };
         let mut bytes = codec::encode(&body);
@@ -178,9 +181,8 @@ impl Running {
     }
 
     fn batch(&mut self, events: Vec<Vec<u8>>) -> Vec<u16> {
-        let park = self.ledger.genesis().park();
-        let batch = Batch::sign(park, (NodeId(1), &key(44)), 1, self.now, events);
-        let applied = self.ledger.apply(1, &batch.encode());
+        let applied = self.driver.apply(&self.driver.propose(events));
+        self.driver.leaves.clear();
         let is_applied = applied.refused.is_none();
         assert!(
             is_applied || !self.honest,
@@ -209,7 +211,7 @@ impl Running {
 
     /// Balances sum to zero, and nothing is released that was not reserved.
     fn check_money(&self) {
-        let accounts = self.ledger.state().accounts.iter();
+        let accounts = self.driver.ledger.state().accounts.iter();
         let mut sum = 0;
         for (id, account) in accounts {
             sum += i128::from(account.balance.0);
@@ -222,12 +224,12 @@ impl Running {
     }
 
     fn pass(&mut self, minutes: u64) {
-        self.now = self.now.plus_millis(minutes * 60_000);
+        self.driver.now = self.driver.now.plus_millis(minutes * 60_000);
         self.batch(Vec::new());
         // A batch performs a bounded number of what is due; the rest follows. In a made-up state
         // there may be no end to it.
         let mut left = BATCHES_MAX;
-        while self.ledger.next_due() <= self.now && (self.honest || left > 0) {
+        while self.driver.ledger.next_due() <= self.driver.now && (self.honest || left > 0) {
             self.batch(Vec::new());
             left -= u32::from(!self.honest);
         }
@@ -260,8 +262,7 @@ pub fn steps(bytes: &[u8]) -> Vec<Vec<u16>> {
 pub fn follow(ledger: Ledger, bytes: &[u8]) {
     let now = ledger.state().clock().time.max(FIRST.gate_closure());
     let mut running = Running {
-        ledger,
-        now,
+        driver: Driver::resume(ledger, node(), now),
         honest: false,
     };
     running.steps(bytes);
@@ -277,16 +278,16 @@ pub fn lived(life: &[(u64, u8, Action)]) -> Vec<Ledger> {
     let mut ledgers = Vec::new();
     for (minutes, seed, action) in life {
         if *minutes > 0 {
-            ledgers.push(running.ledger.clone());
+            ledgers.push(running.driver.ledger.clone());
             running.pass(*minutes);
         }
         running.perform(key(*seed).public(), action.clone());
     }
     for minutes in [60, 90, 24 * 60, 8 * 24 * 60] {
-        ledgers.push(running.ledger.clone());
+        ledgers.push(running.driver.ledger.clone());
         running.pass(minutes);
     }
-    ledgers.push(running.ledger);
+    ledgers.push(running.driver.ledger);
     ledgers
 }
 

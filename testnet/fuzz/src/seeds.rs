@@ -26,7 +26,7 @@ use wattle_formats::view::{Header, PartWriter, Record};
 use wattle_replica::message::{PeerMessage, Piece};
 use wattle_replica::output::EntryId;
 use wattle_replica::snapshot::{Manifest, Roster};
-use wattle_state::ledger::Ledger;
+use wattle_testkit::Driver;
 use wattle_verify::resume::VERIFIED_DOMAIN;
 use wattle_verify::start::StartProof;
 
@@ -39,41 +39,15 @@ struct Log {
 }
 
 fn log() -> Log {
-    let genesis = genesis();
-    let mut ledger = Ledger::found(&genesis);
-    let now = crate::park::FIRST.gate_closure().minus_millis(600_000);
-    let mut sequences = [0u64; 256];
-    let mut sign = |seed: u8, action| {
-        let sequence = &mut sequences[usize::from(seed)];
-        *sequence += 1;
-        let body = EventBody {
-            version: 0,
-            author: key(seed).public(),
-            sequence: *sequence,
-            issued_at: now,
-            action,
-        };
-        SignedEvent::sign(&genesis.park(), &body, &key(seed))
-            .bytes()
-            .to_vec()
-    };
-    let events: Vec<Vec<u8>> = founding()
-        .into_iter()
-        .map(|(seed, action)| sign(seed, action))
-        .collect();
-    let batch = Batch::sign(
-        genesis.park(),
-        (NodeId(1), &key(44)),
-        1,
-        now,
-        events.clone(),
-    );
-    let applied = ledger.apply(1, &batch.encode());
-    let mut leaves = vec![genesis.leaf()];
-    leaves.extend(applied.leaves);
+    let mut driver = Driver::from_genesis(&genesis(), crate::park::node());
+    let sign = |(seed, action)| driver.sign(&key(seed), action);
+    let events: Vec<Vec<u8>> = founding().into_iter().map(sign).collect();
+    let park = driver.ledger.genesis().park();
+    let batch = driver.node.batch(park, driver.now, events.clone());
+    driver.apply(&batch.encode());
     Log {
-        snapshot: ledger.snapshot().to_bytes(),
-        leaves,
+        snapshot: driver.ledger.snapshot().to_bytes(),
+        leaves: driver.leaves,
         events,
         batch,
     }

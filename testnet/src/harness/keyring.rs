@@ -113,6 +113,12 @@ impl Keyring {
         SigningKey::from_seed(&self.node_seed(node, key))
     }
 
+    /// A node that leads and seals alone.
+    pub(crate) fn leader(&self, node: NodeId) -> wattle_testkit::Node {
+        let keys = [NodeKey::Log, NodeKey::Cosigner, NodeKey::Batch];
+        wattle_testkit::Node::new(node, keys.map(|key| self.node_key(node, key)))
+    }
+
     /// A node as a genesis lists it.
     #[must_use]
     pub fn node_record(&self, node: NodeId, building: BuildingId) -> NodeRecord {

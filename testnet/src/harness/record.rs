@@ -5,17 +5,17 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 use wattle_ordered::Map;
+use wattle_testkit::Driver;
 
 use thiserror::Error;
-use wattle_client::Author;
 use wattle_formats::batch::Batch;
 use wattle_formats::event::{Action, SignedEvent};
 use wattle_formats::genesis::{Genesis, GenesisError};
 use wattle_formats::hash::Hash;
 use wattle_formats::keys::SigningKey;
 use wattle_formats::limits::BATCH_BYTES_MAX;
+use wattle_formats::log::TileBuilder;
 use wattle_formats::log::tiles::TileFile;
-use wattle_formats::log::{Checkpoint, Cosignature, TileBuilder};
 use wattle_formats::registration::NodeId;
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::Timestamp;
@@ -65,14 +65,12 @@ type Sink<'a, E> = dyn FnMut(&Ledger, Vec<Vec<u8>>) -> Result<(), E> + 'a;
 /// A ledger that one node leads alone.
 pub(crate) struct Recorder<'a, E> {
     keyring: &'a Keyring,
-    ledger: Ledger,
+    driver: Driver,
     sink: &'a mut Sink<'a, E>,
-    leader: SigningKey,
-    authors: Map<Signer, Author>,
+    keys: Map<Signer, SigningKey>,
     /// Whether the last batch has sealed.
     is_sealed: bool,
     open: Vec<Vec<u8>>,
-    now: Timestamp,
 }
 
 /// A recorded log with the keys of its one node.
@@ -129,7 +127,7 @@ pub(crate) fn run<E: From<RecordError>>(
     }
     recorder.advance_to(script.end())?;
     assert!(recorder.is_sealed, "a settled day ends with a seal");
-    Ok((recorder.ledger.genesis().clone(), recorder.now))
+    Ok((recorder.ledger().genesis().clone(), recorder.driver.now))
 }
 
 /// A checkpoint with the signatures of the one node.
@@ -139,20 +137,11 @@ pub(crate) fn signed(
     log: &TileBuilder,
     at: Timestamp,
 ) -> String {
-    let checkpoint = Checkpoint::new(genesis.origin(), log.size(), log.root())
-        .expect("a genesis's origin is a name");
-    let mut note = checkpoint.to_note();
-    let log = keyring.node_key(NODE, NodeKey::Log);
-    note.add(checkpoint.sign(&log))
-        .expect("a note takes two lines");
-    let cosigner = keyring.node_key(NODE, NodeKey::Cosigner);
-    let cosignature = Cosignature::sign(&checkpoint.text(), at.0 / 1_000, &cosigner)
-        .expect("park time is within a cosignature's bounds");
-    let name = genesis.cosigner_name(NODE);
-    let line = cosignature.to_note_signature(&name, &cosigner.public());
-    note.add(line.expect("a cosigner's name is a name"))
-        .expect("a note takes two lines");
-    note.to_string()
+    let head = (log.size(), log.root());
+    keyring
+        .leader(NODE)
+        .checkpoint(genesis, head, at.0 / 1_000)
+        .to_string()
 }
 
 impl Recording {
@@ -210,17 +199,9 @@ impl Recording {
     /// An export of any leaves, with tiles, checkpoint and signatures of the node made for them.
     #[must_use]
     pub fn resigned(&self, leaves: &[Vec<u8>]) -> Map<String, Vec<u8>> {
-        let mut builder = TileBuilder::new();
-        for leaf in leaves {
-            builder.push(leaf);
-        }
-        let tiles = builder.take_full().into_iter().chain(builder.partials());
-        let mut files: Map<String, Vec<u8>> = tiles
-            .map(|file| (file.path.to_string(), file.bytes))
-            .collect();
-        let note = signed(&self.keyring, &self.genesis, &builder, self.sealed_at);
-        files.insert("checkpoint".to_owned(), note.into_bytes());
-        files
+        let node = self.keyring.leader(NODE);
+        let files = node.export(&self.genesis, leaves, self.sealed_at.0 / 1_000);
+        files.into_iter().collect()
     }
 
     /// A batch without events that the node could have led after a ledger, a minute later.
@@ -245,61 +226,58 @@ impl<'a, E: From<RecordError>> Recorder<'a, E> {
         // The recorder makes every signature itself.
         let ledger = Ledger::with_signatures(&genesis, SignatureCheck::AlreadyVerified);
         sink(&ledger, vec![genesis.leaf()])?;
+        let now = script.setup().first().map_or(script.end(), |step| step.at);
         Ok(Self {
             keyring,
-            ledger,
+            driver: Driver::resume(ledger, keyring.leader(NODE), now),
             sink,
-            leader: keyring.node_key(NODE, NodeKey::Batch),
-            authors: Map::new(),
+            keys: Map::new(),
             is_sealed: false,
             open: Vec::new(),
-            now: script.setup().first().map_or(script.end(), |step| step.at),
         })
     }
 
     pub(crate) fn ledger(&self) -> &Ledger {
-        &self.ledger
+        &self.driver.ledger
     }
 
     pub(crate) fn sign(&mut self, signer: &Signer, action: Action) -> Result<(), E> {
-        let new = || Author::new(self.ledger.genesis().park(), self.keyring.key(signer), 1);
-        let author = self.authors.entry(signer.clone()).or_insert_with(new);
-        let event = author.sign(action, self.now);
+        let key = self
+            .keys
+            .entry(signer.clone())
+            .or_insert_with(|| self.keyring.key(signer));
+        let event = self.driver.sign(key, action);
         let waiting: usize = self.open.iter().map(Vec::len).sum();
-        let is_full = waiting + event.bytes().len() > EVENT_BYTES_PER_BATCH;
+        let is_full = waiting + event.len() > EVENT_BYTES_PER_BATCH;
         if is_full || self.open.len() >= EVENTS_PER_BATCH {
             self.commit()?;
         }
-        self.open.push(event.bytes().to_vec());
+        self.open.push(event);
         Ok(())
     }
 
     /// Lets park time pass, with a batch whenever something is due.
     pub(crate) fn advance_to(&mut self, time: Timestamp) -> Result<(), E> {
-        if time <= self.now {
+        if time <= self.driver.now {
             return Ok(());
         }
         if !self.open.is_empty() {
             self.commit()?;
         }
-        while self.ledger.next_due() <= time {
-            self.now = self.now.max(self.ledger.next_due());
+        while self.driver.ledger.next_due() <= time {
+            self.driver.now = self.driver.now.max(self.driver.ledger.next_due());
             self.commit()?;
         }
-        self.now = self.now.max(time);
+        self.driver.now = self.driver.now.max(time);
         Ok(())
     }
 
     fn commit(&mut self) -> Result<(), E> {
         let events = std::mem::take(&mut self.open);
-        let park = self.ledger.genesis().park();
-        let batch = Batch::sign(park, (NODE, &self.leader), 1, self.now, events.clone());
-        let applied = self.ledger.apply(1, &batch.encode());
-        assert_eq!(
-            applied.refused, None,
-            "the recorder signs batches as the rules ask"
-        );
-        (self.sink)(&self.ledger, applied.leaves)?;
+        let applied = self.driver.batch(events.clone());
+        // The leaves go to the sink, so that a long recording needs little memory.
+        self.driver.leaves.clear();
+        (self.sink)(&self.driver.ledger, applied.leaves)?;
         self.is_sealed = applied.sealed.is_some();
         for (outcome, event) in applied.outcomes.iter().zip(&events) {
             let rejection = match &outcome.result {

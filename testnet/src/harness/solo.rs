@@ -1,25 +1,22 @@
 //! A park in this process: the real ledger behind signed events and batches, one node without a
 //! network, and a clock that goes where it is told.
 
-use wattle_ordered::Map;
-
-use wattle_formats::batch::Batch;
 use wattle_formats::derived::Fact;
 use wattle_formats::entry::Entry;
-use wattle_formats::event::{Action, EVENT_VERSION, EventBody, OrderId, SignedEvent};
+use wattle_formats::event::{Action, OrderId};
 use wattle_formats::genesis::Genesis;
-use wattle_formats::keys::{PublicKey, SigningKey};
-use wattle_formats::limits::LOCK_MS;
+use wattle_formats::keys::SigningKey;
 use wattle_formats::log::Policy;
 use wattle_formats::registration::{NodeId, ParticipantId};
 use wattle_formats::rejection::Rejection;
-use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
-use wattle_state::ledger::{Applied, Ledger};
+use wattle_market::interval::{DeliveryInterval, Timestamp};
+use wattle_state::ledger::Ledger;
+use wattle_testkit::Driver;
 use wattle_verify::claim::Report;
 use wattle_verify::verify;
 
 use crate::harness::export::Files;
-use crate::harness::keyring::{Keyring, NodeKey};
+use crate::harness::keyring::Keyring;
 use crate::harness::record::Recording;
 
 /// The one node.
@@ -42,40 +39,36 @@ pub struct Told {
 #[derive(Clone)]
 pub struct SoloPark {
     keyring: Keyring,
-    ledger: Ledger,
-    now: Timestamp,
-    leaves: Vec<Vec<u8>>,
+    driver: Driver,
     facts: Vec<Told>,
-    sequences: Map<PublicKey, u64>,
-    /// Leaves up to and with the last seal, and its time.
-    sealed: (usize, Timestamp),
+    /// The number of leaves whose facts are collected.
+    collected: usize,
 }
 
 impl SoloPark {
     /// A founded park whose only node has the keyring's keys.
     #[must_use]
     pub fn found(keyring: Keyring, genesis: &Genesis, now: Timestamp) -> Self {
+        let mut driver = Driver::from_genesis(genesis, keyring.leader(NODE));
+        driver.now = now;
         Self {
             keyring,
-            ledger: Ledger::found(genesis),
-            now,
-            leaves: vec![genesis.leaf()],
+            driver,
             facts: Vec::new(),
-            sequences: Map::new(),
-            sealed: (0, now),
+            collected: 0,
         }
     }
 
     /// The ledger.
     #[must_use]
     pub fn ledger(&self) -> &Ledger {
-        &self.ledger
+        &self.driver.ledger
     }
 
     /// Park time.
     #[must_use]
     pub fn now(&self) -> Timestamp {
-        self.now
+        self.driver.now
     }
 
     /// All facts so far, in the order of the log.
@@ -87,7 +80,7 @@ impl SoloPark {
     /// All leaves so far.
     #[must_use]
     pub fn leaves(&self) -> &[Vec<u8>] {
-        &self.leaves
+        &self.driver.leaves
     }
 
     /// Signs one action and commits it in a batch of its own. Gives the name that a first order of
@@ -101,71 +94,40 @@ impl SoloPark {
         action: Action,
     ) -> Result<(OrderId, Vec<u16>), Rejection> {
         let author = key.public();
-        let sequence = self.sequences.get(&author).copied().unwrap_or(0) + 1;
-        let body = EventBody {
-            version: EVENT_VERSION,
-            author,
-            sequence,
-            issued_at: self.now,
-            action,
-        };
-        let event = SignedEvent::sign(&self.ledger.genesis().park(), &body, key);
-        let applied = self.batch(vec![event.bytes().to_vec()]);
-        let first = applied.outcomes.into_iter().next();
-        let recorded = first
-            .expect("a batch has an outcome for each event")
-            .result?;
-        self.sequences.insert(author, sequence);
-        let order = OrderId {
-            key: author,
-            sequence,
-            item: 0,
-        };
-        Ok((order, recorded.outcome))
+        let sequence = self.ledger().next_sequence(&author).unwrap_or(1);
+        let result = self.driver.submit(key, action);
+        self.collect_facts();
+        Ok((
+            OrderId {
+                key: author,
+                sequence,
+                item: 0,
+            },
+            result?.outcome,
+        ))
     }
 
     /// Lets park time pass, with a batch whenever something is due. Time does not go back.
     pub fn advance_to(&mut self, time: Timestamp) {
-        while self.ledger.next_due() <= time {
-            self.now = self.now.max(self.ledger.next_due());
-            self.batch(Vec::new());
-        }
-        self.now = self.now.max(time);
+        self.driver.advance_to(time);
+        self.collect_facts();
     }
 
     /// Lets a long time pass with fewer batches: one a day, and as many as the backlog needs.
     pub fn skip_to(&mut self, time: Timestamp) {
-        while self.now < time || self.ledger.next_due() <= time {
-            let day = self.now.plus_millis(86_400_000);
-            // Nothing new becomes due while there is a backlog.
-            if self.ledger.next_due() > self.now {
-                self.now = time.min(day);
-            }
-            self.batch(Vec::new());
-        }
+        self.driver.skip_to(time);
+        self.collect_facts();
     }
 
     /// Lets time pass until an interval is final. Under the billing rules, the treasurer approves
     /// each month up to that interval's.
     pub fn finalize(&mut self, interval: DeliveryInterval, treasurer: &SigningKey) {
-        let offset = self.ledger.genesis().body().utc_offset_minutes;
-        self.skip_to(interval.final_run_due(offset));
-        let wanted = LocalMonth::of(interval, offset);
-        let oldest = self.ledger.state().oldest_open_month();
-        for month in (oldest.map_or(u32::MAX, |oldest| oldest.0)..=wanted.0).map(LocalMonth) {
-            // A month that is already locked closes without this approval.
-            let _ = self.submit(treasurer, Action::ApproveMonth { month });
-            self.skip_to(self.now.plus_millis(LOCK_MS));
-        }
+        self.driver.finalize(interval, treasurer);
+        self.collect_facts();
     }
 
-    fn batch(&mut self, events: Vec<Vec<u8>>) -> Applied {
-        let leader = self.keyring.node_key(NODE, NodeKey::Batch);
-        let park = self.ledger.genesis().park();
-        let batch = Batch::sign(park, (NODE, &leader), 1, self.now, events);
-        let applied = self.ledger.apply(1, &batch.encode());
-        assert_eq!(applied.refused, None, "batches are signed as the rules ask");
-        for (leaf, bytes) in (applied.first..).zip(&applied.leaves) {
+    fn collect_facts(&mut self) {
+        for (leaf, bytes) in (0..).zip(&self.driver.leaves).skip(self.collected) {
             let entry = Entry::decode(bytes).expect("the ledger's own leaves decode");
             if let Entry::Derived {
                 participant, fact, ..
@@ -178,20 +140,18 @@ impl SoloPark {
                 });
             }
         }
-        self.leaves.extend(applied.leaves.iter().cloned());
-        if applied.sealed.is_some() {
-            self.sealed = (self.leaves.len(), self.now);
-        }
-        applied
+        self.collected = self.driver.leaves.len();
     }
 
     /// Seals what is recorded, a minute later, and gives the export.
     pub fn recording(&mut self) -> Recording {
-        self.now = self.now.plus_millis(SEAL_AFTER_MS);
-        self.batch(Vec::new());
-        let (sealed, at) = self.sealed;
-        let leaves = self.leaves[..sealed].to_vec();
-        let genesis = self.ledger.genesis().clone();
+        self.driver.now = self.now().plus_millis(SEAL_AFTER_MS);
+        self.driver.batch(Vec::new());
+        self.collect_facts();
+        let seal = self.driver.seals.last();
+        let (sealed, at) = seal.map_or((0, self.now()), |seal| (seal.size as usize, seal.time));
+        let leaves = self.leaves()[..sealed].to_vec();
+        let genesis = self.ledger().genesis().clone();
         Recording::of_leaves(self.keyring.clone(), genesis, leaves, at)
     }
 

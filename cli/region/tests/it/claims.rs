@@ -76,7 +76,7 @@ fn a_shared_plant_is_left_out_of_totals_until_it_is_corrected_and_is_never_named
     assert!(!public.contains("secret") && !public.contains(&key(1, PLANT).public().to_string()));
 
     identify(&mut other, IdentifierKind::Plant, "SECRET-71", 4, None);
-    district.sync("p1", &other, &other.ledger);
+    district.sync("p1", &other, &other.driver.ledger);
     assert_eq!(
         district.summary()["totals"]["2026"]["sums"]["generated_wh"],
         24_000

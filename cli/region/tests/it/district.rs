@@ -46,7 +46,7 @@ impl District {
         };
         for park in parks {
             let id = district.list();
-            district.sync(&id, park, &park.ledger);
+            district.sync(&id, park, &park.driver.ledger);
         }
         district
     }
@@ -94,7 +94,7 @@ impl District {
             let mut collector =
                 carry.map_or_else(Collector::new, |it| Collector::resume(&it).unwrap());
             for index in manifest.size..ledger.size() {
-                let leaf = &park.leaves[index as usize];
+                let leaf = &park.driver.leaves[index as usize];
                 collector.entry(index, leaf, &Entry::decode(leaf).unwrap());
             }
             let increment = collector.finish(ledger).unwrap();

@@ -128,11 +128,11 @@ fn corrected(is_billing: bool, noted_wh: i64) -> Park {
 
 fn assert_equals_carbon_reports(park: &Park, district: &District) {
     let mut tiles = TileBuilder::new();
-    park.leaves.iter().for_each(|leaf| {
+    park.driver.leaves.iter().for_each(|leaf| {
         tiles.push(leaf);
     });
-    let mut note = park.ledger.checkpoint().to_note();
-    note.add(park.ledger.checkpoint().sign(&key(1, 104)))
+    let mut note = park.driver.ledger.checkpoint().to_note();
+    note.add(park.driver.ledger.checkpoint().sign(&key(1, 104)))
         .unwrap();
     let copy = District::of(&[]);
     copy.out
@@ -173,7 +173,7 @@ fn a_split_at_every_seal_equals_a_full_replay_and_the_known_energy() {
         let park = corrected(is_billing, 0);
         let (full, mut stepped) = (District::of(&[&park]), District::of(&[]));
         let (id, mut generated) = (stepped.list(), BTreeMap::new());
-        for ledger in park.seals.iter().chain([&park.ledger]) {
+        for ledger in park.seals().iter().chain([&park.driver.ledger]) {
             stepped.sync(&id, &park, ledger);
             if ledger.size() % 4 == 0 || ledger.state().clock().next_settlement == START.plus(8) {
                 let july = &stepped.summary()["parks"][0]["months"]["2026-07"];
@@ -192,7 +192,7 @@ fn a_split_at_every_seal_equals_a_full_replay_and_the_known_energy() {
             "green_wh": 16_000, "exported_wh": 0, "purchased_wh": 20_000, "uncovered_wh": 19_600,
             "purchased_co2_ug": 11_000_000_000_i64, "uncovered_co2_ug": 10_800_000_000_i64,
             "lines": 16, "corrections": 1, "notes": i32::from(is_billing),
-            "reversed_wh": 0, "root": park.ledger.root(),
+            "reversed_wh": 0, "root": park.driver.ledger.root(),
         });
         let months = full.rows("months/");
         assert_has(&months[0], july);
@@ -203,7 +203,7 @@ fn a_split_at_every_seal_equals_a_full_replay_and_the_known_energy() {
         assert_equals_carbon_reports(&park, &full);
         let closed = &full.rows("intervals/")[0];
         let seal = park
-            .seals
+            .seals()
             .iter()
             .find(|it| it.state().runs.is_final(START.plus(3)))
             .unwrap();
@@ -220,7 +220,7 @@ fn a_month_that_a_note_leaves_unknown_is_excluded_with_the_reason() {
     let park = corrected(true, -1_000);
     let (full, mut stepped) = (District::of(&[&park]), District::of(&[]));
     let id = stepped.list();
-    for ledger in park.seals.iter().chain([&park.ledger]) {
+    for ledger in park.seals().iter().chain([&park.driver.ledger]) {
         stepped.sync(&id, &park, ledger);
     }
     assert_eq!(stepped.summary(), full.summary());
@@ -238,7 +238,7 @@ fn a_month_that_a_note_leaves_unknown_is_excluded_with_the_reason() {
 fn missing_entries_and_damaged_state_are_errors() {
     assert!(
         Collector::new()
-            .finish(&Park::new(1, &[], &[1]).ledger)
+            .finish(&Park::new(1, &[], &[1]).driver.ledger)
             .is_err()
     );
     assert!(Collector::resume(b"damaged").is_err());
@@ -275,7 +275,7 @@ fn indicators_use_only_the_latest_declarations_of_the_registrar() {
     assert_has(&district.rows("indicators/")[0], missing);
 
     park.office(declare(OtherEmissions, 750));
-    district.sync("p0", &park, &park.ledger);
+    district.sync("p0", &park, &park.driver.ledger);
     // Of 160 kWh, 8 + 50 + 2 are clean. The other 100 emit 83.25 kg.
     let terms = json!({"co2_g": 84_000, "clean_gce": 17_136, "energy_gce": 50_000});
     assert_has(

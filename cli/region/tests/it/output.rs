@@ -119,7 +119,7 @@ fn closed_months_are_not_read_again() {
     let district = District::of(&[&park]);
     district.publish().unwrap();
     park.settle(9);
-    district.sync("p0", &park, &park.ledger);
+    district.sync("p0", &park, &park.driver.ledger);
     district.store.delete("parks/p0/2026-07").unwrap();
     district.publish().unwrap();
     assert_eq!(district.rows("intervals/").len(), 9);

@@ -2,9 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use wattle_formats::batch::Batch;
 use wattle_formats::billing::MonthCloseTerms;
-use wattle_formats::event::{Action, EventBody, Reading, SignedEvent};
+use wattle_formats::event::{Action, Reading};
 use wattle_formats::genesis::{Genesis, GenesisBody};
 use wattle_formats::keys::SigningKey;
 use wattle_formats::nodes::NodeRecord;
@@ -12,13 +11,14 @@ use wattle_formats::registration::{
     CarbonFactor, Meter, MeterId, MeterKind, Metering, NodeId, Participant, ParticipantId, Point,
     Role, RuleSet, TariffId,
 };
-use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
+use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::invoice::MonthPrices;
 use wattle_market::point::{BuildingId, PointId};
 use wattle_market::settlement::ParkTerms;
 use wattle_market::tariff::Tariff;
 use wattle_market::units::{Money, Price, WattHours};
 use wattle_state::ledger::Ledger;
+use wattle_testkit::{Driver, Node};
 
 /// 23:00 on 31 July 2026 in Shanghai, four intervals before August.
 pub(super) const START: DeliveryInterval = DeliveryInterval(1_980_928 + 31 * 96 - 4);
@@ -32,12 +32,8 @@ pub(super) const PLANT: u32 = 10;
 pub(super) const FINAL_RULES: [RuleSet; 2] = [RuleSet::FinalRuns, RuleSet::Certificates];
 
 pub(super) struct Park {
-    pub(super) ledger: Ledger,
-    pub(super) leaves: Vec<Vec<u8>>,
-    /// The ledger at each seal.
-    pub(super) seals: Vec<Ledger>,
+    pub(super) driver: Driver,
     seed: u8,
-    now: Timestamp,
     registers: BTreeMap<u32, i64>,
 }
 
@@ -96,12 +92,13 @@ impl Park {
             factor: factor(500_000),
         };
         let genesis = Genesis::sign_with_rules(&body, rules, &key(seed, REGISTRAR)).unwrap();
+        let node = Node::new(NodeId(1), [4, 5, 6].map(|at| key(seed, REGISTRAR + at)));
+        let mut driver = Driver::from_genesis(&genesis, node);
+        driver.now = START.minus(2).start();
+        driver.sealed_ledgers = Some(Vec::new());
         let mut park = Park {
-            ledger: Ledger::found(&genesis),
-            leaves: vec![genesis.leaf()],
-            seals: Vec::new(),
+            driver,
             seed,
-            now: START.minus(2).start(),
             registers: BTreeMap::new(),
         };
         for (point, &owner) in (1..).zip(owners) {
@@ -181,27 +178,18 @@ impl Park {
     /// Submits an action that must be accepted, and returns its entry.
     #[track_caller]
     pub(super) fn sign(&mut self, signer: u32, action: Action) -> u64 {
-        let key = key(self.seed, signer);
-        let (author, issued_at) = (key.public(), self.now);
-        let sequence = self.ledger.next_sequence(&author).unwrap();
-        let body = EventBody {
-            version: 0,
-            author,
-            sequence,
-            issued_at,
-            action,
-        };
-        let event = SignedEvent::sign(&self.ledger.genesis().park(), &body, &key);
-        self.batch(vec![event.bytes().to_vec()]);
-        let recorded = self.ledger.outcome(&author, sequence).unwrap();
-        assert_eq!(recorded.outcome, [0], "{:?}", body.action);
+        let recorded = self
+            .driver
+            .submit(&key(self.seed, signer), action.clone())
+            .unwrap();
+        assert_eq!(recorded.outcome, [0], "{action:?}");
         recorded.leaf
     }
 
     /// Reports the watt-hours of some meters in the interval `step` after the start.
     pub(super) fn read(&mut self, step: u64, energies: impl IntoIterator<Item = (u32, i64)>) {
         let interval = START.plus(step);
-        self.advance(interval.end());
+        self.driver.jump_to(interval.end());
         for (meter, energy) in energies {
             *self.registers.entry(meter).or_default() += energy;
             let register = WattHours(self.registers[&meter]);
@@ -214,23 +202,12 @@ impl Park {
 
     /// Advances until so many intervals are settled.
     pub(super) fn settle(&mut self, intervals: u64) {
-        self.advance(START.plus(intervals - 1).settlement_due());
+        self.driver
+            .jump_to(START.plus(intervals - 1).settlement_due());
     }
 
-    fn advance(&mut self, time: Timestamp) {
-        self.now = self.now.max(time);
-        while self.ledger.next_due() <= self.now {
-            self.batch(Vec::new());
-        }
-    }
-
-    fn batch(&mut self, events: Vec<Vec<u8>>) {
-        let leader = (NodeId(1), &key(self.seed, REGISTRAR + 6));
-        let batch = Batch::sign(self.ledger.genesis().park(), leader, 1, self.now, events);
-        let applied = self.ledger.apply(1, &batch.encode());
-        assert_eq!(applied.refused, None);
-        self.leaves.extend(applied.leaves);
-        self.seals
-            .extend(applied.sealed.map(|_| self.ledger.clone()));
+    /// The ledger at each seal.
+    pub(super) fn seals(&self) -> &[Ledger] {
+        self.driver.sealed_ledgers.as_deref().unwrap()
     }
 }

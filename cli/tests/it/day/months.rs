@@ -62,15 +62,11 @@ pub(crate) fn record(is_metered: bool) -> Day {
         }
     }
     for day in 1..=36 {
-        advance(&mut recorder, START.plus(STEPS + day * 96).start());
+        recorder
+            .driver
+            .jump_to(START.plus(STEPS + day * 96).start());
     }
     recorder.into_day()
-}
-
-fn advance(recorder: &mut Recorder, now: Timestamp) {
-    while recorder.ledger.next_due() <= now {
-        recorder.batch(now, Vec::new());
-    }
 }
 
 fn found() -> Recorder {
@@ -79,12 +75,7 @@ fn found() -> Recorder {
         ..genesis().body().clone()
     };
     let genesis = Genesis::sign_with_rules(&body, &founding_rules(), &key(REGISTRAR)).unwrap();
-    let mut recorder = Recorder {
-        leaves: vec![genesis.leaf()],
-        ledger: Ledger::found(&genesis),
-        sequences: BTreeMap::new(),
-        registers: BTreeMap::new(),
-    };
+    let mut recorder = Recorder::new(&genesis);
     let mut actions = registrations();
     for (_, action) in &mut actions {
         match action {
