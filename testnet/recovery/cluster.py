@@ -2,37 +2,30 @@
 
 import json
 import os
-import shlex
 import shutil
-import socket
-import subprocess
 import sys
-import time
-from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
+from driver import PROGRAMS, Driver, until
+
 HERE = Path(__file__).resolve().parent
-PROGRAMS = Path(os.environ.get("PROGRAMS", HERE / "../../target/debug")).resolve()
 START_MS = 1_782_871_200_000  # 2026-07-01 10:00 in Shanghai
 FROM = "--from 2026-07-01T10:00"
 
 
-def until(what: str, condition: Callable[[], Any]) -> Any:
-    for _ in range(600):
-        if result := condition():
-            return result
-        time.sleep(0.3)
-    raise TimeoutError(f"waited in vain for {what}")
+def parsed(output: str) -> Any:
+    return json.loads(output) if output[:1] in ("{", "[") else None
 
 
-class Park:
+class Park(Driver):
+    timeout_s = 120
+
     def __init__(self, home: Path) -> None:
-        self.home, self.now = home, START_MS - 3_600_000
-        self.addresses: dict[str, str] = {}
-        self.running: dict[int | str, subprocess.Popen[bytes]] = {}
+        super().__init__(home)
+        self.environment = {"HOME": str(home)}
+        self.now = START_MS - 3_600_000
         self.members: list[int] = []
-        home.mkdir(parents=True)
         self.advance(0)
 
     def __enter__(self) -> "Park":
@@ -41,36 +34,15 @@ class Park:
     def __exit__(self, *_: object) -> None:
         self.kill(*self.running)
 
-    def address(self, name: str) -> str:
-        while name not in self.addresses:
-            # Below the ephemeral range, so that no outgoing connection takes the port meanwhile.
-            address = ("127.0.0.1", 5_000 + int.from_bytes(os.urandom(2), "big") % 2_000)
-            text = "{}:{}".format(*address)
-            with socket.socket() as probe:
-                try:
-                    probe.bind(address)
-                except OSError:
-                    continue
-            if text not in self.addresses.values():
-                self.addresses[name] = text
-        return self.addresses[name]
-
-    def execute(self, arguments: list[str], code: int | None, urls: str = "") -> Any:
-        """Checks a program's exit code, and returns its JSON output."""
-        env = {"HOME": str(self.home)} | ({"WATTLE_URL": urls} if urls else {})
-        done = subprocess.run(arguments, cwd=self.home, env=env, capture_output=True, text=True)
-        record = f"$ {shlex.join(arguments)}\n{done.stdout[:3000]}{done.stderr}"
-        with open(self.home / "transcript", "a") as transcript:
-            transcript.write(record)
-        assert code in (None, done.returncode), f"exit {done.returncode}, not {code}: {record}"
-        return json.loads(done.stdout) if done.stdout[:1] in ("{", "[") else None
+    def port(self) -> int:
+        """Below the ephemeral range, so that no connection takes the port of a stopped node."""
+        return 5_000 + int.from_bytes(os.urandom(2), "big") % 2_000
 
     def run(
         self, line: str, who: str = "desk", code: int | None = 0, at: tuple[int, ...] = ()
     ) -> Any:
-        urls = ",".join(f"https://{self.address(f'api{node}')}" for node in at or self.members)
-        line = f"--json --no-input --timeout 120 --data-dir {who} {line}"
-        return self.execute([str(PROGRAMS / "wattle"), *shlex.split(line)], code, urls)
+        urls = [f"https://{self.address(f'api{node}')}" for node in at or self.members]
+        return parsed(self.wattle(f"--json {line}", who, urls, code))
 
     def rejected(self, line: str, who: str = "desk") -> Any:
         return self.run(line, who, 4)["items"][0]["name"]
@@ -81,7 +53,7 @@ class Park:
 
     def python(self, script: str, line: str, code: int = 0) -> Any:
         path = str(HERE / "../interop" / script)
-        return self.execute([sys.executable, "-B", path, *line.split()], code)
+        return parsed(self.execute([sys.executable, "-B", path, *line.split()], code))
 
     def init(self, nodes: list[int], flags: str = "--join", others: tuple[int, ...] = ()) -> str:
         """Creates nodes, and returns the arguments that name them."""
@@ -96,13 +68,8 @@ class Park:
             self.configure(node, self.clock())
         return " ".join(f"--node n{node}/node.json" for node in nodes)
 
-    def clock(self) -> str:
-        step_file = f'step_file = "{self.home}/clock"'
-        return f"[clock]\nspeed = 2\nwall_base_ms = 0\nbase_ms = 0\n{step_file}"
-
     def configure(self, node: int, text: str) -> None:
-        with open(self.home / f"n{node}/node.toml", "a") as config:
-            config.write(f"\n{text}\n")
+        self.append(f"n{node}/node.toml", f"\n{text}")
 
     def copy(self, source: str, target: str) -> None:
         (self.home / target).parent.mkdir(exist_ok=True, mode=0o700)
@@ -114,34 +81,20 @@ class Park:
         if registration:
             self.copy(registration, f"n{node}/registration")
 
-    def spawn(self, name: int | str, program: str, line: str) -> None:
-        with open(self.home / f"{name}.log", "a") as log:
-            command = [str(PROGRAMS / program), *line.split()]
-            self.running[name] = subprocess.Popen(command, cwd=self.home, stdout=log, stderr=log)
-
     def start(self, *nodes: int, wait: bool = True) -> None:
         for node in nodes:
             self.spawn(node, "wattled", f"run --config n{node}/node.toml")
         if wait:
             until("a leader", lambda: all(self.status(node).get("leader") for node in nodes))
 
-    def kill(self, *names: int | str) -> None:
-        for name in names:
-            self.running[name].kill()
-            self.running.pop(name).wait()
-
-    def log(self, node: int) -> str:
-        return (self.home / f"{node}.log").read_text()
-
     def status(self, node: int) -> Any:
-        assert self.running[node].poll() is None, self.log(node)[-2000:]
+        self.assert_running(node)
         rows = self.run("node status", code=None, at=(node,))
         return rows and rows[0].get("status") or {}
 
     def advance(self, minutes: int) -> None:
         self.now += minutes * 60_000
-        (self.home / "clock.new").write_text(f"{self.now}\n")
-        os.replace(self.home / "clock.new", self.home / "clock")
+        self.set_time(self.now)
 
     def seal(self, minutes: int = 1) -> Any:
         """Lets time pass until the first member has sealed everything, and returns the size."""

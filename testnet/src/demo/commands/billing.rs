@@ -22,6 +22,7 @@ const SCRIPTS: &[(&str, &str)] = scripts!(
     "run",
     "checks.py",
     "combined.py",
+    "driver.py",
     "estimates.py",
     "leases.py",
     "node.py",
