@@ -329,7 +329,7 @@ impl EventLoop {
                     let course = state.runs.course();
                     let final_due = course.map(|course| state.final_due(course.next));
                     let closed =
-                        course.filter(|course| state.billing.covers(course.month.minus(1)));
+                        course.filter(|course| state.rules_at(course.month.minus(1)).is_billing());
                     if !closed
                         .is_some_and(|course| self.history.keep_for_close(course.month.start()))
                     {

@@ -22,7 +22,9 @@ impl State {
         let certificates = self.certificates.holdings.course();
         // After a long outage, certificates must be released before they can expire.
         let expiry = certificates
-            .filter(|course| course.next_expiry < course.next || !self.billing.covers(course.next))
+            .filter(|course| {
+                course.next_expiry < course.next || !self.rules_at(course.next).is_billing()
+            })
             .map(|course| course.next_expiry);
         let [gate, settlement] = self.clock().upcoming();
         let upcoming = [

@@ -49,6 +49,9 @@ use wattle_market::interval::{DeliveryInterval, LocalMonth, LocalQuarter, Timest
 use wattle_market::point::PointId;
 use wattle_market::units::{Price, WattHours};
 
+/// How far from a gap time-of-use reads are still used.
+const BAND_REACH: u64 = 32 * DAY;
+
 const DAY: u64 = DeliveryInterval::PER_DAY;
 const EARLIEST: DeliveryInterval = DeliveryInterval(0);
 const LATEST: DeliveryInterval = DeliveryInterval(u64::MAX);

@@ -46,11 +46,6 @@ pub fn lot(interval: DeliveryInterval, participant: ParticipantId) -> Hash {
 }
 
 impl State {
-    /// Whether an interval follows these rules.
-    pub fn is_fair(&self, interval: DeliveryInterval) -> bool {
-        self.fair_from().is_some_and(|from| from <= interval)
-    }
-
     /// How the pool of an interval finds its price.
     pub fn pool_rule(&self, interval: DeliveryInterval) -> PoolRule {
         match self.is_fair(interval) {
@@ -97,7 +92,7 @@ impl State {
     /// settle an estimate once the register is known.
     pub(crate) fn activate_fairness(&mut self, from: DeliveryInterval) -> Result<(), Rejection> {
         self.clock().check_activation(from, self.fairness.from())?;
-        if !self.runs.covers(from) {
+        if !self.rules_at(from).has_final_run() {
             return Err(Rejection::FinalRunsMissing);
         }
         self.check_spot(from)?;

@@ -10,7 +10,8 @@
 //! * park time: [`clock`]; the work that falls due: `agenda`
 //! * who and what is registered: [`registry`], [`browsers`]; what bounds trading: [`trading`]
 //! * an interval's way: [`orders`] and [`joint`], then [`readings`], [`settlement`] and [`runs`];
-//!   by which rules: [`fairness`], [`billing`]
+//!   by which rules: [`rules`], [`fairness`], [`billing`]. Modules named `legacy` hold what
+//!   applies only to intervals before the billing rules
 //! * what comes of it: [`accounts`], [`journal`], [`months`], [`certificates`]
 //! * what nodes find out: [`foreign`], [`convictions`]
 //! * how rows are kept, hashed and written down: [`rows`], [`snapshot`]
@@ -43,6 +44,7 @@ pub mod readings;
 pub mod registry;
 mod retention;
 pub mod rows;
+pub mod rules;
 pub mod runs;
 pub mod settlement;
 pub mod snapshot;

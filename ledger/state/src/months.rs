@@ -9,6 +9,7 @@ pub mod capacity;
 mod close;
 mod default;
 pub mod grid;
+mod legacy;
 mod sound;
 
 use crate::rows::in_force::InForce;
@@ -303,7 +304,7 @@ impl State {
     /// Closes months with invoices from an interval on, whose gate must still be open.
     pub(crate) fn activate_month_close(&mut self, from: DeliveryInterval) -> Result<(), Rejection> {
         self.clock().check_activation(from, self.months.from())?;
-        if !self.runs.covers(from) {
+        if !self.rules_at(from).has_final_run() {
             return Err(Rejection::FinalRunsMissing);
         }
         if self.months.terms_at(from).is_none() {
@@ -316,7 +317,7 @@ impl State {
     /// Whether the month of an interval counts it. Final runs may have been put off again after
     /// the month closes were put in force.
     fn is_counted(&self, interval: DeliveryInterval) -> bool {
-        self.months.covers_interval(interval) && self.runs.covers(interval)
+        self.months.covers_interval(interval) && self.rules_at(interval).has_final_run()
     }
 
     pub(crate) fn month_of(&self, interval: DeliveryInterval) -> LocalMonth {
@@ -336,7 +337,7 @@ impl State {
             return;
         }
         let month = self.month_of(interval);
-        if self.billing.covers(interval) {
+        if self.rules_at(interval).is_billing() {
             self.billing.count_income(month, postings);
         }
         let mut sums = vec![MonthAccount::default(); holders.points().len()];
@@ -399,7 +400,7 @@ impl State {
             substituted += u32::from(!energy.actual);
             let need = WattHours(-given.0).positive_part();
             // The billing rules fix demand for the whole month at once.
-            if !self.billing.covers(interval) {
+            if !self.rules_at(interval).is_billing() {
                 self.months
                     .raise_demand(month, *point, Demand { need, at: interval });
             }

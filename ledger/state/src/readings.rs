@@ -2,8 +2,7 @@
 
 mod edit;
 pub mod estimates;
-mod gap;
-mod record;
+mod legacy;
 pub mod registers;
 pub mod silent;
 mod sound;
@@ -15,11 +14,11 @@ use crate::registry::Registry;
 use crate::rows::groups::{Groups, Place, Walk};
 use crate::rows::parts;
 use crate::rows::table::Table;
-use crate::{Facts, State, table_number};
+use crate::{State, table_number};
 use bincode::{Decode, Encode};
-use gap::Gap;
+pub(crate) use legacy::estimator::Estimator;
+use legacy::gap::Gap;
 use serde::Serialize;
-use wattle_formats::derived::Fact;
 use wattle_formats::keys::PublicKey;
 use wattle_formats::limits::READING_AGE_INTERVALS_MAX;
 use wattle_formats::registration::{Meter, MeterId};
@@ -192,27 +191,6 @@ impl Readings {
     /// A month is closed.
     pub(crate) fn forget_month(&mut self) {
         self.estimates.forget_energies();
-    }
-
-    fn energy_at(&self, meter: &Meter, place: &Registers<'_>) -> Metered {
-        let (_, interval) = place.key();
-        let span = span(place);
-        let energy = match span {
-            Span::Interval(low, high) => rise(self.breaks.of(meter.id), low, high),
-            Span::Gap(low, high) => match self.kept_gap(meter.id, low, high) {
-                Some(gap) => gap.share(interval),
-                None => self.share_out(meter.id, low, high).share(interval),
-            },
-            Span::Open => {
-                let history = self.history(meter.id, interval);
-                let history: Vec<WattHours> = history.map(|(_, energy)| energy).collect();
-                substitute::open_gap(meter.kind, &history, meter.rated_w)
-            }
-        };
-        Metered {
-            energy,
-            actual: matches!(span, Span::Interval(..)),
-        }
     }
 
     /// The registers that the energy of an interval follows from.
@@ -431,48 +409,9 @@ impl State {
     /// The energies of many meters in an interval; cheapest in the order of their ids.
     pub fn energies(&self, interval: DeliveryInterval) -> Energies<'_> {
         Energies {
-            fair: self.fair_at(interval),
+            fair: self.fair_from().filter(|_| self.is_fair(interval)),
             ..self.readings.energies(interval)
         }
-    }
-
-    /// Replaces a recorded register before the last run of its interval.
-    pub(crate) fn correct_reading(
-        &mut self,
-        (meter, interval): (MeterId, DeliveryInterval),
-        register: WattHours,
-        reason: &str,
-        facts: &mut Facts,
-    ) -> Result<(), Rejection> {
-        let meter = self.registry.device(meter).ok_or(Rejection::UnknownMeter)?;
-        self.fairness.check_text(reason)?;
-        check_interval_of(&meter, interval, self.clock().time)?;
-        if self.is_past_last_run(interval) {
-            return Err(Rejection::AfterFinal);
-        }
-        check_register(register)?;
-        let place = self.readings.place(meter.id, interval);
-        let before = *place.at().ok_or(Rejection::NothingToCorrect)?;
-        if before == register {
-            return Ok(());
-        }
-        let breaks = self.readings.breaks.of(meter.id);
-        check_neighbors(breaks, &meter, &place, register)?;
-        // Nothing below can be refused.
-        let participant = self.participant_of(&meter, interval);
-        let meter = meter.id;
-        if !self.readings.corrected.contains(&(interval, meter)) {
-            self.readings.corrected.insert((interval, meter), before);
-        }
-        self.readings.set(meter, interval, register);
-        let fact = Fact::ReadingCorrected {
-            meter,
-            interval,
-            before,
-            after: register,
-        };
-        facts.push((participant, fact));
-        Ok(())
     }
 }
 

@@ -512,7 +512,7 @@ impl State {
     /// Registers a meter with its key and its first register.
     pub(crate) fn register_meter(&mut self, meter: &Meter, leaf: u64) -> Result<(), Rejection> {
         let clock = clock::row(&self.clock);
-        let is_summed = self.billing.covers(meter.from);
+        let is_summed = self.rules_at(meter.from).is_billing();
         self.registry
             .register_meter(clock, meter, is_summed, leaf)?;
         self.readings.start(meter);

@@ -27,7 +27,7 @@ impl State {
     pub(crate) fn forget_past(&mut self) {
         let horizon = self.horizon();
         // The billing rules drop registers once a month, because true-ups need older ones.
-        if !self.billing.covers(self.clock().next_settlement) {
+        if !self.rules_at(self.clock().next_settlement).is_billing() {
             self.readings.forget_before(day_of(horizon));
         }
         self.certificates.forget_before(horizon);

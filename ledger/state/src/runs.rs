@@ -8,7 +8,7 @@
 //! Settlement is a function, so what the initial run posted follows from the inputs it kept.
 
 mod billed;
-mod gaps;
+mod legacy;
 mod prices;
 
 use crate::certificates::LastRun;
@@ -16,6 +16,7 @@ use crate::registry::Registry;
 use crate::rows::groups::Groups;
 use crate::rows::table::Table;
 use crate::rows::{RowError, parts, require};
+use crate::rules::Rules;
 use crate::settlement::{Holders, by_point};
 use crate::sound::{COUNT_MAX, ENERGY_BOUND, Within as _};
 use crate::{Facts, State, table_number};
@@ -216,7 +217,7 @@ impl State {
 
     /// Whether what was settled for an interval can still change.
     pub fn standing(&self, interval: DeliveryInterval) -> Standing {
-        if !self.runs.covers(interval) {
+        if !self.rules_at(interval).has_final_run() {
             Standing::Only
         } else if !self.runs.is_final(interval) {
             Standing::Provisional
@@ -253,7 +254,7 @@ impl State {
 
     /// When the final run of an interval is due. Under the billing rules, approval advances it.
     pub fn final_due(&self, interval: DeliveryInterval) -> Timestamp {
-        if self.billing.covers(interval) {
+        if self.rules_at(interval).is_billing() {
             return self.expected_close(interval);
         }
         interval.final_run_due(self.registry.utc_offset_minutes())
@@ -262,12 +263,12 @@ impl State {
     /// Whether nothing that is said about an interval's energy can have an effect any more: its
     /// last run, the final one where it has one, is due or over.
     pub fn is_past_last_run(&self, interval: DeliveryInterval) -> bool {
-        if self.billing.covers(interval) {
-            interval < self.billing.first_unlocked()
-        } else if self.runs.covers(interval) {
-            self.runs.is_final(interval) || self.deadline_time() >= self.final_due(interval)
-        } else {
-            interval < self.clock().next_settlement
+        match self.rules_at(interval) {
+            Rules::Billing => interval < self.billing.first_unlocked(),
+            Rules::Fairness | Rules::FinalRuns => {
+                self.runs.is_final(interval) || self.deadline_time() >= self.final_due(interval)
+            }
+            Rules::SingleRun => interval < self.clock().next_settlement,
         }
     }
 
@@ -333,7 +334,7 @@ impl State {
         let Some(park) = self.pins.park(interval) else {
             return (Outcome::Empty, None);
         };
-        if self.fair_at(interval).is_none() {
+        if !self.is_fair(interval) {
             let State {
                 registry, readings, ..
             } = self;

@@ -117,7 +117,8 @@ impl State {
         let pinned = self.pins.park.range(..self.clock().next_settlement);
         // The last run lets go of the pins, and an initial one before it leaves its inputs.
         let is_held = |(interval, _): &(&DeliveryInterval, &ParkTerms)| {
-            let is_last_to_come = self.runs.covers(**interval) && !self.runs.is_final(**interval);
+            let is_last_to_come =
+                self.rules_at(**interval).has_final_run() && !self.runs.is_final(**interval);
             !is_last_to_come || self.runs.of_interval(**interval).next().is_none()
         };
         pinned.filter(is_held).count()
@@ -148,7 +149,7 @@ impl State {
 
     /// Pins points that still have trades after a backdated move-out.
     pub(crate) fn pin_departed(&mut self, interval: DeliveryInterval) {
-        if !self.billing.covers(interval) {
+        if !self.rules_at(interval).is_billing() {
             return;
         }
         let traders = self.orders.positions_of(interval).map(|(point, _)| point);
@@ -182,7 +183,7 @@ impl State {
     /// not.
     pub(crate) fn settle(&mut self, interval: DeliveryInterval, facts: &mut Facts) -> bool {
         let (left_something, run) = self.run_initial(interval, facts);
-        let is_last = !self.runs.covers(interval);
+        let is_last = !self.rules_at(interval).has_final_run();
         if is_last && self.certificates.holdings.covers(interval) {
             self.finish_certificates(interval, run.as_ref(), facts);
         }

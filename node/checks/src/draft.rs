@@ -24,7 +24,7 @@ use crate::energy_balance::{Total, USUAL_LOSSES_BP, bill_mismatch};
 
 /// Whether the billing rules have taken effect.
 pub fn is_available(state: &State) -> bool {
-    state.billing.covers(state.clock().next_settlement)
+    state.rules_at(state.clock().next_settlement).is_billing()
 }
 
 /// Calculates the draft. This costs about one final settlement per unclosed month.

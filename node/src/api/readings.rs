@@ -129,7 +129,8 @@ fn open_from(state: &LedgerState, now: DeliveryInterval) -> DeliveryInterval {
     let oldest = now
         .minus(READING_AGE_INTERVALS_MAX)
         .min(state.billing.first_unlocked());
-    let is_closed = |at: &DeliveryInterval| state.runs.covers(*at) && state.is_past_last_run(*at);
+    let is_closed =
+        |at: &DeliveryInterval| state.rules_at(*at).has_final_run() && state.is_past_last_run(*at);
     let mut all = (oldest.0..now.0).map(DeliveryInterval);
     all.find(|interval| !is_closed(interval)).unwrap_or(now)
 }

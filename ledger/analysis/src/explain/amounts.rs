@@ -206,7 +206,7 @@ fn expected(gathered: &Gathered, pinned: &Pinned) -> (Price, ParkTerms, Option<M
         retail,
         formulas_entry: entries.formulas,
     };
-    if gathered.state().billing.covers(gathered.interval) {
+    if gathered.state().rules_at(gathered.interval).is_billing() {
         return (pinned.point.retail, pinned.park, Some(market));
     }
     let park = terms.park(price, pinned.park.wheeling);

@@ -176,7 +176,7 @@ impl Gathered {
             } => *interval == self.interval,
             _ => false,
         };
-        if self.state().billing.covers(self.interval) && batch.iter().any(adjusts) {
+        if self.state().rules_at(self.interval).is_billing() && batch.iter().any(adjusts) {
             self.pinned = self.signed.repriced(self.state(), self.pinned);
         }
         let mut runs = batch

@@ -53,7 +53,7 @@ impl State {
         leaf: u64,
     ) -> Facts {
         let range = (at, self.current_interval());
-        if !self.billing.covers(at) || at >= range.1 {
+        if !self.rules_at(at).is_billing() || at >= range.1 {
             return Facts::new();
         }
         let change = MeteringChange::Restart {

@@ -135,11 +135,11 @@ impl State {
             let last = end.min(unsettled.minus(1));
             if course.next >= unsettled
                 || self.month_of(end) > through
-                || (last < end && !self.billing.covers(last))
+                || (last < end && !self.rules_at(last).is_billing())
             {
                 break;
             }
-            let first = if self.billing.covers(last) {
+            let first = if self.rules_at(last).is_billing() {
                 self.billing.open()
             } else {
                 course.month

@@ -1,7 +1,7 @@
 //! Approval, running time, and the lock that freezes a month's inputs.
 
+use super::BAND_REACH;
 use super::forecast::Rates;
-use super::series::BAND_REACH;
 use super::setup::depths;
 use super::{Billing, LATEST, Range, clear, ensure};
 use crate::runs::Course;
@@ -176,7 +176,7 @@ impl State {
     /// When the passing of park time alone will start a month's close, if that is still ahead.
     pub fn month_close_at(&self) -> Option<Timestamp> {
         let course = self.runs.course()?;
-        let at = match self.billing.covers(course.next) {
+        let at = match self.rules_at(course.next).is_billing() {
             true => self.billing.lock.get(&())?.closes_at,
             false => self.final_run_at(course),
         };
@@ -201,7 +201,7 @@ impl State {
 
     /// When the next step of final settlement is due, if that is known yet.
     pub(crate) fn next_final_at(&self, course: &Course) -> Option<Timestamp> {
-        if self.billing.covers(course.next) {
+        if self.rules_at(course.next).is_billing() {
             let is_overdue = || self.billing.time_left(self.month_of(course.next)) == Some(0);
             let closes_at = self.billing.lock.get(&()).map(|lock| lock.closes_at);
             return closes_at.or_else(|| is_overdue().then(|| self.clock().time));

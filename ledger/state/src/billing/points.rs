@@ -275,7 +275,7 @@ impl State {
     /// Each active point's energy under the billing rules: final during the month's final
     /// settlement, provisional otherwise. `None` under earlier rules.
     pub fn point_energies(&self, at: DeliveryInterval) -> Option<Map<PointId, PointEnergy>> {
-        if !self.billing.covers(at) {
+        if !self.rules_at(at).is_billing() {
             return None;
         }
         let is_fixed = self.billing.lock.get(&()).is_some_and(|lock| {

@@ -24,7 +24,7 @@ impl State {
         facts: &mut Facts,
     ) -> Result<(), Rejection> {
         let Reading { interval, register } = *reading;
-        if !self.billing.covers(interval) {
+        if !self.rules_at(interval).is_billing() {
             let is_known = self.readings.register(id, interval) == Some(register);
             ensure(
                 is_known || !self.runs.is_final(interval),
@@ -164,7 +164,7 @@ impl State {
             let chain: Vec<_> = before.chain([(interval, register)]).chain(after).collect();
             self.readings.breaks().check_chain(&meter, &chain)?;
             self.readings.put(&meter, interval, Some(register));
-            is_manual = self.billing.covers(interval);
+            is_manual = self.rules_at(interval).is_billing();
         }
         self.billing
             .reads
@@ -225,7 +225,10 @@ impl State {
                     .energies(meter.id, locked)
                     .all(|item| item.interval >= unlocked)
                 && later.all(|(_, row)| row.peak.is_none());
-            ensure(self.billing.covers(at) && is_usable, Rejection::AfterFinal)?;
+            ensure(
+                self.rules_at(at).is_billing() && is_usable,
+                Rejection::AfterFinal,
+            )?;
         }
         ensure(!self.is_revised(meter.id, at), Rejection::ReadingRevised)
     }

@@ -1,5 +1,6 @@
 //! One meter's energy over a reading period: registers give the quantity, estimates the timing.
 
+use super::BAND_REACH;
 use super::corrections::recent;
 use super::forecast::{INTERVAL_ENERGY_BOUND, rating};
 use super::lock::Closing;
@@ -16,8 +17,6 @@ use wattle_ordered::Map;
 
 /// Interval energy that is scaled by no more than this remains actual.
 const TOLERANCE_PERCENT: i128 = 2;
-/// How far from a gap time-of-use reads are still used.
-pub(super) const BAND_REACH: u64 = 32 * DAY;
 
 /// An open interval, or a row of a closed month.
 #[derive(Debug, Clone, Copy)]
@@ -140,7 +139,7 @@ impl Estimator<'_> {
 
     fn part_of(&self, slot: &Slot) -> (LocalMonth, bool, Option<PointId>) {
         let month = LocalMonth::of(slot.at, self.state.registry.utc_offset_minutes());
-        (month, self.state.billing.covers(slot.at), slot.point)
+        (month, self.state.rules_at(slot.at).is_billing(), slot.point)
     }
 
     /// The usual energy of each gap. A closed month keeps the shape in which it was billed.

@@ -409,6 +409,7 @@ impl State {
 
     /// Ends all that was generated in an interval, and what could be claimed there.
     pub(crate) fn expire_certificates(&mut self, interval: DeliveryInterval, facts: &mut Facts) {
+        let is_billing = self.rules_at(interval).is_billing();
         let holdings = &mut self.certificates.holdings;
         let rows: Vec<_> = holdings.held_between(interval, interval).collect();
         for ((certificate, holder), quantity) in rows {
@@ -426,7 +427,7 @@ impl State {
         for key in uses {
             holdings.unclaimed.remove(&key);
         }
-        if self.billing.covers(interval) {
+        if is_billing {
             holdings.forget_expired(interval);
         }
         let course = holdings.course.get_mut(&());

@@ -39,8 +39,9 @@ impl State {
                 self.release(&metered, facts);
                 uses.push((*point, claimable(&metered)));
             }
+            let rules = self.rules_at(interval);
             let holdings = &mut self.certificates.holdings;
-            if !self.billing.covers(interval) {
+            if !rules.is_billing() {
                 for (point, used) in uses {
                     holdings.open_use(interval, point, WattHours(used));
                 }
@@ -71,9 +72,10 @@ impl State {
         let bundle = bundle.unwrap_or_default();
         if bundle.held.0 > 0 {
             let certificate = CertificateId::direct(interval, point);
+            let rules = self.rules_at(interval);
             let holdings = &mut self.certificates.holdings;
             match u32::try_from(bundle.held.0) {
-                Ok(held) if self.billing.covers(interval) => {
+                Ok(held) if rules.is_billing() => {
                     holdings.unmoved.insert((interval, point), (holder, held))
                 }
                 _ => holdings.release(certificate, holder, bundle.held),

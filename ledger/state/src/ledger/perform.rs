@@ -164,7 +164,7 @@ impl Ledger {
                 register,
                 reason,
             } => by.registrar(|| {
-                if state.billing.covers(*interval) {
+                if state.rules_at(*interval).is_billing() {
                     let reading = Reading {
                         interval: *interval,
                         register: *register,

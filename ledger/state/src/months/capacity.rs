@@ -153,7 +153,7 @@ impl State {
             (point, of)
         };
         let points: Vec<(PointId, Contracted)> = demands.map(contracted).collect();
-        let intervals = match self.billing.covers(first) {
+        let intervals = match self.rules_at(first).is_billing() {
             true => self.calendar_intervals(first).into(),
             false => last.0 - first.0 + 1,
         };

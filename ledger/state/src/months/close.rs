@@ -160,7 +160,7 @@ impl State {
             return Ok(None);
         };
         // The billing rules count only energy that the park imported, and keep their own sums.
-        let counted = i128::from(!self.billing.covers(first));
+        let counted = i128::from(!self.rules_at(first).is_billing());
         let mut sold: i128 = grid
             .values()
             .map(|charge| counted * charge.used.energy)

@@ -281,7 +281,7 @@ impl State {
         sign: i128,
     ) {
         // The billing rules count grid purchases in the final settlement only.
-        if self.billing.covers(interval)
+        if self.rules_at(interval).is_billing()
             || !self.is_counted(interval)
             || self.months.grid.terms_at(interval).is_none()
         {

@@ -206,7 +206,7 @@ impl State {
         let meter = self.registry.device(meter).ok_or(Rejection::UnknownMeter)?;
         let today = DeliveryInterval::containing(self.clock().time);
         let is_old = interval.plus(READING_AGE_INTERVALS_MAX) < today;
-        if interval < meter.from || (is_old && !self.billing.covers(interval)) {
+        if interval < meter.from || (is_old && !self.rules_at(interval).is_billing()) {
             return Err(Rejection::ReadingTooOld);
         }
         if interval > today.plus(ORDER_HORIZON_INTERVALS) {

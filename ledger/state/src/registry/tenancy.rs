@@ -8,6 +8,7 @@
 use crate::metering::check_metering;
 use crate::rows::table::Table;
 use crate::rows::{RowError, parts, require};
+use crate::rules::Rules;
 use crate::{State, table_number};
 use wattle_formats::registration::{Meter, MeterId, MeterKind, ParticipantId, Point};
 use wattle_formats::rejection::Rejection;
@@ -148,7 +149,7 @@ impl State {
         let now = DeliveryInterval::containing(self.clock().time);
         let latest = self.readings.latest(meter);
         let is_silent = latest.is_none_or(|(at, _)| at.plus(DeliveryInterval::PER_DAY) < now);
-        is_silent && self.fair_at(from).is_some() && !self.billing.covers(from)
+        is_silent && self.rules_at(from) == Rules::Fairness
     }
 
     /// A meter measures another point from an interval on.
@@ -176,7 +177,7 @@ impl State {
             return Err(Rejection::LaterAssignment);
         }
         self.registry
-            .check_room(meter, (point, from), self.billing.covers(from))?;
+            .check_room(meter, (point, from), self.rules_at(from).is_billing())?;
         let left = tenancy.point_of(meter, from);
         let leaves_it = left != point && is_indispensable(meter.kind);
         if leaves_it && !is_backdated && !tenancy.has_ended(left, from) {

@@ -28,7 +28,7 @@ impl State {
     ) -> Result<(), Rejection> {
         self.clock().check_gate(from)?;
         if let Some(terms) = terms {
-            if self.fair_at(from).is_none() {
+            if !self.is_fair(from) {
                 return Err(Rejection::FairnessMissing);
             }
             if !terms.is_sorted() || terms.check().is_err() {
@@ -67,7 +67,7 @@ impl State {
             self.clock().check_gate(first)?;
         } else if end.start() > self.clock().time {
             return Err(Rejection::SpotPricesEarly);
-        } else if self.billing.covers(first) {
+        } else if self.rules_at(first).is_billing() {
             self.billing.check_unlocked(first)?;
         } else if self.has_final_prices(first) {
             return Err(Rejection::AfterFinal);

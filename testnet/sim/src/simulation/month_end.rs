@@ -132,7 +132,7 @@ pub(super) fn is_in_final_settlement(replica: &Replica) -> bool {
     state
         .runs
         .course()
-        .is_some_and(|course| match state.billing.covers(course.next) {
+        .is_some_and(|course| match state.rules_at(course.next).is_billing() {
             true => state.final_due(course.next) <= state.clock().time,
             false => course.next > course.month,
         })

@@ -19,7 +19,7 @@ pub(super) fn vary(cx: &mut Context, action: Action) -> Action {
     };
     let Some(&Reading { interval, register }) = readings
         .last()
-        .filter(|last| cx.state.billing.covers(last.interval))
+        .filter(|last| cx.state.rules_at(last.interval).is_billing())
     else {
         return action;
     };

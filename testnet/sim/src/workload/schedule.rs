@@ -165,7 +165,7 @@ impl Workload {
 
 fn generate(job: &mut Job, cx: &mut Context) -> Option<Action> {
     match job {
-        Job::Registrar if cx.state.billing.covers(cx.now) => cx.generate(&[
+        Job::Registrar if cx.state.rules_at(cx.now).is_billing() => cx.generate(&[
             metering::REGISTRAR,
             certificates::REGISTRAR,
             billing::REGISTRAR,

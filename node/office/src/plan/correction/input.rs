@@ -135,7 +135,7 @@ impl Correction {
             Input::Ratio { meter, ratio, .. } => {
                 return amendment(state, (*meter, *ratio), from, reason);
             }
-            _ if !state.billing.covers(from) => return Err(under_old_rules()),
+            _ if !state.rules_at(from).is_billing() => return Err(under_old_rules()),
             Input::Readings(meter, values) => {
                 return Ok(Vec::from_iter(revision(
                     state,
@@ -253,7 +253,7 @@ fn amendment(
         return Ok(Vec::new());
     };
     let from = from.max(device.from);
-    if !state.billing.covers(from) {
+    if !state.rules_at(from).is_billing() {
         let register = state
             .readings
             .register(meter, from.minus(1))

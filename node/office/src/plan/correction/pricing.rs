@@ -123,7 +123,7 @@ impl Pricing {
         }
         self.warnings
             .extend(true_up_warning(month, [&billed, &corrected]));
-        if closed.resale.is_some() && !state.billing.covers(last) {
+        if closed.resale.is_some() && !state.rules_at(last).is_billing() {
             self.warnings.push(tr!(
                 "the resale cap of {} predates the billing rules and is not recalculated",
                 month
@@ -207,7 +207,7 @@ impl Pricing {
                 rehearsal.apply(Role::Registrar, action).map_err(rejected)?;
             }
         }
-        if state.billing.covers(*last) {
+        if state.rules_at(*last).is_billing() {
             for action in self.utility_bill(closed, state) {
                 rehearsal.apply(Role::Treasurer, action).map_err(rejected)?;
             }

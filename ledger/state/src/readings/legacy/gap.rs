@@ -1,6 +1,8 @@
-//! Known gaps: both registers are there and what lies between is shared out.
+//! Substitutes without the fairness rules: a known gap is shared out, an open one is estimated.
 
-use super::{Read, Readings, Span, rise};
+use crate::readings::{Metered, Registers, span};
+use crate::readings::{Read, Readings, Span, rise};
+use wattle_formats::registration::Meter;
 use wattle_formats::registration::MeterId;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::substitute;
@@ -8,7 +10,7 @@ use wattle_market::units::WattHours;
 
 /// A known gap, and what falls to each of its intervals.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Gap {
+pub(in crate::readings) struct Gap {
     /// The last interval before the gap.
     from: DeliveryInterval,
     /// Its last interval.
@@ -17,7 +19,7 @@ pub(super) struct Gap {
 }
 
 impl Gap {
-    pub(super) fn share(&self, interval: DeliveryInterval) -> WattHours {
+    pub(in crate::readings) fn share(&self, interval: DeliveryInterval) -> WattHours {
         let place = interval.0.checked_sub(self.from.0 + 1);
         let place = place.and_then(|place| usize::try_from(place).ok());
         let share = place.and_then(|place| self.shares.get(place));
@@ -26,7 +28,12 @@ impl Gap {
 }
 
 impl Readings {
-    pub(super) fn kept_gap(&self, meter: MeterId, low: Read, high: Read) -> Option<&Gap> {
+    pub(in crate::readings) fn kept_gap(
+        &self,
+        meter: MeterId,
+        low: Read,
+        high: Read,
+    ) -> Option<&Gap> {
         let gap = self.gaps.get(&meter)?;
         ((gap.from, gap.to) == (low.0, high.0)).then_some(gap)
     }
@@ -42,7 +49,7 @@ impl Readings {
     }
 
     /// A known gap with its total shared out over it.
-    pub(super) fn share_out(&self, meter: MeterId, low: Read, high: Read) -> Gap {
+    pub(in crate::readings) fn share_out(&self, meter: MeterId, low: Read, high: Read) -> Gap {
         let (from, to) = (low.0, high.0);
         let total = rise(self.breaks.of(meter), low, high);
         let shares = substitute::known_gap(total, &self.week_earlier(meter, (from, to)));
@@ -61,6 +68,29 @@ impl Readings {
             self.actual(meter, earlier).unwrap_or_default()
         };
         (from.0 + 1..=to.0).map(energy).collect()
+    }
+}
+
+impl Readings {
+    pub(in crate::readings) fn energy_at(&self, meter: &Meter, place: &Registers<'_>) -> Metered {
+        let (_, interval) = place.key();
+        let span = span(place);
+        let energy = match span {
+            Span::Interval(low, high) => rise(self.breaks.of(meter.id), low, high),
+            Span::Gap(low, high) => match self.kept_gap(meter.id, low, high) {
+                Some(gap) => gap.share(interval),
+                None => self.share_out(meter.id, low, high).share(interval),
+            },
+            Span::Open => {
+                let history = self.history(meter.id, interval);
+                let history: Vec<WattHours> = history.map(|(_, energy)| energy).collect();
+                substitute::open_gap(meter.kind, &history, meter.rated_w)
+            }
+        };
+        Metered {
+            energy,
+            actual: matches!(span, Span::Interval(..)),
+        }
     }
 }
 

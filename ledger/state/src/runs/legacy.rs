@@ -1,12 +1,15 @@
-//! The gaps in a month's readings, settled as its final run begins (rules.md, section 24).
+//! Parks without the billing rules: the gaps in a month's readings, which are settled as its final
+//! run begins (rules.md, section 24).
 //!
 //! All that a month's meters will ever say is there by then. What the final run counts is written
 //! down for the whole month at once, so that a register of the next month that comes while the run
 //! is under way changes nothing of it.
 
 use crate::journal::{AccountId, JournalEntry};
+use crate::readings::Estimator;
 use crate::readings::Metered;
-use crate::readings::estimates::{Advance, Estimated, Estimator, MonthGaps};
+use crate::readings::estimates::{Advance, Estimated, MonthGaps};
+use crate::rules::Rules;
 use crate::{Facts, State};
 use wattle_formats::derived::Fact;
 use wattle_formats::registration::{Meter, MeterId};
@@ -18,30 +21,19 @@ use wattle_market::units::{Money, Price, WattHours};
 const EXCUSE_INTERVALS_MAX: u64 = 31 * DeliveryInterval::PER_DAY;
 
 impl State {
-    /// The first interval that follows the rules of fairness; it has a final run.
-    pub fn fair_from(&self) -> Option<DeliveryInterval> {
-        let finals = self.runs.course()?.from;
-        Some(self.fairness.from()?.max(finals))
-    }
-
-    /// The same, if an interval is such a one.
-    pub(crate) fn fair_at(&self, interval: DeliveryInterval) -> Option<DeliveryInterval> {
-        self.fair_from().filter(|from| *from <= interval)
-    }
-
     /// The fair intervals of the month that the final run goes through.
     fn fair_month(
         &self,
         interval: DeliveryInterval,
     ) -> Option<(DeliveryInterval, DeliveryInterval)> {
-        let from = self.fair_at(interval)?;
+        let from = self.fair_from().filter(|_| self.is_fair(interval))?;
         let first = self.runs.course()?.month.max(from);
         let last = interval.last_of_month(self.registry.utc_offset_minutes());
         let last = self
             .billing
             .from()
             .map_or(last, |billing| last.min(billing.minus(1)));
-        (!self.billing.covers(interval)).then_some((first, last))
+        (!self.rules_at(interval).is_billing()).then_some((first, last))
     }
 
     /// Settles the gaps of a month if its final run begins with this interval.
@@ -162,7 +154,7 @@ impl State {
         self.fairness.check_text(reason)?;
         let length = until.0.checked_sub(from.0).filter(|length| *length > 0);
         let is_short = length.is_some_and(|length| length <= EXCUSE_INTERVALS_MAX);
-        if !is_short || self.fair_at(from).is_none() || self.billing.covers(from) {
+        if !is_short || self.rules_at(from) != Rules::Fairness {
             return Err(Rejection::ExcuseInvalid);
         }
         if until > DeliveryInterval::containing(self.clock().time) {
@@ -181,7 +173,7 @@ impl State {
         let estimator = Estimator {
             readings: &self.readings,
             meter,
-            from: self.fair_at(interval)?,
+            from: self.fair_from().filter(|_| self.is_fair(interval))?,
         };
         estimator.basis(interval)
     }

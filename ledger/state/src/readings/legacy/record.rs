@@ -1,9 +1,9 @@
 //! The registers of a list that a meter's key signed.
 
-use super::{
+use crate::readings::registers::OfMeter;
+use crate::readings::{
     Frozen, Gap, Readings, RegisterKey, check_interval_of, check_neighbors, check_register,
 };
-use crate::readings::registers::OfMeter;
 use crate::rows::groups::Owned;
 use crate::rows::table::Table;
 use crate::runs::Runs;

@@ -1,0 +1,56 @@
+//! Which rules apply to an interval.
+
+use crate::State;
+use wattle_market::interval::DeliveryInterval;
+
+/// The rules that settle an interval. Each includes what the earlier ones introduced.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Rules {
+    /// Legacy: the interval is settled once.
+    SingleRun,
+    /// Legacy: a final run follows on the 8th of the next month.
+    FinalRuns,
+    /// Legacy: the same, with the fairness rules' auction, pool and estimates.
+    Fairness,
+    /// The default: the final run follows the month's lock.
+    Billing,
+}
+
+impl Rules {
+    /// Whether these are the default rules.
+    pub fn is_billing(self) -> bool {
+        self == Rules::Billing
+    }
+
+    /// Whether an interval is settled again when its month becomes final.
+    pub fn has_final_run(self) -> bool {
+        self >= Rules::FinalRuns
+    }
+}
+
+impl State {
+    /// The rules that apply to an interval.
+    pub fn rules_at(&self, interval: DeliveryInterval) -> Rules {
+        if self.billing.covers(interval) {
+            Rules::Billing
+        } else if self.fair_from().is_some_and(|from| from <= interval) {
+            Rules::Fairness
+        } else if self.runs.covers(interval) {
+            Rules::FinalRuns
+        } else {
+            Rules::SingleRun
+        }
+    }
+
+    /// The first interval that follows the rules of fairness; it has a final run.
+    pub fn fair_from(&self) -> Option<DeliveryInterval> {
+        let finals = self.runs.course()?.from;
+        Some(self.fairness.from()?.max(finals))
+    }
+
+    /// Whether an interval follows these rules.
+    pub fn is_fair(&self, interval: DeliveryInterval) -> bool {
+        self.rules_at(interval) >= Rules::Fairness
+    }
+}
