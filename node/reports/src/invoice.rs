@@ -4,6 +4,7 @@ mod capitals;
 mod document;
 mod explain;
 mod items;
+mod legacy;
 mod meters;
 #[cfg(test)]
 mod tests;
@@ -15,7 +16,7 @@ use tr::tr;
 use wattle_client::api::{
     Day, Draft, DraftBill, Extent, Invoice, PointCharge, Registry, SettledLine,
 };
-use wattle_formats::bill::Section;
+use wattle_formats::bill::{LineKind, Section};
 use wattle_formats::billing::Party;
 use wattle_formats::books::{Energy, View};
 use wattle_formats::derived::Backdated;
@@ -84,6 +85,19 @@ pub struct Bill {
     #[serde(flatten)]
     settled: Option<Settled>,
     log: Extent,
+    #[serde(skip)]
+    form: Form,
+}
+
+/// What depends on the rules that issued the invoice. Only [`Bill::new`] asks which they are.
+#[derive(Debug)]
+struct Form {
+    /// The bill's ledger entry.
+    leaf: u64,
+    /// The line that sales at the export price belong to.
+    export_line: LineKind,
+    /// What was charged for estimates, if the bill does not explain them by meter.
+    estimated_charge: Option<i128>,
 }
 
 /// The circumstances of a draft.
@@ -154,12 +168,13 @@ impl Bill {
         let last = draft.map_or(last, |draft| draft.last);
         let is_partial = lines.iter().flatten().any(|line| line.interval < first);
         let settled = lines.map(|lines| Settled::of(lines, &invoice, registry, (first, offset)));
-        let items = items::of(
-            &invoice,
-            settled.as_ref(),
-            (registry, customer.id),
-            (first, last),
-        )?;
+        let lines = |monthly: Vec<Item>| match &invoice.billing {
+            Some(details) => Some(items::billed(details, &monthly)),
+            None => Some(items::rounded(
+                [legacy::energy(&invoice, settled.as_ref()?), monthly].concat(),
+            )),
+        };
+        let items = items::of(&invoice, lines, (registry, customer.id), (first, last))?;
         let points = registry
             .points
             .iter()
@@ -175,7 +190,7 @@ impl Bill {
             .max();
         let end = end.filter(|end| *end <= last);
         let total = fen(invoice.total().0.into());
-        if let Some(details) = &invoice.billing {
+        let form = if let Some(details) = &invoice.billing {
             let bill = &details.bill;
             invoice.vat = bill
                 .purchases
@@ -183,7 +198,14 @@ impl Bill {
                 .checked_add(bill.fees.vat)?
                 .checked_add(bill.sales.vat)?;
             invoice.gross = bill.total;
-        }
+            Form {
+                leaf: details.leaf,
+                export_line: LineKind::Export,
+                estimated_charge: None,
+            }
+        } else {
+            Form::of_legacy(&invoice, settled.as_ref())
+        };
         let applies = |event: u64, from, to| {
             (draft.is_some() || event < invoice.leaf) && from <= last && first <= to
         };
@@ -233,6 +255,7 @@ impl Bill {
             settled,
             invoice,
             log: all.log,
+            form,
         })
     }
 

@@ -199,18 +199,8 @@ impl Bill {
                 .iter()
                 .map(|from| tr!("This bill starts at {}, when invoicing began.", from)),
         );
-        if let (Some(settled), None) = (&self.settled, &self.invoice.billing) {
-            let points = self
-                .invoice
-                .points
-                .iter()
-                .filter(|it| settled.estimated_demand.contains(&it.point));
-            let demand: i128 = points.map(|point| i128::from(point.demand.0)).sum();
-            all.extend(
-                settled
-                    .estimates
-                    .sentence(demand - settled.estimates.credit),
-            );
+        if let Some((settled, charge)) = self.settled.as_ref().zip(self.form.estimated_charge) {
+            all.extend(settled.estimates.sentence(charge));
         }
         let covers = self
             .invoice
@@ -258,10 +248,7 @@ impl Bill {
         }
         let invoice = &self.invoice;
         let stage = |entry| translated(self.log.stage(entry).name());
-        let leaf = invoice
-            .billing
-            .as_ref()
-            .map_or(invoice.leaf, |details| details.leaf);
+        let leaf = self.form.leaf;
         let mut text = tr!(
             "This bill is ledger entry {0} ({1}). The month is closed and will not be resettled.",
             leaf,

@@ -308,12 +308,9 @@ impl Bill {
     /// What each part of a month or day contributes to a line.
     pub fn breakdown(&self, item: &Item, usage: &Usage) -> Breakdown {
         let belongs = |charge: &&Charge| {
-            // Before the billing rules, all sales to the grid are one line.
-            let is_merged = charge.kind == LineKind::Export && self.invoice.billing.is_none();
-            let kind = if is_merged {
-                LineKind::FeedIn
-            } else {
-                charge.kind
+            let kind = match charge.kind {
+                LineKind::Export => self.form.export_line,
+                other => other,
             };
             let has_line = self
                 .items

@@ -10,10 +10,8 @@ use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::invoice::vat_in_fen;
 use wattle_market::point::PointId;
-use wattle_market::settlement::PostingKind;
 use wattle_market::units::{Money, Price};
 
-use super::Settled;
 use crate::account::fen;
 use crate::bands;
 use crate::labels::line_name;
@@ -108,7 +106,7 @@ impl Item {
     }
 }
 
-fn category(kind: LineKind) -> &'static str {
+pub(super) fn category(kind: LineKind) -> &'static str {
     use LineKind as Kind;
     match kind {
         Kind::GridEnergy | Kind::TrueUp | Kind::FeedIn | Kind::Export | Kind::SalesTrueUp => "grid",
@@ -128,10 +126,11 @@ fn category(kind: LineKind) -> &'static str {
     }
 }
 
-/// All lines of a bill. `None` if they do not add up to its total.
+/// All lines of a bill, which `lines` makes of the monthly charges by point. `None` if they do not
+/// add up to its total.
 pub(super) fn of(
     invoice: &Invoice,
-    settled: Option<&Settled>,
+    lines: impl FnOnce(Vec<Item>) -> Option<Vec<Item>>,
     (registry, participant): (&Registry, ParticipantId),
     (first, last): (DeliveryInterval, DeliveryInterval),
 ) -> Option<Vec<Item>> {
@@ -149,10 +148,7 @@ pub(super) fn of(
         .iter()
         .flat_map(|point| monthly(point, demand, invoice.vat_basis_points))
         .collect();
-    let mut items = match &invoice.billing {
-        Some(details) => billed(details, &monthly),
-        None => rounded([energy(invoice, settled?), monthly].concat()),
-    };
+    let mut items = lines(monthly)?;
     let terms = registry.month_terms.iter().rfind(|row| row.from <= first);
     for item in &mut items {
         match (item.kind, item.price) {
@@ -200,7 +196,7 @@ pub(crate) fn band(
 }
 
 /// The ledger's own lines, with monthly charges split by point.
-fn billed(details: &BillDetails, monthly: &[Item]) -> Vec<Item> {
+pub(super) fn billed(details: &BillDetails, monthly: &[Item]) -> Vec<Item> {
     let (bill, mut items) = (&details.bill, Vec::new());
     for line in &bill.lines {
         let vat_basis_points =
@@ -236,7 +232,7 @@ fn billed(details: &BillDetails, monthly: &[Item]) -> Vec<Item> {
 }
 
 /// Rounds lines so that they add up to their rounded sum, by largest remainder.
-fn rounded(mut items: Vec<Item>) -> Vec<Item> {
+pub(super) fn rounded(mut items: Vec<Item>) -> Vec<Item> {
     let total = fen(items.iter().map(|item| item.posted).sum());
     items
         .iter_mut()
@@ -248,30 +244,6 @@ fn rounded(mut items: Vec<Item>) -> Vec<Item> {
     for item in nearest.into_iter().take(missing.unsigned_abs() as usize) {
         item.amount += missing.signum() * i128::from(Money::FEN.0);
     }
-    items
-}
-
-fn energy(invoice: &Invoice, settled: &Settled) -> Vec<Item> {
-    let mut items = Vec::new();
-    for (kind, ways) in settled.energy.iter() {
-        let (bought, sold) = match kind {
-            PostingKind::Forward => (LineKind::ForwardBought, LineKind::ForwardSold),
-            PostingKind::Pool => (LineKind::PoolBought, LineKind::PoolSold),
-            PostingKind::Grid => (LineKind::GridEnergy, LineKind::FeedIn),
-            PostingKind::Balancing => (LineKind::Shortfall, LineKind::Excess),
-            PostingKind::Wheeling => (LineKind::Wheeling, LineKind::Wheeling),
-            PostingKind::Replacement => (LineKind::Other, LineKind::Other),
-        };
-        let item = |kind, energy, amount| Item {
-            entry: invoice.leaf,
-            category: category(bought),
-            ..Item::new(kind, energy, amount, invoice.vat_basis_points)
-        };
-        items.push(item(bought, ways.bought.energy, ways.bought.amount));
-        items.push(item(sold, ways.sold.energy, ways.sold.amount));
-        items.push(item(LineKind::TrueUp, 0, ways.corrected));
-    }
-    items.retain(|item| (item.energy, item.amount) != (0, 0));
     items
 }
 
