@@ -10,8 +10,6 @@ mod reference;
 #[cfg(test)]
 mod released;
 #[cfg(test)]
-mod stages;
-#[cfg(test)]
 mod translations;
 
 use std::ffi::OsString;

@@ -173,6 +173,11 @@ fn move_and_use(fixture: &Fixture, id: &str, offices: u32) {
         fixture.point(WORKSHOP)
     );
     fixture.refused("registrar.pem", &link, "month_not_rolled_up");
+    fixture.refused(
+        "registrar.pem",
+        &format!("{link} --self-use"),
+        "month_not_rolled_up",
+    );
     let policy = "registrar certificate policy --energytag --yield";
     fixture.done("registrar.pem", &format!("{policy} 0.9"));
     fixture.refused(

@@ -112,6 +112,7 @@ fn every_later_rule_is_reached_from_the_command_line_and_verifies() {
     registrar_rules(&fixture);
     month_rules(&fixture);
     every_answer_says_what_holds(&fixture);
+    a_node_key_is_added_and_the_own_log_is_not_followed(&fixture);
     export_verifies(&fixture);
     fixture.park.stop().unwrap();
 }
@@ -438,6 +439,17 @@ fn every_answer_says_what_holds(fixture: &Fixture) {
     let output = fixture.wattle("treasurer.pem", &statement);
     let csv = String::from_utf8(output.stdout).unwrap();
     assert!(csv.lines().next().unwrap().ends_with(",stage"), "{csv}");
+}
+
+fn a_node_key_is_added_and_the_own_log_is_not_followed(fixture: &Fixture) {
+    let key = wattle_formats::keys::SigningKey::from_seed(&[77; 32]).public();
+    fixture.done(
+        "registrar.pem",
+        &format!("registrar key add {key} --node 1"),
+    );
+    let policy = fixture.park.folder().join("policy");
+    let follow = format!("registrar follow --policy {}", policy.display());
+    fixture.refused("registrar.pem", &follow, "log_policy_invalid");
 }
 
 fn export_verifies(fixture: &Fixture) {

@@ -1,4 +1,4 @@
-//! Commands of the rules beyond the first ones: which lines are understood, and why others are not.
+//! Commands of the rules beyond the first ones: why a line is not understood.
 
 use super::program::{Ended, wattle};
 use crate::closed_port;
@@ -13,43 +13,6 @@ fn run(line: &str) -> Ended {
     let ended = wattle(&data_dir, &words);
     assert!(!data_dir.exists(), "{line}");
     ended
-}
-
-#[test]
-fn what_registrars_say_of_rules_is_understood() {
-    let key = "f".repeat(64);
-    for line in [
-        "registrar rules activate final-runs",
-        "registrar rules activate price-index --from 2026-12-01T00:00",
-        "registrar reading correct --meter 1 --interval #9 --register 5Wh --reason misread",
-        "registrar reading excuse --meter 1 --from #9 --until #12 --reason outage",
-        "registrar meter-reset --meter 1 --interval #9 --last 5kWh",
-        &format!("registrar meter-replace --meter 1 --interval #9 --last 5kWh --meter-key {key}"),
-        "registrar meter-ratio --meter 1 --from #9 --register 5kWh --ratio 400/5",
-        "registrar meter-assign --meter 1 --point 2 --from #9",
-        "registrar point-end --point 1 --from #9",
-        &format!("registrar key lift-freeze {key}"),
-        "registrar affiliates set --group 1 --member mill --member 2",
-        "registrar affiliates set --group 1 --dissolve",
-        "registrar market halt --from #9 --until #12",
-        "registrar market resume",
-        "registrar market bounds --floor 0 --cap 1.5",
-        "registrar market mode continuous --from #9",
-        "registrar market mode call-auction",
-        "registrar rules activate certificates",
-        "registrar certificate policy --cn",
-        "registrar follow --policy other-park.policy",
-        &format!("registrar key add {key} --node 1"),
-        "registrar certificate policy --energytag --yield 0.9 --from #9",
-        "registrar certificate withdraw 1-9 --holder mill --quantity 5Wh --reason misread",
-        "registrar certificate link --point 1 --month 2026-07 --units 2 --number GEC-1",
-        "registrar certificate link --point 1 --month 2026-07 --units 2 --number GEC-1 --self-use",
-        // As they were before.
-        &format!("registrar meter --point 1 --kind load --rated 1kW --meter-key {key}"),
-        "registrar point --participant 1 --building 1 --generation 0W --connection 1kW",
-    ] {
-        run(line).failed(6, &closed_port::url());
-    }
 }
 
 #[test]
@@ -102,31 +65,6 @@ fn what_registrars_say_wrongly_is_refused_with_the_reason() {
 
 const ORDER: &str =
     "order place --point 1 --interval #9 --side buy --quantity 12.5kWh --limit 0.65";
-
-#[test]
-fn what_tenants_say_of_orders_keys_and_schedules_is_understood() {
-    let id = format!("{}-1-0", "f".repeat(64));
-    let limits = "--order-energy 5kWh --day-energy 90kWh --day-money 50 --until #99";
-    for line in [
-        &format!("{ORDER} --minimum 5kWh"),
-        &format!("{ORDER} --fill-or-kill"),
-        &format!("{ORDER} --immediate"),
-        &format!("{ORDER} --immediate --minimum 5kWh"),
-        &format!("order change {id} --quantity 5kWh --limit 0.5"),
-        "order cancel-all",
-        "order cancel-all --point 1 --interval #9",
-        &format!("delegate add --key-file new.pem --point 1 --point 2 {limits}"),
-        &format!("delegate revoke {}", "f".repeat(64)),
-        "pool schedule --point 1 --clear",
-        "certificate list --month 2026-07",
-        "certificate show 1-9",
-        "certificate transfer 1-9 --to mill --quantity 5kWh",
-        "certificate cancel 1-9-12 --quantity 5kWh --point 1",
-        "certificate cancel 1-9 --quantity 5kWh --beneficiary fair",
-    ] {
-        run(line).failed(6, &closed_port::url());
-    }
-}
 
 #[test]
 fn what_tenants_say_wrongly_is_refused_with_the_reason() {
