@@ -1,10 +1,10 @@
 //! Time-of-use retail tariffs as data: which price holds in which quarter of an hour.
 
 pub mod calendar;
-mod shanghai;
+mod compat;
 
 pub use calendar::{CalendarTariff, CalendarTariffError, PriceRange};
-pub use shanghai::PriceParts;
+pub use compat::PriceParts;
 
 use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};

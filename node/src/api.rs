@@ -15,6 +15,7 @@ mod bundles;
 mod certificate;
 mod clock;
 mod days;
+mod disk;
 mod draft;
 mod efficiency;
 mod event;

@@ -4,6 +4,7 @@
 mod front_ends;
 mod layers;
 mod lints;
+mod rule_sets;
 
 use std::collections::BTreeSet;
 use std::fs;

@@ -7,7 +7,7 @@ use wattle_verify::coverage::Coverage;
 use wattle_words::text::printable;
 use wattle_words::{message, shown};
 
-use crate::verdict::period_text;
+use crate::period::period_text;
 
 /// The number of events. One event can affect several points.
 pub fn count(corrections: &[MeteringCorrection]) -> usize {

@@ -7,7 +7,7 @@ use wattle_words::language::translated;
 use wattle_words::message;
 use wattle_words::{moment, shown};
 
-use crate::verdict::period_text;
+use crate::period::period_text;
 
 /// The period, completeness, settlement stage, estimated share and double-signing. `unchecked` is
 /// the number of initial entries that were never replayed.

@@ -13,6 +13,7 @@ pub mod corrections;
 pub mod coverage;
 pub mod figures;
 pub mod page;
+mod period;
 pub mod recovery;
 pub mod reports;
 pub mod told;

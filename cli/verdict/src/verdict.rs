@@ -14,6 +14,7 @@ use wattle_verify::recovery::{Discarded, Recovered};
 use wattle_verify::voters::VoterReport;
 use wattle_words::message;
 
+pub use crate::period::period_text;
 use crate::told::Told;
 use crate::{figures, recovery};
 use wattle_words::moment;
@@ -142,12 +143,6 @@ impl<'a> Verdict<'a> {
         let all = claims.chain([serde_json::to_value(self)]);
         all.filter_map(Result::ok).collect()
     }
-}
-
-/// First and last moment of settled intervals, in words.
-pub fn period_text((first, last): (DeliveryInterval, DeliveryInterval), offset: i16) -> String {
-    let text = |interval| moment::plain_text(interval, offset);
-    message!("coverage.range", text(first), text(last.next()))
 }
 
 /// Whether a copy only fails because nodes vote now that the policy does not name, though it

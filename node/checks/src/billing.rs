@@ -8,7 +8,7 @@ use wattle_market::units::WattHours;
 use wattle_words::moment::{minute_text, plain_text};
 use wattle_words::shown::{self, energy};
 
-use crate::node::Problem;
+use crate::problem::Problem;
 
 /// An interval as a command argument.
 pub fn time_argument(at: DeliveryInterval, offset: i16) -> String {

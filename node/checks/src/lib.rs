@@ -27,6 +27,7 @@ pub mod order;
 pub mod participant;
 pub mod price;
 pub mod price_change;
+mod problem;
 pub mod time;
 
 /// Lets this package's texts be translated.

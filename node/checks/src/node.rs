@@ -1,12 +1,12 @@
 //! Mistakes that one node can tell of itself and of its park, each with the command that mends it.
 
-use serde::Serialize;
 use tr::tr;
 use wattle_client::api::{Registry, Sealing, Status};
 use wattle_market::interval::{DeliveryInterval, LocalQuarter, Timestamp};
 use wattle_words::moment::{self, interval_text};
 
 use crate::participant::Whose;
+pub use crate::problem::Problem;
 use crate::time;
 
 /// Below this much free space an operator should act. A node stops at none.
@@ -19,25 +19,6 @@ const WAIT_MS: u64 = 10_000;
 const DAY_MS: i64 = 24 * 3_600_000;
 /// An exchange publishes its prices within a week.
 const PRICE_INTERVALS_MAX: u64 = 8 * DeliveryInterval::PER_DAY;
-
-/// A mistake.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-pub struct Problem {
-    /// What is wrong.
-    pub what: String,
-    /// The command or the step that mends it.
-    pub mend: String,
-}
-
-impl Problem {
-    /// A mistake with what mends it.
-    pub fn new(what: impl Into<String>, mend: impl Into<String>) -> Problem {
-        Problem {
-            what: what.into(),
-            mend: mend.into(),
-        }
-    }
-}
 
 /// All that one node tells; `now` is real time.
 pub fn all(status: &Status, registry: &Registry, now: Timestamp) -> Vec<Problem> {

@@ -1,5 +1,7 @@
 //! The price schedule, looked up by point and by order.
 
+mod compat;
+
 use wattle_client::api::Registry;
 use wattle_formats::event::OrderItem;
 use wattle_formats::genesis::Genesis;
@@ -8,6 +10,9 @@ use wattle_formats::spot::SpotTerms;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::units::{Money, Price};
+
+#[allow(deprecated)]
+pub use compat::cover_prices;
 
 /// What the grid asks at a point for a kilowatt-hour.
 pub fn grid_price(
@@ -39,18 +44,6 @@ fn tariff_of(point: PointId, registry: &Registry) -> Option<TariffId> {
 /// How an interval's prices follow the market's, and what that is expected to be.
 pub fn spot_at(registry: &Registry, interval: DeliveryInterval) -> Option<(&SpotTerms, Price)> {
     registry.spot.as_ref()?.at(interval)
-}
-
-/// What a kilowatt-hour costs at most that was sold and is not delivered, and what one that was
-/// bought costs at most beside its price, as far as that is known now.
-#[deprecated(since = "0.2.0", note = "use `PriceSchedule::collateral`")]
-pub fn cover_prices(
-    genesis: &Genesis,
-    registry: &Registry,
-    interval: DeliveryInterval,
-) -> (Price, Price) {
-    let prices = registry.price_schedule(genesis).collateral(interval);
-    (prices.shortfall, prices.surcharge)
 }
 
 /// What an order can cost at most: the collateral that the ledger would hold for it. None: it does

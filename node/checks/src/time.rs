@@ -4,7 +4,7 @@ use tr::tr;
 use wattle_client::api::Status;
 use wattle_words::moment::minute_text;
 
-use crate::node::Problem;
+use crate::problem::Problem;
 
 /// A ledger that is less ahead than this has caught up before anyone can act.
 const AHEAD_MS: u64 = 60_000;

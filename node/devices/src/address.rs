@@ -6,7 +6,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use crate::error::DeviceError;
-use crate::line::Pace;
+use crate::pace::Pace;
 use crate::snapshot::Direction;
 
 /// Where a device is and how it speaks, as it stands in a configuration or on a command line.

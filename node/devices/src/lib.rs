@@ -40,6 +40,7 @@ mod line;
 mod modbus;
 mod mqtt;
 mod number;
+mod pace;
 mod point;
 mod profile;
 mod scan;

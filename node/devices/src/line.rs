@@ -14,6 +14,7 @@ use tokio_serial::SerialPortBuilderExt;
 
 use crate::address::{Line, Options, Parity, Place, Speech};
 use crate::error::DeviceError;
+pub use crate::pace::Pace;
 
 /// What carries bytes both ways.
 pub(crate) trait Stream: AsyncRead + AsyncWrite + Unpin + Send + fmt::Debug {}
@@ -24,19 +25,6 @@ impl<T: AsyncRead + AsyncWrite + Unpin + Send + fmt::Debug> Stream for T {}
 const CONNECT: Duration = Duration::from_secs(5);
 /// Bytes that may lie unread before a request; a device that sends more never stops.
 const STALE_BYTES_MAX: usize = 64 * 1024;
-
-/// How long an unresponsive device may occupy its bus. An explicit `timeout_ms` always applies.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum Pace {
-    /// The configured timeout and attempts.
-    #[default]
-    Configured,
-    /// Two timeouts of two seconds.
-    Shared,
-    /// One timeout of one second, twice the response delay that DL/T 645 allows.
-    Urgent,
-}
 
 /// What a device needs between requests.
 #[derive(Debug, Clone, Copy)]

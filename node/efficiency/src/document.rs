@@ -6,7 +6,7 @@ use wattle_words::shown;
 
 use crate::alerts::{WasteAlert, WasteKind};
 use crate::chart::Chart;
-use crate::demand::DemandBasis;
+use crate::demand_basis::DemandBasis;
 use crate::findings::{Finding, FindingKind};
 use crate::report::{EfficiencyReport, MeasureResult};
 use crate::savings::{SavingsEstimate, SavingsStatus};

@@ -11,7 +11,7 @@ use crate::alerts::NIGHT_HOURS;
 use crate::chart::{Chart, Quantity};
 use crate::date::Date;
 use crate::day::Day;
-use crate::demand::DemandBasis;
+use crate::demand_basis::DemandBasis;
 use crate::statistics::{mean, quantile};
 
 /// A savings opportunity.

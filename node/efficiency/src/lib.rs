@@ -27,6 +27,7 @@ pub mod chart;
 pub mod date;
 pub mod day;
 pub mod demand;
+mod demand_basis;
 mod document;
 pub mod findings;
 pub mod inputs;

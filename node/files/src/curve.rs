@@ -9,10 +9,11 @@ use crate::error::{FileError, Reason};
 use crate::frame::Frame;
 use crate::layout::Layout;
 use crate::options::{ReadOptions, Repeated, Stamps, Zone};
-use crate::prices::PriceError;
-use crate::quarters::{QUARTER, to_utc};
+use crate::price_error::PriceError;
+use crate::quarters::to_utc;
 use crate::raw::Raw;
 use crate::source::Source;
+use crate::step::QUARTER;
 use crate::words::Role;
 use crate::{Flag, ends, intake, limits};
 

@@ -11,9 +11,9 @@ use wattle_words::language::translated;
 use crate::flag::{Flag, FlagKind};
 use crate::multiplier;
 use crate::options::ReadOptions;
-use crate::quarters::QUARTER;
 use crate::raw::{Part, Point, Quantity, Raw, RawSeries};
 use crate::series::{BillingRead, Series};
+use crate::step::QUARTER;
 
 /// The values that accompany a meter's total register, by the line of that register.
 pub(crate) type Details = HashMap<u32, Vec<(Part, WattHours)>>;
@@ -139,7 +139,7 @@ fn detail(details: &Details, line: u32, part: Part) -> Option<WattHours> {
 /// Checks each row of a reading sheet, and adds the first previous reading if its date is known.
 fn add_opening(own: &mut RawSeries, details: &Details, raw: &mut Raw, options: &ReadOptions) {
     let quarter = |minute: u32| minute - minute % QUARTER as u32;
-    let is_periodic = crate::quarters::step(&own.points).is_none_or(|step| step > 60);
+    let is_periodic = crate::step::step(&own.points).is_none_or(|step| step > 60);
     for point in &mut own.points {
         if is_periodic {
             point.minute = quarter(point.minute);

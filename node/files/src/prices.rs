@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use thiserror::Error;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::Price;
 
@@ -10,6 +9,7 @@ use crate::curve::{self, Curve, only};
 use crate::error::{FileError, Reason};
 use crate::frame::Frame;
 use crate::options::{ReadOptions, Stamps, Unit, Zone};
+pub use crate::price_error::PriceError;
 use crate::words::{self, Role};
 
 /// What a person says of such a table.
@@ -37,49 +37,6 @@ pub struct PriceTable {
     pub per_mwh: bool,
     /// How each sheet and column was used, and what was skipped.
     pub how: Vec<String>,
-}
-
-/// Why a table of prices cannot be read.
-#[derive(Debug, Clone, PartialEq, Eq, Error)]
-#[non_exhaustive]
-pub enum PriceError {
-    /// It is no table.
-    #[error(transparent)]
-    File(#[from] FileError),
-    /// No row has a time and a price.
-    #[error("no row has a date, a time and a price")]
-    NoPrices,
-    /// Several columns hold numbers.
-    #[error("line {line}: cannot determine the price column; use --column with one of {columns}")]
-    Columns {
-        /// The line.
-        line: u64,
-        /// Their headings.
-        columns: String,
-    },
-    /// A cell is no price.
-    #[error("line {line}: invalid price {cell:?}; enter a number or leave the cell empty")]
-    NoPrice {
-        /// The line.
-        line: u64,
-        /// What stands there.
-        cell: String,
-    },
-    /// Times lie at no distance that prices have.
-    #[error("the prices are {minutes} minutes apart; provide one every 15, 30 or 60 minutes")]
-    Distance {
-        /// The least distance.
-        minutes: i64,
-    },
-    /// One interval has two prices.
-    #[error(
-        "line {line} conflicts with an earlier price for the same interval; \
-         use --as first or --as last"
-    )]
-    Twice {
-        /// The line.
-        line: u64,
-    },
 }
 
 /// Reads a table with a price in each line, or with a line for each day.

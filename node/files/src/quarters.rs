@@ -11,12 +11,11 @@ use crate::options::{ReadOptions, Repeated, Stamps};
 use crate::parts::{Details, billing_read};
 use crate::raw::{Part, Point, Quantity, RawSeries};
 use crate::series::{BillingRead, Readings, Series, Values};
+use crate::step::QUARTER;
+use crate::step::step;
 use crate::wall::Wall;
 
 mod counters;
-
-/// Minutes of an interval.
-pub(crate) const QUARTER: i64 = 15;
 
 /// What holds for all meters of a file.
 pub(crate) struct Rules<'a> {
@@ -60,27 +59,6 @@ impl Count {
         }
         self.intervals += 1;
     }
-}
-
-/// The usual distance between readings in minutes, if there are enough to show it.
-pub(crate) fn step(points: &[Point]) -> Option<i64> {
-    const LOOKED_AT: usize = 2_000;
-    let mut minutes: Vec<u32> = points
-        .iter()
-        .take(LOOKED_AT)
-        .map(|point| point.minute)
-        .collect();
-    minutes.sort_unstable();
-    minutes.dedup();
-    if minutes.len() < 3 {
-        return None;
-    }
-    let mut steps: Vec<u32> = minutes.windows(2).map(|pair| pair[1] - pair[0]).collect();
-    steps.sort_unstable();
-    // More than half of them are alike, or the meter has no usual distance.
-    let middle = steps[steps.len() / 2];
-    let alike = steps.iter().filter(|step| **step == middle).count();
-    (alike * 2 > steps.len()).then_some(i64::from(middle))
 }
 
 /// Makes one meter's readings values of intervals.

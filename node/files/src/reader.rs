@@ -1,5 +1,6 @@
 //! From the bytes of a file to its meters.
 
+use crate::step::step;
 use tr::tr;
 use wattle_formats::registration::MeterKind;
 use wattle_words::language::translated;
@@ -11,9 +12,10 @@ use crate::frame::Frame;
 use crate::layout::Layout;
 use crate::limits::FILE_BYTES_MAX;
 use crate::options::{ReadOptions, Stamps, Unit, Zone};
-use crate::quarters::{self, QUARTER, Rules};
+use crate::quarters::{self, Rules};
 use crate::raw::{Quantity, Raw, RawSeries};
 use crate::source::Source;
+use crate::step::QUARTER;
 use crate::{MeterFile, Series, Values, fill, findings, green_button, intake, parts, ratio_text};
 
 /// Reads a file. `options` is what a person says about it.
@@ -167,9 +169,7 @@ fn names(series: &Series) -> impl Ord + use<'_> {
 fn usual_step(raw: &Raw) -> i64 {
     let energies = raw.series.iter();
     let energies = energies.filter(|series| series.quantity != Quantity::Register);
-    let mut steps: Vec<i64> = energies
-        .filter_map(|series| quarters::step(&series.points))
-        .collect();
+    let mut steps: Vec<i64> = energies.filter_map(|series| step(&series.points)).collect();
     steps.sort_unstable();
     steps.get(steps.len() / 2).copied().unwrap_or(QUARTER)
 }

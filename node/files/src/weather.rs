@@ -10,7 +10,7 @@ use crate::error::FileError;
 use crate::frame::Frame;
 use crate::list::{ListRow, list};
 use crate::options::{ReadOptions, Stamps, Zone};
-use crate::prices::PriceError;
+use crate::price_error::PriceError;
 use crate::words;
 
 /// What the heading of a column with radiation may contain. The first that is there counts: that

@@ -10,6 +10,7 @@
 //!
 //! Any other boundary is a gap, which a stored value may fill later.
 
+mod compat;
 #[cfg(test)]
 pub(crate) mod tests;
 
@@ -128,20 +129,6 @@ pub enum Doubt {
 }
 
 impl Counter {
-    /// Like [`Counter::validate`], but the sample counts as its own confirmation.
-    ///
-    /// # Errors
-    /// [`Doubt`] if the sample is implausible.
-    #[deprecated(note = "use `validate`, which waits for a confirming sample")]
-    pub fn take(&mut self, seen: &Seen, rated_w: Option<u32>) -> Result<Vec<Reading>, Doubt> {
-        let limits = Limits {
-            rated_w,
-            resolution_wh: 1_000,
-            confirm_ms: 0,
-        };
-        Ok([self.sample(seen, limits)?, self.sample(seen, limits)?].concat())
-    }
-
     /// Takes a sample, and returns the registers that it confirms. Each interval is returned once.
     ///
     /// # Errors

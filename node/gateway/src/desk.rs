@@ -8,6 +8,7 @@ use crate::clock::{Agreement, ParkClock, TOLERANCE_S};
 use crate::counter::ended;
 use crate::meter::ledger::View;
 use crate::meter::{Meter, MeterError, Registration, lock};
+pub use crate::nodes::Nodes;
 use crate::notice::Notices;
 use std::collections::BTreeSet;
 use std::fmt;
@@ -17,9 +18,8 @@ use wattle_client::api::{ItemOutcome, Registry, Status};
 use wattle_client::clock::ClockSettings;
 use wattle_client::outbox::OutboxError;
 use wattle_client::sender::SendError;
-use wattle_client::{Client, ClientError, Credentials, Outbox, Sender, Trust};
+use wattle_client::{Client, ClientError, Credentials, Outbox, Sender};
 use wattle_formats::event::{Action, Reading};
-use wattle_formats::hash::Hash;
 use wattle_formats::keys::PublicKey;
 use wattle_formats::limits::ITEMS_MAX;
 use wattle_formats::registration::{MeterId, Metering};
@@ -35,31 +35,6 @@ const REGISTRY_MS: u64 = 3_600_000;
 const REGISTRY_AGE_MAX: Duration = Duration::from_secs(300);
 /// The same while a meter has a problem that the registrar may be fixing.
 const REGISTRY_RETRY: Duration = Duration::from_secs(10);
-
-/// The park's nodes, as a gateway reaches them.
-#[derive(Debug, Clone)]
-pub struct Nodes {
-    /// Their addresses; the first one that answers is asked.
-    pub urls: Vec<String>,
-    /// Whom it takes for one of them over TLS.
-    pub trust: Trust,
-    /// The park.
-    pub park: Hash,
-}
-
-impl Nodes {
-    /// A client of some of them, or of all.
-    pub(crate) fn client(&self, urls: &[String]) -> Result<Client, ClientError> {
-        let client = Client::new(urls)?.with_trust(self.trust.clone());
-        Ok(client.on_stale(|url, age_ms| {
-            tracing::warn!(
-                url,
-                age_ms,
-                "using a node that is out of sync with the park"
-            );
-        }))
-    }
-}
 
 /// Everything that talks to the park.
 #[derive(Debug)]

@@ -47,6 +47,7 @@ pub mod gateway;
 pub mod health;
 pub mod meter;
 mod migrate;
+mod nodes;
 mod notice;
 mod power;
 mod printed;

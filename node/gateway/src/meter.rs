@@ -5,6 +5,7 @@
 //! 3. Plausibility and confirmation: [`crate::counter`].
 //! 4. Consistency with the ledger: `ledger`.
 
+mod compat;
 pub(crate) mod ledger;
 #[cfg(test)]
 mod tests;
@@ -234,16 +235,6 @@ impl Meter {
     /// The key that signs its registers.
     pub fn key(&self) -> &SigningKey {
         &self.key
-    }
-
-    /// Takes what its device shows; how many registers follow from it.
-    ///
-    /// # Errors
-    /// [`MeterError`]. Nothing is taken then, but for a doubt that ends by itself.
-    #[deprecated(note = "skips confirmation and the clock check; run a `Gateway` instead")]
-    pub fn take(&mut self, seen: &Seen, serial: &str) -> Result<usize, MeterError> {
-        self.confirm_ms = 0;
-        Ok(self.sample(seen, serial, 1_000)? + self.sample(seen, serial, 1_000)?)
     }
 
     /// Records what the device's register measures, and checks that it can be billed.

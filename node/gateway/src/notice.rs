@@ -2,8 +2,8 @@
 //! where the park's operator looks.
 
 use crate::board::Board;
-use crate::desk::Nodes;
 use crate::meter::{Meter, lock};
+use crate::nodes::Nodes;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;

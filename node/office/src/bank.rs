@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::plan::payment::PaymentRequest;
+use crate::plan::payment::TYPING_DELAY_DAYS;
 use serde::Serialize;
 use tr::tr;
 use unicode_normalization::UnicodeNormalization as _;
@@ -19,8 +20,6 @@ use wattle_words::shown;
 const UNIQUE_SERIAL_BYTES: usize = 10;
 /// How far the dates of one payment can differ between two sources.
 const DATE_TOLERANCE_DAYS: i64 = 3;
-/// How long after its value date a payment may have been entered by hand.
-pub(crate) const TYPING_DELAY_DAYS: i64 = 14;
 /// Words in a memo that suggest a payment for something other than electricity.
 const OTHER_PURPOSES: [&str; 7] = ["房租", "租金", "押金", "物业费", "水费", "水电", " rent "];
 

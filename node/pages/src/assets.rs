@@ -1,17 +1,6 @@
 //! What pages load, all of it from their own node.
 
-use wattle_formats::hash::sha256;
-
-/// A file that pages load.
-#[derive(Debug, Clone, Copy)]
-pub struct Asset {
-    /// Its name below `/pages/`.
-    pub name: &'static str,
-    /// Its media type.
-    pub media: &'static str,
-    /// What it has.
-    pub text: &'static str,
-}
+pub use crate::asset::Asset;
 
 /// The style of all pages.
 pub const STYLE: Asset = Asset {
@@ -106,11 +95,3 @@ pub const ALL: [Asset; 13] = [
     SCRIPT,
     ICON,
 ];
-
-impl Asset {
-    /// Its address, which changes with its content, so that a browser may keep it.
-    pub fn address(&self) -> String {
-        let hash = sha256(&[self.text.as_bytes()]).to_string();
-        format!("/pages/{}?v={}", self.name, &hash[..8])
-    }
-}

@@ -7,6 +7,7 @@ use tr::tr;
 use wattle_client::api::{Day, SettledLine, Trade};
 use wattle_formats::registration::{MeterId, MeterKind, ParticipantId, Ratio};
 use wattle_market::interval::DeliveryInterval;
+use wattle_market::order::Side;
 use wattle_market::point::PointId;
 use wattle_market::settlement::supply::SupplyDelivery;
 use wattle_market::units::WattHours;
@@ -18,7 +19,6 @@ use wattle_words::text::one_line;
 use wattle_words::{moment, shown};
 
 use crate::frame::Content;
-use crate::month::side;
 use crate::tenant::{Links, Stage, back, bills, content};
 use crate::ui::{Icon, Tone, badge, empty, heading};
 
@@ -196,5 +196,13 @@ fn amounts(settled: &Settled, sums: &Day) -> Markup {
             @if let Some(price) = line.feed_in { (tr!("Feed-in price: {}.", shown::unit_price(price))) " " }
             (tr!("A negative cost is a credit."))
         }
+    }
+}
+
+/// A side as people say it.
+fn side(side: Side) -> String {
+    match side {
+        Side::Buy => tr!("buy"),
+        Side::Sell => tr!("sell"),
     }
 }

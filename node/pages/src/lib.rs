@@ -13,16 +13,16 @@
 //! - `notice`: who may not see a page, and what he can do; `regulator`: how to verify
 //! - `office`: the billing office's checklist, uploads, forms and lists
 //! - `assets`: style, script and icon
+//! - `compat`: deprecated pages, which the node no longer serves
 //!
 //! # What this package does not do
 //! It asks no node, serves nothing and knows no session: `wattle-node` does.
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 pub mod alerts;
+mod asset;
 pub mod assets;
-pub mod browser;
-pub mod chart;
-pub mod day;
+mod compat;
 pub mod devices;
 pub mod efficiency;
 pub mod explained;
@@ -31,7 +31,6 @@ pub mod frame;
 pub mod invitations;
 pub mod join;
 pub mod market;
-pub mod month;
 pub mod notice;
 pub mod office;
 pub mod park;
@@ -44,6 +43,7 @@ pub mod ticket;
 pub mod trade;
 pub mod ui;
 
+pub use compat::{browser, chart, day, month};
 pub use maud::Markup;
 pub use wattle_words::language::Language;
 

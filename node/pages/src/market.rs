@@ -8,9 +8,19 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::{Price, WattHours};
 use wattle_words::{moment, shown};
 
-use crate::month::Ahead;
 use crate::plot::scale::Scale;
 use crate::plot::{Plot, Series, Slot, Unit};
+
+/// Prices of the next day.
+#[derive(Debug, Clone, Default)]
+pub struct Ahead {
+    /// The next interval that takes orders.
+    pub first: DeliveryInterval,
+    /// What the grid will ask at his first point, by interval.
+    pub grid: Vec<Option<Price>>,
+    /// What the park's market paid a day earlier, by interval.
+    pub before: Vec<Option<Price>>,
+}
 
 /// Prices over a local day, a value for each of its intervals.
 #[derive(Debug, Clone, Default)]

@@ -1,5 +1,7 @@
 //! Pages in the place of others: who may see them, and what went wrong.
 
+mod compat;
+
 use maud::{Markup, html};
 use tr::tr;
 use wattle_market::interval::Timestamp;
@@ -11,14 +13,8 @@ use crate::join::{centered, head};
 use crate::sign;
 use crate::ui::{Icon, icon};
 
-/// What a browser with a key signs to be let in.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Request {
-    /// The message in hexadecimal.
-    pub message: String,
-    /// The time in it.
-    pub time_ms: u64,
-}
+#[allow(deprecated)]
+pub use compat::{Request, sign_in};
 
 /// Puts a warning above `body` if the node's data has been stale `since` a time.
 pub fn dated(
@@ -35,12 +31,6 @@ pub fn dated(
         now.0.saturating_sub(since.0).div_ceil(60_000)
     );
     html! { p.verdict id="stale" { (warning) } (body) }
-}
-
-/// The sign-in page. The script now requests the message to sign itself.
-#[deprecated(since = "0.2.0", note = "use `signed_out`")]
-pub fn sign_in(_: &Request, url: &str) -> Content {
-    signed_out(url)
 }
 
 /// The page for a visitor without a session. A browser that has a key signs in by itself.

@@ -16,7 +16,7 @@ use wattle_words::amount::plain;
 use wattle_words::shown;
 use wattle_words::text::one_line;
 
-use crate::assets::Asset;
+use crate::asset::Asset;
 use crate::frame::Content;
 use crate::ui::{self, Icon, Tone};
 

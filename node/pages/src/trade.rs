@@ -29,7 +29,7 @@ use wattle_reports::balance::AccountSummary;
 
 use crate::assets::FORMS;
 use crate::frame::Content;
-use crate::month::Ahead;
+use crate::market::Ahead;
 use crate::ui::{Icon, Tone, empty, heading, notice};
 use crate::{market, sign};
 

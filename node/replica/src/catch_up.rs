@@ -15,7 +15,8 @@ use crate::limits::{
     CATCH_UP_BATCH_BYTES_MAX, PIECE_BYTES_MAX, PIECE_LEAVES_MAX, PROOF_HASHES_MAX,
 };
 use crate::message::{PeerMessage, Piece, RaftKind, RaftMessage};
-use crate::output::{Alarm, EntryId, Output};
+use crate::output::{Alarm, Output};
+use crate::position::EntryId;
 use crate::replica::Replica;
 use crate::snapshot::{Manifest, Roster};
 use wattle_formats::log::proof::verify_consistency;

@@ -5,7 +5,8 @@
 
 use crate::config::SnapshotRule;
 use crate::limits::ENTRY_OVERHEAD_BYTES;
-use crate::output::{EntryId, Output, StoredEntry};
+use crate::output::{Output, StoredEntry};
+use crate::position::EntryId;
 use crate::replica::Replica;
 use crate::snapshot::{Frozen, Roster, SnapshotHead};
 use crate::window::Offer;

@@ -10,7 +10,8 @@ use crate::limits::{
     APPEND_BYTES_MAX, APPENDS_IN_FLIGHT_MAX, COMMITTED_BYTES_PER_STEP_MAX, UNCOMMITTED_BYTES_MAX,
 };
 use crate::message::{PeerMessage, RaftMessage, conf_change, stored_entry};
-use crate::output::{EntryId, StoredEntry, StoredHardState};
+use crate::output::{StoredEntry, StoredHardState};
+use crate::position::EntryId;
 use crate::snapshot::{Manifest, Roster};
 use crate::window::{Offer, Window, raft_snapshot};
 use raft::eraftpb::{Entry, HardState, MessageType};

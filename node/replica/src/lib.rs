@@ -42,6 +42,7 @@ pub mod input;
 pub mod limits;
 pub mod message;
 pub mod output;
+mod position;
 pub mod quarantine;
 pub mod replica;
 pub mod sealing;

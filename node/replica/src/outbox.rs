@@ -3,8 +3,9 @@
 use crate::input::ClientId;
 use crate::message::PeerMessage;
 use crate::output::{
-    Alarm, EntryId, Output, PendingEvent, Response, StoredHardState, StoredReceipt, WriteBatch,
+    Alarm, Output, PendingEvent, Response, StoredHardState, StoredReceipt, WriteBatch,
 };
+use crate::position::EntryId;
 use std::collections::VecDeque;
 use wattle_formats::event::event_hash;
 use wattle_formats::hash::Hash;
@@ -157,7 +158,8 @@ fn merge(first: &mut WriteBatch, second: WriteBatch) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::output::{SignedHead, StoredEntry};
+    use crate::output::StoredEntry;
+    use crate::position::SignedHead;
 
     fn hard_state(commit: u64) -> StoredHardState {
         StoredHardState {

@@ -5,6 +5,8 @@
 //! performed stops the node: whatever was not performed did not happen.
 
 use crate::input::ClientId;
+pub use crate::position::EntryId;
+pub use crate::position::SignedHead;
 use crate::snapshot::{Frozen, Snapshot};
 use wattle_formats::event::{SignedEvent, event_hash};
 use wattle_formats::evidence::Evidence;
@@ -123,15 +125,6 @@ pub struct WriteBatch {
     pub pending_removed: Vec<Hash>,
 }
 
-/// The place of a Raft entry in the log.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, bincode::Encode, bincode::Decode)]
-pub struct EntryId {
-    /// Raft index; 0 before the first entry.
-    pub index: u64,
-    /// Raft term.
-    pub term: u64,
-}
-
 /// A Raft entry as it is stored.
 #[derive(Debug, Clone, PartialEq, Eq, bincode::Encode, bincode::Decode)]
 pub struct StoredEntry {
@@ -152,15 +145,6 @@ pub struct StoredHardState {
     pub vote: u64,
     /// The commit index.
     pub commit: u64,
-}
-
-/// The last checkpoint a node has signed: it never signs one that contradicts it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, bincode::Encode, bincode::Decode)]
-pub struct SignedHead {
-    /// Tree size.
-    pub size: u64,
-    /// Root hash.
-    pub root: Hash,
 }
 
 /// An event that this node took from a client and carries to the leader.

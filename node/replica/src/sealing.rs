@@ -9,7 +9,8 @@
 use crate::limits::{EARLY_PER_PEER_MAX, EVIDENCE_MAX, SEALS_KEPT_MAX};
 use crate::message::{PeerMessage, SignedCheckpoint};
 use crate::outbox::Outbox;
-use crate::output::{Alarm, Finding, Output, SignedHead, WriteBatch};
+use crate::output::{Alarm, Finding, Output, WriteBatch};
+use crate::position::SignedHead;
 use std::sync::Arc;
 use wattle_formats::evidence::Evidence;
 use wattle_formats::genesis::{Genesis, policy};

@@ -3,7 +3,7 @@
 //! It is this node's own. A peer that is behind gets leaves and computes; only what
 //! a node has computed itself ever becomes its state.
 
-use crate::output::{EntryId, SignedHead};
+use crate::position::{EntryId, SignedHead};
 use wattle_formats::hash::Hash;
 use wattle_formats::registration::NodeId;
 use wattle_market::interval::Timestamp;

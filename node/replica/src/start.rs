@@ -2,8 +2,9 @@
 
 use crate::config::{NodeKeys, StartError};
 use crate::outbox::Outbox;
-use crate::output::{Durable, EntryId, Output, SignedHead, WriteBatch};
+use crate::output::{Durable, Output, WriteBatch};
 use crate::pending::Pending;
+use crate::position::{EntryId, SignedHead};
 use crate::sealing::Sealing;
 use crate::snapshot::{Roster, Snapshot};
 use wattle_formats::admission::Admission;

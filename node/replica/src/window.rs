@@ -6,7 +6,8 @@
 
 use crate::limits::APPEND_ENTRIES_MAX;
 use crate::message::{entry_bytes, raft_entry};
-use crate::output::{EntryId, StoredEntry, StoredHardState};
+use crate::output::{StoredEntry, StoredHardState};
+use crate::position::EntryId;
 use crate::snapshot::Roster;
 use raft::eraftpb::{ConfState, Entry, HardState, Snapshot};
 use raft::{GetEntriesContext, RaftState, Storage, StorageError};

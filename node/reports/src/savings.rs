@@ -1,8 +1,10 @@
 //! What a battery saved, and how much of it may be chance.
 
+mod compat;
+
 use serde::Serialize;
 use wattle_client::api::Day;
-use wattle_market::days::{Days, Habit};
+use wattle_market::days::Days;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::{Money, WattHours};
 
@@ -10,12 +12,6 @@ use wattle_market::units::{Money, WattHours};
 const NINE_OF_TEN: f64 = 1.645;
 /// With fewer days nothing can be said about chance.
 const DAYS_LEAST: usize = 14;
-/// Days that a baseline needs: eight weeks.
-const BASELINE_LEAST: usize = 56;
-/// How far the last year's days may lie from those of this year.
-const SEASON: u64 = 4 * DeliveryInterval::PER_WEEK;
-/// The same weekday a year ago.
-const YEAR: u64 = 364 * DeliveryInterval::PER_DAY;
 
 /// The result of operating a site for some days.
 pub trait Operation {
@@ -117,81 +113,6 @@ pub struct Unused {
     pub baseline_from: DeliveryInterval,
     /// How many there were.
     pub baseline_days: usize,
-}
-
-impl Unused {
-    /// Judges a stretch by the same weeks of the year before, or else by the twelve weeks before
-    /// it. None where neither has enough days.
-    #[must_use]
-    #[deprecated(note = "reports weather as savings; use `wattle_efficiency::savings`")]
-    #[allow(deprecated)]
-    pub fn judge(
-        load: &impl Consumption,
-        days: &Days,
-        stretch: (DeliveryInterval, DeliveryInterval),
-    ) -> Option<Unused> {
-        Unused::by_day(&load.whole_days(days), days, stretch)
-    }
-
-    /// The stretches that may stand beside one, the better first.
-    #[must_use]
-    pub fn baselines(
-        (from, until): (DeliveryInterval, DeliveryInterval),
-    ) -> [(DeliveryInterval, DeliveryInterval); 2] {
-        let end = until.minus(YEAR).plus(SEASON).min(from);
-        let recent = from.minus(12 * DeliveryInterval::PER_WEEK);
-        [(from.minus(YEAR + SEASON), end), (recent, from)]
-    }
-
-    /// The same as [`Unused::judge`] by what was used on whole local days, each named by its first
-    /// quarter hour.
-    #[must_use]
-    #[deprecated(note = "reports weather as savings; use `wattle_efficiency::savings`")]
-    pub fn by_day(
-        used: &[(DeliveryInterval, WattHours)],
-        days: &Days,
-        stretch: (DeliveryInterval, DeliveryInterval),
-    ) -> Option<Unused> {
-        let within = |(from, until): (DeliveryInterval, DeliveryInterval)| {
-            let lies = move |first: DeliveryInterval| {
-                first >= from && first.plus(DeliveryInterval::PER_DAY) <= until
-            };
-            let within = used.iter().filter(move |(first, _)| lies(*first));
-            let day = |(first, energy): &(DeliveryInterval, WattHours)| {
-                (*first, days.habit(*first).0, energy.0 as f64)
-            };
-            within.map(day).collect::<Vec<_>>()
-        };
-        let judged = within(stretch);
-        let mut baselines = Unused::baselines(stretch).into_iter().map(within);
-        let baseline = baselines.find(|baseline| baseline.len() >= BASELINE_LEAST)?;
-        let baseline_from = baseline.iter().map(|(first, ..)| *first).min()?;
-        let usual = |habit: Habit| {
-            let alike = baseline.iter().filter(|(_, other, _)| *other == habit);
-            let (sum, count) = alike.fold((0.0, 0.0), |(sum, count), (.., energy)| {
-                (sum + energy, count + 1.0)
-            });
-            (count > 0.0).then(|| sum / count)
-        };
-        let less = judged
-            .iter()
-            .filter_map(|(_, habit, energy)| Some(usual(*habit)? - energy));
-        let less: Vec<f64> = less.collect();
-        let errors = baseline
-            .iter()
-            .filter_map(|(_, habit, energy)| Some(usual(*habit)? - energy));
-        let errors: Vec<f64> = errors.collect();
-        let (count, learnt) = (less.len() as f64, errors.len() as f64);
-        // What chance does to the days themselves, and to the means that they stand beside.
-        let margin = chance(&errors)? * (count / learnt + (count / learnt).powi(2)).sqrt();
-        (!less.is_empty()).then(|| Unused {
-            energy: watt_hours(less.iter().sum()),
-            margin: watt_hours(margin),
-            days: less.len(),
-            baseline_from,
-            baseline_days: errors.len(),
-        })
-    }
 }
 
 fn money(yuan: f64) -> Money {

@@ -4,8 +4,8 @@ use super::Api;
 use super::failure::Failure;
 use super::query::Parameters;
 use super::{clock, park};
+use crate::api::disk::free_bytes;
 use crate::event_loop::{self, View};
-use crate::folder;
 use crate::safeguards::{self, CONTRADICTED, INCOMPLETE};
 use axum::extract::{RawQuery, State};
 use axum::http::StatusCode;
@@ -155,9 +155,4 @@ fn checks(view: &View, speed: u64) -> Vec<Check> {
         ),
         ("clock", clock),
     ]
-}
-
-/// Free bytes where the data folder lies.
-pub(super) fn free_bytes(api: &Api) -> Option<u64> {
-    folder::free_bytes(&api.data_dir)
 }

@@ -2,8 +2,8 @@
 
 use super::extent::sealing;
 use super::failure::Failure;
-use super::health::free_bytes;
 use super::{Api, evidence};
+use crate::api::disk::free_bytes;
 use crate::event_loop::{self, View};
 use axum::Json;
 use axum::extract::State;

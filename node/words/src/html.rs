@@ -1,11 +1,13 @@
 //! Self-contained HTML pages, without scripts or external resources.
 
-use std::io::{self, Write};
+mod compat;
 
 use maud::{Markup, PreEscaped, html};
 
 use crate::language;
-use crate::text::one_line;
+
+#[allow(deprecated)]
+pub use compat::{begin, escaped};
 
 /// The style sheet of printable reports.
 pub const STYLE: &str = include_str!("report.css");
@@ -25,17 +27,4 @@ pub(crate) fn page(title: &str, is_wide: bool, body: &Markup) -> Markup {
             body.landscape[is_wide] { h1 { bdi { (title) } } (body) }
         }
     }
-}
-
-/// Escapes text for HTML.
-#[deprecated(note = "use a maud template or `document::Document`")]
-pub fn escaped(text: &str) -> String {
-    html! { (one_line(text)) }.0.replace('\'', "&#39;")
-}
-
-/// Writes a page up to and including its first heading.
-#[deprecated(note = "use `document::Document`")]
-pub fn begin(writer: &mut dyn Write, title: &str) -> io::Result<()> {
-    let page = page(&one_line(title), true, &html! {}).0;
-    writeln!(writer, "{}", page.trim_end_matches("</body></html>"))
 }

@@ -4,6 +4,8 @@
 //! of the machine cannot change a result. Each building sends to its own node and fails over to
 //! the others. An event is resent unchanged until it has an outcome.
 
+mod compat;
+
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 use wattle_ordered::Map;
@@ -11,13 +13,15 @@ use wattle_ordered::Map;
 use anyhow::{Context, bail};
 use wattle_client::author::Author;
 use wattle_client::client::{Client, Outcome};
-use wattle_market::interval::Timestamp;
 use wattle_market::point::BuildingId;
 
 use crate::harness::keyring::{Keyring, Signer};
 use crate::harness::park::{Park, client, wait_for};
 use crate::harness::profile::ParkProfile;
 use crate::harness::script::{Script, Step, may_be_rejected};
+
+#[allow(deprecated)]
+pub use compat::wait_until;
 
 /// How long the work of one step may take before the run fails.
 pub(crate) const STEP_TIMEOUT: Duration = Duration::from_secs(120);
@@ -178,14 +182,6 @@ pub fn live(
         .timeline()
         .take_while(|_| !tally.stop.load(Ordering::Relaxed))
         .try_for_each(|(_, steps)| driver.submit(steps, tally))
-}
-
-/// Sleeps until the park's clock shows a time, or the run is over.
-#[deprecated(since = "0.2.0", note = "use `Park::advance_to`")]
-pub fn wait_until(park: &Park, time_ms: u64, tally: &Tally) {
-    while !tally.stop.load(Ordering::Relaxed) && park.now() < Timestamp(time_ms) {
-        std::thread::sleep(Duration::from_millis(5));
-    }
 }
 
 /// Where a signer is; people without a meter or a point go to the first building's node.

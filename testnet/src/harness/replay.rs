@@ -1,5 +1,7 @@
 //! Settles a park's days through the ledger in this process, without nodes or a network.
 
+mod compat;
+
 use std::sync::LazyLock;
 
 use thiserror::Error;
@@ -10,21 +12,23 @@ use wattle_market::calendar::{Calendar, DayKind};
 use wattle_market::interval::{DeliveryInterval, LocalQuarter};
 use wattle_market::points::Points;
 use wattle_market::settlement::{
-    MeteredEnergy, ParkTerms, PointInput, PointSettlement, Posting, Settlement, SettlementError,
+    ParkTerms, PointInput, PointSettlement, Posting, Settlement, SettlementError,
 };
-use wattle_market::substitute::{Register, lookback, open_gap};
 use wattle_market::tariff::Tariff;
-use wattle_market::units::{Price, WattHours};
+use wattle_market::units::Price;
 use wattle_ordered::Map;
 use wattle_state::ledger::Ledger;
 
 use crate::harness::keyring::Keyring;
-use crate::harness::profile::{MeterKind, PARK_UTC_OFFSET_MINUTES, ParkProfile, PointProfile};
+use crate::harness::profile::{PARK_UTC_OFFSET_MINUTES, ParkProfile};
 use crate::harness::reconcile::{Mismatch, Reconciliation};
 use crate::harness::record::{self, RecordError};
 use crate::harness::report::{Report, ReportError, SettledInterval};
 use crate::harness::script::Lists;
 use crate::harness::strategy::PublicPrices;
+
+#[allow(deprecated)]
+pub use compat::metered_energy;
 
 /// The default tariff as the genesis holds it.
 static WORKDAYS: LazyLock<Tariff> = LazyLock::new(|| defaults::tariff().workdays());
@@ -214,38 +218,4 @@ impl ReportBuilder {
         }
         Ok(())
     }
-}
-
-/// A point's metered energy, with gaps estimated as in a park without the fairness rules. A meter
-/// that the point does not have counts as zero.
-#[deprecated(since = "0.2.0", note = "`replay` uses the ledger's estimates")]
-#[must_use]
-pub fn metered_energy(
-    profile: &ParkProfile,
-    point: &PointProfile,
-    interval: DeliveryInterval,
-) -> MeteredEnergy {
-    let mut energy = MeteredEnergy {
-        actual: true,
-        ..MeteredEnergy::default()
-    };
-    for meter in profile.meters_of(point.point) {
-        let (register, value) = match meter.meter {
-            MeterKind::Load => (Register::Load, &mut energy.load),
-            MeterKind::Pv => (Register::Generation, &mut energy.generation),
-            MeterKind::Charge => (Register::Charge, &mut energy.charge),
-            MeterKind::Discharge => (Register::Discharge, &mut energy.discharge),
-        };
-        if let Some(read) = meter.energy.get(&interval) {
-            *value = *read;
-        } else {
-            let history: Vec<WattHours> = lookback(interval)
-                .iter()
-                .filter_map(|earlier| meter.energy.get(earlier).copied())
-                .collect();
-            *value = open_gap(register, &history, point.rated.of(meter.meter));
-            energy.actual = false;
-        }
-    }
-    energy
 }

@@ -21,6 +21,7 @@ pub mod replay;
 pub mod root;
 pub mod settlement;
 pub(crate) mod size;
+pub(crate) mod traded;
 pub mod workload;
 
 pub use floor::FloorError;

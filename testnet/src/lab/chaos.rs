@@ -12,6 +12,7 @@ mod caller;
 mod disaster;
 mod disk;
 mod fault;
+mod flow;
 pub mod history;
 mod line;
 mod members;

@@ -12,7 +12,9 @@ use wattle_words::shown;
 
 use super::{Doubt, DoubtCode, Plan, Refusal};
 use crate::Park;
-use crate::bank::TYPING_DELAY_DAYS;
+
+/// How long after its value date a payment may have been entered by hand.
+pub(crate) const TYPING_DELAY_DAYS: i64 = 14;
 
 /// A payment of this many times the debt and the last bill suggests a slipped decimal point.
 const ABOVE_DEBT_FACTOR: i128 = 10;

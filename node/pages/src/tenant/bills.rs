@@ -1,5 +1,7 @@
 //! The list of a tenant's bills, notes and payments, and a single bill.
 
+mod compat;
+
 use maud::{Markup, html};
 use tr::tr;
 use wattle_client::api::Registry;
@@ -16,6 +18,9 @@ use wattle_words::text::one_line;
 use super::{Links, amount, back, card_head, content, payment, pending};
 use crate::frame::Content;
 use crate::ui::{Icon, Tone, badge, empty, heading, icon};
+
+#[allow(deprecated)]
+pub use compat::list;
 
 /// The number of rows in a list before the rest is folded.
 const UNFOLDED: usize = 12;
@@ -37,12 +42,6 @@ pub struct Bills<'a> {
     pub unbilled: Vec<Period>,
     /// Whether the drafts are still being calculated.
     pub is_pending: bool,
-}
-
-/// Renders the list.
-#[deprecated(note = "use `overview`; the page's summary knows the shortfall")]
-pub fn list(page: &Bills<'_>, _shortfall: i128) -> Content {
-    overview(page)
 }
 
 /// Renders the account with its bills, notes and payments.

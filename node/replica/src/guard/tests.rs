@@ -546,7 +546,7 @@ fn only_new_batches_from_the_future_are_found() {
 
 #[test]
 fn an_offer_is_looked_at_before_it_is_acted_on() {
-    use crate::output::EntryId;
+    use crate::position::EntryId;
     use crate::snapshot::{Manifest, Roster};
     use wattle_formats::log::MAX_SIZE;
     let entry_term = |_: u64| Some(1);

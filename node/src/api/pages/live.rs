@@ -5,7 +5,7 @@ use super::super::failure::Failure;
 use super::super::market::{book_of, read};
 use super::super::park::status_of;
 use super::super::registry::registry_of;
-use super::super::{Api, green, health};
+use super::super::{Api, green};
 use super::today::Today;
 use super::{Asked, flow, framed};
 use crate::clock::wall_ms;
@@ -139,7 +139,7 @@ async fn gathered(
         (status, day, cleared, seen)
     });
     let (mut status, mut prices, cleared, (flow, buildings, auctions)) = asked.await?;
-    status.disk_free_bytes = health::free_bytes(api);
+    status.disk_free_bytes = crate::api::disk::free_bytes(api);
     prices.cleared = read(cleared.intervals())?;
     today.update(api, status.next_settlement, flow).await?;
     Ok(park::Park {

@@ -21,7 +21,7 @@ use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::Price;
 use wattle_pages::frame::Part;
-use wattle_pages::month::Ahead;
+use wattle_pages::market::Ahead;
 use wattle_pages::{notice, tenant};
 use wattle_reports::usage::Period;
 use wattle_words::language::within;

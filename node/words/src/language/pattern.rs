@@ -1,28 +1,9 @@
-//! Texts that arrive with their figures in them: they are taken apart by the English text that they
-//! were made of.
+//! Splits a message template at its placeholders.
 
-use std::collections::BTreeMap;
+mod compat;
 
-/// Fewer letters than that between the figures fit texts that mean something else.
-const LETTERS_MIN: usize = 8;
-
-/// The text in Chinese: under itself, or under the text of which it is a case.
-#[deprecated(note = "translate the template before formatting it")]
-pub fn translated(text: &str, texts: &BTreeMap<String, String>) -> String {
-    if let Some(known) = texts.get(text) {
-        return known.clone();
-    }
-    let cases = texts.iter().filter_map(|(english, chinese)| {
-        let (names, literals) = taken_apart(english);
-        let letters: usize = literals.iter().map(|literal| literal.len()).sum();
-        let values = figures(text, &literals).filter(|_| letters >= LETTERS_MIN)?;
-        Some((letters, names, values, chinese))
-    });
-    match cases.max_by_key(|(letters, ..)| *letters) {
-        Some((_, names, values, chinese)) => filled(chinese, &names, &values),
-        None => text.to_owned(),
-    }
-}
+#[allow(deprecated)]
+pub use compat::translated;
 
 /// Names of a text's places, and what stands around them: one more than there are places.
 pub fn taken_apart(text: &str) -> (Vec<String>, Vec<&str>) {
@@ -39,59 +20,4 @@ pub fn taken_apart(text: &str) -> (Vec<String>, Vec<&str>) {
         literals.push(behind);
     }
     (names, literals)
-}
-
-/// What stands in the places; none if the text is no case, or has no place.
-fn figures<'a>(text: &'a str, literals: &[&str]) -> Option<Vec<&'a str>> {
-    let [first, middle @ .., last] = literals else {
-        return None;
-    };
-    let mut rest = text.strip_prefix(first)?.strip_suffix(last)?;
-    let mut values = Vec::new();
-    for literal in middle {
-        let (value, behind) = rest.split_once(literal)?;
-        values.push(value);
-        rest = behind;
-    }
-    values.push(rest);
-    Some(values)
-}
-
-fn filled(chinese: &str, names: &[String], values: &[&str]) -> String {
-    let (places, literals) = taken_apart(chinese);
-    let mut text = literals[0].to_owned();
-    for (place, literal) in places.iter().zip(&literals[1..]) {
-        let found = names.iter().position(|name| name == place);
-        text.push_str(found.and_then(|found| values.get(found)).unwrap_or(&""));
-        text.push_str(literal);
-    }
-    text
-}
-
-#[cfg(test)]
-#[allow(deprecated)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn text_with_figures_is_translated_by_the_text_that_it_is_a_case_of() {
-        let texts = [
-            ("cannot read {path}; check it", "无法读取 {path}；请检查"),
-            ("cannot read {path}", "无法读取 {path}"),
-            ("{} of {} are needed here", "需要 {1} 中的 {0}"),
-            ("{}: {}", "{}：{}"),
-            ("plain", "普通"),
-        ];
-        let texts = texts.map(|(english, chinese)| (english.to_owned(), chinese.to_owned()));
-        let texts = BTreeMap::from(texts);
-        for (text, expected) in [
-            ("plain", "普通"),
-            ("cannot read a {b}; check it", "无法读取 a {b}；请检查"),
-            ("cannot read a", "无法读取 a"),
-            ("2 of 3 are needed here", "需要 3 中的 2"),
-            ("other: text", "other: text"),
-        ] {
-            assert_eq!(translated(text, &texts), expected);
-        }
-    }
 }

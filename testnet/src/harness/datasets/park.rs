@@ -5,6 +5,8 @@
 //! need power, and an evening leaves nearly everyone in need. The prices are plausible ones for
 //! Shanghai.
 
+mod compat;
+
 use wattle_defaults::park::TERMS;
 use wattle_market::point::{BuildingId, PointId};
 use wattle_market::units::{Price, WattHours};
@@ -12,6 +14,9 @@ use wattle_market::units::{Price, WattHours};
 use crate::harness::dispatch::{Battery, Serves};
 use crate::harness::profile::RatedPower;
 use crate::harness::strategy::Strategy;
+
+#[allow(deprecated)]
+pub use compat::RETAIL_FLAT;
 
 /// What the grid pays for own photovoltaic generation: Shanghai's benchmark price of coal power,
 /// 0.4155 CNY/kWh.
@@ -23,10 +28,6 @@ pub const EXPORT: Price = TERMS.export;
 /// The stamp per kWh that the receiver of park energy pays for the wires: an assumption, 0.05
 /// CNY/kWh.
 pub const WHEELING: Price = TERMS.wheeling;
-
-/// The flat-period price that version 0.1 used with the 2023 formula.
-#[deprecated(since = "0.2.0", note = "use `wattle_defaults::park::tariff()`")]
-pub const RETAIL_FLAT: Price = Price(650_000);
 
 /// The five buildings, each of which runs a node.
 pub const BUILDINGS: [(BuildingId, &str); 5] = [

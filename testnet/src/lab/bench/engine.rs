@@ -9,23 +9,8 @@ use wattle_market::units::{Price, WattHours};
 use super::floor::Floor;
 use super::naive::Naive;
 use super::workload::{Kind, Operation, Workload};
+pub use crate::lab::bench::traded::Traded;
 use crate::lab::measure::{median, quantiles, rounded, timed};
-
-/// What a run over a workload comes to, prefill included: equal for all engines that are right.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct Traded {
-    /// How many fills.
-    pub trades: u64,
-    /// The quantity of all fills.
-    pub quantity: u64,
-}
-
-impl Traded {
-    fn add(&mut self, quantity: u64) {
-        self.trades += 1;
-        self.quantity += quantity;
-    }
-}
 
 /// An engine that was measured.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

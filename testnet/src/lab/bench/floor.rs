@@ -4,8 +4,8 @@
 use thiserror::Error;
 use wattle_market::order::Side;
 
-use super::engine::Traded;
 use super::workload::{Kind, Operation, Workload};
+use crate::lab::bench::traded::Traded;
 
 const NONE: u32 = u32::MAX;
 

@@ -16,8 +16,8 @@ use wattle_formats::registration::NodeId;
 use wattle_node::setup;
 use wattle_ordered::Map;
 
-use super::network::Flow;
 use crate::harness::park::NodeProcess;
+use crate::lab::chaos::flow::Flow;
 
 /// The switches, each with the second number of its addresses.
 const NODES: (&str, u8) = ("nodes", 1);

@@ -10,8 +10,8 @@ use wattle_formats::registration::NodeId;
 use super::disk::SmallDisk;
 use super::history::Write;
 use super::members::{Members, READY_MAX};
-use super::network::Flow;
 use crate::harness::park::NodeProcess;
+use crate::lab::chaos::flow::Flow;
 use crate::lab::measure::quantiles;
 use crate::lab::random::Random;
 

@@ -17,8 +17,8 @@ use tokio::task::AbortHandle;
 use wattle_formats::registration::NodeId;
 use wattle_node::setup;
 
-use super::network::Flow;
 use crate::harness::park::NodeProcess;
+use crate::lab::chaos::flow::Flow;
 
 /// All lines of a park.
 pub(super) struct Lines {

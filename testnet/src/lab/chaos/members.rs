@@ -22,9 +22,10 @@ use super::HEALED_MAX;
 use super::caller::{Addresses, Caller};
 use super::disk::SmallDisk;
 use super::fault::Fault;
-use super::network::{Flow, Network};
+use super::network::Network;
 use crate::harness::keyring::{Keyring, Signer};
 use crate::harness::park::{NodeProcess, Park, client, wait_for};
+use crate::lab::chaos::flow::Flow;
 use crate::lab::random::Random;
 
 /// A node that was started listens within this time.

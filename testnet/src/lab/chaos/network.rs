@@ -6,16 +6,7 @@ use wattle_formats::registration::NodeId;
 use super::cable::Cables;
 use super::line::Lines;
 use crate::harness::park::NodeProcess;
-
-/// What passes between a node and the others.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Flow {
-    Open,
-    /// Whatever is sent is lost or held back, and nobody is told.
-    Silent,
-    /// Whoever sends is told at once that there is no way.
-    Cut,
-}
+use crate::lab::chaos::flow::Flow;
 
 /// One of the two.
 pub(super) enum Network {

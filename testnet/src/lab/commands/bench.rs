@@ -6,9 +6,10 @@ use std::io::{self, Write};
 use std::path::PathBuf;
 
 use crate::lab::bench::agent::{self, Judged};
-use crate::lab::bench::engine::{self, Engine, Refusals, Traded};
+use crate::lab::bench::engine::{self, Engine, Refusals};
 use crate::lab::bench::measured;
 use crate::lab::bench::mix::{self, Mix};
+use crate::lab::bench::traded::Traded;
 use crate::lab::bench::workload::{OPERATIONS_MAX, Workload};
 use crate::lab::bench::{auction, joint, root, settlement};
 use crate::lab::verify_speed::measure;

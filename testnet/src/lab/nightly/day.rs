@@ -17,14 +17,11 @@ use wattle_market::settlement::ParkTerms;
 use wattle_market::tariff::Tariff;
 use wattle_market::units::{Money, Price, WattHours};
 
-use super::outcome::Lived;
+use super::outcome::{FIRST, Lived};
 use crate::harness::keyring::{Keyring, Signer};
 use crate::harness::solo::{NODE, SoloPark};
 use crate::lab::doctor::Numbers;
 
-/// The last hour of July 2026 in Shanghai: all of it can be read before its first settlement is
-/// due, so that a run on everything at once exists.
-pub(super) const FIRST: DeliveryInterval = DeliveryInterval(1_980_928 + 31 * 96 - 4);
 const INTERVALS: u64 = 4;
 /// Where the day's points end: nothing else is in the month, and nothing in the next.
 const END: DeliveryInterval = DeliveryInterval(FIRST.0 + INTERVALS);

@@ -18,10 +18,13 @@ use wattle_state::journal::AccountId;
 use wattle_verify::claim::Status;
 use wattle_verify::verify;
 
-use super::day::FIRST;
 use super::reference::slow;
 use crate::harness::solo::{SoloPark, Told};
 use crate::lab::doctor::{Files, Numbers};
+
+/// The last hour of July 2026 in Shanghai: all of it can be read before its first settlement is
+/// due, so that a run on everything at once exists.
+pub(super) const FIRST: DeliveryInterval = DeliveryInterval(1_980_928 + 31 * 96 - 4);
 
 /// Points' intervals that are explained, of each day.
 const EXPLAINED: usize = 3;

@@ -10,7 +10,7 @@ use wattle_words::{csv, moment, shown, view};
 
 use super::indicator::{Figure, Unit};
 use super::{Basis, Declared, Green, Origin, Row, SettingsSince, YearlyInput};
-use crate::verdict::period_text;
+use crate::period::period_text;
 
 impl Row {
     fn figures(&self) -> impl Iterator<Item = &Figure> {

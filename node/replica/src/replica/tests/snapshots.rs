@@ -5,7 +5,7 @@ use crate::config::SnapshotRule;
 use crate::election::timeout_ticks;
 use crate::limits::PIECE_LEAVES_MAX;
 use crate::message::{Piece, RaftKind, RaftMessage};
-use crate::output::EntryId;
+use crate::position::EntryId;
 use wattle_formats::hash::Hash;
 use wattle_formats::log::proof::{LeafHashes, prove_consistency};
 use wattle_formats::log::tree::leaf_hash;

@@ -1,15 +1,13 @@
-//! The month page of version 0.1, which `tenant` replaces, and inputs of the order form.
+//! The month page of version 0.1, which `tenant` replaces.
 
-use tr::tr;
 use wattle_client::api::{Balance, Day, OpenOrder, RegisteredPoint};
 use wattle_formats::registration::ParticipantId;
-use wattle_market::interval::{DeliveryInterval, LocalMonth};
-use wattle_market::order::Side;
-use wattle_market::units::Price;
+use wattle_market::interval::LocalMonth;
 use wattle_reports::usage::{Period, Span, Totals, Usage};
 use wattle_words::moment;
 
 use crate::frame::Content;
+pub use crate::market::Ahead;
 use crate::saved::Saved;
 use crate::tenant::Links;
 use crate::tenant::energy::{Energy, energy};
@@ -39,17 +37,6 @@ pub struct Month {
     pub utc_offset_minutes: i16,
 }
 
-/// Prices of the next day.
-#[derive(Debug, Clone, Default)]
-pub struct Ahead {
-    /// The next interval that takes orders.
-    pub first: DeliveryInterval,
-    /// What the grid will ask at his first point, by interval.
-    pub grid: Vec<Option<Price>>,
-    /// What the park's market paid a day earlier, by interval.
-    pub before: Vec<Option<Price>>,
-}
-
 /// Renders the month as an Energy page.
 #[deprecated(note = "use `tenant::energy::energy`")]
 pub fn month(page: &Month) -> Content {
@@ -69,12 +56,4 @@ pub fn month(page: &Month) -> Content {
         milligrams_per_kwh: page.saved.milligrams_per_kwh,
         ..Energy::new(Links(page.participant), &page.name, usage)
     })
-}
-
-/// A side as people say it.
-pub(crate) fn side(side: Side) -> String {
-    match side {
-        Side::Buy => tr!("buy"),
-        Side::Sell => tr!("sell"),
-    }
 }

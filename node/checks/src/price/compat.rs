@@ -1,0 +1,18 @@
+//! Deprecated collateral prices, kept for programs written against earlier releases.
+
+use wattle_client::api::Registry;
+use wattle_formats::genesis::Genesis;
+use wattle_market::interval::DeliveryInterval;
+use wattle_market::units::Price;
+
+/// What a kilowatt-hour costs at most that was sold and is not delivered, and what one that was
+/// bought costs at most beside its price, as far as that is known now.
+#[deprecated(since = "0.2.0", note = "use `PriceSchedule::collateral`")]
+pub fn cover_prices(
+    genesis: &Genesis,
+    registry: &Registry,
+    interval: DeliveryInterval,
+) -> (Price, Price) {
+    let prices = registry.price_schedule(genesis).collateral(interval);
+    (prices.shortfall, prices.surcharge)
+}

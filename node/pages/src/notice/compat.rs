@@ -1,0 +1,19 @@
+//! Deprecated sign-in page, kept for programs written against earlier releases.
+
+use super::signed_out;
+use crate::frame::Content;
+
+/// What a browser with a key signs to be let in.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Request {
+    /// The message in hexadecimal.
+    pub message: String,
+    /// The time in it.
+    pub time_ms: u64,
+}
+
+/// The sign-in page. The script now requests the message to sign itself.
+#[deprecated(since = "0.2.0", note = "use `signed_out`")]
+pub fn sign_in(_: &Request, url: &str) -> Content {
+    signed_out(url)
+}

@@ -1,0 +1,80 @@
+//! Deprecated order pages, kept for programs written against earlier releases.
+
+use crate::frame::Content;
+use crate::market::Ahead;
+use crate::sign::Sign;
+use crate::{sign, trade};
+use maud::{Markup, html};
+use tr::tr;
+use wattle_client::api::RegisteredPoint;
+use wattle_formats::event::OrderItem;
+use wattle_formats::registration::ParticipantId;
+use wattle_market::units::Money;
+use wattle_office::plan::order::{Execution, placement};
+
+/// The order form for the first point.
+#[deprecated(since = "0.2.0", note = "use `trade::page`")]
+pub fn form(
+    participant: ParticipantId,
+    points: &[RegisteredPoint],
+    ahead: &Ahead,
+    utc_offset_minutes: i16,
+) -> Markup {
+    let (clock, fields) = ((ahead.first, utc_offset_minutes), trade::Fields(Vec::new()));
+    let form = |point| trade::order::form(participant, point, clock, &fields, "");
+    points.first().map(form).unwrap_or_default()
+}
+
+/// Who can sign an order here.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Signing {
+    /// The browser has no key, or runs no script.
+    Nobody,
+    /// It has one that the tenant has not let trade.
+    NotYet,
+    /// The browser, this message; its last bytes are the event's.
+    Browser {
+        /// In hexadecimal.
+        message: String,
+        /// How many bytes at its end are the event's.
+        body: usize,
+    },
+}
+
+/// An order as it was typed.
+#[derive(Debug)]
+pub struct Ticket {
+    /// Whose.
+    pub participant: ParticipantId,
+    /// The order.
+    pub order: OrderItem,
+    /// What it can cost at most; or why it cannot be taken, and what to do.
+    pub worst: Result<Money, (String, String)>,
+    /// What a person should think about first.
+    pub doubt: Option<String>,
+    /// Who signs it.
+    pub signing: Signing,
+    /// The park's clock, in minutes ahead of UTC.
+    pub utc_offset_minutes: i16,
+}
+
+/// The review of an order for one interval.
+#[deprecated(since = "0.2.0", note = "use `trade::review`")]
+pub fn ticket(ticket: &Ticket) -> Content {
+    let (items, back) = (
+        [ticket.order],
+        format!("/participants/{}/trade", ticket.participant),
+    );
+    let body = match &ticket.worst {
+        Err((what, next)) => sign::problem(&format!("{what} {next}")),
+        Ok(worst) => html! {
+            (trade::order::summary(&items, *worst, ticket.utc_offset_minutes))
+            @if let Some(doubt) = &ticket.doubt { p.verdict { (doubt) } }
+            (Sign::new(&[placement(&items, Execution::default())], tr!("Place order"), &back).form())
+        },
+    };
+    Content {
+        title: tr!("Review order"),
+        body,
+    }
+}

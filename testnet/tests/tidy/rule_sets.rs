@@ -1,0 +1,70 @@
+//! Today's rules are the main path: older rules and deprecated items stay in their own modules.
+
+use super::{Source, none, program, root, sources};
+use regex::Regex;
+
+const PRODUCT: &[&str] = &["market/", "ledger/", "node/", "cli/"];
+/// Lower this whenever a check goes.
+const CHECKS_MAX: usize = 85;
+
+fn is_in(source: &Source, module: &str) -> bool {
+    source.path.contains(&format!("/{module}/")) || source.path.ends_with(&format!("/{module}.rs"))
+}
+
+#[test]
+fn the_checks_for_a_rule_set_outside_legacy_only_get_fewer() {
+    let check = Regex::new(concat!(
+        r"billing(\(\))?\.(is_some|is_none|covers|from\(\)\.is_)|runs\.covers\(",
+        r"|\.(has_billing_at|is_fair|rules_at)\(",
+    ))
+    .unwrap();
+    let sources = sources(&root());
+    let current = program(&sources, PRODUCT).filter(|it| !is_in(it, "legacy"));
+    let checks: Vec<_> = current
+        .flat_map(|it| it.find(|line| check.is_match(line)))
+        .collect();
+    assert_eq!(checks.len(), CHECKS_MAX, "{checks:#?}");
+}
+
+#[test]
+fn one_function_says_which_rules_apply_to_an_interval() {
+    let sources = sources(&root());
+    let others = program(&sources, PRODUCT)
+        .filter(|it| !is_in(it, "legacy") && it.path != "ledger/state/src/rules.rs");
+    let asks = |line: &str| line.contains("billing.covers(") || line.contains("runs.covers(");
+    none(
+        "use State::rules_at",
+        others.flat_map(|it| it.find(asks)).collect(),
+    );
+}
+
+#[test]
+fn deprecated_items_are_in_compat_which_is_only_re_exported() {
+    let sources = sources(&root());
+    let (mut deprecated, mut imports) = (Vec::new(), Vec::new());
+    let folders = [PRODUCT, &["testnet/"]].concat();
+    for source in program(&sources, &folders).filter(|it| !is_in(it, "compat")) {
+        // A deprecated field cannot leave its struct.
+        if source.path != "node/pages/src/saved.rs" {
+            deprecated.extend(source.find(|line| line.starts_with("#[deprecated")));
+        }
+        imports
+            .extend(source.find(|line| line.contains("compat::") && !line.starts_with("pub use ")));
+    }
+    none("move this to a module named compat", deprecated);
+    none("current code does not use compat", imports);
+}
+
+#[test]
+fn only_the_replica_and_the_test_kit_sign_batches() {
+    let sources = sources(&root());
+    let others = program(&sources, &["ledger/", "cli/", "testnet/"]).filter(|it| {
+        // A recording forges batches for other parks and terms.
+        !it.path.starts_with("ledger/testkit/") && it.path != "testnet/src/harness/record.rs"
+    });
+    let signs = |line: &str| line.contains(" Batch::sign(") || line.starts_with("Batch::sign(");
+    none(
+        "use wattle_testkit",
+        others.flat_map(|it| it.find(signs)).collect(),
+    );
+}
