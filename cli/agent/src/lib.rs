@@ -56,6 +56,7 @@ pub mod controller;
 pub mod forecast;
 pub mod limits;
 mod optimum;
+pub mod order;
 pub mod peak;
 pub mod plan;
 pub mod prices;

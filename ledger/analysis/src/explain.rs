@@ -117,6 +117,16 @@ pub struct Adjustment {
     pub others: Vec<(PointId, u64)>,
 }
 
+impl Adjustment {
+    /// The sum of its postings, in nano-yuan.
+    pub fn total(&self) -> i128 {
+        self.postings
+            .iter()
+            .map(|(_, amount)| i128::from(amount.0))
+            .sum()
+    }
+}
+
 /// What the initial run had found.
 #[derive(Debug, Clone, Serialize)]
 #[non_exhaustive]
@@ -465,6 +475,14 @@ pub struct Amount {
     pub price: Price,
     /// Their product, exactly.
     pub amount: Money,
+}
+
+impl Amount {
+    /// The sum of the amounts of one kind, in nano-yuan.
+    pub fn total(amounts: &[Amount], kind: PostingKind) -> i128 {
+        let of_kind = amounts.iter().filter(|amount| amount.kind == kind);
+        of_kind.map(|amount| i128::from(amount.amount.0)).sum()
+    }
 }
 
 /// A certificate bundle of the point's own generation.

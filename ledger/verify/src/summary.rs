@@ -565,6 +565,12 @@ fn accumulate(sum: &mut i64, value: i128) {
 }
 
 impl ParticipantSummary {
+    /// The sum of everything that was posted to the account, in nano-yuan.
+    pub fn balance(&self) -> i128 {
+        let sum = |all: &[Money]| all.iter().map(|money| i128::from(money.0)).sum::<i128>();
+        sum(&[self.credit, self.funds, self.covered, self.residue]) - sum(&[self.charges, self.cut])
+    }
+
     fn fact(&mut self, fact: &Fact) {
         match Booking::of(fact) {
             Booking::Point(run) => {

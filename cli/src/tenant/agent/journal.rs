@@ -8,13 +8,13 @@ use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 use wattle_agent::forecast::Quantiles;
+use wattle_agent::order::Order;
 use wattle_agent::plan::Trouble;
 use wattle_agent::prelude::*;
 use wattle_agent::setpoint::Setpoint;
 
 use super::history::{LEARNS, Past};
 use super::shifting::Asked;
-use super::trade::Order;
 use crate::client::failure::Failure;
 use crate::client::settings::Settings;
 

@@ -5,6 +5,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use tr::tr;
+use wattle_agent::order::Order;
 use wattle_agent::prelude::*;
 use wattle_agent::setpoint::Setpoint;
 use wattle_market::interval::Timestamp;
@@ -17,7 +18,6 @@ use super::movable::MovableLoad;
 use super::plan::{make, reason_text};
 use super::shifting::{Asked, Loads, Wanted};
 use super::steer::Steered;
-use super::trade::Order;
 use super::weather;
 use crate::client::failure::Failure;
 use crate::client::point::point_of;
@@ -182,7 +182,8 @@ fn step(
             // Written down first: what is signed twice would be ordered twice.
             notes.add(note)?;
             // One that is refused does not keep the other back.
-            let ordered = order.map(|order| order.place(past.point.0, past.offset, settings));
+            let ordered =
+                order.map(|order| super::trade::place(&order, past.point.0, past.offset, settings));
             let asked = wanted.map(|wanted| wanted.place(past.point.0, settings));
             ordered
                 .into_iter()
@@ -204,7 +205,7 @@ fn order(
     (load, sun): (&Forecast, Option<&Forecast>),
     asked: &[&Asked],
 ) -> Option<Order> {
-    let order = Order::next(past, load, sun)?;
+    let order = super::trade::next_order(past, load, sun)?;
     let asked = asked.iter().map(|asked| asked.at(order.interval).0);
     order.beside(WattHours(asked.sum()))
 }

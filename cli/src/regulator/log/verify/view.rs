@@ -157,15 +157,7 @@ fn write(writer: &mut dyn Write, view: &ViewReport, found: &Found<'_>) -> io::Re
 
 fn write_sums(writer: &mut dyn Write, sums: &ParticipantSummary, trades: u64) -> io::Result<()> {
     let mut table = Table::new(&[&tr!("participant's entries"), &tr!(">total")]);
-    let posted = [
-        sums.credit,
-        sums.funds,
-        Money(sums.charges.0.saturating_neg()),
-        Money(sums.cut.0.saturating_neg()),
-        sums.covered,
-        sums.residue,
-    ];
-    let balance: i128 = posted.iter().map(|money| i128::from(money.0)).sum();
+    let balance = sums.balance();
     let (energy, money) = (shown::energy, |money: Money| shown::amount(money));
     let rows = [
         (tr!("order fills"), trades.to_string()),

@@ -14,11 +14,6 @@ use wattle_words::terminal::paragraph;
 
 use super::Page;
 
-fn sum(amounts: &[Amount], kind: PostingKind) -> i128 {
-    let of_kind = amounts.iter().filter(|amount| amount.kind == kind);
-    of_kind.map(|amount| i128::from(amount.amount.0)).sum()
-}
-
 fn money(sum: i128) -> String {
     i64::try_from(sum).map_or_else(|_| format!("{sum} nCNY"), |sum| Money(sum).to_string())
 }
@@ -91,7 +86,10 @@ impl Page<'_, '_> {
         let earlier = before.map_or(&[][..], |before| &before.amounts);
         let posted: Map<_, _> = adjustment.postings.iter().copied().collect();
         for kind in PostingKind::ALL {
-            let (was, is) = (sum(earlier, kind), sum(&of.amounts, kind));
+            let (was, is) = (
+                Amount::total(earlier, kind),
+                Amount::total(&of.amounts, kind),
+            );
             if was != 0 || is != 0 {
                 let difference = posted.get(&kind).copied().unwrap_or(Money::ZERO);
                 table.row(vec![
@@ -102,7 +100,7 @@ impl Page<'_, '_> {
                 ]);
             }
         }
-        let all = posted.values().map(|amount| i128::from(amount.0)).sum();
+        let all = adjustment.total();
         table.row(vec![
             tr!("  total"),
             before

@@ -1,0 +1,156 @@
+//! The quantity and the limit of an order for energy that is nearly sure.
+
+use serde::{Deserialize, Serialize};
+use wattle_market::interval::DeliveryInterval;
+use wattle_market::order::Side;
+use wattle_market::point::PointId;
+use wattle_market::settlement::supply::{Sharing, Supply};
+use wattle_market::units::{Price, WattHours};
+
+use crate::forecast::Quantiles;
+use crate::prices::Rate;
+
+/// Below this an order is not worth its entry.
+const LEAST: f64 = 1_000.0;
+
+/// An order of the agent.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Order {
+    /// When the energy is delivered.
+    pub interval: DeliveryInterval,
+    /// Whether it is bought or sold.
+    pub side: Side,
+    /// How much.
+    pub quantity: WattHours,
+    /// The worst price.
+    pub limit: Price,
+}
+
+impl Order {
+    /// What a site will need or have left in nine cases of ten, at a price that is no worse than
+    /// the grid's. The rest is left to the surplus pool. Who receives energy also pays for its
+    /// carriage.
+    pub fn of(
+        interval: DeliveryInterval,
+        (load, sun): (Quantiles, Quantiles),
+        rate: Rate,
+        wheeling: Price,
+    ) -> Option<Order> {
+        let (left, needed) = (sun.low - load.high, load.low - sun.high);
+        let (side, quantity, limit) = match left > needed {
+            true => (Side::Sell, left, rate.sell),
+            false => (Side::Buy, needed, Price(rate.buy.0 - wheeling.0)),
+        };
+        let is_worth = quantity >= LEAST && limit >= rate.sell && limit.0 >= 0;
+        is_worth.then_some(Order {
+            interval,
+            side,
+            quantity: WattHours(quantity as i64),
+            limit,
+        })
+    }
+
+    /// An offer without the output that solar contracts may take. `None` if too little is left.
+    pub fn uncontracted(self, plant: PointId, supplies: &[Supply]) -> Option<Order> {
+        let share = |supply: &Supply| {
+            let buyers = || supply.buyers.iter();
+            let all: f64 = buyers().map(|buyer| f64::from(buyer.1)).sum();
+            let active: f64 = buyers()
+                .filter(|buyer| buyer.2)
+                .map(|buyer| f64::from(buyer.1))
+                .sum();
+            match supply.sharing {
+                Sharing::Static => active / all.max(1.0),
+                Sharing::ByUse => 1.0,
+            }
+        };
+        let own = supplies
+            .iter()
+            .filter(|supply| supply.plant == plant && self.side == Side::Sell);
+        let left = self.quantity.0 as f64 * (1.0 - own.map(share).sum::<f64>());
+        (left >= LEAST).then_some(Order {
+            quantity: WattHours(left as i64),
+            ..self
+        })
+    }
+
+    /// The same without what neighbors were asked for already; none: little is left.
+    pub fn beside(self, asked: WattHours) -> Option<Order> {
+        if self.side == Side::Sell || asked == WattHours::ZERO {
+            return Some(self);
+        }
+        let quantity = WattHours(self.quantity.0 - asked.0);
+        (quantity.0 as f64 >= LEAST).then_some(Order { quantity, ..self })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn contracted_output_is_not_offered() {
+        let left = |side, plant, sharing| {
+            let supply = Supply {
+                contract: 1,
+                plant: PointId(plant),
+                buyers: vec![(PointId(2), 3, true), (PointId(3), 1, false)],
+                sharing,
+                price: wattle_market::settlement::supply::SupplyPrice::Fixed(Price(1)),
+                wheeling: None,
+            };
+            let order = Order {
+                interval: DeliveryInterval(7),
+                side,
+                quantity: WattHours(8_000),
+                limit: Price(1),
+            };
+            order
+                .uncontracted(PointId(1), &[supply])
+                .map(|order| order.quantity.0)
+        };
+        assert_eq!(left(Side::Sell, 1, Sharing::Static), Some(2_000));
+        assert_eq!(left(Side::Sell, 1, Sharing::ByUse), None);
+        assert_eq!(left(Side::Sell, 9, Sharing::ByUse), Some(8_000));
+        assert_eq!(left(Side::Buy, 1, Sharing::ByUse), Some(8_000));
+    }
+
+    #[test]
+    fn only_what_is_nearly_sure_is_ordered_and_never_worse_than_the_grid() {
+        let of = |low, high| Quantiles {
+            low,
+            middle: (low + high) / 2.0,
+            high,
+        };
+        let rate = Rate {
+            buy: Price(800_000),
+            sell: Price(400_000),
+        };
+        let order = |load, sun| {
+            let order = Order::of(DeliveryInterval(7), (load, sun), rate, Price(50_000));
+            order.map(|order| (order.side, order.quantity.0, order.limit.0))
+        };
+        let night = of(0.0, 0.0);
+        let bought = Some((Side::Buy, 9_000, 750_000));
+        assert_eq!(order(of(9_000.0, 12_000.0), night), bought);
+        let sold = Some((Side::Sell, 8_000, 400_000));
+        assert_eq!(order(of(9_000.0, 12_000.0), of(20_000.0, 30_000.0)), sold);
+        let beside = |asked| {
+            let order = Order::of(
+                DeliveryInterval(7),
+                (of(9_000.0, 12_000.0), night),
+                rate,
+                Price(50_000),
+            );
+            let order = order.and_then(|order| order.beside(WattHours(asked)));
+            order.map(|order| order.quantity.0)
+        };
+        assert_eq!(
+            [0, 5_000, 8_500].map(beside),
+            [Some(9_000), Some(4_000), None]
+        );
+        // Nobody knows which way it will go.
+        assert_eq!(order(of(9_000.0, 12_000.0), of(8_000.0, 30_000.0)), None);
+    }
+}
