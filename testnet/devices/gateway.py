@@ -139,7 +139,7 @@ def commission(devices: list[str]) -> None:
     for number, device in enumerate(devices, 1):
         wattle(f"registrar point --participant tenant --building 1 --connection 1MW --from {FIRST}")
         added = wattle(f"meter add {device} --meter import={number} {CONFIG}")
-        line = re.findall("wattle (registrar meter .*)", added)[0]
+        line = re.findall("wattle (metering install .*)", added)[0]
         wattle(line.replace("POINT", str(number)).replace("POWER", "1MW") + f" --from {FIRST}")
     wattle(f"metering amend --meter 2 --from {FIRST} --window peak=08:00-22:00 --reason setup")
     Path("tls.crt").unlink()

@@ -178,7 +178,7 @@ fn registration(
         .map_or(0, |register| register.energy.0);
     Ok(format!(
         "ask the registrar to register meter {meter} with its point and rating:\n  wattle \
-         registrar meter --id {meter} --point POINT --kind {kind} --rated POWER --register \
+         metering install --id {meter} --point POINT --kind {kind} --rated POWER --register \
          {register}Wh --meter-key {}",
         key.public()
     ))
