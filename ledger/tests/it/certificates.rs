@@ -39,7 +39,10 @@ pub(crate) fn leave_pool(park: &mut Park) {
 
 /// Alice exported 5 kWh in the first interval and used 1 at once, Bob took 3 from the grid.
 fn exported() -> Park {
-    let mut park = Park::peopled();
+    exported_in(Park::peopled())
+}
+
+fn exported_in(mut park: Park) -> Park {
     leave_pool(&mut park);
     assert_eq!(activate(&mut park, FIRST), [0]);
     park.read_all(FIRST, [1_000, 6_000, 3_000, 0]);
@@ -90,8 +93,10 @@ fn declared(beneficiary: &str) -> CancelPurpose {
 
 fn holding(park: &Park, certificate: CertificateId, holder: u32) -> i64 {
     let holdings = &park.ledger.state().certificates.holdings;
-    let row = holdings.rows().get(&(certificate, ParticipantId(holder)));
-    row.map_or(0, |quantity| quantity.0)
+    let row = holdings
+        .of(certificate)
+        .find(|row| row.0 == ParticipantId(holder));
+    row.map_or(0, |(_, quantity)| quantity.0)
 }
 
 fn life(park: &Park, certificate: CertificateId) -> Life {
@@ -140,9 +145,9 @@ fn certificates_move_in_parts_and_cover_the_use_of_their_interval_once() {
     assert_eq!(life(&park, id), expected);
     assert_eq!(holding(&park, id, 1), 600);
     let told = whats(&park);
-    // Two legs of one transfer.
-    assert!(matches!(told[1], CertificateFact::Transferred { .. }));
-    assert_eq!(told[1], told[2]);
+    // The release, the month's roll-up, and two legs of one transfer.
+    assert!(matches!(told[2], CertificateFact::Transferred { .. }));
+    assert_eq!(told[2], told[3]);
     verifies(&mut park);
 }
 
@@ -172,7 +177,7 @@ fn every_refusal_leaves_certificates_as_they_were() {
         ),
         (
             ALICE,
-            transfer(2, direct(FIRST.plus(1)), 1),
+            transfer(2, direct(FIRST.plus(31 * 96)), 1),
             Rejection::CertificateProvisional,
         ),
         (BOB, transfer(1, id, 1), Rejection::CertificateUnknown),
@@ -322,7 +327,21 @@ fn an_interval_that_did_not_change_becomes_final_as_well() {
 
 #[test]
 fn certificates_expire_two_years_after_the_begin_of_their_month() {
-    let mut park = exported();
+    assert_eq!(life_after_expiry(exported()), None);
+    // The older rules keep the totals.
+    let expected = Life {
+        held: WattHours(5_000),
+        cancelled: WattHours(500),
+        expired: WattHours(4_500),
+        ..Life::default()
+    };
+    assert_eq!(
+        life_after_expiry(exported_in(Park::legacy())),
+        Some(expected)
+    );
+}
+
+fn life_after_expiry(mut park: Park) -> Option<Life> {
     let id = direct(FIRST);
     assert_eq!(park.submit(ALICE, transfer(2, id, 2_000)), [0]);
     let due = FIRST.certificates_expire(480);
@@ -334,19 +353,13 @@ fn certificates_expire_two_years_after_the_begin_of_their_month() {
     assert_eq!(park.submit(BOB, cancel(id, 500, declared("the fair"))), [0]);
     park.advance_to(due);
     assert_eq!(holding(&park, id, 1) + holding(&park, id, 2), 0);
-    let expected = Life {
-        held: WattHours(5_000),
-        cancelled: WattHours(500),
-        expired: WattHours(4_500),
-        ..Life::default()
-    };
-    assert_eq!(life(&park, id), expected);
     let holdings = &park.ledger.state().certificates.holdings;
     assert_eq!(holdings.unclaimed(FIRST, SHOP), WattHours::ZERO);
     let codes = park.submit(BOB, cancel(id, 1, declared("the fair")));
     assert_eq!(codes, refused(Rejection::CertificateUnknown));
     let expired = |what: &&CertificateFact| matches!(what, CertificateFact::Expired { .. });
     assert_eq!(whats(&park).iter().filter(expired).count(), 2);
+    park.ledger.state().certificates.holdings.life(&id).copied()
 }
 
 fn link(interval: DeliveryInterval, units: u32, tradable: bool, number: &str) -> Action {
