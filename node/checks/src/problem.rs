@@ -7,12 +7,12 @@ use serde::Serialize;
 pub struct Problem {
     /// What is wrong.
     pub what: String,
-    /// The command or the step that mends it.
+    /// The command or step that fixes it.
     pub mend: String,
 }
 
 impl Problem {
-    /// A mistake with what mends it.
+    /// A problem with its remedy.
     pub fn new(what: impl Into<String>, mend: impl Into<String>) -> Problem {
         Problem {
             what: what.into(),

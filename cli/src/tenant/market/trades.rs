@@ -1,4 +1,4 @@
-//! `wattle trades`: one's orders that were filled.
+//! `wattle trades`: a tenant's filled orders.
 
 use tr::tr;
 use wattle_reports::labels::extent_text;
