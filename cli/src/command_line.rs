@@ -21,6 +21,7 @@ use crate::client::settings::GlobalArgs;
 use crate::office::billing::args::BillingCommand;
 use crate::office::metering::args::MeteringCommand;
 use crate::office::metering::reading::args::MeterReadingCommand;
+use crate::office::months::MonthsArgs;
 use crate::office::treasurer::args::TreasurerCommand;
 use crate::office::{browser_keys, invite};
 use crate::operator::node::args::NodeCommand;
@@ -186,8 +187,8 @@ pub(crate) enum Command {
     Days(DaysArgs),
     /// Same as `wattle bill`
     Invoice(InvoiceArgs),
-    /// List closed months: park and tenant grid costs, losses and utility bills
-    Months,
+    /// List closed months, and reconcile one with the main meter and the utility bill
+    Months(MonthsArgs),
     /// Show your balance
     Balance(WhoArgs),
     /// Show and set automatic trading in the surplus pool

@@ -42,6 +42,7 @@ mod private;
 mod profile;
 mod query;
 mod readings;
+mod reconciliation;
 mod recovery;
 mod references;
 mod registry;
@@ -87,6 +88,7 @@ pub struct Api {
     alerts: Arc<alerts::Cache>,
     shared: Arc<Shared>,
     drafts: Arc<draft::Drafts>,
+    books: Arc<books::ParkBooks>,
     invitations: invitations::Store,
 }
 
@@ -156,6 +158,7 @@ impl Api {
             invitations: invitations::Store::open(&shared.data_dir),
             shared: Arc::new(shared),
             drafts: Arc::default(),
+            books: Arc::default(),
         }
     }
 

@@ -233,6 +233,11 @@ impl Index {
         self.find(Span::all(Kind::ParkMonth))
     }
 
+    /// The events with the office's records.
+    pub(crate) fn records(&self) -> Found {
+        self.find(Span::all(Kind::Record))
+    }
+
     /// The state root in the last seal leaf.
     pub fn state_root(&self) -> Option<Hash> {
         self.state_root
@@ -317,6 +322,11 @@ impl Index {
             }
             Entry::Event { signed, .. } => {
                 self.put_key(hash_key(Kind::Event, &event_hash(&signed), place), place);
+                if SignedEvent::parse(&signed)
+                    .is_ok_and(|it| matches!(it.body().action, Action::Record(_)))
+                {
+                    self.put(Kind::Record, 0, 0, place);
+                }
                 self.last_event = signed;
             }
             Entry::Derived {

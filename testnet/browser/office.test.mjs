@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
-import { mkdtempSync, readFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { createInterface } from "node:readline";
@@ -26,8 +26,8 @@ async function printed(pattern) {
 
 process.env.REFERENCE = join(out, "month-end");
 process.env.REFERENCE_URL = (await printed(/WATTLE_URL=(\S+)/))[1];
-const { check } = await import("./browser.mjs");
-const { enroll, HOME, ignoreStatus, json, rejection, submit, url } = await import(
+const { check, open } = await import("./browser.mjs");
+const { cli, enroll, HOME, ignoreStatus, json, rejection, signIn, submit, url } = await import(
   "./reference.mjs"
 );
 
@@ -153,10 +153,19 @@ test("the utility bill is checked, and can be replaced", async () => {
   assert.equal(draft().utility_bill.amount / 1e9, Number(paper.utility_bill.amount));
 });
 
+const REASON = "the cap refunds the excess <b>";
+
+/** The utility's discount makes the margin unusual, which the office must confirm. */
+async function explain(tab) {
+  await tab.fill("[data-reason='money.margin'] input", REASON);
+  for (const box of await tab.locator("#approval [type=checkbox]").all()) await box.check();
+}
+
 test("only the reviewed draft is approved, and the approval can be withdrawn", async () => {
   const stale = await page.context().newPage();
   await visit("/draft", stale);
   await stale.waitForSelector("#approval");
+  await explain(stale);
   await visit("/meters/read?meter=11");
   await submit(page, "[data-history] a");
   await enter({ register: paper.read["总示数(kWh)"], reason: "misread" });
@@ -168,9 +177,17 @@ test("only the reviewed draft is approved, and the approval can be withdrawn", a
 
   for (const approved of [true, false, true]) {
     await visit("/draft");
+    await page.waitForSelector("#approval");
+    if (approved) await explain(page);
+    if (approved) await check(page, "office-approval");
     await submit(page, "#approval button");
     assert.deepEqual([draft().approved, await count("[data-changed]")], [approved, 0]);
   }
+  const failed = draft().reconciliation.checks.filter((it) => it.outcome === "failed");
+  assert.deepEqual(
+    failed.map((it) => [it.code, it.reason]),
+    [["money.margin", REASON]],
+  );
   await check(page, "office-draft");
 });
 
@@ -207,6 +224,26 @@ test("the bills equal the independent calculation, and the files equal the CLI's
   );
   assert.deepEqual(breaks, Array(totals.length - 1).fill("page"));
   await bills.close();
+});
+
+test("a tenant downloads their entries, and the verifier prints their bill offline", async () => {
+  const [view, verifier] = ["view.zip", "verifier.html"].map((name) => join(out, name));
+  const tenant = await signIn(`tenant-${CAFE}`);
+  await tenant.goto(`${url}/participants/${CAFE}/bills`);
+  const link = await tenant.getAttribute("#offline a[download]", "href");
+  writeFileSync(view, await (await tenant.request.get(url + link)).body());
+  cli("", "log", "verifier", "--out", verifier);
+  const offline = await open();
+  await offline.goto(`file://${verifier}`);
+  await offline.setInputFiles("#zip", view);
+  await offline.setInputFiles("#policy", join(HOME, "desk/policy"));
+  await offline.click("#start");
+  await offline.click(`a[href='#bill/${CAFE}/2026-12']`, { timeout: 120_000 });
+  const { total, number } = json(`tenant-${CAFE}`, "bill");
+  const yuan = (total / 1e9).toLocaleString("en", { minimumFractionDigits: 2 });
+  await offline.waitForSelector(`#shown :text("${number}")`);
+  assert.ok((await offline.textContent("#shown")).includes(yuan), yuan);
+  await check(offline, "verifier-bill");
 });
 
 test("a statement is booked once, despite a lost request and a stale preview", async () => {

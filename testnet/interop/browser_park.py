@@ -97,6 +97,8 @@ class BrowserPark(BillingPark):
         self.register(f.SET_CALENDAR_TARIFF, (*tariff, self.calendar_tariff()))
         periods = [("A", FIRST, rng.choice((None, at - 9))), ("B", at - rng.randrange(12), None)]
         self.register(f.SET_IDENTIFIERS, (who, rng.randrange(2), periods[: wh % 3], "survey"))
+        audience = rng.choice(((0, None), (1, who), (2, None)))
+        self.say("treasurer", f.RECORD, (audience, rng.randrange(2), bytes(wh % 3)))
         setup = self.setup_of(who)._replace(asset=rng.choice(("A", "B", None)))
         self.register(f.AMEND_METER, (who, at - wh % 20, (1, 1), 400_000, setup, "survey"))
 
@@ -119,7 +121,7 @@ def main() -> None:
     park.live()
     write_export(str(out / "export"), park.origin, park.leaves, park.voters(), park.time // 1000)
     (out / "policy").write_text(park.policy(), encoding="utf-8")
-    actions = [("action", it) for it in range(f.GRANT_BROWSER_KEY, f.SET_IDENTIFIERS + 1)]
+    actions = [("action", it) for it in range(f.GRANT_BROWSER_KEY, f.RECORD + 1)]
     missing = [it for it in (*actions, 700, 701, *range(703, 710)) if not park.counts[it]]
     assert not missing, f"this seed does not exercise {missing}"
 

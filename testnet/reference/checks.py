@@ -43,8 +43,32 @@ def check_documents(office: Office, month: str, documents: Any) -> dict[str, Bil
             balances[number] += parse_yuan(debit) - parse_yuan(credit)
     assert len(balances) >= sum(bool(bill["total"]) for bill in final.values()), "missing vouchers"
     assert not any(balances.values()), f"unbalanced vouchers: {balances}"
+    check_identities(office, month)
     lines = {number: bill["lines"] for number, bill in final.items()}
     return {name: as_bill(lines.get(number, [])) for name, number in office.ids.items()}
+
+
+def check_identities(office: Office, month: str) -> None:
+    """No identity of the reconciliation is inexact, and every account rolls forward."""
+    reconciled = office.inspect(f"months --month {month}")["reconciliation"]
+    for check in (it for it in reconciled["checks"] if it["code"] == "books.identity"):
+        assert check["value"] == 0 or check["missing"] == "billing_rules", (month, check)
+    for it in reconciled["receivables"]:
+        change = it["bills"] + it["notes"] + it["payouts"] - it["receipts"]
+        assert it["opening"] + change == it["closing"], (month, it)
+
+
+def check_balances(office: Office, month: str, correct: dict[str, Bill]) -> None:
+    """The reconciliation has the true losses, and the margin of the correct bills."""
+    park, reconciled = office.park, office.inspect(f"months --month {month}")["reconciliation"]
+    identities = [it["value"] for it in reconciled["checks"] if it["code"] == "books.identity"]
+    assert identities == [0] * 4, (month, identities)
+    lost = sum(park.main_meter[at] - sum(park.net(at).values()) for at in park.months[month])
+    assert reconciled["energy"]["losses"] == lost, (month, reconciled["energy"], lost)
+    _, _, charges, credit = park.utility_bill(month)
+    margin = sum(bill.amounts.total() for bill in correct.values()) - (charges - credit)
+    lines = sum(len(bill.amounts) for bill in correct.values())
+    near(f"{month} margin", reconciled["money"]["margin"], margin, lines=lines)
 
 
 def parse_yuan(text: str) -> int:
@@ -81,6 +105,7 @@ def check_exact(office: Office, month: str, documents: Any) -> None:
         found = [sum(int(row[column]) for row in rows) for column in columns]
         expected = [correct[name].issued, correct[name].retired]
         assert found == expected, f"{month} {name}: certificates {found}, correct {expected}"
+    check_balances(office, month, correct)
 
 
 def write_correct(office: Office, months: tuple[str, ...]) -> None:

@@ -10,6 +10,7 @@ use wattle_formats::genesis::Genesis;
 use wattle_formats::hash::{Hash, sha256};
 use wattle_market::interval::{DeliveryInterval, LocalMonth, LocalQuarter};
 use wattle_region::archive::Files;
+use wattle_state::ledger::Ledger;
 use wattle_verdict::reports::Basis;
 use wattle_verdict::reports::factors::FactorSet;
 pub(crate) use wattle_verdict::reports::{OPEN_END, not_verified};
@@ -95,6 +96,11 @@ pub(crate) struct Export {
 }
 
 impl Export {
+    /// The ledger after the last entry, if the export was verified.
+    pub(crate) fn ledger(&self) -> Option<&Ledger> {
+        self.verified.as_ref()?.1.ledger.as_ref()
+    }
+
     /// Verifies the export, or warns that it is unverified.
     pub(crate) fn open(args: &ExportArgs) -> Result<Export, Failure> {
         let directory = verified::open(&args.export, args.policy.iter().chain(&args.resume))?;

@@ -1,18 +1,22 @@
 //! The leaves of a whole export or of one participant's view, verified first unless the person
 //! says that they need not be.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use clap::Args as ClapArgs;
+use tr::tr;
 use wattle_formats::entry::Entry;
-use wattle_formats::export::{Entries, EntriesError, IndexedEntry};
+use wattle_formats::export::{Entries, EntriesError};
 use wattle_formats::genesis::Genesis;
+use wattle_formats::log::policy::Policy;
 use wattle_formats::view::Header;
 use wattle_region::archive::Files;
 use wattle_verdict::reports::not_verified;
-use wattle_verify::view::{ViewEntries, verify_view};
+use wattle_verify::view::{AnyEntries, ViewEntries, any_entries, verify_view};
 
 use crate::client::failure::Failure;
+use crate::client::settings::Settings;
+use crate::client::trust::{GENESIS_FILE, read_genesis};
 use crate::client::verified::{self, progress, read_policy, verdict};
 
 /// An export or a view that is read offline.
@@ -53,18 +57,37 @@ impl Leaves {
     /// Verifies it, or says loudly that it is not.
     pub(crate) fn open(args: &LeavesArgs) -> Result<Leaves, Failure> {
         let directory = verified::open(&args.folder, args.policy.iter().chain(&args.resume))?;
+        let policy = args.policy.as_deref().map(read_policy).transpose()?;
+        Leaves::checked(directory, policy, args.resume.as_deref())
+    }
+
+    /// Verifies an export or view against a policy file, or else against the user's own park.
+    pub(crate) fn verified(
+        path: &Path,
+        policy: Option<&PathBuf>,
+        settings: &Settings,
+    ) -> Result<Leaves, Failure> {
+        let directory = verified::open(path, policy)?;
+        let policy = policy.map_or_else(|| pinned_policy(settings), |path| read_policy(path))?;
+        Leaves::checked(directory, Some(policy), None)
+    }
+
+    fn checked(
+        directory: Files,
+        policy: Option<Policy>,
+        resume: Option<&Path>,
+    ) -> Result<Leaves, Failure> {
         let view = ViewEntries::open(&directory)?;
         let view = view.map(|entries| entries.header());
-        let is_verified = match &args.policy {
+        let is_verified = match policy {
             Some(policy) => {
-                let policy = read_policy(policy)?;
                 if view.is_some() {
                     let view = verify_view(&directory, &policy, &mut progress("verified"));
                     if !view.holds() {
                         return Err(verdict(&view.report));
                     }
                 } else {
-                    verified::whole(&directory, &policy, args.resume.as_deref())?;
+                    verified::whole(&directory, &policy, resume)?;
                 }
                 true
             }
@@ -84,20 +107,21 @@ impl Leaves {
     }
 
     /// All leaves, in order.
-    pub(crate) fn entries(&self) -> Result<All<'_>, Failure> {
-        Ok(all(&self.directory)?)
+    pub(crate) fn entries(&self) -> Result<AnyEntries<'_>, Failure> {
+        Ok(any_entries(&self.directory)?)
     }
 }
 
-/// Leaves in order, as they are read.
-pub(crate) type All<'a> = Box<dyn Iterator<Item = Result<IndexedEntry, EntriesError>> + 'a>;
-
-/// All leaves of an export or a view, in order.
-pub(crate) fn all(directory: &Files) -> Result<All<'_>, EntriesError> {
-    Ok(match ViewEntries::open(directory)? {
-        Some(entries) => Box::new(entries),
-        None => Box::new(Entries::open(directory)?),
-    })
+/// The policy of the founding nodes, from the genesis that this computer pinned.
+fn pinned_policy(settings: &Settings) -> Result<Policy, Failure> {
+    let path = settings.data_dir()?.join(GENESIS_FILE);
+    match path.exists() {
+        true => Ok(read_genesis(&path)?.policy()),
+        false => Err(Failure::usage(
+            tr!("this computer knows no park to check the export against"),
+            tr!("add --policy FILE"),
+        )),
+    }
 }
 
 fn begin(directory: &Files) -> Result<(Genesis, u64), EntriesError> {
@@ -105,7 +129,10 @@ fn begin(directory: &Files) -> Result<(Genesis, u64), EntriesError> {
         Some(entries) => entries.checkpoint().size(),
         None => Entries::open(directory)?.checkpoint().size(),
     };
-    let first = all(directory)?.next().transpose()?.map(|first| first.entry);
+    let first = any_entries(directory)?
+        .next()
+        .transpose()?
+        .map(|first| first.entry);
     let Some(Entry::Genesis(signed)) = first else {
         return Err(EntriesError::NoGenesis);
     };

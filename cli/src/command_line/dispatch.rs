@@ -63,7 +63,7 @@ pub(crate) fn run(
         Command::Statement(args) => statement::run(args, settings, output),
         Command::WhatIf(args) => what_if::run(args, output),
         Command::Bill(args) | Command::Invoice(args) => bill::run(args, settings, output),
-        Command::Months => months::run(settings, output),
+        Command::Months(args) => months::run(args, settings, output),
         Command::Surveillance(args) => surveillance::run(args, output),
         Command::Balance(args) => balance::run(args, settings, output),
         Command::Pool(command) => pool::run(command, settings, output),

@@ -43,9 +43,11 @@ pub(crate) fn run(
             Some((export, policy)) => draft::offline(args, export, policy, output),
             None => online(&mut |park| draft::show(args, park, output)),
         },
-        BillingCommand::Approve { month, yes } => {
-            online(&mut |park| draft::approve(*month, *yes, park, output))
-        }
+        BillingCommand::Approve {
+            month,
+            reasons,
+            yes,
+        } => online(&mut |park| draft::approve(*month, (reasons, *yes), park, output)),
         BillingCommand::Withdraw { month } => {
             online(&mut |park| draft::withdraw(*month, park, output))
         }

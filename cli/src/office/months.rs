@@ -2,28 +2,67 @@
 
 use std::io::{self, Write};
 
+use serde::Serialize;
 use tr::tr;
 use wattle_client::api::{ClosedMonth, MonthsReport};
-use wattle_formats::books::{MonthTotals, View};
+use wattle_formats::books::{MonthTotals, Reconciliation, View};
 use wattle_market::capacity::CapacityPrices;
+use wattle_market::interval::LocalMonth;
 use wattle_market::units::{Money, WattHours};
 use wattle_reports::labels::extent_text;
 use wattle_reports::markup::grid_text;
+use wattle_reports::reconciliation::ReconciliationReport;
+use wattle_words::document::Document;
 use wattle_words::table::Table;
 use wattle_words::terminal::paragraph;
 use wattle_words::{shown, view};
 
-use crate::client::failure::Failure;
+use crate::client::failure::{Exit, Failure};
 use crate::client::output::Output;
 use crate::client::park::Park;
 use crate::client::settings::Settings;
 
-pub(crate) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
+/// `wattle months`.
+#[derive(Debug, clap::Args)]
+pub(crate) struct MonthsArgs {
+    /// Month whose reconciliation the office sees [default: the latest closed month]
+    #[arg(long, value_parser = wattle_words::moment::month)]
+    month: Option<LocalMonth>,
+}
+
+#[derive(Serialize)]
+struct ReconciledMonths<'a> {
+    #[serde(flatten)]
+    months: &'a MonthsReport,
+    reconciliation: Option<&'a Reconciliation>,
+}
+
+pub(crate) fn run(
+    args: &MonthsArgs,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
     let park = Park::open(settings)?;
     let client = park.private_client(park.reader_key()?)?;
     let unclosed = client.billing(None)?.unwrap_or_default().months;
     let report = client.months_report()?;
     let months = &report.billed;
+    let wanted = args.month.or(report.restated.last().map(|it| it.month));
+    let reconciled = wanted
+        .map(|month| client.reconciliation(month))
+        .transpose()?
+        .flatten();
+    if let (Some(month), None) = (args.month, &reconciled) {
+        let what = tr!(
+            "{} has no reconciliation: it has no bills or draft, or is closing now",
+            month
+        );
+        return Err(Failure::new(
+            Exit::Failure,
+            what,
+            tr!("omit --month to list the closed months"),
+        ));
+    }
     let registry = park.client.registry()?;
     let if_none = match (registry.month_close_from, &registry.billing) {
         (None, _) => {
@@ -39,18 +78,29 @@ pub(crate) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Fa
         let known = names.iter().find(|known| known.id == id);
         known.map_or_else(|| id.to_string(), |known| known.name.clone())
     };
-    output.print(&report, |writer| {
+    let all = ReconciledMonths {
+        months: &report,
+        reconciliation: reconciled.as_ref(),
+    };
+    output.print(&all, |writer| {
         write(writer, &report, &if_none)?;
         for month in &months.months {
             let prices = capacity.as_ref().and_then(|known| known.at(month.first));
             let texts = [
-                grid_text(month),
+                // The office gets the same prices, after refunds, from the reconciliation.
+                grid_text(month).filter(|_| report.restated.is_empty()),
                 resale_text(month),
                 unlet_text(month, prices),
             ];
             for text in texts {
                 text.map_or(Ok(()), |text| paragraph(writer, &text))?;
             }
+        }
+        if let Some(month) = &reconciled {
+            let mut document = Document::new(String::new());
+            ReconciliationReport::among(month, &names).add_to(&mut document);
+            document.write_text(writer)?;
+            writeln!(writer)?;
         }
         for month in &unclosed {
             paragraph(writer, &wattle_checks::billing::stage(month, park.offset()))?;
@@ -131,8 +181,8 @@ fn energy_table(report: &MonthsReport) -> Table {
         let net_use = restated.map_or(-i128::from(month.net.0), |it| it.net_use.0.into());
         table.row(vec![
             month.month.to_string(),
-            known(month.imported),
-            known(month.exported),
+            known(restated.map_or(month.imported, |it| it.imported)),
+            known(restated.map_or(month.exported, |it| it.exported)),
             shown::short_kwh(net_use),
             known(restated.map_or(month.losses, |it| it.losses)),
             lacking(month),
@@ -154,6 +204,7 @@ fn margin_table(months: &[ClosedMonth], restated: &[MonthTotals]) -> Table {
         &tr!(">utility bill"),
         &tr!(">margin"),
         &tr!(">own use"),
+        &tr!(">failed checks"),
     ]);
     for (month, totals) in months.iter().zip(restated) {
         table.row(vec![
@@ -166,6 +217,7 @@ fn margin_table(months: &[ClosedMonth], restated: &[MonthTotals]) -> Table {
                 .map_or_else(|| tr!("pending"), |bill| yuan(bill.amount)),
             totals.margin.map_or_else(String::new, yuan),
             yuan(totals.own_use),
+            totals.failed_checks.to_string(),
         ]);
     }
     table

@@ -13,16 +13,17 @@ use wattle_formats::export::EntriesError;
 use wattle_formats::hash::{Hash, sha256};
 use wattle_region::archive::Files;
 use wattle_reports::labels::extent_text;
+use wattle_verify::view::any_entries;
 use wattle_words::table::Table;
 use wattle_words::terminal::line;
 
 use crate::client::evidence::{proves_nothing, tell};
 use crate::client::failure::{Exit, Failure};
+use crate::client::folder;
 use crate::client::output::Output;
 use crate::client::park::{Park, REGISTRAR_KEY, REGULATOR_KEY, TENANT_KEY};
 use crate::client::settings::Settings;
 use crate::client::verified::read_policy;
-use crate::client::{folder, leaves};
 
 /// `wattle evidence …`.
 #[derive(Debug, Subcommand)]
@@ -204,7 +205,7 @@ fn extract(folder: &Path, entry: u64, out: &Path, output: &mut Output<'_>) -> Re
 /// The file that an event records, or the event before the leaf that says whom it convicts.
 fn recorded(directory: &Files, entry: u64) -> Result<Option<Vec<u8>>, EntriesError> {
     let mut last = None;
-    for one in leaves::all(directory)? {
+    for one in any_entries(directory)? {
         let one = one?;
         if one.index > entry {
             break;

@@ -36,7 +36,7 @@ pub(crate) fn run(
         LogCommand::Verifier { out } => verifier::run(out, output),
         LogCommand::Verify(args) => verify::run(args, output),
         LogCommand::Compare(args) => compare::run(args, settings, output),
-        LogCommand::View(args) => view::run(args, output),
+        LogCommand::View(args) => view::run(args, settings, output),
         LogCommand::Tables(args) => tables::run(args, output),
         LogCommand::Cut(args) => cut::run(args, output),
         LogCommand::NextPolicy(args) => policy::next(args, output),

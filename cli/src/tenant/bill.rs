@@ -1,16 +1,20 @@
 //! `wattle invoice`: a participant's bill for a month, or its draft.
 
+use std::path::{Path, PathBuf};
+
 use clap::Args as ClapArgs;
 use tr::tr;
 use wattle_client::api::Registry;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::LocalMonth;
+use wattle_reports::offline::LoggedAccounts;
 
-use crate::client::accounts;
 use crate::client::failure::{Exit, Failure};
+use crate::client::leaves::Leaves;
 use crate::client::output::{Output, ReportFormat};
 use crate::client::park::{Park, WhoArgs};
 use crate::client::settings::Settings;
+use crate::client::{accounts, participant};
 
 /// `wattle invoice`.
 #[derive(Debug, ClapArgs)]
@@ -26,6 +30,14 @@ pub(crate) struct InvoiceArgs {
     #[command(flatten)]
     pub(crate) who: WhoArgs,
 
+    /// Reproduce a closed bill offline from an export, or from your view of the ledger
+    #[arg(long, value_name = "PATH", conflicts_with = "draft")]
+    pub(crate) export: Option<PathBuf>,
+
+    /// Trust policy (C2SP tlog-policy) that the export must meet [default: that of your park]
+    #[arg(long, value_name = "FILE", requires = "export")]
+    pub(crate) policy: Option<PathBuf>,
+
     /// Output format
     #[arg(long, value_enum, default_value_t = ReportFormat::Text)]
     pub(crate) format: ReportFormat,
@@ -37,6 +49,9 @@ pub(crate) fn run(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     output.check_format(args.format != ReportFormat::Text)?;
+    if let Some(export) = &args.export {
+        return offline(args, export, settings, output);
+    }
     let park = Park::open(settings)?;
     let (client, participant) = park.reader_of(&args.who)?;
     let registry = park.client.registry()?;
@@ -71,6 +86,41 @@ pub(crate) fn run(
         bill.balance = Some(client.balance(participant)?.balance);
     }
     output.report(&bill, args.format)
+}
+
+fn offline(
+    args: &InvoiceArgs,
+    export: &Path,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let leaves = Leaves::verified(export, args.policy.as_ref(), settings)?;
+    let owner = leaves.view.map(|view| view.participant);
+    let accounts = LoggedAccounts::read(leaves.entries()?, leaves.size, owner)?;
+    let named = args.who.participant.as_ref();
+    let named = named.map(|name| participant::among(&accounts.registry().participants, name));
+    let id = named.transpose()?.or(owner).ok_or_else(|| {
+        Failure::usage(
+            tr!("a full export has the bills of all participants"),
+            tr!("add --participant"),
+        )
+    })?;
+    if owner.is_some_and(|owner| owner != id) {
+        let what = tr!(
+            "this view has only the bills of participant {}",
+            owner.unwrap_or_default()
+        );
+        return Err(Failure::usage(
+            what,
+            tr!("omit --participant, or use a full export"),
+        ));
+    }
+    let bill = accounts.bill(&accounts.customer(id), args.month, leaves.entries()?)?;
+    let none = || {
+        let next = tr!("choose another --month, or download a newer export");
+        missing(args, id, accounts.registry()).with_next(next)
+    };
+    output.report(&bill.ok_or_else(none)?, args.format)
 }
 
 fn missing(args: &InvoiceArgs, participant: ParticipantId, registry: &Registry) -> Failure {

@@ -1,6 +1,8 @@
 //! Corrections, notes and disputes, as tenants and the regulator read them.
 
+use tr::tr;
 use wattle_formats::derived::{Backdated, Dispute, IssuedNote};
+use wattle_formats::identifier::Retraction;
 use wattle_formats::metering::{MeteringChange, MeteringCorrection};
 use wattle_formats::registration::Ratio;
 use wattle_verify::coverage::Coverage;
@@ -121,6 +123,21 @@ fn describe_backdated(change: &Backdated, offset: i16) -> String {
         what,
         reason(&change.reason)
     )
+}
+
+/// A label and a description for an identifier that the registrar took back.
+pub(crate) fn retraction(it: &Retraction, offset: i16) -> (String, String) {
+    let period = period_text((it.from, it.until.minus(1)), offset);
+    let (identifier, reason) = (printable(&it.identifier), reason(&it.reason));
+    let text = tr!(
+        "entry {0}: meter {1} no longer claims {2} for {3} (reason: {4})",
+        it.entry,
+        it.meter,
+        identifier,
+        period,
+        reason
+    );
+    (tr!("Identifier withdrawn"), text)
 }
 
 fn reason(text: &str) -> String {

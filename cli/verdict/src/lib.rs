@@ -2,6 +2,7 @@
 //!
 //! # Layout
 //! - `verdict`: the result; `told`: its findings; `figures`: its totals; `page`: the signed report
+//! - `months`: whether each month reconciles; `dropped`: what a restore discarded
 //! - `coverage`: what every report states about its data
 //! - `reports`: carbon, green energy, certificates and market surveillance
 //!
@@ -11,7 +12,9 @@
 
 pub mod corrections;
 pub mod coverage;
+pub mod dropped;
 pub mod figures;
+mod months;
 pub mod page;
 mod period;
 pub mod recovery;

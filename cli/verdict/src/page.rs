@@ -10,7 +10,7 @@ use wattle_words::table::Table;
 
 use crate::told::meaning;
 use crate::verdict::{Verdict, status_text};
-use crate::{coverage, figures, recovery};
+use crate::{corrections, coverage, dropped, figures, months, recovery};
 
 /// How a verification was made.
 #[derive(Debug, Clone, Copy)]
@@ -55,8 +55,9 @@ pub fn document((report, verdict): (&Report, &Verdict<'_>), made: Made<'_>) -> D
     document
 }
 
-/// Appends the export's identity, its results and the checks.
+/// Appends the months' reconciliations, the export's identity, its results and the checks.
 pub fn add_details(document: &mut Document, (report, verdict): (&Report, &Verdict<'_>), on: &str) {
+    months::add_overviews(document, &report.summary, verdict);
     document.heading(match verdict.holds() {
         true => message!("report.subject"),
         false => message!("report.claimed"),
@@ -71,6 +72,19 @@ pub fn add_details(document: &mut Document, (report, verdict): (&Report, &Verdic
     document.table(table);
 }
 
+/// Lays out the results for a terminal, which prints the checks itself.
+pub fn results((report, verdict): (&Report, &Verdict<'_>)) -> Document {
+    let mut document = Document::new(String::new());
+    months::add_overviews(&mut document, &report.summary, verdict);
+    add_results(&mut document, (report, verdict));
+    document
+}
+
+/// Whether the months reconcile, in one sentence. `None` if no month is closed.
+pub fn conclusion((report, verdict): (&Report, &Verdict<'_>)) -> Option<String> {
+    months::conclusion(&report.summary, verdict)
+}
+
 /// Appends the totals with their coverage and limits, but only if verification passed.
 pub fn add_results(document: &mut Document, (report, verdict): (&Report, &Verdict<'_>)) {
     let records = &report.summary.recovery;
@@ -83,21 +97,28 @@ pub fn add_results(document: &mut Document, (report, verdict): (&Report, &Verdic
             ));
         }
     }
+    if !verdict.dropped.is_empty() {
+        document.table(dropped::table(&verdict.dropped, &report.summary));
+    }
     let (Some(coverage), summary) = (&verdict.coverage, &report.summary) else {
         return;
     };
     let offset = summary.utc_offset_minutes;
     document.heading(message!("coverage.heading"));
-    document.push(Block::Fields(coverage::rows(
-        coverage,
-        report.unchecked,
-        offset,
-    )));
+    let mut rows = coverage::rows(coverage, report.unchecked, offset);
+    rows.extend(
+        verdict
+            .retracted_identifiers
+            .iter()
+            .map(|it| corrections::retraction(it, offset)),
+    );
+    document.push(Block::Fields(rows));
     if verdict.withheld.is_none() {
         document.heading(message!("figures.heading"));
         document.push(Block::Fields(figures::rows(summary)));
         document.notes(figures::carbon(summary));
     }
+    months::add_balances(document, summary, verdict);
     coverage::add_limits(document);
 }
 

@@ -1,5 +1,6 @@
 //! Restores and uses of the recovery key, as tenants and the regulator read them.
 
+use tr::tr;
 use wattle_formats::recovery::{Operation, Record};
 use wattle_formats::registration::Role;
 use wattle_verify::claim::{Claim, Report, Status};
@@ -39,6 +40,11 @@ pub fn describe(record: &Record, offset: i16) -> String {
         moment::minute_text(record.time, offset),
         operation(&record.operation),
     );
+    // The ledger's clock stands at the end of the backup until the restored nodes move it on.
+    let time = match record.operation {
+        Operation::Restore(_) => tr!("some time after {}", time),
+        _ => time,
+    };
     match record.by_recovery_key {
         true => message!("recovery.by-key", record.entry, time, what),
         false => message!("recovery.by-offices", record.entry, time, what),

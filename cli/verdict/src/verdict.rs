@@ -14,9 +14,13 @@ use wattle_verify::recovery::{Discarded, Recovered};
 use wattle_verify::voters::VoterReport;
 use wattle_words::message;
 
+use crate::dropped::DroppedEntry;
 pub use crate::period::period_text;
 use crate::told::Told;
 use crate::{figures, recovery};
+use wattle_defaults::published::table_month;
+use wattle_formats::books::Reconciliation;
+use wattle_formats::identifier::Retraction;
 use wattle_words::moment;
 use wattle_words::text::printable;
 
@@ -61,6 +65,13 @@ pub struct Verdict<'a> {
     recovered: &'a [Recovered],
     recovery: &'a [Record],
     discarded: Option<Discarded>,
+    /// The payments, notes and disputes among the discarded entries, if those are at hand.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub dropped: Vec<DroppedEntry>,
+    /// The closed months of the period. Present only if verification passed.
+    pub reconciliations: Vec<Reconciliation>,
+    /// The identifiers that the registrar took back.
+    pub retracted_identifiers: Vec<&'a Retraction>,
 }
 
 impl<'a> Verdict<'a> {
@@ -118,6 +129,17 @@ impl<'a> Verdict<'a> {
             recovered: &summary.recovered,
             recovery: &summary.recovery,
             discarded: report.discarded,
+            dropped: Vec::new(),
+            reconciliations: if holds {
+                summary.reconcile(&table_month)
+            } else {
+                Vec::new()
+            },
+            retracted_identifiers: if holds {
+                summary.retractions()
+            } else {
+                Vec::new()
+            },
         }
     }
 

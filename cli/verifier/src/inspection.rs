@@ -1,5 +1,6 @@
 //! An export, its verdict, and every page about it.
 
+mod bills;
 mod monthly;
 
 use std::cell::{OnceCell, RefCell};
@@ -19,7 +20,7 @@ use wattle_market::interval::LocalMonth;
 use wattle_verdict::verdict::Verdict;
 use wattle_verdict::{page, told};
 use wattle_verify::claim::Report;
-use wattle_verify::view::is_view;
+use wattle_verify::view::{ViewReport, is_view, verify_view};
 use wattle_verify::{Options, Verified, verify_with};
 use wattle_words::document::Document;
 use wattle_words::language::translated;
@@ -31,6 +32,8 @@ use crate::index::{Index, SEALS};
 use crate::leaves::{Leaves, content, name};
 use crate::tree;
 use monthly::Request;
+use tr::tr;
+use wattle_reports::offline::LoggedAccounts;
 
 /// Entries of one page.
 const LISTED_MAX: usize = 200;
@@ -47,6 +50,9 @@ pub struct Inspection {
     verified: Result<Verified, String>,
     /// The monthly reports made so far, or why one is unavailable.
     documents: RefCell<BTreeMap<Request, Result<Rc<Document>, String>>>,
+    /// The result for a participant's view, which has bills but no verdict on the ledger.
+    view: Option<ViewReport>,
+    accounts: OnceCell<Result<LoggedAccounts, String>>,
     leaves: Leaves,
     index: OnceCell<Index>,
 }
@@ -60,13 +66,16 @@ impl Inspection {
         now: &str,
         progress: &mut dyn FnMut(Progress),
     ) -> Inspection {
-        let first = first_entry(&*source);
+        let (first, mut view) = (first_entry(&*source), None);
         let verified = match Policy::parse(&String::from_utf8_lossy(policy)) {
             Err(error) => Err(message!(
                 "viewer.bad-policy",
                 translated(&error.to_string())
             )),
-            Ok(_) if is_view(&*source) => Err(message!("viewer.is-view")),
+            Ok(policy) if is_view(&*source) => {
+                view = Some(verify_view(&*source, &policy, progress));
+                Err(message!("viewer.is-view"))
+            }
             Ok(_) if first > 0 => Err(message!("viewer.increment", first)),
             Ok(policy) => Ok(verify_with(&*source, &policy, Options::default(), progress)),
         };
@@ -78,6 +87,8 @@ impl Inspection {
             names: ["EXPORT", "POLICY"].map(str::to_owned),
             verified,
             documents: RefCell::default(),
+            view,
+            accounts: OnceCell::new(),
             leaves: Leaves::new(size),
             index: OnceCell::new(),
         }
@@ -125,6 +136,7 @@ impl Inspection {
         };
         let request = Request::parse(address).filter(|_| self.result().is_ok_and(Report::is_ok));
         let page = request.map(|request| self.monthly_page(request));
+        let page = page.or_else(|| self.bill_page(address));
         let page = page.unwrap_or_else(|| match (self.result(), address.split_once('/')) {
             (Err(reason), _) => html! { p.verdict { (reason) } },
             (Ok(report), _) if address.is_empty() => self.first(report),
@@ -148,6 +160,7 @@ impl Inspection {
     pub fn printable(&self, address: &str) -> String {
         let document = match Request::parse(address) {
             Some(request) => self.document(request).ok(),
+            None if address.starts_with("bill/") => self.bill(address).ok().map(Rc::new),
             None => self
                 .result()
                 .ok()
@@ -203,6 +216,12 @@ impl Inspection {
             ul.names { @for (id, sums) in participants {
                 li { a href={ "#participant/" (id) } { bdi { (one_line(&sums.name)) } } }
             } }
+            @if report.is_ok() && report.from == 0 && !report.summary.closed_months.is_empty() {
+                h2 { (tr!("Bills")) }
+                ul.names { @for (id, sums) in &report.summary.participants {
+                    li { a href={ "#bills/" (id) } { bdi { (one_line(&sums.name)) } } }
+                } }
+            }
         }
     }
 

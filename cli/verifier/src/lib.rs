@@ -7,7 +7,7 @@
 //! # Layout
 //! - `bridge`: what the page's script calls, and what it is asked for
 //! - `file`: the page with everything in it
-//! - `inspection`: an export, its verdict, and every page about it, monthly reports included
+//! - `inspection`: an export, its verdict, and every page about it, with monthly reports and bills
 //! - `index`: which entries concern whom; `leaves`: entries by their number
 //! - `tree`: entries as text in which every id is a link
 //!
@@ -32,6 +32,7 @@ pub use inspection::Inspection;
 /// Lets all texts be translated.
 pub fn speak() {
     wattle_words::speaks_here();
+    wattle_reports::speaks_here();
     wattle_verdict::speaks_here();
     tr::set_translator!(wattle_words::language::Spoken);
 }

@@ -81,6 +81,18 @@ impl<'a> Opening<'a> {
         Ok(coverage)
     }
 
+    /// The books of the whole park after the last entry.
+    ///
+    /// # Errors
+    /// [`EntriesError`].
+    pub fn books(&self) -> Result<Books, EntriesError> {
+        let mut books = Books::continued(self.ledger.state().invoiced_debts());
+        for entry in self.entries()? {
+            books.read_entry(&entry?.entry);
+        }
+        Ok(books)
+    }
+
     /// The restatements of the part of a period that the export covers.
     pub(crate) fn restatements(
         &self,

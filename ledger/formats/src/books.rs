@@ -8,19 +8,32 @@
 //! * [`movements`] lists what month closes and notes post to an account.
 //! * [`Books`] reads the month closes. It gives each month's totals, and the [`Restatement`]s that
 //!   turn the [`View`] as billed into the restated one.
+//! * [`Books::reconcile`] gives each month's [`Reconciliation`], which every front end only prints.
 
 mod bill_lines;
 mod booking;
 mod energy;
+mod grid_purchases;
 mod months;
 mod movements;
+mod reconciliation;
 mod restatement;
 
 pub use bill_lines::{LineAmount, bill_lines, traded_energy};
-pub use booking::{Booking, IntervalRun, PointRun, TrueUp};
+pub use booking::{Booking, IntervalRun, MonthClose, PointRun, TrueUp};
 pub use energy::Energy;
-pub use months::{Books, MonthTotals};
+pub use grid_purchases::{GridPurchases, average_price};
+pub use months::Books;
 pub use movements::{ChargeKind, movements};
+pub use reconciliation::check::{Check, CheckCode, CheckOutcome, CheckPart, MissingInput};
+pub use reconciliation::inputs::{
+    MainMeterTotals, MonthInputs, ReconciliationInputs, TableMonth, TariffInForce,
+};
+pub use reconciliation::limits::{LIMITS, Limits, bill_mismatch};
+pub use reconciliation::{
+    EnergyBalance, GridSource, MoneyBalance, MonthTotals, Payout, Receivable, Reconciliation,
+    ResalePrices,
+};
 pub use restatement::{Cause, Restatement, restate_park, withheld_by};
 pub use wattle_market::view::{View, Withheld};
 

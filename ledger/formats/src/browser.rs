@@ -5,6 +5,7 @@ use crate::event::Action;
 use crate::hash::Hash;
 use crate::keys::{PublicKey, Signature};
 use crate::limits::TREASURY_AMOUNT_MAX;
+use crate::record::Record;
 use crate::registration::{ParticipantId, Role};
 use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
@@ -44,7 +45,7 @@ pub enum Permission {
     Deposits,
     /// Record and reverse utility bills.
     UtilityBills,
-    /// Approve a month, and withdraw the approval.
+    /// Approve a month, record the reasons for its warnings, and withdraw the approval.
     Approval,
 }
 
@@ -109,6 +110,7 @@ impl Permission {
             | Action::ReverseUtilityBill { .. }
             | Action::SetGridLines { .. } => self == Self::UtilityBills,
             Action::ApproveMonth { .. } | Action::WithdrawApproval { .. } => self == Self::Approval,
+            Action::Record(record) => self == Self::Approval && record.kind == Record::OVERRIDES,
             _ => false,
         }
     }

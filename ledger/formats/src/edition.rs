@@ -50,6 +50,10 @@ pub const EDITIONS: Editions = Editions(&[
         actions: 92,
         rules: 7,
     },
+    Edition {
+        actions: 93,
+        rules: 7,
+    },
 ]);
 
 /// The first edition that knows [`Action::SetEdition`] and stops at a ledger too new for it.

@@ -21,6 +21,7 @@ use crate::identifier::Identifiers;
 use crate::keys::{PublicKey, Signature};
 use crate::metering::{Amendment, BillingRead, IntervalEnergy, MeterSetup, MeterValues, Revision};
 use crate::nodes::{NodeRecord, NodeStanding};
+use crate::record::Record;
 use crate::registration::{
     AffiliateGroupId, BoundaryMeter, CarbonFactor, DelegationLimits, MarketMode, Meter, MeterId,
     NodeId, Participant, ParticipantId, Point, Ratio, Registration, Role, RuleSet, TariffId,
@@ -620,6 +621,8 @@ pub enum Action {
     ConfirmDeposits(Vec<DepositId>),
     /// Registrar: binds a meter or its plant to externally issued identifiers.
     SetIdentifiers(Box<Identifiers>),
+    /// Registrar or treasurer: a typed statement, which stores nothing and moves no money.
+    Record(Record),
 }
 
 impl From<Registration> for Action {

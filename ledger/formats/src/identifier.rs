@@ -1,6 +1,10 @@
 //! Externally issued identifiers of meters, plants and national certificates, by which a regulator
 //! finds the same asset in two parks.
 
+mod history;
+
+pub use history::{IdentifierHistory, Retraction};
+
 use crate::limits::IDENTIFIER_PERIODS_MAX;
 use crate::registration::{MeterId, is_name, is_text};
 use bincode::{Decode, Encode};

@@ -10,7 +10,7 @@
 //!   [`edition`]
 //! * what stands in the log: [`entry`] · [`derived`]
 //! * names in them: [`registration`] · [`nodes`] · [`certificate`] · [`billing`] · [`rejection`] ·
-//!   [`limits`] · [`browser`] · [`identifier`]
+//!   [`limits`] · [`browser`] · [`identifier`] · [`record`]
 //! * the log: [`log`] (tree, tiles, proofs, signed notes, checkpoints, cosignatures, policy)
 //! * files for others: [`export`] · [`view`] · [`evidence`]
 //! * read out of it: [`books`] · [`holders`]
@@ -57,6 +57,7 @@ pub mod log;
 pub mod metering;
 pub mod nodes;
 pub mod receipt;
+pub mod record;
 pub mod recovery;
 pub mod registration;
 pub mod rejection;

@@ -203,6 +203,7 @@ rejections! {
     324 TooManySupplies "too_many_supplies" "A plant can have one solar contract at a time (four in open months) and a buyer four; end an existing contract or start later.";
     325 UnknownSupply "unknown_supply" "There is no solar contract with this ID for you to accept or end; check the list of contracts.";
     326 IdentifiersInvalid "identifiers_invalid" "Invalid identifiers; use 1 to 64 bytes each, for at most 64 periods that end after they start and do not overlap.";
+    327 RecordInvalid "record_invalid" "Invalid record; use 1 to 32,768 bytes of content.";
 
     400 AmountInvalid "amount_invalid" "Invalid amount; enter more than zero and at most 10,000,000 CNY (the API uses nano-yuan).";
     401 InsufficientFunds "insufficient_funds" "The available balance does not cover the withdrawal; withdraw less or wait for settlement.";

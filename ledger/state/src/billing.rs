@@ -14,8 +14,10 @@ mod draft;
 mod forecast;
 mod lines;
 mod lock;
+mod meter_total;
 mod month;
 mod notes;
+mod observe;
 mod points;
 mod prices;
 mod record;
@@ -29,6 +31,7 @@ mod true_up;
 
 pub use draft::{Carried, Draft, Gap, MonthDraft, Rehearsal};
 pub use lock::MonthStatus;
+pub use meter_total::MeterTotal;
 pub use points::PointEnergy;
 
 use crate::ensure;

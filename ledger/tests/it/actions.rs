@@ -204,6 +204,7 @@ grant_browser_key: registrar, treasurer
 enter_readings: registrar
 confirm_deposits: treasurer
 set_identifiers: registrar
+record: registrar, treasurer
 ";
 
 /// Everything that a browser key can sign.
@@ -238,4 +239,5 @@ const BROWSERS: &str = "\
 [UtilityBills] set_grid_lines
 [Approval] approve_month
 [Approval] withdraw_approval
+[Approval] record
 ";

@@ -3,6 +3,7 @@
 //! The figures are read from the leaves that the verification reads, so they are as good as its
 //! verdict.
 
+mod months;
 mod period;
 
 use crate::coverage::{CompleteFrom, Coverage};
@@ -12,13 +13,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use wattle_formats::batch::SignedHeader;
 use wattle_formats::bill::LineKind;
 use wattle_formats::books::{
-    Booking, Books, Cause, ChargeKind, Energy, View, Withheld, movements, narrow, withheld_by,
+    Booking, Books, Cause, ChargeKind, Energy, ReconciliationInputs, View, Withheld, movements,
+    narrow, withheld_by,
 };
 use wattle_formats::derived::{BillingFact, BundleState, Fact};
 use wattle_formats::entry::Entry;
+use wattle_formats::event::SignedEvent;
 use wattle_formats::genesis::Genesis;
 use wattle_formats::hash::Hash;
 use wattle_formats::holders::Holders;
+use wattle_formats::identifier::IdentifierHistory;
 use wattle_formats::keys::PublicKey;
 use wattle_formats::registration::{CarbonFactor, NodeId, ParticipantId, Role};
 use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
@@ -96,6 +100,11 @@ pub struct Summary {
     /// The closed months, whose true-ups and notes restate the totals.
     #[serde(skip)]
     books: Books,
+    /// What the replayed state adds to them.
+    #[serde(skip)]
+    inputs: ReconciliationInputs,
+    #[serde(skip)]
+    identifiers: IdentifierHistory,
     /// Energy sold ahead, by delivery interval.
     #[serde(skip)]
     sold: Map<DeliveryInterval, i128>,
@@ -304,7 +313,7 @@ impl Summary {
             self.utc_offset_minutes,
             (self.complete_from.settlements, DeliveryInterval(u64::MAX)),
         );
-        for change in std::mem::take(&mut self.books).restatements(period, offset) {
+        for change in self.books.restatements(period, offset) {
             if self
                 .month
                 .is_some_and(|month| month != LocalMonth::of(change.first, offset))
@@ -340,13 +349,21 @@ impl Summary {
         match &leaf.entry {
             Entry::Batch { header, .. } => {
                 self.signatures += 1;
-                if self.is_partial()
-                    && let Ok(header) = SignedHeader::parse(header)
-                {
+                if let Ok(header) = SignedHeader::parse(header) {
                     self.now = header.body().time;
                 }
             }
-            Entry::Event { .. } => self.signatures += 1,
+            Entry::Event { signed, outcome } => {
+                self.signatures += 1;
+                if outcome[..] == [0]
+                    && let Ok(event) = SignedEvent::parse(signed)
+                {
+                    let (action, now) =
+                        (&event.body().action, DeliveryInterval::containing(self.now));
+                    self.books.read_action(action);
+                    self.identifiers.read((leaf.index, now), action);
+                }
+            }
             Entry::Derived {
                 participant, fact, ..
             } => {

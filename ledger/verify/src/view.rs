@@ -27,7 +27,7 @@ use wattle_formats::codec::CodecError;
 use wattle_formats::edition::is_newer;
 use wattle_formats::entry::Entry;
 use wattle_formats::event::SignedEvent;
-use wattle_formats::export::{Progress, Source};
+use wattle_formats::export::{Entries, EntriesError, IndexedEntry, Progress, Source};
 use wattle_formats::genesis::Genesis;
 use wattle_formats::holders::Holders;
 use wattle_formats::keys::PublicKey;
@@ -93,6 +93,20 @@ impl ViewReport {
 /// Whether a folder is a view: it has the view's header, in whatever form.
 pub fn is_view(source: &dyn Source) -> bool {
     !matches!(parts::header(source), Ok(None))
+}
+
+/// The entries of an export or a view, in order.
+pub type AnyEntries<'a> = Box<dyn Iterator<Item = Result<IndexedEntry, EntriesError>> + 'a>;
+
+/// Reads an export or a view, without verifying it.
+///
+/// # Errors
+/// [`EntriesError`].
+pub fn any_entries(source: &dyn Source) -> Result<AnyEntries<'_>, EntriesError> {
+    Ok(match ViewEntries::open(source)? {
+        Some(entries) => Box::new(entries),
+        None => Box::new(Entries::open(source)?),
+    })
 }
 
 /// Verifies a view against a policy that the caller trusts.

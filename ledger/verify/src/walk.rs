@@ -5,7 +5,6 @@ use crate::balance;
 use crate::certificates::Books;
 use crate::claim::{Claim, Findings};
 use crate::content::builder_at;
-use crate::coverage::CompleteFrom;
 use crate::matching::Matching;
 use crate::months::MonthBooks;
 use crate::parallel::{self, Checker, Job};
@@ -15,6 +14,7 @@ use crate::start::Start;
 use crate::summary::Summary;
 use crate::voters::Steps;
 use wattle_formats::codec::CodecError;
+use wattle_formats::derived::Fact;
 use wattle_formats::entry::Entry;
 use wattle_formats::export::{Progress, Source, tile_bytes};
 use wattle_formats::genesis::Genesis;
@@ -99,6 +99,7 @@ pub(crate) fn walk(
     match readers {
         Some(mut readers) => {
             readers.summary.restate();
+            readers.summary.observe(readers.replay.ledger().state());
             readers.summary.name(readers.authors.holders());
             readers.summary.list_recovery(readers.authors.recovery());
             let ledger = readers.replay.into_ledger();
@@ -372,7 +373,7 @@ impl Readers {
     fn continued(ledger: Ledger) -> Readers {
         let (genesis, state) = (ledger.genesis(), ledger.state());
         let mut summary = Summary::found(genesis);
-        summary.complete_from = CompleteFrom::after(state);
+        summary.continue_from(state);
         Readers {
             authors: Authors::continued(genesis, state),
             certificates: Books::continued(state),
@@ -413,5 +414,17 @@ impl Readers {
         self.certificates.batch(batch, findings);
         self.months.batch(batch, findings);
         self.summary.count_carbon(batch);
+        let is_close = |leaf: &Leaf| {
+            matches!(
+                leaf.entry,
+                Entry::Derived {
+                    fact: Fact::MonthBalanced { .. },
+                    ..
+                }
+            )
+        };
+        if batch.iter().any(is_close) {
+            self.summary.observe(self.replay.ledger().state());
+        }
     }
 }

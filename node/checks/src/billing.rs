@@ -2,9 +2,8 @@
 
 use tr::tr;
 use wattle_client::api::{BillingStatus, FlagKind, MonthState, PriceName, Registry, UnclosedMonth};
-use wattle_formats::billing::UtilityBill;
+pub use wattle_formats::books::bill_mismatch;
 use wattle_market::interval::DeliveryInterval;
-use wattle_market::units::WattHours;
 use wattle_words::moment::{minute_text, plain_text};
 use wattle_words::shown::{self, energy};
 
@@ -212,28 +211,4 @@ pub fn tasks(status: &BillingStatus, offset: i16) -> Vec<Problem> {
         )
     });
     open.chain(notes).collect()
-}
-
-/// The billed and the metered energy, if they differ by more than 3% of the month's turnover.
-/// Without main meter totals, the bill may differ by 20% from the points' net consumption.
-pub fn bill_mismatch(
-    bill: &UtilityBill,
-    [imported, exported]: [Option<WattHours>; 2],
-    consumed: Option<WattHours>,
-) -> Option<(WattHours, WattHours)> {
-    let turnover = bill.imported.0.unsigned_abs() / 100 + bill.exported.0.unsigned_abs() / 100;
-    let differs = |billed: WattHours, metered: Option<WattHours>, percent: u64| {
-        let is_far = billed.0.abs_diff(metered?.0) > (turnover * percent).max(1_000);
-        is_far.then_some((billed, metered?))
-    };
-    match imported {
-        Some(_) => {
-            differs(bill.imported, imported, 3).or_else(|| differs(bill.exported, exported, 3))
-        }
-        None => differs(
-            WattHours(bill.imported.0.saturating_sub(bill.exported.0)),
-            consumed,
-            20,
-        ),
-    }
 }

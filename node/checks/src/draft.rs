@@ -10,17 +10,19 @@ use wattle_client::api::{
     Draft, DraftBill, DraftMonth, Extent, Flag, FlagKind, Invoices, MonthState, Position,
     UnclosedMonth,
 };
+use wattle_formats::books::{Books, CheckCode, GridSource, bill_mismatch};
 use wattle_formats::derived::BillingFact;
 use wattle_formats::derived::Fact;
 use wattle_formats::registration::MeterKind;
 use wattle_market::interval::LocalMonth;
-use wattle_market::units::{Money, WattHours};
+use wattle_market::units::Money;
 use wattle_state::State;
 use wattle_state::billing::{MonthDraft, MonthStatus};
 use wattle_state::journal::AccountId;
-use wattle_words::{moment, shown};
+use wattle_words::moment;
 
-use crate::energy_balance::{Total, USUAL_LOSSES_BP, bill_mismatch};
+use crate::energy_balance::Total;
+use crate::reconciliation;
 
 /// Whether the billing rules have taken effect.
 pub fn is_available(state: &State) -> bool {
@@ -102,29 +104,24 @@ fn status(state: &State, month: LocalMonth) -> Option<UnclosedMonth> {
 
 fn checked(state: &State, draft: &MonthDraft) -> Option<DraftMonth> {
     let status = status(state, draft.month)?;
-    // Once the close is under way, the draft covers only the remaining work.
-    let is_closing = status.state == MonthState::Locked && status.closes_ms <= state.clock().time;
-    let consumed = (!is_closing).then(|| sum(&draft.net_import));
-    let losses = || {
-        Some(WattHours(
-            status
-                .imported?
-                .0
-                .checked_sub(status.exported?.0)?
-                .checked_sub(consumed?.0)?,
-        ))
-    };
+    // The energy balance needs no earlier month, so the flags do not wait for the park's books.
+    let own = reconciliation::drafted(&Books::default(), state, std::slice::from_ref(draft)).pop();
+    let by_main_meter = own
+        .as_ref()
+        .filter(|it| it.energy.source != Some(GridSource::UtilityBill));
     let mut month = DraftMonth {
         bills: bills(draft, state.registry.utc_offset_minutes()),
-        consumed,
-        losses: losses(),
+        consumed: own.as_ref().map(|it| it.energy.net_use),
+        losses: by_main_meter.and_then(|it| it.energy.losses),
         average_price: state.average_price(status.first),
         flags: Vec::new(),
         status,
     };
-    if !is_closing {
+    if own.is_some() {
+        let losses = by_main_meter.and_then(|it| it.failure(CheckCode::Losses)?.value);
         let park = prices::jumps(state, (draft.first, draft.last))
             .into_iter()
+            .chain(losses.map(|basis_points| FlagKind::Losses { basis_points }))
             .chain(park_flags(state, draft, &month));
         month.flags.extend(park.map(|kind| Flag {
             participant: None,
@@ -161,14 +158,6 @@ fn bills(draft: &MonthDraft, offset: i16) -> Vec<DraftBill> {
 fn park_flags(state: &State, draft: &MonthDraft, month: &DraftMonth) -> Vec<FlagKind> {
     let status = &month.status;
     let facts = || draft.facts.iter().map(|(_, fact)| fact);
-    let losses = month
-        .losses
-        .zip(status.imported)
-        .and_then(|(losses, imported)| {
-            let share = shown::share(losses.0.into(), imported.0.into())?;
-            let basis_points = i64::try_from(share).unwrap_or(i64::MIN);
-            (!USUAL_LOSSES_BP.contains(&share)).then_some(FlagKind::Losses { basis_points })
-        });
     let bill = match &status.utility_bill {
         Some(bill) => bill_mismatch(bill, [status.imported, status.exported], month.consumed)
             .map(|(billed, metered)| FlagKind::UtilityBillMismatch { billed, metered }),
@@ -189,17 +178,5 @@ fn park_flags(state: &State, draft: &MonthDraft, month: &DraftMonth) -> Vec<Flag
         .next()
         .is_none()
         .then_some(FlagKind::NoMainMeter);
-    [losses, bill, spot, held, main]
-        .into_iter()
-        .flatten()
-        .collect()
-}
-
-fn sum(energies: &[WattHours]) -> WattHours {
-    WattHours(
-        energies
-            .iter()
-            .map(|energy| energy.0)
-            .fold(0, i64::saturating_add),
-    )
+    [bill, spot, held, main].into_iter().flatten().collect()
 }

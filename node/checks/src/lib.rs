@@ -9,6 +9,7 @@
 //! - `price`: what energy costs at a point, and what an order can cost at most
 //! - `price_change`: old and new prices, and likely typing errors
 //! - `draft`, `energy_balance`: draft bills with flags; `billing`: the remedy for each
+//! - `reconciliation`: closed and drafted months, from the books and a state
 //! - `participant`: whom a sentence is about
 //!
 //! # What this package does not do
@@ -28,6 +29,8 @@ pub mod participant;
 pub mod price;
 pub mod price_change;
 mod problem;
+#[cfg(feature = "draft")]
+pub mod reconciliation;
 pub mod time;
 
 /// Lets this package's texts be translated.

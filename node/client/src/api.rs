@@ -56,7 +56,7 @@ pub use market::{
 pub use metering::{BillingReadings, InstalledMeter, RegisteredBilling};
 pub use months::{
     Charge, ChargeKind, ClosedMonth, GridCharge, InDefault, Invoice, Invoices, Months,
-    MonthsReport, PointCharge, Resale,
+    MonthsReport, PointCharge, ReconciliationResponse, Resale,
 };
 pub use notice::{MeterNotice, MeterNotices, NOTICE_BYTES_MAX};
 pub use problem::{Problem, TLS_ONLY};

@@ -33,6 +33,7 @@ use crate::trust::Trust;
 use serde::de::DeserializeOwned;
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
+use std::io;
 use std::time::{Duration, Instant};
 use transport::Response;
 use wattle_formats::certificate::CertificateId;
@@ -533,6 +534,16 @@ impl Client {
             }
             Ok(std::mem::take(&mut response.body))
         })
+    }
+
+    /// Writes a participant's view of the sealed ledger as a ZIP file, and returns its length. The
+    /// node reads the whole ledger for this, which can take minutes.
+    pub fn view(
+        &self,
+        participant: ParticipantId,
+        out: &mut dyn io::Write,
+    ) -> Result<u64, ClientError> {
+        self.download(&format!("/participants/{participant}/view.zip"), out)
     }
 
     fn json<T: DeserializeOwned>(&self, target: &str) -> Result<T, ClientError> {

@@ -46,28 +46,50 @@
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 pub mod api;
+#[cfg(not(target_arch = "wasm32"))]
 pub mod author;
+#[cfg(not(target_arch = "wasm32"))]
 pub mod battery;
+#[cfg(not(target_arch = "wasm32"))]
 pub mod client;
+#[cfg(not(target_arch = "wasm32"))]
 pub mod clock;
+#[cfg(not(target_arch = "wasm32"))]
 pub mod durable;
+#[cfg(not(target_arch = "wasm32"))]
 pub mod export;
+#[cfg(not(target_arch = "wasm32"))]
 pub mod follow;
+#[cfg(not(target_arch = "wasm32"))]
 pub mod given;
+#[cfg(not(target_arch = "wasm32"))]
 pub mod keyfile;
+#[cfg(not(target_arch = "wasm32"))]
 pub mod outbox;
+#[cfg(not(target_arch = "wasm32"))]
 pub mod receipts;
+#[cfg(not(target_arch = "wasm32"))]
 pub mod request;
+#[cfg(not(target_arch = "wasm32"))]
 pub mod sender;
+#[cfg(not(target_arch = "wasm32"))]
 pub mod trust;
+#[cfg(not(target_arch = "wasm32"))]
 pub mod witness;
 
+#[cfg(not(target_arch = "wasm32"))]
 pub use author::Author;
+#[cfg(not(target_arch = "wasm32"))]
 pub use client::{Client, ClientError, Outcome, Proxy};
+#[cfg(not(target_arch = "wasm32"))]
 pub use outbox::Outbox;
+#[cfg(not(target_arch = "wasm32"))]
 pub use receipts::Receipts;
+#[cfg(not(target_arch = "wasm32"))]
 pub use request::Credentials;
+#[cfg(not(target_arch = "wasm32"))]
 pub use sender::Sender;
+#[cfg(not(target_arch = "wasm32"))]
 pub use trust::Trust;
 
 /// Translates the messages of this package's errors, which are English by default.

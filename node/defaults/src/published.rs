@@ -10,7 +10,9 @@ use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 use serde::Deserialize;
+use wattle_formats::books::TariffInForce;
 use wattle_market::calendar::{Calendar, CalendarDay};
+use wattle_market::interval::LocalMonth;
 use wattle_market::tariff::{CalendarTariff, Tariff};
 use wattle_market::units::Price;
 use wattle_words::amount;
@@ -155,6 +157,18 @@ pub fn by_workdays(prices: &Tariff) -> Option<&'static PublishedTariff> {
 pub fn resembling(prices: &CalendarTariff) -> Option<&'static PublishedTariff> {
     let exact = tariffs().iter().find(|table| table.has_prices_of(prices));
     exact.or_else(|| tariffs().iter().find(|table| table.has_periods_of(prices)))
+}
+
+/// The month of the published table that a tariff is. A table that is not built in is recognized
+/// by its time-of-use periods, and belongs to the month in which it took effect.
+pub fn table_month(tariff: &TariffInForce) -> Option<LocalMonth> {
+    match tariff {
+        TariffInForce::Plain(prices) => by_workdays(prices)?.month(),
+        TariffInForce::ByCalendar(prices, since) => match resembling(prices)? {
+            table if table.has_prices_of(prices) => table.month(),
+            _ => Some(*since),
+        },
+    }
 }
 
 /// A year's days. A range of days is written `10-01..10-07`.

@@ -108,6 +108,8 @@ pub enum DoubtCode {
     NoteNotDeducted,
     /// The draft has unresolved warnings.
     DraftWarnings,
+    /// A check of the month's reconciliation failed.
+    FailedChecks,
 }
 
 impl DoubtCode {

@@ -2,10 +2,12 @@
 
 pub mod bills;
 pub mod checklist;
+mod compat;
 pub mod draft;
 pub mod entry;
 pub mod meters;
 pub mod payments;
+mod reconciliation;
 pub mod upload;
 mod warnings;
 

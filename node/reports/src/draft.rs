@@ -7,8 +7,9 @@ use serde::Serialize;
 use tr::tr;
 use wattle_checks::billing::{describe, remedy, stage};
 use wattle_checks::node::Problem;
-use wattle_client::api::{Draft, DraftMonth, Extent, MonthState, Position};
+use wattle_client::api::{Draft, DraftMonth, Extent, Flag, FlagKind, MonthState, Position};
 use wattle_formats::bill::Bill;
+use wattle_formats::books::{CheckCode, Reconciliation};
 use wattle_formats::registration::{Participant, ParticipantId};
 use wattle_market::interval::Timestamp;
 use wattle_words::document::{Block, Document, Report};
@@ -16,6 +17,7 @@ use wattle_words::table::Table;
 use wattle_words::{csv, moment, shown};
 
 use crate::labels::{extent_text, line_name};
+use crate::reconciliation::{self, ReconciliationReport, title};
 
 /// One month of a draft.
 #[derive(Debug, Serialize)]
@@ -24,6 +26,8 @@ pub struct DraftReport<'a> {
     month: &'a DraftMonth,
     /// One for each flag.
     findings: Vec<Problem>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reconciliation: Option<&'a Reconciliation>,
     positions: &'a [Position],
     names: BTreeMap<ParticipantId, &'a str>,
     calculated_ms: Timestamp,
@@ -52,11 +56,21 @@ impl<'a> DraftReport<'a> {
         DraftReport {
             month,
             findings: findings.collect(),
+            reconciliation: None,
             positions: &draft.positions,
             names: names.map(|known| (known.id, known.name.as_str())).collect(),
             calculated_ms: draft.calculated_ms,
             log: draft.log,
             offset,
+        }
+    }
+
+    /// Adds the month's reconciliation, which only the office sees.
+    #[must_use]
+    pub fn reconciled(self, reconciliation: Option<&'a Reconciliation>) -> Self {
+        DraftReport {
+            reconciliation,
+            ..self
         }
     }
 
@@ -85,20 +99,16 @@ impl<'a> DraftReport<'a> {
         table
     }
 
-    /// The park's energy balance and utility bill, as labeled values.
+    /// The park's energy balance and utility bill, for a node that reconciles no months.
     pub fn park_figures(&self) -> Vec<(String, String)> {
         let (month, status) = (self.month, &self.month.status);
-        let losses = month.losses.zip(status.imported).map(|(losses, imported)| {
-            let share = shown::share(losses.0.into(), imported.0.into());
-            format!("{} ({})", shown::energy(losses), shown::percent(share))
-        });
         let rows = [
             (tr!("Main meter import"), status.imported.map(shown::energy)),
             (
                 tr!("Net consumption of all points"),
                 month.consumed.map(shown::energy),
             ),
-            (tr!("Losses"), losses),
+            (tr!("Losses"), month.losses.map(shown::energy)),
             (
                 tr!("Utility bill"),
                 status
@@ -118,10 +128,30 @@ impl<'a> DraftReport<'a> {
 
     fn checks(&self, document: &mut Document, has_commands: bool) {
         document.heading(tr!("Items to check"));
-        if self.findings.is_empty() {
-            document.text(tr!("The checks found nothing unusual."));
+        let all = self.month.flags.iter().zip(&self.findings);
+        let listed: Vec<_> = all
+            .filter(|(flag, _)| !is_reconciled(flag, self.reconciliation))
+            .collect();
+        let failures = self.reconciliation.iter().flat_map(|it| it.failures());
+        let mut failed: Vec<_> = failures.map(|it| it.code).collect();
+        failed.dedup();
+        if listed.is_empty() && failed.is_empty() {
+            document.text(tr!("No reading or price is missing or doubtful."));
         }
-        for (flag, finding) in self.month.flags.iter().zip(&self.findings) {
+        for code in failed {
+            document.text(tr!(
+                "warning: {0}: {1}",
+                title(code),
+                reconciliation::remedy(code)
+            ));
+            let flags = self.month.flags.iter().zip(&self.findings);
+            for (_, finding) in
+                flags.filter(|(flag, _)| has_commands && check_of(flag) == Some(code))
+            {
+                document.push(Block::Command(format!("  {}", finding.mend)));
+            }
+        }
+        for (flag, finding) in listed {
             let what = match flag.participant {
                 Some(id) => format!("[{}] {}", self.name(id), finding.what),
                 None => finding.what.clone(),
@@ -150,6 +180,12 @@ impl Report for DraftReport<'_> {
             document.push(Block::Figures(position_figures(position)));
         } else {
             document.table(self.totals());
+        }
+        if let Some(month) = self.reconciliation {
+            let average = self.month.average_price.map(shown::unit_price);
+            document.notes(average.map(|price| tr!("Average resale price: {}", price)));
+            ReconciliationReport::new(month, self.names.clone()).add_to(&mut document);
+        } else if self.positions.len() != 1 {
             document.push(Block::Fields(self.park_figures()));
         }
         self.checks(
@@ -185,6 +221,20 @@ impl Report for DraftReport<'_> {
         }
         file.finish().map(drop)
     }
+}
+
+/// The check that a released flag repeats.
+pub fn check_of(flag: &Flag) -> Option<CheckCode> {
+    match flag.kind {
+        FlagKind::Losses { .. } => Some(CheckCode::Losses),
+        FlagKind::UtilityBillMismatch { .. } => Some(CheckCode::UtilityEnergy),
+        _ => None,
+    }
+}
+
+/// Whether a reconciliation already reports what a flag says.
+pub fn is_reconciled(flag: &Flag, reconciliation: Option<&Reconciliation>) -> bool {
+    reconciliation.is_some() && check_of(flag).is_some()
 }
 
 /// The account position and its parts, labeled the same everywhere.

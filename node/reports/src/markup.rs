@@ -5,6 +5,7 @@ use tr::tr;
 use wattle_client::api::{ChargeKind, ClosedMonth};
 use wattle_formats::bill::LineKind;
 use wattle_formats::billing::UtilityBill;
+use wattle_formats::books::{GridPurchases, average_price};
 use wattle_formats::registration::ParticipantId;
 use wattle_market::units::{Money, Price, WattHours};
 use wattle_words::shown;
@@ -60,9 +61,8 @@ impl Markup {
         utility: Option<(&UtilityBill, Money)>,
         limit_bp: u32,
     ) -> Markup {
-        let utility = utility.filter(|(bill, _)| bill.imported.0 > 0);
-        let utility_price = utility.map(|(bill, exports)| {
-            divide(
+        let utility_price = utility.and_then(|(bill, exports)| {
+            average_price(
                 i128::from(bill.amount.0) + i128::from(exports.0),
                 bill.imported.0.into(),
             )
@@ -71,20 +71,19 @@ impl Markup {
             let customer = customers
                 .iter()
                 .find(|it| it.id == bill.participant && !it.is_landlord)?;
-            let (energy, paid, fees) = Some(sums(customer, bill)).filter(|sums| sums.0 > 0)?;
-            let over = |paid: i128| {
-                Some(divide(paid * 10_000, energy * utility_price.filter(|it| *it > 0)?) - 10_000)
-            };
+            let grid = purchases(customer, bill);
+            let [markup_bp, with_fees_bp] =
+                [grid, grid.with_fees()].map(|it| it.markup_bp(utility_price?));
             Some(TenantMarkup {
                 participant: customer.id,
                 name: customer.party.legal_name.clone(),
-                energy,
-                paid,
-                fees,
-                price: divide(paid, energy),
-                markup_bp: over(paid),
-                with_fees_bp: over(paid + fees),
-                above_limit: over(paid + fees.max(0)) > Some(limit_bp.into()),
+                energy: grid.energy,
+                paid: grid.paid,
+                fees: grid.fees,
+                price: grid.price()?,
+                markup_bp,
+                with_fees_bp,
+                above_limit: markup_bp.max(with_fees_bp) > Some(limit_bp.into()),
             })
         };
         Markup {
@@ -133,24 +132,10 @@ impl Markup {
     }
 }
 
-/// Grid energy, its charges, and fees.
-fn sums(customer: &Customer, bill: &Bill) -> (i128, i128, i128) {
-    let mut sums = (0, 0, 0);
-    let mut add = |kind, energy: i128, amount: i128| match kind {
-        LineKind::GridEnergy | LineKind::TrueUp | LineKind::Other => {
-            sums.0 += energy;
-            sums.1 += amount;
-        }
-        LineKind::Demand
-        | LineKind::Capacity
-        | LineKind::Steps
-        | LineKind::PowerFactor
-        | LineKind::Overrun
-        | LineKind::Losses
-        | LineKind::CapRefund => sums.1 += amount,
-        LineKind::Fee => sums.2 += amount,
-        _ => {}
-    };
+/// The grid purchases on a bill and its notes.
+fn purchases(customer: &Customer, bill: &Bill) -> GridPurchases {
+    let mut sums = GridPurchases::default();
+    let mut add = |kind, energy, amount| sums.add_line(kind, energy, amount);
     bill.items
         .iter()
         .for_each(|item| add(item.kind, item.energy, item.amount));

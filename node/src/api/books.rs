@@ -1,14 +1,18 @@
 //! Reads the month closes and notes of the ledger.
 
+use std::sync::Arc;
+
 use wattle_formats::books::{Books, Restatement};
 use wattle_formats::derived::Fact;
 use wattle_formats::registration::ParticipantId;
-use wattle_market::interval::DeliveryInterval;
+use wattle_market::interval::{DeliveryInterval, Timestamp};
+use wattle_state::State;
 
 use super::Api;
 use super::failure::Failure;
+use super::log::leaves;
 use super::market::read;
-use super::private::facts;
+use super::private::{decode, facts};
 use super::usage::Range;
 
 /// The number of entries that are decoded at a time.
@@ -63,12 +67,58 @@ pub(super) async fn fold_monthly_facts<T: Default + Send + 'static>(
     fold.await.map_err(|_| Failure::stopping())?
 }
 
-/// The books of one participant or of the whole park.
-pub(super) async fn books_of(api: &Api, only: Option<ParticipantId>) -> Result<Books, Failure> {
-    fold_monthly_facts(api, only, |books: &mut Books, owner, fact| {
-        books.read(owner, &fact)
-    })
-    .await
+/// The books of the whole park, and the number of entries that they cover.
+pub(super) type ParkBooks = tokio::sync::Mutex<(Books, u64)>;
+
+/// Brings the park's books up to date, and works on them and the state at the same entry.
+pub(super) async fn with_park_books<T: Send + 'static>(
+    api: &Api,
+    work: impl FnOnce(&Books, &State) -> T + Send + 'static,
+) -> Result<T, Failure> {
+    let mut cached = Arc::clone(&api.books).lock_owned().await;
+    let indexed = api.ask(|view| {
+        let (index, state) = (&view.index, view.ledger().state());
+        let ids = || state.registry.participants().iter().map(|(id, _)| *id);
+        let months =
+            ids().map(|id| index.months_of(id, DeliveryInterval(0), DeliveryInterval(u64::MAX)));
+        let documents: Vec<_> = months.chain([index.months(), index.records()]).collect();
+        let funds: Vec<_> = ids()
+            .map(|id| index.funds(id, Timestamp(0), Timestamp(u64::MAX)))
+            .collect();
+        (
+            documents,
+            funds,
+            view.history.open_bundle(),
+            view.ledger().clone(),
+        )
+    });
+    let ((documents, funds, open, ledger), api) = (indexed.await?, api.clone());
+    let task = tokio::task::spawn_blocking(move || {
+        let (books, size) = &mut *cached;
+        let mut new = Vec::new();
+        for found in documents {
+            new.extend(read(found.leaves())?);
+        }
+        for found in funds {
+            // The event before a movement of funds tells a payout from a reversal.
+            new.extend(
+                read(found.leaves())?
+                    .into_iter()
+                    .flat_map(|leaf| [leaf - 1, leaf]),
+            );
+        }
+        new.retain(|entry| entry >= size);
+        new.sort_unstable();
+        new.dedup();
+        for part in new.chunks(ENTRIES_AT_ONCE) {
+            for (entry, leaf) in part.iter().zip(leaves(&api, part, &open)?) {
+                books.read_entry(&decode(&leaf)?);
+                *size = entry + 1;
+            }
+        }
+        Ok(work(books, ledger.state()))
+    });
+    task.await.map_err(|_| Failure::stopping())?
 }
 
 /// The true-ups and notes for a period.
@@ -88,7 +138,12 @@ pub(super) async fn restatements_of(
     if open.await?.is_none_or(|open| open <= period.0) {
         return Ok(Vec::new());
     }
-    Ok(books_of(api, only)
-        .await?
-        .restatements(period, api.genesis.body().utc_offset_minutes))
+    let offset = api.genesis.body().utc_offset_minutes;
+    if only.is_none() {
+        return with_park_books(api, move |books, _| books.restatements(period, offset)).await;
+    }
+    let own = fold_monthly_facts(api, only, |books: &mut Books, owner, fact| {
+        books.read(owner, &fact)
+    });
+    Ok(own.await?.restatements(period, offset))
 }

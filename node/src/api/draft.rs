@@ -16,6 +16,7 @@ use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::{DeliveryInterval, LocalQuarter, Timestamp};
 use wattle_market::units::Money;
 use wattle_ordered::Map;
+use wattle_state::billing::MonthDraft;
 use wattle_state::journal::AccountId;
 
 use super::Api;
@@ -46,6 +47,8 @@ pub(super) struct Drafts {
 
 struct Cached {
     draft: Draft,
+    /// The facts behind it, from which its months are reconciled.
+    months: Arc<[MonthDraft]>,
     intervals: Arc<Intervals>,
     /// The next interval of final settlement, which posts what the draft counts as unbilled.
     next_final: Option<DeliveryInterval>,
@@ -219,11 +222,12 @@ async fn wait_for(
                 let start = Instant::now();
                 let visitors = drafts.visitors().clone();
                 let (draft, intervals) = Intervals::draft(&state, &visitors);
-                let draft = review(&state, &draft, log);
+                let (draft, months) = (review(&state, &draft, log), draft.months.into());
                 let elapsed = start.elapsed();
                 let reusable_until = (elapsed > SLOW).then(|| start + elapsed * REUSE_FACTOR);
                 *drafts.latest() = Some(Arc::new(Cached {
                     draft,
+                    months,
                     intervals: Arc::new(intervals),
                     next_final,
                     reusable_until,
@@ -241,6 +245,20 @@ pub(super) async fn request(api: &Api, entries: Option<u64>) -> Result<bool, Fai
     // Naming a participant avoids a copy of every bill.
     let response = response(api, Some(ParticipantId(0)), entries, entries.is_some());
     Ok(response.await?.pending)
+}
+
+/// The months of a draft from at least `entries` entries. `None` while it is pending.
+pub(super) async fn months(
+    api: &Api,
+    entries: Option<u64>,
+) -> Result<Option<Arc<[MonthDraft]>>, Failure> {
+    if request(api, entries.or(Some(u64::MAX))).await? {
+        return Ok(None);
+    }
+    let latest = api.drafts.latest().clone();
+    Ok(Some(
+        latest.map_or_else(Arc::default, |it| Arc::clone(&it.months)),
+    ))
 }
 
 /// The time and unbilled charges of the latest draft, unless final settlement has overtaken it.

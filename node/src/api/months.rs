@@ -2,22 +2,18 @@
 
 use super::Api;
 use super::access::Reader;
-use super::books::books_of;
 use super::extent::extent;
 use super::failure::Failure;
 use super::market::read;
 use super::private::{facts, participant};
 use super::query::Parameters;
+use super::reconciliation;
 use super::statement::funds;
 use crate::event_loop::View;
 use axum::Json;
 use axum::extract::{RawQuery, State};
 use std::collections::BTreeMap;
-use wattle_client::api::{
-    AccountHistory, Charge, ClosedMonth, InDefault, Invoices, Months, MonthsReport,
-};
-use wattle_formats::billing::Party;
-use wattle_formats::derived::{BillingFact, Fact};
+use wattle_client::api::{AccountHistory, ClosedMonth, InDefault, Invoices, Months, MonthsReport};
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_market::units::Money;
@@ -98,16 +94,15 @@ pub(super) async fn accounts(api: &Api, ids: Vec<ParticipantId>) -> Result<Vec<I
                 .filter_map(|leaf| Some((*leaf, facts.get(leaf)?.clone())))
                 .collect()
         };
-        let landlord = details(&select(landlord));
+        let landlord = select(landlord);
         let all = indexed.into_iter().map(|(id, mut account, own, paid)| {
             let own = select([&own[..], &park].concat());
-            account.landlord_details.clone_from(&landlord);
             account.payments = paid
                 .iter()
                 .filter_map(|(_, leaf)| funds.remove(leaf))
                 .collect();
             account.payments.sort_by_key(|it| it.leaf);
-            add_documents(&mut account, &own);
+            account.add_documents(&own, &landlord);
             Invoices {
                 account: Some(account),
                 log,
@@ -119,28 +114,6 @@ pub(super) async fn accounts(api: &Api, ids: Vec<ParticipantId>) -> Result<Vec<I
     let all = collect.await.map_err(|_| Failure::stopping())??;
     api.ask(move |view| all.into_iter().map(|one| dated(view, one)).collect())
         .await
-}
-
-fn add_documents(account: &mut AccountHistory, own: &[(u64, Fact)]) {
-    account.details = details(own);
-    for (leaf, fact) in own {
-        match fact {
-            Fact::Billing(BillingFact::NoteIssued(note)) => {
-                account.notes.push((*leaf, (**note).clone()))
-            }
-            Fact::DefaultCovered { .. }
-            | Fact::GainCut { .. }
-            | Fact::ResaleRepaid { .. }
-            | Fact::ResidueMoved { .. } => {
-                account.adjustments.extend(
-                    Charge::of(*leaf, fact)
-                        .into_iter()
-                        .map(|charge| (Timestamp(0), charge)),
-                );
-            }
-            _ => {}
-        }
-    }
 }
 
 /// An entry is dated by the next seal, or by the latest batch until there is one.
@@ -181,14 +154,6 @@ fn balances(view: &View, participant: ParticipantId) -> AccountHistory {
     }
 }
 
-fn details(facts: &[(u64, Fact)]) -> Vec<(u64, Party)> {
-    let all = facts.iter().filter_map(|(leaf, fact)| match fact {
-        Fact::PartyRecorded(party) => Some((*leaf, (**party).clone())),
-        _ => None,
-    });
-    all.collect()
-}
-
 /// `GET /v1/months`. Everybody in the park may know what it and its tenants paid for power. Who is
 /// in default is the offices' business.
 pub(super) async fn months(
@@ -200,9 +165,7 @@ pub(super) async fn months(
     Parameters::parse(query.as_deref(), &[])?;
     // The notes of a month would reveal a neighbor's corrections.
     let restated = match reader.check_office() {
-        Ok(()) => books_of(&api, None)
-            .await?
-            .months(api.genesis.body().utc_offset_minutes),
+        Ok(()) => reconciliation::totals(&api).await?,
         Err(_) => Vec::new(),
     };
     Ok(Json(MonthsReport::new(

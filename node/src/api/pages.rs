@@ -55,6 +55,7 @@ pub(super) fn routes() -> Vec<(&'static str, String, MethodRouter<Api>)> {
         own("/energy", get(tenant::energy::page)),
         own("/bills", get(tenant::bills::list)),
         own("/bills/{month}", get(tenant::bills::page)),
+        own("/view.zip", get(export::view)),
         own("/days/{day}", get(tenant::energy::day)),
         own("/intervals/{interval}", get(tenant::energy::interval)),
         own("/efficiency", get(efficiency::page)),

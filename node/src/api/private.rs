@@ -328,6 +328,6 @@ pub(super) fn facts(
     Ok(facts)
 }
 
-fn decode(leaf: &[u8]) -> Result<Entry, Failure> {
+pub(super) fn decode(leaf: &[u8]) -> Result<Entry, Failure> {
     Entry::decode(leaf).map_err(|error| Failure::internal("decode a ledger entry", &error))
 }

@@ -45,6 +45,8 @@ pub(super) enum Kind {
     MonthEnd = 11,
     /// A deposit or withdrawal, by the hash of its bank reference.
     Reference = 12,
+    /// An event with a record of the office.
+    Record = 13,
 }
 
 /// A key by its parts.

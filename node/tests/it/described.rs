@@ -117,6 +117,7 @@ fn every_answer_is_as_it_is_described() {
         ("from", "0".to_owned()),
         ("to", "10".to_owned()),
         ("size", sealed.size.to_string()),
+        ("month", "2027-01".to_owned()),
         ("level", "0".to_owned()),
         ("index", "000".to_owned()),
         ("width", sealed.size.to_string()),

@@ -91,6 +91,10 @@ const TABLE: &[(&str, Told)] = &[
     ("/v1/corrections", Log("")),
     ("/v1/draft", Own("", &["pending", "draft"])),
     (
+        "/v1/reconciliation",
+        Own("?month=2027-01", &["pending", "reconciliation"]),
+    ),
+    (
         "/v1/certificates",
         Log("?participant=1&from=2000000&to=2000010"),
     ),

@@ -68,6 +68,16 @@ impl Document {
         self.blocks.push(block);
     }
 
+    /// Appends another document, which is printed on a new sheet.
+    pub fn sheet(&mut self, next: Document) {
+        let page = html! { section.sheet { h1 { bdi { (next.title) } } (next.body()) } };
+        self.push(Block::Html(page));
+        let blocks = [Block::Heading(next.title)].into_iter().chain(next.blocks);
+        let text = blocks.filter(|block| !matches!(block, Block::Html(_)));
+        self.blocks
+            .extend(text.map(|block| Block::Terminal(Box::new(block))));
+    }
+
     /// Appends a heading.
     pub fn heading(&mut self, text: String) {
         self.push(Block::Heading(text));

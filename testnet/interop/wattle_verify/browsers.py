@@ -27,7 +27,7 @@ ALLOWED = (
     UTILITY_BILLS,
     (f.APPROVE_MONTH, f.WITHDRAW_APPROVAL),
 )
-INVITATIONS = 7
+INVITATIONS, APPROVAL = 7, 10
 GRANTABLE = {f.TENANT: {0, 1, 2, 3, 4}, f.REGISTRAR: {5, 6, 7}, f.TREASURER: {8, 9, 10}}
 
 
@@ -41,6 +41,8 @@ def registered_role(holder: Any) -> Any:
 
 def covers(terms: Any, author: bytes, action: Any) -> Any:
     listed = any(action[0] in ALLOWED[it] for it in terms.limits.permissions)
+    if action[0] == f.RECORD:
+        return APPROVAL in terms.limits.permissions and action[1].kind == 0
     return listed or action == (f.REVOKE_DELEGATE, author)
 
 

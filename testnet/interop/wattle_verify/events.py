@@ -296,7 +296,8 @@ RESTART = Struct(
     ENTER_READINGS,
     CONFIRM_DEPOSITS,
     SET_IDENTIFIERS,
-) = range(92)
+    RECORD,
+) = range(93)
 PROFILE = Struct("LoadProfile", ("name", STRING), ("workday", Array(24, U8)), ("rest_day", Array(24, U8)))
 SETUP = Struct(
     "MeterSetup",
@@ -456,6 +457,7 @@ ACTION = Enum(
     Tuple(METER_ID, Enum(List(READING), BILLING_READS, ENERGIES)),
     List(Tuple(U64, PARTICIPANT_ID, MONEY)),
     Tuple(METER_ID, Choice(2), IDENTIFIER_PERIODS, STRING),
+    Struct("Record", ("audience", Enum(None, PARTICIPANT_ID, None)), ("kind", U16), ("content", BYTES)),
     grows="Action",
 )
 

@@ -156,6 +156,7 @@ ACTIONS = {
     f.ENTER_READINGS: ((f.REGISTRAR,), None),
     f.CONFIRM_DEPOSITS: ((f.TREASURER,), None),
     f.SET_IDENTIFIERS: ((f.REGISTRAR,), "set_identifiers"),
+    f.RECORD: ((f.REGISTRAR, f.TREASURER), "record_statement"),
 }
 
 

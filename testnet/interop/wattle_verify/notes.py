@@ -88,3 +88,6 @@ class Notes(LedgerPart):
         self.check_participant(participant)
         require(all(len(text.encode()) <= 256 for text in party[0]), 103)
         return [(participant, (f.PARTY_RECORDED, party))]
+
+    def record_statement(self, event: Any, record: Any, index: int, fields: Any) -> None:
+        require(1 <= len(fields.content) <= 32_768, 327)

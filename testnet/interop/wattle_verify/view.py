@@ -167,6 +167,9 @@ class Owners:
             return frozenset((action[0],))
         if number in (f.ISSUE_NOTE, f.REVERSE_PAYMENT, f.RECORD_PARTY):
             return frozenset((action[0],))
+        if number == f.RECORD:
+            audience, participant = action.audience
+            return (NOBODY, frozenset((participant,)), EVERYONE)[audience]
         if number == f.CLEAR_DEFAULT:
             return frozenset((action,))
         if number in (f.CORRECT_READING, f.EXCUSE_GAP, f.RESET_REGISTER, f.REPLACE_METER, f.SET_RATIO):

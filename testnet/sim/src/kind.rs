@@ -60,7 +60,7 @@ classify! {
         // Access control.
         AddKey RotateKey RevokeKey Delegate RevokeDelegate Recovery
         // Inputs to reports, which change no posting or certificate.
-        SetFactor SetTrace DeclareYearly Dispute RecordParty SetIdentifiers
+        SetFactor SetTrace DeclareYearly Dispute RecordParty SetIdentifiers Record
         // Cluster membership and auditing.
         RegisterNode SetNodeStanding FollowLog RecordCheckpoint RecordEvidence SetEdition;
 }

@@ -27,6 +27,9 @@ pub(crate) enum BillingCommand {
         /// Billing month [default: the oldest unclosed month]
         #[arg(long, value_parser = wattle_words::moment::month)]
         month: Option<LocalMonth>,
+        /// Reason to record for all warnings, or CODE=TEXT for those with one code; repeatable
+        #[arg(long = "reason", value_name = "TEXT")]
+        reasons: Vec<String>,
         /// Proceed despite warnings
         #[arg(long)]
         yes: bool,

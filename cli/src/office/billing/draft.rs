@@ -1,15 +1,18 @@
 //! Drafts, approval and closing statements.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
 
 use tr::tr;
+use wattle_analysis::opening::Opening;
 use wattle_checks::billing::stage;
-use wattle_checks::draft::calculate;
+use wattle_checks::{draft, reconciliation};
+use wattle_client::ClientError;
 use wattle_client::api::{Draft, DraftMonth, Extent, MonthState};
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::LocalMonth;
-use wattle_office::plan::approval;
+use wattle_office::plan::approval::{self, Review, Warning};
 use wattle_reports::closing::Closing;
 use wattle_reports::draft::DraftReport;
 use wattle_words::document::Report as _;
@@ -20,7 +23,8 @@ use crate::client::billing_rules::reader;
 use crate::client::failure::{Exit, Failure};
 use crate::client::output::{Output, PageFormat, ReportFormat};
 use crate::client::park::{TREASURER_KEY, WhoArgs};
-use crate::client::{accounts, participant, review, verified};
+use crate::client::settings::Settings;
+use crate::client::{accounts, participant, question, review, verified};
 
 pub(super) fn show(
     args: &DraftArgs,
@@ -30,12 +34,17 @@ pub(super) fn show(
     output.check_format(args.format != ReportFormat::Text)?;
     let (client, participant) = reader(&args.who, park)?;
     let draft = client.draft(participant)?.ok_or_else(no_draft)?;
-    let report = DraftReport::new(
-        &draft,
-        select(&draft, args.month)?,
-        &registry.participants,
-        park.offset(),
-    );
+    let month = select(&draft, args.month)?;
+    let whole = participant
+        .is_none()
+        .then(|| client.reconciliation(month.status.month));
+    let reconciled = match whole.transpose() {
+        // A tenant's key shows only its own draft.
+        Err(ClientError::Problem(problem)) if problem.status == 403 => None,
+        other => other?.flatten(),
+    };
+    let report = DraftReport::new(&draft, month, &registry.participants, park.offset())
+        .reconciled(reconciled.as_ref());
     output.report(&report, args.format)
 }
 
@@ -56,26 +65,28 @@ pub(super) fn offline(
         .iter()
         .map(|(_, row)| row.clone())
         .collect();
-    let mut draft = calculate(
-        state,
-        Extent {
-            committed: size,
-            sealed: size,
-        },
-    );
-    if let Some(name) = &args.who.participant {
-        draft = draft.of_participant(participant::among(&names, name)?);
+    let log = Extent {
+        committed: size,
+        sealed: size,
+    };
+    let drafted = state.clone().into_draft();
+    let (mut draft, mut reconciled) = (draft::review(state, &drafted, log), Vec::new());
+    match &args.who.participant {
+        Some(name) => draft = draft.of_participant(participant::among(&names, name)?),
+        None => {
+            let books = Opening::read(&directory)?.books()?;
+            reconciled = reconciliation::drafted(&books, state, &drafted.months);
+        }
     }
-    let offset = state.registry.utc_offset_minutes();
-    output.report(
-        &DraftReport::new(&draft, select(&draft, args.month)?, &names, offset),
-        args.format,
-    )
+    let month = select(&draft, args.month)?;
+    let report = DraftReport::new(&draft, month, &names, state.registry.utc_offset_minutes());
+    let own = reconciled.iter().find(|it| it.month == month.status.month);
+    output.report(&report.reconciled(own), args.format)
 }
 
 pub(super) fn approve(
     month: Option<LocalMonth>,
-    yes: bool,
+    (reasons, yes): (&[String], bool),
     (park, registry): Context<'_>,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
@@ -91,11 +102,28 @@ pub(super) fn approve(
             "wattle billing status",
         ));
     }
+    let reconciled = client.reconciliation(month)?;
     let report = DraftReport::new(&draft, shown, &registry.participants, offset);
-    report.document().write_text(&mut io::stderr())?;
-    let mut plan = approval::approve(shown);
+    report
+        .reconciled(reconciled.as_ref())
+        .document()
+        .write_text(&mut io::stderr())?;
+    let considered = Review {
+        reconciliation: reconciled.as_ref(),
+        edition: park.status.edition.map_or(0, |edition| edition.park),
+    };
+    let mut warnings = approval::warnings(shown, considered, park.office(registry));
+    explain(&mut warnings, reasons, (!yes).then_some(park.settings));
+    let plan = approval::approve(shown, considered, &warnings)?;
     review::binding_plan(&plan, park, (yes, &tr!("Approve these bills?")), output)?;
-    let recorded = park.submit(&key, plan.actions.remove(0))?;
+    let (last, records) = plan
+        .actions
+        .split_last()
+        .expect("a plan ends with the approval");
+    for record in records {
+        park.submit(&key, record.clone())?.check()?;
+    }
+    let recorded = park.submit(&key, last.clone())?;
     recorded.print(output)?;
 
     // Readings can arrive between the review and the signature.
@@ -113,6 +141,49 @@ pub(super) fn approve(
         ));
     }
     Ok(())
+}
+
+/// Fills in the reasons from `--reason`, and asks a terminal for the others.
+fn explain(warnings: &mut [Warning], reasons: &[String], terminal: Option<&Settings>) {
+    let is_code = |text: &str| {
+        text.contains('.')
+            && text
+                .bytes()
+                .all(|it| it.is_ascii_lowercase() || b"._".contains(&it))
+    };
+    let split = |reason: &'_ String| match reason.split_once('=') {
+        Some((code, text)) if is_code(code) => (Some(code.to_owned()), text.to_owned()),
+        _ => (None, reason.clone()),
+    };
+    let given: BTreeMap<Option<String>, String> = reasons.iter().map(split).collect();
+    for code in given
+        .keys()
+        .flatten()
+        .filter(|code| warnings.iter().all(|it| it.code != **code))
+    {
+        review::warn(&tr!(
+            "no warning has the code {}, so that reason is not recorded",
+            code
+        ));
+    }
+    for warning in warnings.iter_mut() {
+        let own = given.get(&Some(warning.code.clone())).or(given.get(&None));
+        let prompt = || tr!("{0} [{1}] Your reason:", warning.text, warning.code);
+        let asked = || question::answer(terminal.filter(|_| warning.reason.is_empty())?, &prompt());
+        if let Some(reason) = own.cloned().or_else(asked) {
+            warning.reason = reason;
+        }
+    }
+    let unexplained = warnings.iter().filter(|it| it.reason.trim().is_empty());
+    let codes: BTreeSet<&str> = unexplained.map(|it| it.code.as_str()).collect();
+    if !codes.is_empty() {
+        let codes = Vec::from_iter(codes).join(", ");
+        let text = tr!(
+            "without --reason, the regulator sees these as unexplained: {}",
+            codes
+        );
+        eprintln!("{}", tr!("note: {}", text));
+    }
 }
 
 pub(super) fn withdraw(

@@ -1,13 +1,14 @@
-//! Missing billing rules, months awaiting approval, arrears and browser keys. All are warnings.
+//! Missing billing rules, approvals, failed checks, arrears and browser keys. All are warnings.
 
 use tr::tr;
 use wattle_checks::billing::{inactive, tasks};
 use wattle_checks::node::Problem;
-use wattle_client::api::Registry;
+use wattle_client::api::{BillingStatus, MonthState, Registry};
 use wattle_client::{Client, keyfile};
 use wattle_formats::browser::days_after;
 use wattle_market::interval::Timestamp;
 use wattle_reports::receivables::Receivables;
+use wattle_reports::reconciliation::ReconciliationReport;
 use wattle_words::shown;
 
 use super::{Check, Seen};
@@ -86,10 +87,42 @@ fn office_work(registry: &Registry, settings: &Settings) -> Result<Option<Vec<Pr
     Ok(Some(
         tasks(&status, park.offset())
             .into_iter()
+            .chain(failed_checks(&client, &status, registry)?)
             .chain(arrears)
             .chain(browsers)
             .collect(),
     ))
+}
+
+/// The unexplained failures of the latest closed month, and of the ended months after it.
+fn failed_checks(
+    client: &Client,
+    status: &BillingStatus,
+    registry: &Registry,
+) -> Result<Vec<Problem>, Failure> {
+    let ended = status
+        .months
+        .iter()
+        .filter(|it| it.state != MonthState::Running);
+    let closed = client.months()?.months.pop().map(|it| it.month);
+    let mut problems = Vec::new();
+    for month in closed.into_iter().chain(ended.map(|it| it.month)) {
+        let Some(reconciled) = client.reconciliation(month)? else {
+            continue;
+        };
+        let report = ReconciliationReport::among(&reconciled, &registry.participants);
+        problems.extend(
+            reconciled
+                .failures()
+                .filter(|it| it.reason.is_none())
+                .map(|check| {
+                    let what =
+                        format!("{month} ({}): {}", check.code.name(), report.failure(check));
+                    Problem::new(what, format!("wattle months --month {month}"))
+                }),
+        );
+    }
+    Ok(problems)
 }
 
 /// Unconfirmed deposits, and office browsers that are about to expire.

@@ -6,6 +6,7 @@ use wattle_client::api::{EventOutcome, Registry};
 use wattle_defaults::park::MONTH_TERMS;
 use wattle_defaults::start::Choices;
 use wattle_formats::event::Action;
+use wattle_formats::record::RECORD_EDITION;
 use wattle_market::grid_bill::GridTerms;
 use wattle_market::interval::DeliveryInterval;
 use wattle_words::shown;
@@ -40,6 +41,18 @@ pub(super) fn run(
     let mut planned = plan(registry, &choices(args, registry)?, from, park.offset())?;
     planned.retain(|(_, action)| !(args.no_billing && action.as_ref().is_some_and(is_billing)));
     planned.extend(resale_cap(args, registry, from)?);
+    // A new park has no older version to return to, and its approvals need the current edition.
+    let is_new = planned
+        .iter()
+        .any(|(_, action)| action.as_ref().is_some_and(is_billing));
+    if let Some(edition) = park
+        .status
+        .edition
+        .filter(|it| is_new && it.node >= RECORD_EDITION)
+    {
+        let action = (edition.park < edition.node).then_some(Action::SetEdition(edition.node));
+        planned.push((format!("edition {}", edition.node), action));
+    }
     // Whether tenants pay the utility's demand price depends on their leases, so it is no default.
     if registry.month_terms.is_empty() && args.demand.is_none() && !args.no_month_close {
         let plain = published::current(&registry.tariffs, from).filter(|row| row.prices.is_some());
@@ -92,7 +105,7 @@ pub(super) fn run(
             }
             (Some(_), None) => step.told = format!("{}: would take effect at {since}", step.what),
             (Some(action), Some(key)) => {
-                let is_optional = is_billing(&action);
+                let is_optional = is_billing(&action) || matches!(action, Action::SetEdition(_));
                 let recorded = match park.submit(key, action) {
                     // Older nodes reject it before it enters the ledger.
                     Err(Failure::Told(told)) if is_optional && told.exit == Exit::Refused => {
@@ -147,7 +160,10 @@ fn needs_all_nodes(action: &Action) -> bool {
     is_billing(action)
         || matches!(
             action,
-            Action::SetCalendar(_) | Action::SetCalendarTariff { .. } | Action::SetGridTerms { .. }
+            Action::SetCalendar(_)
+                | Action::SetCalendarTariff { .. }
+                | Action::SetGridTerms { .. }
+                | Action::SetEdition(_)
         )
 }
 

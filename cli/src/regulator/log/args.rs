@@ -35,13 +35,21 @@ pub(crate) struct CompareArgs {
 
 /// `wattle log view`.
 #[derive(Debug, ClapArgs)]
+#[command(
+    mut_arg("folder", |arg| arg.required(false).required_unless_present("download")),
+    mut_arg("policy", |arg| arg.required_unless_present("download"))
+)]
 pub(crate) struct ViewArgs {
     #[command(flatten)]
-    pub(crate) leaves: LeavesArgs,
+    pub(crate) leaves: Option<LeavesArgs>,
+
+    /// Download your own view from a node, as a ZIP file
+    #[arg(long, conflicts_with = "LeavesArgs")]
+    pub(crate) download: bool,
 
     /// Participant's name or ID
-    #[arg(long, value_name = "NAME")]
-    pub(crate) participant: String,
+    #[arg(long, value_name = "NAME", required_unless_present = "download")]
+    pub(crate) participant: Option<String>,
 
     /// New output directory, or a ZIP file if the name ends in .zip
     #[arg(long, value_name = "PATH")]
@@ -198,7 +206,7 @@ pub(crate) struct VerifyArgs {
     #[arg(long, conflicts_with_all = ["earlier", "resume"])]
     pub(crate) view: bool,
 
-    /// Previously verified checkpoint that the export must extend
+    /// Previously verified checkpoint or export that this export must extend
     #[arg(long, value_name = "FILE")]
     pub(crate) earlier: Option<PathBuf>,
 

@@ -19,10 +19,11 @@ use wattle_words::table::Table as TextTable;
 use super::args::TablesArgs;
 use crate::client::export;
 use crate::client::failure::{Exit, Failure};
-use crate::client::leaves::{All, Leaves};
+use crate::client::leaves::Leaves;
 use crate::client::output::Output;
 use crate::client::verified::{self, progress, read_policy};
 use dataset::Dataset;
+use wattle_verify::view::AnyEntries;
 
 /// What was written.
 #[derive(Debug, Serialize)]
@@ -178,7 +179,7 @@ fn beginning(source: &Files, kept: Option<&Resumed>) -> Result<(u64, Reader), Fa
 fn write(
     args: &TablesArgs,
     dataset: &Dataset<'_>,
-    (mut reader, entries): (Reader, All<'_>),
+    (mut reader, entries): (Reader, AnyEntries<'_>),
     (from, size): (u64, u64),
 ) -> Result<Written, Failure> {
     let failed = |error| Failure::file("write", &args.out, &error);

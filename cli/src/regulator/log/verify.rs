@@ -1,17 +1,15 @@
 //! `wattle verify`: a copy of the log against a policy, offline.
 
+mod earlier;
 mod view;
 
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
 use tr::tr;
-use wattle_formats::log::policy::Policy;
 use wattle_formats::log::tiles::TilePath;
-use wattle_formats::log::{Checkpoint, Note};
 use wattle_formats::registration::NodeId;
 use wattle_market::interval::Timestamp;
-use wattle_region::archive::Files;
 use wattle_verdict::page;
 use wattle_verdict::told::{self, meaning};
 use wattle_verdict::verdict;
@@ -21,7 +19,6 @@ use wattle_verify::view::is_view;
 use wattle_verify::voters::VoterReport;
 use wattle_verify::witnessed::{self, Seen, compare};
 use wattle_verify::{Options, recovery, verify_month};
-use wattle_words::document::Document;
 use wattle_words::shown;
 use wattle_words::terminal::{line, paragraph};
 use wattle_words::text::printable;
@@ -32,6 +29,7 @@ use crate::client::folder;
 use crate::client::output::Output;
 use crate::client::verified::{self, finding_text, progress, read_policy, verdict};
 use crate::client::witness_view::WitnessViewArgs;
+use earlier::Earlier;
 
 /// How many of the files that are not covered are shown one by one.
 const NOT_COVERED_SHOWN_MAX: usize = 20;
@@ -54,15 +52,14 @@ pub(crate) fn run(args: &VerifyArgs, output: &mut Output<'_>) -> Result<(), Fail
         }
         return view::run(args, (&source, &policy), output);
     }
-    let note = args
-        .earlier
+    let kept = args.earlier.as_deref().map(Earlier::open).transpose()?;
+    let discarded = kept
         .as_ref()
-        .and_then(|path| Note::parse(&folder::read(path).ok()?).ok());
-    let discarded = note.and_then(|note| recovery::discards(&source, &note));
-    let earlier = match args.earlier.as_ref().filter(|_| discarded.is_none()) {
-        Some(path) => Some(read_checkpoint(path, &policy, &source)?),
-        None => None,
-    };
+        .and_then(|it| recovery::discards(&source, &it.note));
+    let earlier = kept.as_ref().filter(|_| discarded.is_none());
+    let earlier = earlier
+        .map(|it| it.checkpoint(&policy, &source))
+        .transpose()?;
     let resumed = verified::resume(&mut source, args.resume.as_deref())?;
     let options = Options {
         earlier: earlier.as_ref(),
@@ -84,12 +81,19 @@ pub(crate) fn run(args: &VerifyArgs, output: &mut Output<'_>) -> Result<(), Fail
         false => compare(&source, &policy, &args.witnesses.keys, &seen, report),
     };
     let told = told::told(report, &source, &args.folder.display().to_string());
-    let found = Verdict::of(report, &policy_text, told, crate::version()).about(report, month);
+    let mut found = Verdict::of(report, &policy_text, told, crate::version()).about(report, month);
+    if let Some((kept, discarded)) = kept.as_ref().zip(discarded) {
+        found.dropped = kept.dropped(&source, &policy, discarded.restore.size)?;
+    }
     output.print(&found.among(&report.claims), |writer| {
         write(writer, report, &found)?;
         views.iter().try_for_each(|view| write_view(writer, view))?;
         writeln!(writer)?;
-        paragraph(writer, &found.reason)
+        let months = page::conclusion((report, &found)).map(|text| format!(" {text}"));
+        paragraph(
+            writer,
+            &(found.reason.clone() + &months.unwrap_or_default()),
+        )
     })?;
     let is_empty = verdict::is_empty_month(report, month);
     if let Some(path) = args.report.as_ref().filter(|_| !is_empty) {
@@ -165,23 +169,6 @@ fn write_page(
     Ok(())
 }
 
-/// A checkpoint that was kept: it must have been good when it was.
-fn read_checkpoint(path: &Path, policy: &Policy, export: &Files) -> Result<Checkpoint, Failure> {
-    let useless = |reason: String| {
-        let what = format!("{}: {reason}", path.display());
-        let next = tr!("set --earlier to the `checkpoint` file of an export that you verified");
-        Failure::new(Exit::Failure, what, next)
-    };
-    let note = Note::parse(&folder::read(path)?).map_err(|error| useless(error.to_string()))?;
-    let checkpoint = Checkpoint::parse(note.text()).map_err(|error| useless(error.to_string()))?;
-    if !policy.evaluate(&note).satisfied && !recovery::precedes_restore(export, &checkpoint) {
-        return Err(useless(tr!(
-            "this checkpoint does not have the signatures that the policy requires"
-        )));
-    }
-    Ok(checkpoint)
-}
-
 fn read_views(args: &WitnessViewArgs) -> Result<Vec<Seen>, Failure> {
     let read = |path: &PathBuf| {
         Seen::parse(&folder::read(path)?).map_err(|reason| {
@@ -241,9 +228,7 @@ fn write(writer: &mut dyn Write, report: &Report, verdict: &Verdict<'_>) -> io::
     if let Some(voters) = &report.voters {
         write_voters(writer, voters)?;
     }
-    let mut results = Document::new(String::new());
-    page::add_results(&mut results, (report, verdict));
-    results.write_text(writer)?;
+    page::results((report, verdict)).write_text(writer)?;
     write_not_covered(writer, &report.not_covered)?;
     for told in &verdict.findings {
         writeln!(writer)?;

@@ -1,5 +1,7 @@
 //! `wattle log view`: one participant's view of a whole export.
 
+use std::fs::{self, File};
+use std::io;
 use std::path::{Path, PathBuf};
 
 use serde::Serialize;
@@ -10,11 +12,13 @@ use wattle_words::terminal::line;
 use wattle_words::text::printable;
 
 use super::args::ViewArgs;
-use crate::client::destination::Destination;
+use crate::client::destination::{Destination, is_zip};
 use crate::client::export;
 use crate::client::failure::{Exit, Failure};
 use crate::client::leaves::Leaves;
 use crate::client::output::Output;
+use crate::client::park::{Park, WhoArgs};
+use crate::client::settings::Settings;
 use crate::client::verified::progress;
 
 /// What was made.
@@ -32,9 +36,16 @@ struct Made {
     is_verified: bool,
 }
 
-pub(crate) fn run(args: &ViewArgs, output: &mut Output<'_>) -> Result<(), Failure> {
+pub(crate) fn run(
+    args: &ViewArgs,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
     must_not_be_there(&args.out)?;
-    let leaves = Leaves::open(&args.leaves)?;
+    let Some((leaves, participant)) = args.leaves.as_ref().zip(args.participant.as_ref()) else {
+        return download(args, settings, output);
+    };
+    let leaves = Leaves::open(leaves)?;
     if let Some(view) = leaves.view {
         return Err(Failure::usage(
             tr!(
@@ -45,7 +56,7 @@ pub(crate) fn run(args: &ViewArgs, output: &mut Output<'_>) -> Result<(), Failur
         ));
     }
     let registry = gather(&leaves.directory)?;
-    let (participant, name) = who(&registry, &args.participant)?;
+    let (participant, name) = who(&registry, participant)?;
     let mut out = Destination::create(&args.out)?;
     let made = make(
         &leaves.directory,
@@ -92,6 +103,37 @@ pub(crate) fn run(args: &ViewArgs, output: &mut Output<'_>) -> Result<(), Failur
         )
     );
     Ok(())
+}
+
+fn download(args: &ViewArgs, settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
+    let (path, park) = (&args.out, Park::open(settings)?);
+    if !is_zip(path) {
+        let what = tr!("a view is downloaded as a ZIP file");
+        return Err(Failure::usage(
+            what,
+            tr!("choose an --out that ends in .zip"),
+        ));
+    }
+    let who = WhoArgs {
+        participant: args.participant.clone(),
+    };
+    let (client, participant) = park.reader_of(&who)?;
+    let unwritable = |error: io::Error| {
+        let what = format!("{}: {error}", path.display());
+        Failure::new(Exit::Failure, what, tr!("choose another --out"))
+    };
+    let mut file = File::create_new(path).map_err(unwritable)?;
+    let bytes = client
+        .view(participant, &mut file)
+        .inspect_err(|_| drop(fs::remove_file(path)))?;
+    let saved = serde_json::json!({ "folder": path, "participant": participant, "bytes": bytes });
+    output.print(&saved, |writer| {
+        let text = tr!(
+            "Saved {0}. Check a bill with: wattle bill --export {0}",
+            path.display()
+        );
+        line(writer, &text)
+    })
 }
 
 /// Refuses a folder that is there: nothing is ever mixed with other files.

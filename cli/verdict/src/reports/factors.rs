@@ -26,7 +26,7 @@ pub struct FactorSet {
     /// The year of the data.
     pub(crate) year: u16,
     /// Of all power that was taken.
-    pub(crate) location_mg: u32,
+    pub location_mg: u32,
     /// Of what nothing covers.
     pub market_mg: u32,
     pub(crate) source: String,
@@ -58,7 +58,7 @@ impl FactorSet {
     }
 
     /// Both factors with their year and source.
-    pub(crate) fn text(&self) -> String {
+    pub fn text(&self) -> String {
         let factor = |mg: u32| shown::fixed(mg / 100, 4);
         tr!(
             "Emission factors {0}, {1}: location-based {2} kg/kWh on all purchases, market-based \

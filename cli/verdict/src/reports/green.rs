@@ -6,7 +6,7 @@ mod indicator;
 use serde::{Serialize, Serializer};
 use tr::tr;
 use wattle_analysis::green_trace::{Declared, GreenTrace, ParkUse, PointUse};
-use wattle_formats::books::{Restatement, View, Withheld};
+use wattle_formats::books::{CheckCode, Restatement, View, Withheld};
 use wattle_formats::genesis::GenesisBody;
 use wattle_formats::registration::ParticipantId;
 use wattle_formats::trace::TraceTerms;
@@ -20,6 +20,11 @@ use wattle_words::view;
 use super::Basis;
 use super::factors::FactorSet;
 use indicator::Figure;
+use wattle_analysis::opening::Opening;
+use wattle_checks::reconciliation;
+use wattle_formats::export::{EntriesError, Source};
+use wattle_reports::reconciliation::ReconciliationReport;
+use wattle_state::ledger::Ledger;
 
 /// What the figures are, in every output.
 const MEANING: &str = "\
@@ -179,6 +184,8 @@ pub struct Green {
     points: Map<PointId, Totals>,
     /// Why some figures are missing.
     withheld: Vec<String>,
+    /// Why the grid connection contradicts the meters in some months.
+    contradictions: Vec<String>,
     #[serde(skip)]
     total: Row,
 }
@@ -279,15 +286,56 @@ impl Green {
             points: points.iter().map(point).collect(),
             withheld,
             green_after_notes,
+            contradictions: Vec::new(),
             view: View::Restated,
             total: row((ParticipantId::default(), total)),
         })
     }
 
-    /// Why the park does not pass a compliance check: indicators that are missed or have no data,
-    /// or more than `max_estimated_bp` of the data being estimated.
+    /// Compares the meters with the grid connection in each month of the report. Unclosed months
+    /// are drafted, which costs as much as their final settlement.
+    ///
+    /// # Errors
+    /// If the export cannot be read.
+    pub fn reconcile(
+        &mut self,
+        source: &dyn Source,
+        ledger: Option<&Ledger>,
+    ) -> Result<(), EntriesError> {
+        let [first, last] =
+            [self.first_interval, self.last_interval].map(|at| LocalMonth::of(at, self.offset));
+        let (opening, is_wanted) = (Opening::read(source)?, |month| {
+            (first..=last).contains(&month)
+        });
+        let books = opening.books()?;
+        // Without a verified state, only main meters that were read at the month's ends count.
+        let state = ledger.unwrap_or(&opening.ledger).state();
+        let mut months = reconciliation::closed(&books, state, is_wanted);
+        if ledger.is_some() && state.oldest_open_month().is_some_and(|open| open <= last) {
+            let draft = state.clone().into_draft();
+            months.extend(reconciliation::drafted(&books, state, &draft.months));
+        }
+        for month in months
+            .iter()
+            .filter(|it| is_wanted(it.month) && it.contradicts_green_energy())
+        {
+            let report = ReconciliationReport::new(month, []);
+            self.contradictions
+                .extend(month.failure(CheckCode::Losses).map(|check| {
+                    tr!(
+                        "The grid connection contradicts the green energy of {0}. {1}",
+                        month.month,
+                        report.failure(check)
+                    )
+                }));
+        }
+        Ok(())
+    }
+
+    /// Why the park does not pass a compliance check: a contradicting main meter, indicators that
+    /// are missed or have no data, or more than `max_estimated_bp` of the data being estimated.
     pub fn failures(&self, max_estimated_bp: u32) -> Vec<String> {
-        let mut failures = Vec::new();
+        let mut failures = self.contradictions.clone();
         if let Origin::Export(basis) = &self.origin {
             let data = &basis.coverage;
             let estimated =

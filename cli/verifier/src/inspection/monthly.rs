@@ -175,7 +175,9 @@ impl Inspection {
                 let trace = GreenTrace::read_with(source, (from, to), &OpeningStocks::new())?;
                 let origin = Origin::Export(Box::new(basis()?));
                 let report = Green::new(origin, ledger.genesis().body(), &trace, (None, None));
-                report.ok_or_else(missing)?.document()
+                let mut report = report.ok_or_else(missing)?;
+                report.reconcile(source, Some(ledger))?;
+                report.document()
             }
             Kind::Carbon => {
                 let uses = GreenUse::read(source, from, to)?;

@@ -3,7 +3,8 @@
 
 use super::{ChargeKind, Energy};
 use crate::bill::{Bill, BilledMeter};
-use crate::derived::{BillingFact, Fact, IssuedNote, Run};
+use crate::billing::UtilityBill;
+use crate::derived::{BillingFact, Dispute, Fact, IssuedNote, MonthSummary, Run};
 use crate::registration::{CarbonFactor, MeterId, MeterKind, ParticipantId};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::point::PointId;
@@ -47,18 +48,15 @@ pub enum Booking<'a> {
     /// A deposit, or a withdrawal if it is negative.
     Payment(Money),
     /// The park's energy balance at a month close.
-    Close {
-        /// The month.
-        month: LocalMonth,
-        /// The landlord's own account.
-        landlord: ParticipantId,
-        /// The net export of all points.
-        net: WattHours,
-        /// The main meters' import less export, unless a reading is missing or an interval is held.
-        main_meter: Option<WattHours>,
-    },
-    /// The amount of a month's utility bill, or `None` if it was reversed.
-    UtilityBill(LocalMonth, Option<Money>),
+    Close(MonthClose),
+    /// The wheeling, fee and balancing income that a close moves to the residue.
+    Sweep(&'a MonthSummary),
+    /// A month's utility bill, or `None` if it was reversed.
+    UtilityBill(LocalMonth, Option<&'a UtilityBill>),
+    /// The grid energy that was resold in a month under a cap, and its charges before refunds.
+    Resale(LocalMonth, WattHours, Money),
+    /// A tenant's objection.
+    Dispute(&'a Dispute),
     /// The fact changes no total, or only itemizes another fact.
     None,
 }
@@ -104,6 +102,30 @@ pub struct IntervalRun<'a> {
     pub terms: &'a ParkTerms,
     /// The emission factor in force.
     pub factor: &'a CarbonFactor,
+}
+
+/// The park's sums at a month close.
+#[derive(Debug, Clone, Copy, bincode::Encode, bincode::Decode)]
+#[non_exhaustive]
+pub struct MonthClose {
+    /// The month.
+    pub month: LocalMonth,
+    /// Its first and last billed interval.
+    pub period: (DeliveryInterval, DeliveryInterval),
+    /// The landlord's own account.
+    pub landlord: ParticipantId,
+    /// The net export of all points.
+    pub net: WattHours,
+    /// The main meters' import and export, if they were read at both ends of the period.
+    pub main_meter: Option<(WattHours, WattHours)>,
+    /// Whether any interval is estimated.
+    pub has_estimates: bool,
+    /// Whether any interval's final settlement is on hold.
+    pub is_held: bool,
+    /// The number of invoices.
+    pub invoices: u32,
+    /// The grid charges collected, less the payments for exports.
+    pub collected: Money,
 }
 
 /// A true-up as the ledger records it.
@@ -158,18 +180,22 @@ impl<'a> Booking<'a> {
             &Fact::MonthInvoiced { month, gross, demand, fees, .. } => {
                 Booking::Invoice { month, gross, demand, fees }
             }
-            &Fact::MonthBalanced { month, terms, imported, exported, net, held, .. } => {
-                let main_meter = imported.zip(exported).filter(|_| held == 0);
-                Booking::Close {
-                    month,
-                    landlord: terms.residue_owner,
-                    net,
-                    main_meter: main_meter.and_then(|(import, export)| import.checked_sub(export)),
-                }
-            }
-            Fact::UtilityBilled { month, bill, .. } => {
-                Booking::UtilityBill(*month, Some(bill.amount))
-            }
+            &Fact::MonthBalanced {
+                month, first, last, terms, imported, exported, net, substituted, held, invoices,
+                collected, ..
+            } => Booking::Close(MonthClose {
+                month,
+                period: (first, last),
+                landlord: terms.residue_owner,
+                net,
+                main_meter: imported.zip(exported),
+                has_estimates: substituted > 0,
+                is_held: held > 0,
+                invoices,
+                collected,
+            }),
+            &Fact::ResaleCapped { month, sold, paid, .. } => Booking::Resale(month, sold, paid),
+            Fact::UtilityBilled { month, bill, .. } => Booking::UtilityBill(*month, Some(bill)),
             Fact::UtilityBillReversed { month, .. } => Booking::UtilityBill(*month, None),
             Fact::ResaleRepaid { month, amount } => Booking::Refund(*month, *amount),
             Fact::FundsMoved { amount } => Booking::Payment(*amount),
@@ -206,11 +232,10 @@ impl<'a> Booking<'a> {
             | Fact::ReadingCorrected { .. }
             | Fact::RegisterRestarted { .. }
             | Fact::MeteringCorrected(_)
-            // These itemize an invoice or a refund.
+            // These itemize an invoice.
             | Fact::PointCharged { .. }
             | Fact::GridCharged { .. }
             | Fact::CapacityShared { .. }
-            | Fact::ResaleCapped { .. }
             // These record a status.
             | Fact::SettlementHeld { .. }
             | Fact::RunHeld { .. }
@@ -230,6 +255,8 @@ impl<'a> Booking<'a> {
             BillingFact::MeterBilled(meter) => Booking::Meter(meter),
             BillingFact::Billed(bill) => Booking::Bill(bill),
             BillingFact::NoteIssued(note) => Booking::Note(note),
+            BillingFact::Closed(summary) => Booking::Sweep(summary),
+            BillingFact::Disputed(dispute) => Booking::Dispute(dispute),
             BillingFact::Supplied {
                 interval,
                 point,
@@ -239,8 +266,6 @@ impl<'a> Booking<'a> {
             | BillingFact::Reopened { .. }
             | BillingFact::Backdated(_)
             | BillingFact::Prorated { .. }
-            | BillingFact::Closed(_)
-            | BillingFact::Disputed(_)
             | BillingFact::Suspended { .. }
             | BillingFact::SupplyChanged(_) => Booking::None,
         }

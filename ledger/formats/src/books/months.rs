@@ -1,18 +1,24 @@
-//! The books of closed months: their totals, and the true-ups and notes that restate them.
+//! The books of closed months: their documents, and the true-ups and notes that restate them.
 
+mod account;
 mod notes;
+mod receivables;
+mod reconcile;
 #[cfg(test)]
 mod tests;
 
-use super::{Booking, Cause, Restatement, TrueUp, narrow};
-use crate::derived::Fact;
-use crate::registration::{MeterId, MeterKind, ParticipantId};
+use super::{Booking, Cause, MonthClose, Restatement, TrueUp};
+use crate::billing::UtilityBill;
+use crate::derived::{Dispute, Fact};
+use crate::entry::Entry;
+use crate::event::{Action, SignedEvent};
+use crate::record::Override;
+use crate::registration::{MeterKind, ParticipantId};
+use account::AccountMonth;
 use bincode::{Decode, Encode};
-use notes::NotedEnergy;
-use serde::{Deserialize, Serialize};
+use receivables::{CashPeriod, Receivables};
 use std::collections::BTreeMap;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
-use wattle_market::point::PointId;
 use wattle_market::units::{Money, WattHours};
 
 type Period = (DeliveryInterval, DeliveryInterval);
@@ -28,115 +34,142 @@ pub struct Books {
     closes: BTreeMap<LocalMonth, Close>,
     /// The first interval that a bill with meter details covers.
     itemized_from: Option<DeliveryInterval>,
+    receivables: Receivables,
+    overrides: BTreeMap<LocalMonth, Vec<Override>>,
+    /// Each with the number of closes that preceded it. A credit note settles a dispute.
+    open_disputes: Vec<(usize, Dispute)>,
 }
 
-/// One participant's documents for one month.
-#[derive(Debug, Clone, Default, Encode, Decode)]
-struct AccountMonth {
-    meters: Vec<BilledPeriod>,
-    billed: i128,
-    noted: i128,
-    noted_energy: NotedEnergy,
-}
-
-/// A meter's part of a bill.
-#[derive(Debug, Clone, Copy, Encode, Decode)]
-struct BilledPeriod {
-    meter: MeterId,
-    point: PointId,
-    kind: MeterKind,
-    is_deducted: bool,
-    period: Period,
-}
-
-#[derive(Debug, Clone, Copy, Encode, Decode)]
+#[derive(Debug, Clone, Encode, Decode)]
 struct Close {
-    landlord: ParticipantId,
-    net: WattHours,
-    main_meter: Option<WattHours>,
-    utility_bill: Option<Money>,
-}
-
-/// The restated totals of a closed month. Amounts include VAT.
-#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct MonthTotals {
-    /// The month.
-    pub month: LocalMonth,
-    /// The purchases less sales of all metering points.
-    pub net_use: WattHours,
-    /// The main meters' import less export and `net_use`; null if that is unknown.
-    pub losses: Option<WattHours>,
-    /// All bills as they were issued, including the landlord's own.
-    pub bills: Money,
-    /// The landlord's own bill and notes.
-    pub own_use: Money,
-    /// Debit notes less credit notes and refunds.
-    pub notes: Money,
-    /// Bills and notes less the utility bill; null until that is recorded.
-    pub margin: Option<Money>,
+    sums: MonthClose,
+    utility_bill: Option<UtilityBill>,
+    /// The income that moved to the residue. Only the billing rules move any.
+    swept: Option<i128>,
+    /// The energy resold under a cap, and its charges before refunds.
+    resale: Option<(WattHours, Money)>,
+    /// The payments and notes since the previous close.
+    cash: CashPeriod,
 }
 
 impl Books {
+    /// Books that start in the middle of a log, where the participants have these debts.
+    pub fn continued(debts: BTreeMap<ParticipantId, i128>) -> Books {
+        Books {
+            receivables: Receivables::continued(debts),
+            ..Books::default()
+        }
+    }
+
+    /// Reads the next entry of the log. A reconciliation needs its events as well as its facts.
+    pub fn read_entry(&mut self, entry: &Entry) {
+        match entry {
+            Entry::Derived {
+                participant, fact, ..
+            } => self.read(*participant, fact),
+            Entry::Event { signed, outcome } if outcome[..] == [0] => {
+                if let Ok(event) = SignedEvent::parse(signed) {
+                    self.read_action(&event.body().action);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Reads an accepted action, for a caller who passes the facts to [`Books::read`].
+    pub fn read_action(&mut self, action: &Action) {
+        match action {
+            Action::Withdraw {
+                participant,
+                amount,
+                reference,
+            } => self.receivables.pay_out(*participant, *amount, reference),
+            Action::Record(record) => {
+                for one in record.overrides() {
+                    self.overrides.entry(one.month).or_default().push(one);
+                }
+            }
+            _ => {}
+        }
+    }
+
     /// Reads the next fact of the log.
     pub fn read(&mut self, participant: Option<ParticipantId>, fact: &Fact) {
         let participant = participant.unwrap_or_default();
         match Booking::of(fact) {
             Booking::Meter(it) => {
                 self.itemized_from = Some(self.itemized_from.unwrap_or(it.first).min(it.first));
-                self.account(participant, it.month)
-                    .meters
-                    .push(BilledPeriod {
-                        meter: it.meter,
-                        point: it.point,
-                        kind: it.kind,
-                        is_deducted: it.is_deducted,
-                        period: (it.first, it.last),
-                    });
+                self.account(participant, it.month).add_meter(it);
             }
             Booking::TrueUp(true_up) => self.true_ups.push((participant, true_up)),
-            Booking::Invoice { month, gross, .. } => {
-                self.account(participant, month).billed = gross.0.into()
-            }
+            Booking::Invoice { month, gross, .. } => self.charge(participant, month, gross),
             Booking::Bill(bill) => {
-                self.account(participant, bill.month).billed = bill.total.0.into()
+                self.charge(participant, bill.month, bill.total);
+                self.account(participant, bill.month).add_bill(bill);
             }
             Booking::Refund(month, amount) => {
-                self.account(participant, month).noted -= i128::from(amount.0)
+                self.account(participant, month).add_refund(amount);
+                self.receivables.adjust(participant, -i128::from(amount.0));
             }
             Booking::Note(issued) => {
-                let account = self.account(issued.note.participant, issued.note.month);
-                account.noted += i128::from(issued.note.total().0);
-                account.noted_energy.add(&issued.note);
-            }
-            Booking::Close {
-                month,
-                landlord,
-                net,
-                main_meter,
-            } => {
-                self.closes.insert(
-                    month,
-                    Close {
-                        landlord,
-                        net,
-                        main_meter,
-                        utility_bill: None,
-                    },
-                );
-            }
-            Booking::UtilityBill(month, amount) => {
-                if let Some(close) = self.closes.get_mut(&month) {
-                    close.utility_bill = amount;
+                let note = &issued.note;
+                self.account(note.participant, note.month).add_note(note);
+                self.receivables.post_note(note);
+                if note.total() < Money::ZERO {
+                    self.open_disputes.retain(|(_, it)| {
+                        (it.participant, it.month) != (note.participant, note.month)
+                    });
                 }
             }
-            Booking::Point(_)
-            | Booking::Interval(_)
-            | Booking::Deliveries(..)
-            | Booking::Transfer(..)
-            | Booking::Payment(_)
-            | Booking::None => {}
+            Booking::Close(sums) => {
+                let close = Close {
+                    sums,
+                    utility_bill: None,
+                    swept: None,
+                    resale: None,
+                    cash: self.receivables.end_period(),
+                };
+                self.closes.insert(sums.month, close);
+            }
+            Booking::Sweep(it) => self.amend(it.month, |close| {
+                let income = [it.wheeling, it.fees, it.balancing];
+                close.swept = Some(income.iter().map(|it| i128::from(it.0)).sum());
+            }),
+            Booking::UtilityBill(month, bill) => self.amend(month, |close| {
+                (close.utility_bill, close.resale) = (bill.cloned(), None);
+            }),
+            Booking::Resale(month, sold, paid) => {
+                self.amend(month, |close| close.resale = Some((sold, paid)));
+            }
+            Booking::Transfer(_, amount) => {
+                self.receivables.adjust(participant, -i128::from(amount.0))
+            }
+            Booking::Payment(amount) => self.receivables.receive(participant, amount),
+            Booking::Dispute(dispute) => self
+                .open_disputes
+                .push((self.closes.len(), dispute.clone())),
+            Booking::Point(_) | Booking::Interval(_) | Booking::Deliveries(..) | Booking::None => {}
+        }
+    }
+
+    /// The sums of each month close that was read, oldest first.
+    pub fn closes(&self) -> impl DoubleEndedIterator<Item = &MonthClose> {
+        self.closes.values().map(|close| &close.sums)
+    }
+
+    /// Sets the total of a month's bill, which replaces that of its invoice.
+    fn charge(&mut self, participant: ParticipantId, month: LocalMonth, total: Money) {
+        let before = self
+            .account(participant, month)
+            .billed
+            .replace(total.0.into());
+        self.receivables
+            .bill(participant, i128::from(total.0) - before.unwrap_or(0));
+    }
+
+    fn amend(&mut self, month: LocalMonth, change: impl FnOnce(&mut Close)) {
+        if let Some(close) = self.closes.get_mut(&month) {
+            change(close);
         }
     }
 
@@ -164,8 +197,9 @@ impl Books {
             .accounts
             .iter()
             .filter_map(|(&(participant, month), account)| {
-                let billed = account.meters.iter().map(|it| it.period).reduce(span);
-                let period = billed.unwrap_or_else(|| intervals_of(month, utc_offset_minutes));
+                let period = account
+                    .period()
+                    .unwrap_or_else(|| intervals_of(month, utc_offset_minutes));
                 account.noted_energy.restatement(
                     unchanged(participant, Cause::Notes, period),
                     &account.meters,
@@ -175,42 +209,6 @@ impl Books {
             .chain(notes)
             .filter_map(|change| change.within(period))
             .collect()
-    }
-
-    /// The totals of each closed month. They need the facts of the whole park.
-    pub fn months(&self, utc_offset_minutes: i16) -> Vec<MonthTotals> {
-        let mut changes = BTreeMap::<_, i128>::new();
-        for change in self.restatements(
-            (DeliveryInterval(0), DeliveryInterval(u64::MAX)),
-            utc_offset_minutes,
-        ) {
-            *changes
-                .entry(LocalMonth::of(change.first, utc_offset_minutes))
-                .or_default() += change.energy().net_import();
-        }
-        let totals = self.closes.iter().map(|(&month, close)| {
-            let (mut bills, mut notes, mut own_use) = (0, 0, 0);
-            for ((owner, _), account) in self.accounts.iter().filter(|((_, it), _)| *it == month) {
-                bills += account.billed;
-                notes += account.noted;
-                own_use += i128::from(*owner == close.landlord) * (account.billed + account.noted);
-            }
-            let net_use = changes.get(&month).unwrap_or(&0) - i128::from(close.net.0);
-            MonthTotals {
-                month,
-                net_use: WattHours(narrow(net_use)),
-                losses: close
-                    .main_meter
-                    .map(|it| WattHours(narrow(i128::from(it.0) - net_use))),
-                bills: Money(narrow(bills)),
-                own_use: Money(narrow(own_use)),
-                notes: Money(narrow(notes)),
-                margin: close
-                    .utility_bill
-                    .map(|it| Money(narrow(bills + notes - i128::from(it.0)))),
-            }
-        });
-        totals.collect()
     }
 
     /// A whole true-up, from its first estimated interval to the last that was billed.

@@ -48,7 +48,10 @@ pub fn movements(fact: &Fact) -> impl Iterator<Item = (ChargeKind, Money)> + use
         | Booking::Deliveries(..)
         | Booking::Meter(_)
         | Booking::Payment(_)
-        | Booking::Close { .. }
+        | Booking::Close(_)
+        | Booking::Sweep(_)
+        | Booking::Resale(..)
+        | Booking::Dispute(_)
         | Booking::UtilityBill(..)
         | Booking::None => [None, None],
     };

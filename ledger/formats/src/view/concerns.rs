@@ -11,6 +11,7 @@ use crate::evidence::{Evidence, Subject};
 use crate::holders::Holders;
 use crate::keys::PublicKey;
 use crate::limits::EVIDENCE_RECORDED_BYTES_MAX;
+use crate::record::Audience;
 use crate::registration::{MeterId, ParticipantId, Role};
 use std::collections::BTreeSet;
 use wattle_market::interval::DeliveryInterval;
@@ -162,6 +163,11 @@ impl Holders {
                 self.of_readings(*meter, values.intervals().into_iter())
             }
             Action::GrantBrowserKey(grant) => grant.participant.map_or(Whose::Everyone, Whose::one),
+            Action::Record(record) => match record.audience {
+                Audience::Office => Whose::offices(),
+                Audience::Participant(participant) => Whose::one(participant),
+                Audience::Everyone => Whose::Everyone,
+            },
             // One list names the payments of many tenants.
             Action::ConfirmDeposits(_) => Whose::offices(),
             Action::IssueNote(note) => Whose::one(note.participant),

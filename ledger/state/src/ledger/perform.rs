@@ -432,6 +432,7 @@ impl Ledger {
                 source,
                 ..
             } => by.tenant_or_registrar(|_| check_declared(*year, *quantity, source)),
+            Action::Record(record) => by.registrar_or_treasurer(|| record.check()),
             Action::RecordUtilityBill { month, bill } => {
                 by.treasurer(|| state.record_bill(*month, bill, facts))
             }

@@ -5,6 +5,7 @@ use crate::reason::{Reason, reason};
 use wattle_formats::browser::{BrowserGrant, BrowserTerms, Permission};
 use wattle_formats::event::{Action, EventBody};
 use wattle_formats::keys::PublicKey;
+use wattle_formats::record::Record;
 use wattle_formats::registration::Role;
 use wattle_market::interval::Timestamp;
 use wattle_ordered::Map;
@@ -93,6 +94,10 @@ impl Browsers {
             Action::GrantBrowserKey(new) => own.terms.ceiling.as_ref().is_some_and(|ceiling| {
                 new.participant.is_some() && new.terms.limits.is_within(&ceiling.limits)
             }),
+            Action::Record(record) => {
+                record.kind == Record::OVERRIDES
+                    && own.terms.limits.permissions.contains(&Permission::Approval)
+            }
             _ => own
                 .terms
                 .limits

@@ -12,7 +12,6 @@ use wattle_market::units::WattHours;
 use wattle_state::State;
 use wattle_state::billing::{Gap, MonthDraft, is_night};
 
-use super::sum;
 use crate::energy_balance::Total;
 
 /// A gap of this many intervals can hide a peak, so it needs the office's attention.
@@ -177,4 +176,13 @@ fn night_generation(
         }
     }
     sums
+}
+
+fn sum(energies: &[WattHours]) -> WattHours {
+    WattHours(
+        energies
+            .iter()
+            .map(|energy| energy.0)
+            .fold(0, i64::saturating_add),
+    )
 }

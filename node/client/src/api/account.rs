@@ -34,6 +34,39 @@ pub struct AccountHistory {
     pub landlord_details: Vec<(u64, Party)>,
 }
 
+impl AccountHistory {
+    /// Collects the notes, adjustments and legal details among the facts of the participant and of
+    /// the landlord. Adjustments get no time yet.
+    pub fn add_documents(&mut self, own: &[(u64, Fact)], landlord: &[(u64, Fact)]) {
+        let details = |facts: &[(u64, Fact)]| {
+            let all = facts.iter().filter_map(|(leaf, fact)| match fact {
+                Fact::PartyRecorded(party) => Some((*leaf, (**party).clone())),
+                _ => None,
+            });
+            all.collect()
+        };
+        (self.details, self.landlord_details) = (details(own), details(landlord));
+        for (leaf, fact) in own {
+            match fact {
+                Fact::Billing(BillingFact::NoteIssued(note)) => {
+                    self.notes.push((*leaf, (**note).clone()))
+                }
+                Fact::DefaultCovered { .. }
+                | Fact::GainCut { .. }
+                | Fact::ResaleRepaid { .. }
+                | Fact::ResidueMoved { .. } => {
+                    self.adjustments.extend(
+                        Charge::of(*leaf, fact)
+                            .into_iter()
+                            .map(|charge| (Timestamp(0), charge)),
+                    );
+                }
+                _ => {}
+            }
+        }
+    }
+}
+
 /// A bill under the billing rules.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

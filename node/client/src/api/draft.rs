@@ -138,7 +138,7 @@ pub enum FlagKind {
     },
     /// Losses are negative or unusually high.
     Losses {
-        /// Their share of the park's import.
+        /// Their share of the park's import plus generation.
         basis_points: i64,
     },
     /// A price changed sharply or is unusually high.

@@ -1,10 +1,6 @@
 //! Single-use invitations, with which a browser asks to have its key authorized.
 
-use std::net::IpAddr;
-
 use serde::{Deserialize, Serialize};
-use tr::tr;
-use ureq::http::Uri;
 use wattle_formats::hash::sha256;
 use wattle_formats::keys::{PublicKey, Signature};
 use wattle_formats::registration::ParticipantId;
@@ -72,7 +68,10 @@ impl Invitation {
     }
 
     /// Why the invited device probably cannot use the link.
+    #[cfg(not(target_arch = "wasm32"))]
     pub fn address_warning(&self) -> Option<String> {
+        use {std::net::IpAddr, tr::tr, ureq::http::Uri};
+
         let url: Uri = self.url.parse().ok()?;
         let host = url.host()?.trim_matches(['[', ']']).to_ascii_lowercase();
         let is_local = match host.parse::<IpAddr>() {

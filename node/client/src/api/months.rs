@@ -4,7 +4,7 @@ use super::Extent;
 use serde::{Deserialize, Serialize};
 use wattle_formats::billing::{MonthCloseTerms, UtilityBill};
 pub use wattle_formats::books::ChargeKind;
-use wattle_formats::books::{MonthTotals, movements};
+use wattle_formats::books::{MonthTotals, Reconciliation, movements};
 use wattle_formats::derived::Fact;
 use wattle_formats::derived::{Backdated, BillingFact};
 use wattle_formats::metering::MeteringCorrection;
@@ -285,6 +285,17 @@ impl MonthsReport {
     pub fn new(billed: Months, restated: Vec<MonthTotals>) -> MonthsReport {
         MonthsReport { billed, restated }
     }
+}
+
+/// `GET /v1/reconciliation`: for administrative roles.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ReconciliationResponse {
+    /// Whether the month's draft is still being calculated. Repeat the request to get the result.
+    pub pending: bool,
+    /// The result. Null if the month has neither a close nor a draft, or is being closed.
+    pub reconciliation: Option<Reconciliation>,
 }
 
 /// A participant in default, who cannot place orders.

@@ -3,10 +3,15 @@
 //! Without a participant, an administrative key gets everyone's data and a tenant key its own.
 
 use serde::de::DeserializeOwned;
+use wattle_formats::books::Reconciliation;
 use wattle_formats::registration::ParticipantId;
+use wattle_market::interval::LocalMonth;
 
 use super::{Client, ClientError, PAUSE};
-use crate::api::{BillingStatus, Corrections, Draft, DraftResponse, MonthsReport, Position};
+use crate::api::{
+    BillingStatus, Corrections, Draft, DraftResponse, MonthsReport, Position,
+    ReconciliationResponse,
+};
 
 impl Client {
     /// Unclosed months, pending notes and solar contracts. `None` on an older node.
@@ -41,6 +46,24 @@ impl Client {
     /// Closed months as billed and, for an administrative key, restated.
     pub fn months_report(&self) -> Result<MonthsReport, ClientError> {
         self.private("/v1/months")
+    }
+
+    /// Waits for a month's reconciliation, which needs an administrative key. `None` if the month
+    /// has neither a close nor a draft, and on an older node.
+    pub fn reconciliation(&self, month: LocalMonth) -> Result<Option<Reconciliation>, ClientError> {
+        let Some(status) = self.billing(None)? else {
+            return Ok(None);
+        };
+        let target = format!(
+            "/v1/reconciliation?month={month}&min_entries={}",
+            status.log.committed
+        );
+        loop {
+            match self.if_served::<ReconciliationResponse>(&target, None)? {
+                Some(response) if response.pending => std::thread::sleep(PAUSE),
+                response => return Ok(response.and_then(|response| response.reconciliation)),
+            }
+        }
     }
 
     fn if_served<T: DeserializeOwned>(

@@ -5,6 +5,7 @@ use super::{Client, ClientError, PAUSE, Proxy};
 use crate::api::{Problem, RESTORED_HEADER, STALE_HEADER};
 use crate::trust::Trust;
 use serde::de::DeserializeOwned;
+use std::io;
 use std::time::{Duration, Instant};
 use ureq::config::ConfigBuilder;
 use ureq::typestate::AgentScope;
@@ -16,6 +17,9 @@ const ANSWER_BYTES_MAX: u64 = 17 * 1024 * 1024;
 /// After finding no current node, the client stays with the stale one this long. Otherwise every
 /// request of a command would wait for the same unreachable nodes.
 const SEARCH_PAUSE: Duration = Duration::from_secs(2);
+
+/// A download that takes longer is given up.
+const DOWNLOAD_MAX: Duration = Duration::from_secs(3_600);
 
 /// The content of a response, or why it is not Wattle's.
 type Parsed<T> = Result<T, Box<dyn std::error::Error>>;
@@ -88,6 +92,11 @@ impl Response {
                     Failure::Elsewhere(ClientError::Problem(Box::new(problem)))
                 }
                 Some(problem) => Failure::of(url, problem),
+                // A mirror or proxy is overloaded or restarting.
+                None if is_log_file && (status == 429 || status >= 500) => {
+                    let detail = format!("{url}: status {status}");
+                    Failure::Elsewhere(ClientError::Busy { detail })
+                }
                 None => foreign(format!("status {status} without a problem document")),
             },
         )
@@ -113,6 +122,40 @@ impl Client {
     }
 
     /// Posts a body, which the node may take `hold` longer than usual to respond to.
+    /// Streams a private response of any length from the last good node.
+    pub(super) fn download(
+        &self,
+        target: &str,
+        out: &mut dyn io::Write,
+    ) -> Result<u64, ClientError> {
+        let (headers, url) = (self.signature("GET", target, true)?, self.url());
+        let failed = |failure| match failure {
+            Failure::Final(error) | Failure::Elsewhere(error) => error,
+        };
+        let lost = |error| failed(Failure::unreachable(url, &error, self.proxy.as_ref()));
+        let sent = self.send(url, |agent| {
+            let mut request = agent.get(format!("{url}{target}"));
+            for (name, value) in &headers {
+                request = request.header(*name, value);
+            }
+            request
+                .config()
+                .timeout_global(Some(DOWNLOAD_MAX))
+                .build()
+                .call()
+        });
+        match sent {
+            Ok(response) if response.status() == 200 => {
+                io::copy(&mut response.into_body().into_reader(), out).map_err(|it| lost(it.into()))
+            }
+            sent => {
+                let mut response = Response::read(sent).map_err(lost)?;
+                let unexpected = |it: &mut Response| Err(format!("status {}", it.status).into());
+                response.interpret(url, target, &unexpected).map_err(failed)
+            }
+        }
+    }
+
     pub(super) fn post<T>(
         &self,
         target: &str,

@@ -6,6 +6,7 @@ use maud::{Markup, html};
 use tr::tr;
 use wattle_checks::billing::{inactive, stage};
 use wattle_client::api::{DraftMonth, FlagKind, MonthState};
+use wattle_formats::books::Reconciliation;
 use wattle_market::interval::LocalMonth;
 use wattle_office::checklist::Month;
 use wattle_office::entry::tariff::upcoming;
@@ -14,7 +15,7 @@ use wattle_reports::alerts::{Alert, Kind};
 use wattle_words::shown;
 
 use super::draft::{Drafted, calculating};
-use super::{saved, sentence, warnings};
+use super::{reconciliation, saved, sentence, warnings};
 use crate::frame::Content;
 use crate::ui::{self, Icon, Tone};
 
@@ -42,8 +43,8 @@ struct Step {
 }
 
 impl Checklist<'_> {
-    /// Renders the page.
-    pub fn page(&self, fields: &Fields) -> Content {
+    /// Renders the page, with the month's reconciliation once it has one.
+    pub fn render(&self, reconciled: Option<&Reconciliation>, fields: &Fields) -> Content {
         let (month, park) = (self.month, self.park);
         let title = tr!("Month end {}", month.month);
         let stage = match (month.unclosed, month.closed) {
@@ -67,7 +68,8 @@ impl Checklist<'_> {
                     (step.item(current == Some(index)))
                 } } }
                 div {
-                    @if let Some(draft) = self.draft() { (warnings::card(draft, park)) }
+                    @if let Some(month) = reconciled { (reconciliation::card(month, park)) }
+                    @if let Some(draft) = self.draft() { (warnings::card(draft, reconciled, park)) }
                     (calculating(self.draft, fields))
                     (self.follow_up())
                 }

@@ -6,15 +6,19 @@ use wattle_checks::billing::stage;
 use wattle_client::api::{Draft, DraftMonth, MonthState};
 use wattle_market::interval::LocalMonth;
 use wattle_office::bills::{BillList, fingerprint};
-use wattle_office::plan::approval;
+use wattle_office::plan::approval::{self, Review, Warning};
+use wattle_office::plan::{Doubt, DoubtCode};
 use wattle_office::{Fields, Park};
 use wattle_reports::account::Customer;
-use wattle_reports::draft::DraftReport;
+use wattle_words::shown;
 
-use super::{bills, facts, hidden, message, saved, warnings};
+use super::{bills, facts, hidden, message, reconciliation, saved, sentence, warnings};
 use crate::frame::Content;
 use crate::sign::{self, Sign};
 use crate::ui::{self, Icon, Tone};
+
+#[allow(deprecated)]
+pub use super::compat::page;
 
 /// The result of asking for a draft.
 #[derive(Debug)]
@@ -38,15 +42,15 @@ impl Drafted {
 }
 
 /// The field `reviewed` holds the fingerprint of the draft that the user saw.
-pub fn page(
-    month: LocalMonth,
-    drafted: &Drafted,
+pub fn render(
+    (month, drafted): (LocalMonth, &Drafted),
+    review: Review<'_>,
     customers: &[Customer],
     fields: &Fields,
     park: Park<'_>,
 ) -> Content {
     let title = tr!("Draft bills for {}", month);
-    let (Drafted::Ready(all), Some(draft)) = (drafted, drafted.month(month)) else {
+    let Some(draft) = drafted.month(month) else {
         let body = html! {
             (ui::heading(&title, "", html! {}))
             @if let Drafted::Pending(_) = drafted { (calculating(drafted, fields)) }
@@ -58,16 +62,21 @@ pub fn page(
         return super::page(title, body);
     };
     let list = BillList::of(month, customers, Some(draft));
+    let resale = draft.average_price.map(shown::unit_price);
+    let resale = Vec::from_iter(resale.map(|price| (tr!("Average resale price"), price)));
     let body = html! {
         (ui::heading(&title, &stage(&draft.status, park.offset()), html! {}))
         (saved(fields))
         (bills::totals(&list))
         div.cards {
-            (warnings::card(draft, park))
-            section #approval {
-                h2 { (tr!("Review and approve")) }
-                (facts(&DraftReport::new(all, draft, &[], park.offset()).park_figures()))
-                (decision(draft, fields))
+            @if let Some(month) = review.reconciliation { (reconciliation::card(month, park)) }
+            div {
+                (warnings::card(draft, review.reconciliation, park))
+                section #approval {
+                    h2 { (tr!("Review and approve")) }
+                    (facts(&resale))
+                    (decision(draft, review, fields, park))
+                }
             }
         }
         (bills::table(&list, &fields.clone().with("step", "")))
@@ -88,13 +97,24 @@ pub(super) fn calculating(drafted: &Drafted, fields: &Fields) -> Markup {
     } }
 }
 
-fn decision(draft: &DraftMonth, fields: &Fields) -> Markup {
+fn decision(draft: &DraftMonth, review: Review<'_>, fields: &Fields, park: Park<'_>) -> Markup {
     let (month, current) = (draft.status.month, fingerprint(draft).to_string());
     let is_same = fields.get("reviewed").map(|it| it == current);
     let reviewed = Fields::default()
         .with("month", month)
         .with("reviewed", current);
-    let (plan, count) = (approval::approve(draft), warnings::count(draft));
+    let mut overridden = approval::warnings(draft, review, park);
+    let planned = approval::approve(draft, review, &[]).unwrap_or_default();
+    for warning in &mut overridden {
+        warning.reason = fields
+            .get(&warning.key)
+            .unwrap_or(&warning.reason)
+            .to_owned();
+    }
+    let (plan, count) = (
+        approval::approve(draft, review, &overridden),
+        warnings::count(draft),
+    );
     let is_confirmed = fields.get("step") == Some("sign")
         && is_same == Some(true)
         && count <= fields.parse("warnings").unwrap_or(0);
@@ -116,23 +136,43 @@ fn decision(draft: &DraftMonth, fields: &Fields) -> Markup {
     html! {
         @if is_same == Some(false) { div data-changed { (message(Tone::Bad, &changed)) } }
         @match draft.status.state {
-            MonthState::Open if is_confirmed => {
-                @let then = reviewed.with("saved", 1).address("/office/draft");
-                (Sign::new(&plan.actions, label, &then).direct().form())
-            }
-            MonthState::Open => { form.form data-direct action="/office/draft#approval" {
-                (hidden(&reviewed.with("step", "sign")))
-                p.soft { (effect) }
-                @for doubt in &plan.doubts { label.check data-doubt=(doubt.code.name()) {
-                    input type="checkbox" name="warnings" value=(count) required;
-                    (tr!("Approve despite the warnings"))
+            MonthState::Open => @match plan.as_ref().map(|it| is_confirmed.then_some(it)) {
+                Ok(Some(plan)) => {
+                    @let then = reviewed.with("saved", 1).address("/office/draft");
+                    (Sign::new(&plan.actions, label, &then).direct().form())
+                }
+                unsigned => { form.form data-direct action="/office/draft#approval" {
+                    @if let Err(refusal) = unsigned { (sign::problem(&sentence(&refusal.what))) }
+                    (hidden(&reviewed.with("step", "sign")))
+                    p.soft { (effect) }
+                    (questions(&overridden, &planned.doubts, count))
+                    button { (label) }
+                    (sign::status())
                 } }
-                button { (label) }
-                (sign::status())
-            } }
+            },
             MonthState::Locked if draft.status.approved => (withdrawal(month)),
             _ => {}
         }
+    }
+}
+
+/// A reason for each warning, and a confirmation of each doubt.
+fn questions(overridden: &[Warning], doubts: &[Doubt], count: usize) -> Markup {
+    let hint = tr!("Your reason, which the regulator sees");
+    html! {
+        @for warning in overridden { label data-reason=(warning.code) {
+            bdi { (sentence(&warning.text)) }
+            input name=(warning.key) value=(warning.reason) placeholder=(hint) maxlength="256";
+        } }
+        @for doubt in doubts { label.check data-doubt=(doubt.code.name()) {
+            @if doubt.code == DoubtCode::FailedChecks {
+                input type="checkbox" name="failures" value="1" required;
+                (tr!("Approve although the month does not reconcile"))
+            } @else {
+                input type="checkbox" name="warnings" value=(count) required;
+                (tr!("Approve despite the warnings"))
+            }
+        } }
     }
 }
 

@@ -4,8 +4,10 @@ use maud::{Markup, html};
 use tr::tr;
 use wattle_checks::billing::{describe, remedy};
 use wattle_client::api::{DraftMonth, Flag, FlagKind, MonthState};
+use wattle_formats::books::Reconciliation;
 use wattle_market::interval::LocalMonth;
 use wattle_office::Park;
+use wattle_reports::draft::is_reconciled;
 
 use super::{folded, meters, name, sentence};
 use crate::ui::{self, Icon, Tone};
@@ -16,17 +18,24 @@ pub(super) fn count(draft: &DraftMonth) -> usize {
 }
 
 /// Warnings come before notes, and the park's before the tenants'.
-pub(super) fn card(draft: &DraftMonth, park: Park<'_>) -> Markup {
+pub(super) fn card(
+    draft: &DraftMonth,
+    reconciled: Option<&Reconciliation>,
+    park: Park<'_>,
+) -> Markup {
     let mut flags = draft.flags.clone();
+    flags.retain(|it| !is_reconciled(it, reconciled));
     flags.sort_by_key(|it| (!it.is_warning(), it.participant.is_some()));
     let items: Vec<_> = flags.iter().map(|flag| item(flag, draft, park)).collect();
-    let count = count(draft);
+    let count = flags.iter().filter(|it| it.is_warning()).count();
     html! { section #warnings {
         div.card-head {
             h2 { (tr!("Items to check")) }
             @if count > 0 { (ui::badge(Tone::Warn, &tr!("{n} warning" | "{n} warnings" % count))) }
         }
-        @if items.is_empty() { (ui::empty(Icon::Check, &tr!("The checks found nothing unusual."))) }
+        @if items.is_empty() {
+            (ui::empty(Icon::Check, &tr!("No reading or price is missing or doubtful.")))
+        }
         @else { (folded(&items, 5)) }
     } }
 }

@@ -79,6 +79,19 @@ pub fn overview(page: &Bills<'_>) -> Content {
                     @if payments.is_empty() { p.soft { (tr!("No payments are recorded yet.")) } }
                     (rows(payments.into_iter().rev()))
                 }
+                section id="offline" {
+                    h2 { (tr!("Check your bills offline")) }
+                    p.soft { (tr!(
+                        "Download your entries of the signed ledger. The verifier reproduces your \
+                         closed bills from them, and they show no neighbor's use or money."
+                    )) }
+                    div.actions {
+                        a.button.secondary.small href=(links.page("view.zip")) download {
+                            (icon(Icon::Download)) (tr!("Download my entries"))
+                        }
+                        a.button.secondary.small href="/verify" { (tr!("Get the verifier")) }
+                    }
+                }
             }
         }
     };

@@ -1,15 +1,18 @@
-//! `GET /export.zip`: the sealed ledger as one download, for readers who may see all entries.
+//! The sealed ledger as one download: whole for the office, or as a tenant's view.
 
 use std::io::{self, BufWriter, Write};
+use std::time::Duration;
 
 use axum::body::Body;
-use axum::extract::State;
-use axum::http::header;
+use axum::extract::{Path, State};
+use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
 use tokio::sync::{Semaphore, mpsc};
-use wattle_archive::pack;
+use wattle_archive::{Writer, pack};
 use wattle_formats::export::{self, Source};
+use wattle_formats::view::make;
 
+use super::tenant::participant;
 use crate::api::Api;
 use crate::api::access::Reader;
 use crate::api::failure::Failure;
@@ -17,13 +20,51 @@ use crate::history::HistoryReader;
 
 /// Compression takes a core, so further downloads wait until their request times out.
 static DOWNLOADS: Semaphore = Semaphore::const_new(2);
+/// A view costs two passes over the whole ledger, so a second request waits briefly or gets 429.
+static VIEWS: Semaphore = Semaphore::const_new(1);
+const VIEW_WAIT: Duration = Duration::from_secs(10);
 const CHUNK_BYTES: usize = 64 * 1024;
 /// Chunks that wait for a slow reader before compression pauses.
 const CHUNKS_MAX: usize = 4;
 
+/// `GET /export.zip`.
 pub(super) async fn download(State(api): State<Api>, reader: Reader) -> Result<Response, Failure> {
     reader.check_office()?;
     let permit = DOWNLOADS.acquire().await;
+    stream(&api, "", move |sealed, out| {
+        let _permit = permit;
+        pack(sealed, 0, out)?.flush()
+    })
+}
+
+/// `GET /participants/{participant}/view.zip`.
+pub(super) async fn view(
+    State(api): State<Api>,
+    reader: Reader,
+    Path(id): Path<String>,
+) -> Result<Response, Failure> {
+    let (id, _) = participant(&api, reader, &id).await?;
+    let turn = tokio::time::timeout(VIEW_WAIT, VIEWS.acquire());
+    let permit = turn.await.map_err(|_| {
+        let detail = "another tenant's view is being prepared; try again in a few minutes";
+        Failure::new(StatusCode::TOO_MANY_REQUESTS, "busy", detail)
+    })?;
+    stream(&api, &format!("-view-{id}"), move |sealed, out| {
+        let (_permit, mut zip) = (permit, Writer::new(out));
+        make(sealed, id, &mut |_| {}, &mut |path, bytes| {
+            zip.file(path, bytes)
+        })
+        .map_err(io::Error::other)?;
+        zip.finish()?.flush()
+    })
+}
+
+/// Responds with what `write` makes of the history up to the latest checkpoint.
+fn stream(
+    api: &Api,
+    suffix: &str,
+    write: impl FnOnce(&Sealed, BufWriter<Chunks>) -> io::Result<()> + Send + 'static,
+) -> Result<Response, Failure> {
     let note = api
         .history
         .checkpoint()
@@ -36,16 +77,18 @@ pub(super) async fn download(State(api): State<Api>, reader: Reader) -> Result<R
         .map_err(|_| Failure::not_found("no checkpoint has been sealed yet; try again shortly"))?;
     let (sender, mut receiver) = mpsc::channel(CHUNKS_MAX);
     tokio::task::spawn_blocking(move || {
-        let _permit = permit;
         let out = BufWriter::with_capacity(CHUNK_BYTES, Chunks(sender.clone()));
-        let packed = pack(&sealed, 0, out).and_then(|mut out| out.flush());
-        if let Some(error) = packed.err().filter(|_| !sender.is_closed()) {
+        if let Some(error) = write(&sealed, out).err().filter(|_| !sender.is_closed()) {
             tracing::warn!(%error, "a download of the ledger failed");
             // This aborts the response, so the browser does not keep an incomplete file.
             let _ = sender.blocking_send(Err(error));
         }
     });
-    let name = format!("{}-{}.zip", api.genesis.body().name, checkpoint.size());
+    let name = format!(
+        "{}-{}{suffix}.zip",
+        api.genesis.body().name,
+        checkpoint.size()
+    );
     let headers = [
         (header::CONTENT_TYPE, "application/zip".to_owned()),
         (

@@ -17,6 +17,8 @@ use wattle_reports::receivables::Receivables;
 use crate::api::failure::Failure;
 use crate::api::{Api, alerts};
 use desk::Desk;
+use wattle_formats::edition::EDITIONS;
+use wattle_office::plan::approval::Review;
 
 type Page = Result<Response, Failure>;
 
@@ -45,6 +47,7 @@ pub(super) fn routes() -> Vec<(&'static str, String, MethodRouter<Api>)> {
 
 async fn checklist(desk: Desk) -> Page {
     let (draft, alerts) = (desk.draft(2).await?, alerts::of_office(&desk.api).await?);
+    let reconciliation = desk.reconciliation(&draft).await?;
     desk.page(move |desk| {
         let unconfirmed = desk.ledger.state().browsers.deposits().count();
         Some(
@@ -55,7 +58,7 @@ async fn checklist(desk: Desk) -> Page {
                 unconfirmed,
                 park: desk.park(),
             }
-            .page(&desk.fields),
+            .render(reconciliation.as_ref(), &desk.fields),
         )
     })
     .await
@@ -63,10 +66,16 @@ async fn checklist(desk: Desk) -> Page {
 
 async fn review(desk: Desk) -> Page {
     let (drafted, customers) = (desk.draft(10).await?, desk.customers().await?);
+    let reconciliation = desk.reconciliation(&drafted).await?;
     desk.page(move |desk| {
-        Some(draft::page(
-            desk.month().month,
-            &drafted,
+        let review = Review {
+            reconciliation: reconciliation.as_ref(),
+            edition: desk.ledger.edition(EDITIONS),
+        };
+        let month = (desk.month().month, &drafted);
+        Some(draft::render(
+            month,
+            review,
             &customers,
             &desk.fields,
             desk.park(),

@@ -6,8 +6,10 @@ use super::super::{
     private, readings, references, statement,
 };
 use super::{Route, route};
+use crate::api::reconciliation;
 use axum::routing::{get, post};
 use schemars::json_schema;
+use wattle_client::api::ReconciliationResponse;
 use wattle_client::api::{
     Balance, BillingStatus, BrowserKeys, Bundles, CertificateRecord, Certificates, Corrections,
     Days, DraftResponse, Entries, GreenMonth, Invoices, MeterReading, MeterRegisters, MonthsReport,
@@ -17,6 +19,7 @@ use wattle_formats::certificate::CertificateId;
 use wattle_formats::hash::Hash;
 use wattle_formats::registration::{MeterId, ParticipantId};
 use wattle_market::interval::DeliveryInterval;
+use wattle_market::interval::LocalMonth;
 
 /// What belongs to one participant.
 pub(super) fn participants() -> Vec<Route> {
@@ -233,6 +236,18 @@ pub(super) fn offices() -> Vec<Route> {
             )
             .signed("The key does not belong to a participant or an administrative role.")
             .json::<MonthsReport>(),
+        ),
+        route(
+            "/v1/reconciliation",
+            get(reconciliation::month),
+            Operation::get(
+                "Reconcile a month",
+                "The energy balance, margin, receivables and checks of a closed month or a draft.",
+            )
+            .signed("The key does not have an administrative role.")
+            .query::<LocalMonth>("month", "The billing month.")
+            .may::<u64>("min_entries", "As for `/v1/draft`.")
+            .json::<ReconciliationResponse>(),
         ),
         route(
             "/v1/browser-keys",

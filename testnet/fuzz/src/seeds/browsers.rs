@@ -7,7 +7,9 @@ use wattle_formats::browser::{
 };
 use wattle_formats::event::{Action, Reading};
 use wattle_formats::identifier::{IdentifierKind, IdentifierPeriod, Identifiers};
+use wattle_formats::record::{Override, Record};
 use wattle_formats::registration::{MeterId, ParticipantId};
+use wattle_market::interval::LocalMonth;
 use wattle_market::order::Side;
 use wattle_market::point::PointId;
 use wattle_market::units::{Money, Price, WattHours};
@@ -32,6 +34,8 @@ pub(super) fn lives() -> [Vec<(u64, u8, Action)>; 2] {
         }],
         reason: "survey".into(),
     };
+    let subject = (Some(participant), None);
+    let warning = Override::new(LocalMonth(24_318), "tenant.use", subject, Some(1));
     let office = vec![
         (0, 1, grant(BROWSER, None, Permission::REGISTRAR)),
         (0, 2, grant(BROWSER, None, Permission::TREASURER)),
@@ -55,6 +59,7 @@ pub(super) fn lives() -> [Vec<(u64, u8, Action)>; 2] {
             }]),
         ),
         (0, 1, Action::SetIdentifiers(Box::new(identifiers))),
+        (0, 2, Record::of_overrides(vec![warning]).remove(0)),
         (
             60,
             BROWSER,

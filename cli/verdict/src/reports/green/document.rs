@@ -97,8 +97,13 @@ impl Report for Green {
             let more = [unit, bound, &figure.rule.formula, &figure.rule.source];
             line(row, figure.name, figure.value, more)?;
         }
-        for reason in &self.withheld {
-            line(None, "withheld", None, ["", "", reason, ""])?;
+        for (name, reasons) in [
+            ("withheld", &self.withheld),
+            ("contradicted", &self.contradictions),
+        ] {
+            for reason in reasons {
+                line(None, name, None, ["", "", reason, ""])?;
+            }
         }
         csv.finish().map(drop)
     }
@@ -106,7 +111,7 @@ impl Report for Green {
 
 impl Green {
     fn add_content(&self, document: &mut Document) {
-        for reason in &self.withheld {
+        for reason in self.contradictions.iter().chain(&self.withheld) {
             document.push(Block::Banner(reason.clone(), false));
         }
         document.heading(tr!("Park indicators"));

@@ -1,6 +1,6 @@
 //! The energy on notes. A note names no meter, so it gives only the change in purchases and sales.
 
-use super::BilledPeriod;
+use super::account::BilledPeriod;
 use crate::bill::{LineKind, Note};
 use crate::books::{Restatement, Withheld, narrow};
 use bincode::{Decode, Encode};

@@ -3,7 +3,8 @@ use crate::bill::{BilledMeter, LineKind, Note, NoteLine};
 use crate::books::Withheld;
 use crate::derived::{BillingFact, IssuedNote};
 use crate::hash::Hash;
-use crate::registration::Ratio;
+use crate::registration::{MeterId, Ratio};
+use wattle_market::point::PointId;
 use wattle_market::units::Price;
 
 const OFFSET: i16 = 480;

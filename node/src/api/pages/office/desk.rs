@@ -5,6 +5,7 @@ use axum::http::request::Parts;
 use wattle_client::api::{
     BillingStatus, ClosedMonth, DraftMonth, Extent, MeterRegisters, Registry,
 };
+use wattle_formats::books::Reconciliation;
 use wattle_formats::event::{Action, Reading};
 use wattle_formats::keys::PublicKey;
 use wattle_formats::registration::{MeterId, Role};
@@ -24,7 +25,7 @@ use super::Page;
 use crate::api::access::Identified;
 use crate::api::failure::Failure;
 use crate::api::pages::{asked::Asked, framed};
-use crate::api::{Api, billing, draft, months, readings, registry};
+use crate::api::{Api, billing, draft, months, readings, reconciliation, registry};
 
 pub(super) struct Desk {
     pub(super) api: Api,
@@ -125,6 +126,23 @@ impl Desk {
             }
         }
         Ok(Drafted::Pending(entries))
+    }
+
+    /// The reconciliation of the month in hand, from the same draft as the rest of the page.
+    pub(super) async fn reconciliation(
+        &self,
+        drafted: &Drafted,
+    ) -> Result<Option<Reconciliation>, Failure> {
+        let entries = match drafted {
+            Drafted::Ready(draft) => Some(draft.log.committed),
+            Drafted::Unavailable if self.month().closed.is_some() => None,
+            Drafted::Pending(_) | Drafted::Unavailable => return Ok(None),
+        };
+        Ok(
+            reconciliation::response(&self.api, self.month().month, entries)
+                .await?
+                .reconciliation,
+        )
     }
 
     /// Works on a blocking thread, in the user's language.

@@ -1,0 +1,137 @@
+//! The sums of one participant's documents for one month.
+
+use super::notes::NotedEnergy;
+use super::{Period, span};
+use crate::bill::{Bill, BilledMeter, LineKind, Note, Section};
+use crate::books::GridPurchases;
+use crate::registration::{MeterId, MeterKind, Ratio};
+use bincode::{Decode, Encode};
+use std::collections::BTreeSet;
+use wattle_market::point::PointId;
+use wattle_market::units::{Money, WattHours};
+
+/// Amounts are nano-yuan that the participant pays, and energy is in watt-hours.
+#[derive(Debug, Clone, Default, Encode, Decode)]
+pub(super) struct AccountMonth {
+    pub(super) meters: Vec<BilledPeriod>,
+    /// The total of the bill, once there is one.
+    pub(super) billed: Option<i128>,
+    /// The part of the bill that was posted to the residue.
+    pub(super) to_residue: i128,
+    /// The bill's purchases less sales, without true-ups.
+    pub(super) net_purchases: i128,
+    /// The bill's sales to the grid, without true-ups.
+    pub(super) exported: i128,
+    pub(super) has_sales: bool,
+    pub(super) noted: i128,
+    pub(super) noted_energy: NotedEnergy,
+    /// What the resale cap refunded, on the bill or by notes.
+    pub(super) refunded: i128,
+    /// Of the bill and its notes.
+    pub(super) grid: GridPurchases,
+}
+
+/// A meter's part of a bill.
+#[derive(Debug, Clone, Copy, Encode, Decode)]
+pub(super) struct BilledPeriod {
+    pub(super) meter: MeterId,
+    pub(super) point: PointId,
+    pub(super) kind: MeterKind,
+    pub(super) is_deducted: bool,
+    pub(super) period: Period,
+    pub(super) ratio: Ratio,
+    pub(super) energy: WattHours,
+}
+
+impl AccountMonth {
+    pub(super) fn add_meter(&mut self, meter: &BilledMeter) {
+        self.meters.push(BilledPeriod {
+            meter: meter.meter,
+            point: meter.point,
+            kind: meter.kind,
+            is_deducted: meter.is_deducted,
+            period: (meter.first, meter.last),
+            ratio: meter.ratio,
+            energy: meter.energy,
+        });
+    }
+
+    pub(super) fn add_bill(&mut self, bill: &Bill) {
+        self.to_residue = bill.to_residue.0.into();
+        for line in &bill.lines {
+            let energy = i128::from(line.energy.0);
+            self.add_line(line.kind, energy, line.amount);
+            self.has_sales |= line.kind.section() == Section::Sales;
+            match line.kind {
+                LineKind::Wheeling | LineKind::TrueUp | LineKind::SalesTrueUp => {}
+                LineKind::FeedIn | LineKind::Export => {
+                    self.net_purchases -= energy;
+                    self.exported += energy;
+                }
+                kind if kind.section() == Section::Sales => self.net_purchases -= energy,
+                _ => self.net_purchases += energy,
+            }
+        }
+    }
+
+    pub(super) fn add_note(&mut self, note: &Note) {
+        self.noted += i128::from(note.total().0);
+        self.noted_energy.add(note);
+        for line in &note.lines {
+            self.add_line(line.kind, line.energy.0.into(), line.amount);
+        }
+    }
+
+    /// Adds a cap refund that is on no bill or note.
+    pub(super) fn add_refund(&mut self, amount: Money) {
+        self.noted -= i128::from(amount.0);
+        self.refunded += i128::from(amount.0);
+    }
+
+    fn add_line(&mut self, kind: LineKind, energy: i128, amount: Money) {
+        self.grid.add_line(kind, energy, amount.0.into());
+        if kind == LineKind::CapRefund {
+            self.refunded -= i128::from(amount.0);
+        }
+    }
+
+    /// From the first to the last interval of its meters.
+    pub(super) fn period(&self) -> Option<Period> {
+        self.meters.iter().map(|it| it.period).reduce(span)
+    }
+
+    /// The energy of the participant's own meters of one kind.
+    pub(super) fn metered(&self, kind: MeterKind) -> i128 {
+        let own = self
+            .meters
+            .iter()
+            .filter(|it| it.kind == kind && !it.is_deducted);
+        own.map(|it| i128::from(it.energy.0)).sum()
+    }
+
+    /// What the participant's points took, less what they supplied.
+    pub(super) fn net_use(&self) -> i128 {
+        let is_connection = |kind| matches!(kind, MeterKind::Import | MeterKind::Export);
+        let connections = self
+            .meters
+            .iter()
+            .filter(|it| is_connection(it.kind) && !it.is_deducted);
+        let connected: BTreeSet<PointId> = connections.map(|it| it.point).collect();
+        let signed = |it: &BilledPeriod| {
+            let energy = i128::from(it.energy.0) * if it.kind.is_credit() { -1 } else { 1 };
+            match it.is_deducted {
+                true => -energy,
+                // A connection meter already includes the meters behind it.
+                false if connected.contains(&it.point) && !is_connection(it.kind) => 0,
+                false => energy,
+            }
+        };
+        self.meters.iter().map(signed).sum()
+    }
+
+    /// Consumption, excluding battery charging.
+    pub(super) fn used(&self) -> i128 {
+        self.net_use() + self.metered(MeterKind::Generation) + self.metered(MeterKind::Discharge)
+            - self.metered(MeterKind::Charge)
+    }
+}

@@ -1,0 +1,92 @@
+//! What each participant owes on bills and notes, and what changed it between two closes.
+
+use crate::bill::{LineKind, Note};
+use crate::registration::ParticipantId;
+use bincode::{Decode, Encode};
+use std::collections::BTreeMap;
+use wattle_market::units::Money;
+
+/// Amounts are nano-yuan that the participant owes.
+#[derive(Debug, Clone, Default, Encode, Decode)]
+pub(super) struct Receivables {
+    /// The debts before the first entry that was read.
+    pub(super) opening: BTreeMap<ParticipantId, i128>,
+    /// The debts after the last one.
+    pub(super) debts: BTreeMap<ParticipantId, i128>,
+    /// Since the last close.
+    pub(super) current: CashPeriod,
+}
+
+/// Everything but bills that changed the debts between two closes.
+#[derive(Debug, Clone, Default, Encode, Decode)]
+pub(super) struct CashPeriod {
+    pub(super) flows: BTreeMap<ParticipantId, CashFlows>,
+    /// Each with its bank reference.
+    pub(super) payouts: Vec<(ParticipantId, Money, String)>,
+    /// Each with the debt that preceded it.
+    pub(super) write_offs: Vec<(ParticipantId, i128, i128)>,
+}
+
+#[derive(Debug, Clone, Copy, Default, Encode, Decode)]
+pub(super) struct CashFlows {
+    /// Notes, refunds, shared defaults and transfers of the residue.
+    pub(super) notes: i128,
+    pub(super) payouts: i128,
+    /// Deposits less reversals and payouts.
+    pub(super) net_receipts: i128,
+}
+
+impl Receivables {
+    pub(super) fn continued(debts: BTreeMap<ParticipantId, i128>) -> Receivables {
+        Receivables {
+            opening: debts.clone(),
+            debts,
+            current: CashPeriod::default(),
+        }
+    }
+
+    pub(super) fn bill(&mut self, participant: ParticipantId, amount: i128) {
+        *self.debts.entry(participant).or_default() += amount;
+    }
+
+    pub(super) fn adjust(&mut self, participant: ParticipantId, amount: i128) {
+        self.flows(participant).notes += amount;
+        self.bill(participant, amount);
+    }
+
+    pub(super) fn post_note(&mut self, note: &Note) {
+        let lines = note
+            .lines
+            .iter()
+            .filter(|line| line.kind == LineKind::WriteOff);
+        let written_off: i128 = lines.map(|line| -i128::from(line.amount.0)).sum();
+        if written_off > 0 {
+            let debt = self.debts.get(&note.participant).copied().unwrap_or(0);
+            self.current
+                .write_offs
+                .push((note.participant, written_off, debt));
+        }
+        self.adjust(note.participant, note.total().0.into());
+    }
+
+    pub(super) fn receive(&mut self, participant: ParticipantId, amount: Money) {
+        self.flows(participant).net_receipts += i128::from(amount.0);
+        self.bill(participant, -i128::from(amount.0));
+    }
+
+    /// Only the event tells a payout from a reversed deposit. The fact after it moves the money.
+    pub(super) fn pay_out(&mut self, participant: ParticipantId, amount: Money, reference: &str) {
+        self.flows(participant).payouts += i128::from(amount.0);
+        self.current
+            .payouts
+            .push((participant, amount, reference.to_owned()));
+    }
+
+    pub(super) fn end_period(&mut self) -> CashPeriod {
+        std::mem::take(&mut self.current)
+    }
+
+    fn flows(&mut self, participant: ParticipantId) -> &mut CashFlows {
+        self.current.flows.entry(participant).or_default()
+    }
+}

@@ -1,0 +1,292 @@
+//! Reconciles months from the books and the ledger's state.
+
+mod cash;
+mod energy;
+mod history;
+mod money;
+
+use super::account::AccountMonth;
+use super::{Books, Close};
+use crate::books::{
+    Cause, Check, CheckCode, CheckOutcome, CheckPart, LIMITS, MissingInput, MonthInputs,
+    Reconciliation, ReconciliationInputs, Restatement, TableMonth, Withheld,
+};
+use crate::derived::Fact;
+use crate::record::Override;
+use crate::registration::ParticipantId;
+use std::collections::BTreeMap;
+use wattle_market::interval::{DeliveryInterval, LocalMonth};
+
+/// The codes of a draft's flags begin with this.
+const DRAFT_PREFIX: &str = "draft.";
+
+/// What true-ups and notes change in one account's month of use.
+#[derive(Debug, Clone, Copy, Default)]
+struct Restated {
+    net_use: i128,
+    used: i128,
+    generated: i128,
+    exported: i128,
+    true_up_cost: i128,
+    has_energy_notes: bool,
+    /// Whether `used` and `generated` are unknown.
+    is_withheld: bool,
+}
+
+/// The books with everything that several months share.
+struct Reconciler<'a> {
+    books: &'a Books,
+    inputs: &'a ReconciliationInputs,
+    table_month: TableMonth<'a>,
+    accounts: BTreeMap<LocalMonth, Vec<(ParticipantId, &'a AccountMonth)>>,
+    restated: BTreeMap<(ParticipantId, LocalMonth), Restated>,
+    /// The debts against the ledger's balances.
+    balances: Check,
+}
+
+/// One month in hand.
+struct ClosedMonth<'a> {
+    all: &'a Reconciler<'a>,
+    month: LocalMonth,
+    close: &'a Close,
+    accounts: &'a [(ParticipantId, &'a AccountMonth)],
+    inputs: Option<&'a MonthInputs>,
+}
+
+impl Books {
+    /// Reconciles the closed months that `is_wanted` selects, oldest first. The books must be
+    /// those of the whole park.
+    pub fn reconcile(
+        &self,
+        inputs: &ReconciliationInputs,
+        table_month: TableMonth<'_>,
+        is_wanted: impl Fn(LocalMonth) -> bool,
+    ) -> Vec<Reconciliation> {
+        let all = Reconciler::new(self, inputs, table_month, self.check_balances(inputs));
+        let wanted = self.closes.keys().filter(|month| is_wanted(**month));
+        wanted
+            .filter_map(|month| all.reconcile(*month, false))
+            .collect()
+    }
+
+    /// Reconciles unclosed months from the facts of their drafts, which are in calendar order.
+    /// Each result is what the month's close would give.
+    pub fn reconcile_drafts<'a>(
+        &self,
+        drafts: impl IntoIterator<Item = (LocalMonth, &'a [(Option<ParticipantId>, Fact)])>,
+        inputs: &ReconciliationInputs,
+        table_month: TableMonth<'_>,
+    ) -> Vec<Reconciliation> {
+        let (mut books, balances) = (self.clone(), self.check_balances(inputs));
+        let reconcile = |(month, facts): (LocalMonth, &[(Option<ParticipantId>, Fact)])| {
+            for (participant, fact) in facts {
+                books.read(*participant, fact);
+            }
+            Reconciler::new(&books, inputs, table_month, balances.clone()).reconcile(month, true)
+        };
+        let unclosed = drafts
+            .into_iter()
+            .filter(|(month, _)| !self.closes.contains_key(month));
+        unclosed.filter_map(reconcile).collect()
+    }
+
+    fn check_balances(&self, inputs: &ReconciliationInputs) -> Check {
+        let difference = |(participant, debt): (&ParticipantId, &i128)| {
+            (debt - self.receivables.debts.get(participant).unwrap_or(&0)).abs()
+        };
+        let check = identity(
+            CheckPart::Balances,
+            inputs.debts.iter().map(difference).sum(),
+        );
+        match check.outcome {
+            CheckOutcome::Failed if inputs.has_uninvoiced_charges => {
+                check.without(MissingInput::BillingRules)
+            }
+            _ => check,
+        }
+    }
+}
+
+fn identity(part: CheckPart, difference: i128) -> Check {
+    Check::compare(CheckCode::Identity, difference, 0..=0).of_part(part)
+}
+
+impl Restated {
+    fn add(&mut self, change: &Restatement) {
+        let energy = change.energy();
+        self.net_use += energy.net_import();
+        self.used += energy.used;
+        self.generated += energy.generated;
+        self.exported += energy.exported;
+        self.is_withheld |= change.withheld == Some(Withheld::Consumption);
+        match change.cause {
+            Cause::TrueUp => self.true_up_cost += i128::from(change.cost.0),
+            Cause::Notes => self.has_energy_notes |= change.withheld.is_some(),
+        }
+    }
+}
+
+impl<'a> Reconciler<'a> {
+    fn new(
+        books: &'a Books,
+        inputs: &'a ReconciliationInputs,
+        table_month: TableMonth<'a>,
+        balances: Check,
+    ) -> Reconciler<'a> {
+        let (offset, ever) = (
+            inputs.utc_offset_minutes,
+            (DeliveryInterval(0), DeliveryInterval(u64::MAX)),
+        );
+        let (mut accounts, mut restated) = (BTreeMap::<_, Vec<_>>::new(), BTreeMap::new());
+        for (&(participant, month), account) in &books.accounts {
+            accounts
+                .entry(month)
+                .or_default()
+                .push((participant, account));
+        }
+        for change in books.restatements(ever, offset) {
+            let key = (change.participant, LocalMonth::of(change.first, offset));
+            Restated::add(restated.entry(key).or_default(), &change);
+        }
+        Reconciler {
+            books,
+            inputs,
+            table_month,
+            accounts,
+            restated,
+            balances,
+        }
+    }
+
+    fn month(&'a self, month: LocalMonth) -> Option<ClosedMonth<'a>> {
+        Some(ClosedMonth {
+            all: self,
+            month,
+            close: self.books.closes.get(&month)?,
+            accounts: self.accounts.get(&month).map_or(&[], Vec::as_slice),
+            inputs: self.inputs.months.get(&month),
+        })
+    }
+
+    fn restated(&self, participant: ParticipantId, month: LocalMonth) -> Restated {
+        self.restated
+            .get(&(participant, month))
+            .copied()
+            .unwrap_or_default()
+    }
+
+    fn reconcile(&'a self, month: LocalMonth, is_draft: bool) -> Option<Reconciliation> {
+        let own = self.month(month)?;
+        let (energy, money, payouts) = (own.energy(), own.money(), own.payouts());
+        let mut checks = [
+            own.identities(),
+            own.energy_checks(&energy),
+            own.money_checks(&money),
+            own.cash_checks(&payouts),
+            own.ratio_checks(),
+            own.yield_checks(),
+            own.use_checks(),
+        ]
+        .concat();
+        let overrides = self
+            .books
+            .overrides
+            .get(&month)
+            .map_or(&[][..], Vec::as_slice);
+        for check in checks
+            .iter_mut()
+            .filter(|it| it.outcome == CheckOutcome::Failed)
+        {
+            check.explain(month, overrides);
+        }
+        Some(Reconciliation {
+            month,
+            is_draft,
+            utility_bill: own.close.utility_bill.clone(),
+            energy,
+            money,
+            prices: own.prices(),
+            receivables: own.receivables(),
+            payouts,
+            open_disputes: own.open_disputes(),
+            checks,
+            overridden_warnings: draft_overrides(overrides),
+            limits: LIMITS.version,
+        })
+    }
+}
+
+/// The latest override of each flag. A month can be approved more than once.
+fn draft_overrides(all: &[Override]) -> Vec<Override> {
+    let flags = all.iter().filter(|it| it.code.starts_with(DRAFT_PREFIX));
+    let latest: BTreeMap<_, _> = flags
+        .map(|it| ((&it.code, it.participant, it.meter), it))
+        .collect();
+    latest.into_values().cloned().collect()
+}
+
+impl ClosedMonth<'_> {
+    /// Only the billing rules itemize meters and bill lines.
+    fn is_itemized(&self) -> bool {
+        self.close.swept.is_some()
+    }
+
+    fn sum(&self, of: impl Fn(&AccountMonth) -> i128) -> i128 {
+        self.accounts.iter().map(|(_, account)| of(account)).sum()
+    }
+
+    fn restated_sum(&self, of: impl Fn(&Restated) -> i128) -> i128 {
+        let own = self
+            .accounts
+            .iter()
+            .map(|(id, _)| self.all.restated(*id, self.month));
+        own.map(|it| of(&it)).sum()
+    }
+
+    /// The month `months` before this one, if it is closed.
+    fn earlier(&self, months: u32) -> Option<ClosedMonth<'_>> {
+        self.all
+            .month(LocalMonth(self.month.0.checked_sub(months)?))
+    }
+
+    fn identities(&self) -> Vec<Check> {
+        let (sums, balances) = (&self.close.sums, self.all.balances.clone());
+        let invoices = self.sum(|it| it.billed.is_some().into());
+        let Some(swept) = self.close.swept else {
+            return vec![
+                Check::lacking(CheckCode::Identity, MissingInput::BillingRules),
+                balances,
+            ];
+        };
+        if sums.is_held || invoices != sums.invoices.into() {
+            return vec![
+                Check::lacking(CheckCode::Identity, MissingInput::WholeMonth),
+                balances,
+            ];
+        }
+        let net_export = i128::from(sums.net.0);
+        // The utility bill and the notes are on both sides of this identity.
+        let margin = self.sum(|it| it.billed.unwrap_or(0)) - i128::from(sums.collected.0);
+        let mut residue = identity(
+            CheckPart::Residue,
+            margin - self.sum(|it| it.to_residue) - swept,
+        );
+        if residue.outcome == CheckOutcome::Failed
+            && self.all.inputs.switch_month == Some(self.month)
+        {
+            residue = residue.without(MissingInput::BillingRules);
+        }
+        vec![
+            identity(
+                CheckPart::MeteredEnergy,
+                self.sum(AccountMonth::net_use) + net_export,
+            ),
+            identity(
+                CheckPart::BilledEnergy,
+                self.sum(|it| it.net_purchases) + net_export,
+            ),
+            residue,
+            balances,
+        ]
+    }
+}

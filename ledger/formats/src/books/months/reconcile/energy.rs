@@ -1,0 +1,112 @@
+//! A month's meters against the grid connection.
+
+use super::ClosedMonth;
+use crate::books::{
+    Check, CheckCode, CheckOutcome, CheckPart, EnergyBalance, GridSource, LIMITS, MainMeterTotals,
+    MissingInput, narrow,
+};
+use crate::registration::MeterKind;
+use wattle_market::units::WattHours;
+
+impl ClosedMonth<'_> {
+    fn main_meter(&self) -> Option<(GridSource, MainMeterTotals)> {
+        let exact = self
+            .close
+            .sums
+            .main_meter
+            .map(|it| (GridSource::MainMeter, it));
+        exact.or_else(|| Some((GridSource::MainMeterProrated, self.inputs?.main_meter?)))
+    }
+
+    pub(super) fn energy(&self) -> EnergyBalance {
+        let billed = self.close.utility_bill.as_ref();
+        let billed = billed.map(|it| (GridSource::UtilityBill, (it.imported, it.exported)));
+        let (source, totals) = self.main_meter().or(billed).unzip();
+        let (imported, exported) = totals.unzip();
+        let energy = |value| WattHours(narrow(value));
+        let itemized = |value| self.is_itemized().then(|| energy(value));
+        let net_use = self.restated_sum(|it| it.net_use) - i128::from(self.close.sums.net.0);
+        let generated = self.sum(|it| it.metered(MeterKind::Generation));
+        let losses = totals
+            .filter(|_| !self.close.sums.is_held)
+            .map(|(import, export)| i128::from(import.0) - i128::from(export.0) - net_use);
+        let mut balance = EnergyBalance {
+            source,
+            imported,
+            exported,
+            net_use: energy(net_use),
+            generated: itemized(generated + self.restated_sum(|it| it.generated)),
+            losses: losses.map(energy),
+            losses_bp: None,
+            credited_exports: itemized(
+                self.sum(|it| it.exported) + self.restated_sum(|it| it.exported),
+            ),
+        };
+        balance.losses_bp = losses.map(|it| narrow(it * 10_000 / supply(&balance).max(1)));
+        balance
+    }
+
+    pub(super) fn energy_checks(&self, energy: &EnergyBalance) -> Vec<Check> {
+        let losses = match (energy.losses_bp, energy.source) {
+            (Some(share), _) => Check::compare(CheckCode::Losses, share.into(), LIMITS.losses_bp),
+            (None, Some(_)) => Check::lacking(CheckCode::Losses, MissingInput::WholeMonth),
+            (None, None) => Check::lacking(CheckCode::Losses, MissingInput::GridImport),
+        };
+        let mut checks = self.utility_checks();
+        checks.push(losses);
+        checks.extend(self.export_check(energy));
+        checks
+    }
+
+    fn utility_checks(&self) -> Vec<Check> {
+        let code = CheckCode::UtilityEnergy;
+        let Some((_, (imported, exported))) = self.main_meter() else {
+            return vec![Check::lacking(code, MissingInput::MainMeter)];
+        };
+        let Some(bill) = &self.close.utility_bill else {
+            return vec![Check::lacking(code, MissingInput::UtilityBill)];
+        };
+        let compare = |part, billed: WattHours, metered| {
+            let usual = LIMITS.around(metered, bill, LIMITS.utility_energy_percent);
+            Check::compare(code, billed.0.into(), usual).of_part(part)
+        };
+        vec![
+            compare(CheckPart::Import, bill.imported, imported),
+            compare(CheckPart::Export, bill.exported, exported),
+        ]
+    }
+
+    /// `None` if the park neither generates nor exports.
+    fn export_check(&self, energy: &EnergyBalance) -> Option<Check> {
+        let (code, credited) = (CheckCode::Exports, i128::from(energy.credited_exports?.0));
+        let has_any = |it: Option<WattHours>| it.is_some_and(|it| it.0 != 0);
+        if credited == 0 && !has_any(energy.generated) && !has_any(energy.exported) {
+            return None;
+        }
+        let Some(metered) = energy.exported.map(|it| i128::from(it.0)) else {
+            return Some(Check::lacking(code, MissingInput::GridImport));
+        };
+        let tolerance = (metered * LIMITS.exports_percent / 100)
+            .max(supply(energy) * LIMITS.exports_of_supply_percent / 100)
+            .max(LIMITS.energy_tolerance_wh);
+        let check = Check::compare(
+            code,
+            credited,
+            (metered - tolerance).max(0)..=metered + tolerance,
+        );
+        // Pool settings change at any time, so an excess counts only where estimates can cause it.
+        let is_comparable = self.all.inputs.is_pooled && self.close.sums.has_estimates;
+        Some(match check.outcome {
+            CheckOutcome::Failed if credited > metered && !is_comparable => {
+                check.without(MissingInput::Pool)
+            }
+            _ => check,
+        })
+    }
+}
+
+/// The import plus generation. Where generation is unknown, it was at least the export.
+fn supply(energy: &EnergyBalance) -> i128 {
+    let parts = [energy.imported, energy.generated.or(energy.exported)];
+    parts.into_iter().flatten().map(|it| i128::from(it.0)).sum()
+}

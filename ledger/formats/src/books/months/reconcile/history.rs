@@ -1,0 +1,239 @@
+//! Each meter, plant and tenant against earlier months.
+
+use super::super::Period;
+use super::super::account::{AccountMonth, BilledPeriod};
+use super::ClosedMonth;
+use crate::books::{Check, CheckCode, CheckOutcome, LIMITS, MissingInput};
+use crate::registration::{MeterKind, ParticipantId, Ratio};
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
+use wattle_market::interval::DeliveryInterval;
+
+/// Watt-hours per day, and whether the period is too short to be typical.
+#[derive(Debug, Clone, Copy)]
+struct DailyUse {
+    energy: i128,
+    is_short: bool,
+}
+
+impl DailyUse {
+    fn of(energy: i128, period: Period) -> DailyUse {
+        let day = i128::from(DeliveryInterval::PER_DAY);
+        DailyUse {
+            energy: energy * day / length(period),
+            is_short: length(period) < day * i128::from(LIMITS.short_period_days),
+        }
+    }
+}
+
+fn length((first, last): Period) -> i128 {
+    i128::from(last.0.saturating_sub(first.0)) + 1
+}
+
+fn own_meters(account: &AccountMonth) -> impl Iterator<Item = &BilledPeriod> {
+    account.meters.iter().filter(|it| !it.is_deducted)
+}
+
+impl ClosedMonth<'_> {
+    fn account(&self, participant: ParticipantId) -> Option<&AccountMonth> {
+        self.all.books.accounts.get(&(participant, self.month))
+    }
+
+    fn history(&self) -> impl Iterator<Item = ClosedMonth<'_>> {
+        (1..=LIMITS.history_months).filter_map(|months| self.earlier(months))
+    }
+
+    pub(super) fn ratio_checks(&self) -> Vec<Check> {
+        let code = CheckCode::Ratio;
+        let thousandths =
+            |it: Ratio| i128::from(it.numerator) * 1_000 / i128::from(it.denominator.max(1));
+        let Some(previous) = self.earlier(1).filter(|it| it.is_itemized()) else {
+            return vec![Check::lacking(code, self.lacks_history())];
+        };
+        let before = previous.accounts.iter().flat_map(|(_, it)| own_meters(it));
+        let before: BTreeMap<_, _> = before.map(|it| (it.meter, thousandths(it.ratio))).collect();
+        let mut changes = Vec::new();
+        for (participant, account) in self.accounts {
+            for row in own_meters(account) {
+                let now = thousandths(row.ratio);
+                if let Some(&old) = before.get(&row.meter).filter(|old| **old != now) {
+                    changes.push(
+                        Check::compare(code, now, old..=old).about(*participant, Some(row.meter)),
+                    );
+                }
+            }
+        }
+        if changes.is_empty() {
+            changes.push(Check::passed(code));
+        }
+        changes
+    }
+
+    fn lacks_history(&self) -> MissingInput {
+        match self.is_itemized() {
+            true => MissingInput::PreviousMonth,
+            false => MissingInput::BillingRules,
+        }
+    }
+
+    /// Watt-hours per rated kW and day. `None` without a plant.
+    fn plant_yield(&self, participant: ParticipantId) -> Option<Result<i128, MissingInput>> {
+        let account = self.account(participant)?;
+        let mut plants = own_meters(account)
+            .filter(|it| it.kind == MeterKind::Generation)
+            .peekable();
+        plants.peek()?;
+        let rating = |it: &BilledPeriod| *self.all.inputs.ratings.get(&it.meter).unwrap_or(&0);
+        let capacity: i128 = plants
+            .map(|it| i128::from(rating(it)) * length(it.period))
+            .sum();
+        let restated = self.all.restated(participant, self.month);
+        let energy = account.metered(MeterKind::Generation) + restated.generated;
+        Some(match capacity {
+            0 => Err(MissingInput::Rating),
+            _ if restated.is_withheld => Err(MissingInput::Restatement),
+            _ => Ok(energy * 1_000 * i128::from(DeliveryInterval::PER_DAY) / capacity),
+        })
+    }
+
+    pub(super) fn yield_checks(&self) -> Vec<Check> {
+        let (code, usual) = (CheckCode::PlantYield, LIMITS.plant_yield_wh);
+        let check = |&(participant, _): &(ParticipantId, &AccountMonth)| {
+            // A meter's rating is only a ceiling, and may be far above the plant's.
+            let has_reached_rating = || {
+                let mut earlier = self
+                    .history()
+                    .filter_map(|it| it.plant_yield(participant)?.ok());
+                earlier.any(|it| it >= *usual.start())
+            };
+            let check = match self.plant_yield(participant)? {
+                Err(input) => Check::lacking(code, input),
+                Ok(low) if (1..*usual.start()).contains(&low) && !has_reached_rating() => {
+                    Check::compare(code, low, usual.clone()).without(MissingInput::Rating)
+                }
+                Ok(value) => Check::compare(code, value, usual.clone()),
+            };
+            Some(check.about(participant, None))
+        };
+        self.accounts.iter().filter_map(check).collect()
+    }
+
+    fn daily_use(&self, participant: ParticipantId) -> Option<Result<DailyUse, MissingInput>> {
+        let (account, restated) = (
+            self.account(participant)?,
+            self.all.restated(participant, self.month),
+        );
+        own_meters(account).find(|it| matches!(it.kind, MeterKind::Load | MeterKind::Import))?;
+        Some(match restated.is_withheld {
+            true => Err(MissingInput::Restatement),
+            false => Ok(DailyUse::of(
+                account.used() + restated.used,
+                account.period()?,
+            )),
+        })
+    }
+
+    /// The range of some earlier months, widened by a fraction at both ends.
+    fn range(
+        &self,
+        earlier: &[DailyUse],
+        (numerator, denominator): (i128, i128),
+    ) -> RangeInclusive<i128> {
+        let energies = earlier.iter().map(|it| it.energy);
+        let (lowest, highest) = (
+            energies.clone().min().unwrap_or(0),
+            energies.max().unwrap_or(0),
+        );
+        let percent = if self.month.0 % 12 < 2 {
+            LIMITS.festival_percent
+        } else {
+            100
+        };
+        let low = if lowest < LIMITS.negligible_use_wh {
+            0
+        } else {
+            lowest * denominator / numerator
+        };
+        low * percent / 100..=(highest * numerator / denominator).max(LIMITS.negligible_use_wh)
+    }
+
+    pub(super) fn use_checks(&self) -> Vec<Check> {
+        let code = CheckCode::TenantUse;
+        if !self.is_itemized() {
+            return vec![Check::lacking(code, MissingInput::BillingRules)];
+        }
+        let (mut checks, mut moderate) = (Vec::new(), Vec::new());
+        for &(participant, account) in self.accounts {
+            let Some(now) = self.daily_use(participant) else {
+                continue;
+            };
+            let earlier = self
+                .history()
+                .filter_map(|it| it.daily_use(participant)?.ok());
+            let earlier: Vec<DailyUse> = earlier.collect();
+            let check = match now {
+                Err(input) => Check::lacking(code, input),
+                Ok(_) if earlier.is_empty() => Check::lacking(code, MissingInput::PreviousMonth),
+                Ok(now) if now.is_short || earlier.iter().all(|it| it.is_short) => {
+                    let wide = self.range(&earlier, (LIMITS.short_period_use_factor, 1));
+                    Check::compare(code, now.energy, wide)
+                }
+                Ok(DailyUse { energy, .. }) => {
+                    let usual = self.range(&earlier, LIMITS.usual_use_factor);
+                    let plausible = self.range(&earlier, (LIMITS.extreme_use_factor, 1));
+                    if !usual.contains(&energy) && plausible.contains(&energy) {
+                        moderate.push((Reverse(distance(energy, &usual)), checks.len()));
+                    }
+                    Check::compare(code, energy, usual)
+                }
+            };
+            let is_flagged = check.outcome == CheckOutcome::Failed;
+            checks.push(check.about(participant, None));
+            if !is_flagged {
+                checks.extend(self.meter_failures(participant, account));
+            }
+        }
+        // A hot month moves many tenants a little, and must not bury the real mistakes.
+        moderate.sort_unstable();
+        for (_, index) in moderate.into_iter().skip(LIMITS.furthest_tenants) {
+            checks[index].outcome = CheckOutcome::Passed;
+        }
+        checks
+    }
+
+    /// A fault of one small meter disappears in the total of a tenant who has several.
+    fn meter_failures(&self, participant: ParticipantId, account: &AccountMonth) -> Vec<Check> {
+        let daily = |row: &BilledPeriod| DailyUse::of(row.energy.0.into(), row.period);
+        // A note names no meter, so a corrected month says nothing about single meters.
+        let is_corrected =
+            |month: &ClosedMonth<'_>| self.all.restated(participant, month.month).has_energy_notes;
+        let loads: Vec<_> = own_meters(account)
+            .filter(|it| it.kind == MeterKind::Load)
+            .collect();
+        if loads.len() < 2 || is_corrected(self) {
+            return Vec::new();
+        }
+        let failure = |row: &BilledPeriod| {
+            let earlier = self
+                .history()
+                .filter(|it| !is_corrected(it))
+                .filter_map(|month| {
+                    own_meters(month.account(participant)?)
+                        .find(|it| it.meter == row.meter)
+                        .map(daily)
+                });
+            let earlier = Some(earlier.collect::<Vec<_>>()).filter(|it| !it.is_empty())?;
+            let wide = self.range(&earlier, (LIMITS.short_period_use_factor, 1));
+            let check = Check::compare(CheckCode::TenantUse, daily(row).energy, wide);
+            (check.outcome == CheckOutcome::Failed)
+                .then(|| check.about(participant, Some(row.meter)))
+        };
+        loads.into_iter().filter_map(failure).collect()
+    }
+}
+
+/// The factor by which a value is outside a range, in thousandths.
+fn distance(value: i128, range: &RangeInclusive<i128>) -> i128 {
+    (value * 1_000 / range.end().max(&1)).max(range.start() * 1_000 / value.max(1))
+}

@@ -1,0 +1,153 @@
+//! A month's bills against the utility bill.
+
+use super::ClosedMonth;
+use crate::books::{
+    Check, CheckCode, CheckPart, GridPurchases, LIMITS, MissingInput, MoneyBalance, ResalePrices,
+    average_price, narrow,
+};
+use wattle_market::interval::LocalMonth;
+use wattle_market::units::{Money, Price};
+
+impl ClosedMonth<'_> {
+    pub(super) fn money(&self) -> MoneyBalance {
+        let (bills, notes) = (
+            self.sum(|it| it.billed.unwrap_or(0)),
+            self.sum(|it| it.noted),
+        );
+        let own = self
+            .accounts
+            .iter()
+            .filter(|(id, _)| *id == self.close.sums.landlord);
+        let offset = self.all.inputs.utc_offset_minutes;
+        let carried = self.all.books.true_ups.iter().map(|(_, it)| it);
+        let carried = carried.filter(|it| LocalMonth::of(it.last, offset) == self.month);
+        let credited: i128 = carried.map(|it| i128::from(it.amount.0)).sum();
+        let money = |value| Money(narrow(value));
+        let utility = self.close.utility_bill.as_ref();
+        MoneyBalance {
+            bills: money(bills),
+            notes: money(notes),
+            own_use: money(own.map(|(_, it)| it.billed.unwrap_or(0) + it.noted).sum()),
+            margin: utility.map(|it| money(bills + notes - i128::from(it.amount.0))),
+            true_ups: money(self.restated_sum(|it| it.true_up_cost) + credited),
+            cap_refunds: money(self.sum(|it| it.refunded)),
+        }
+    }
+
+    fn export_credit(&self) -> Money {
+        self.inputs
+            .and_then(|it| it.export_credit)
+            .unwrap_or_default()
+    }
+
+    /// The utility's charges before its payment for exports.
+    fn utility_charges(&self) -> Option<i128> {
+        let bill = self.close.utility_bill.as_ref()?;
+        Some(i128::from(bill.amount.0) + i128::from(self.export_credit().0))
+    }
+
+    fn utility_price(&self) -> Option<i128> {
+        let imported = self.close.utility_bill.as_ref()?.imported;
+        average_price(self.utility_charges()?, imported.0.into())
+    }
+
+    /// Whether large exports may have lowered the bill by an amount that nobody entered.
+    fn may_be_net(&self) -> bool {
+        let bill = self.close.utility_bill.as_ref();
+        self.export_credit() == Money::ZERO
+            && bill.is_some_and(|it| it.exported.0 > it.imported.0 / 4)
+    }
+
+    pub(super) fn prices(&self) -> ResalePrices {
+        let utility = self.utility_price();
+        let markup = |of: &GridPurchases| of.markup_bp(utility?).map(narrow);
+        let tenants = self
+            .accounts
+            .iter()
+            .filter(|(id, _)| *id != self.close.sums.landlord);
+        let mut all = GridPurchases::default();
+        match self.is_itemized() {
+            true => tenants.clone().for_each(|(_, it)| all += it.grid),
+            false => all = self.invoiced_purchases().unwrap_or_default(),
+        }
+        let markups = tenants.filter_map(|(id, it)| Some((*id, markup(&it.grid)?)));
+        ResalePrices {
+            utility: utility.map(|it| Price(narrow(it))),
+            charged: all.price().map(|it| Price(narrow(it))),
+            markup_bp: markup(&all),
+            highest_markup_bp: markups
+                .filter(|_| self.is_itemized())
+                .max_by_key(|(_, it)| *it),
+        }
+    }
+
+    /// Invoices before the billing rules do not separate purchases from exports, unless a cap did.
+    fn invoiced_purchases(&self) -> Option<GridPurchases> {
+        let (sums, bill) = (&self.close.sums, self.close.utility_bill.as_ref()?);
+        let net = (-i128::from(sums.net.0), sums.collected);
+        let resale = self.close.resale.map(|(sold, paid)| (sold.0.into(), paid));
+        let (energy, paid) = resale.or((bill.exported.0 == 0).then_some(net))?;
+        Some(GridPurchases {
+            energy,
+            paid: i128::from(paid.0) - self.sum(|it| it.refunded),
+            fees: 0,
+        })
+    }
+
+    pub(super) fn money_checks(&self, money: &MoneyBalance) -> Vec<Check> {
+        let mut checks = vec![self.margin_check(money)];
+        checks.extend(self.price_checks());
+        checks.extend(self.tariff_checks());
+        checks
+    }
+
+    fn margin_check(&self, money: &MoneyBalance) -> Check {
+        let Some((margin, charges)) = money.margin.zip(self.utility_charges()) else {
+            return Check::lacking(CheckCode::Margin, MissingInput::UtilityBill);
+        };
+        if charges <= 0 && self.may_be_net() {
+            return Check::lacking(CheckCode::Margin, MissingInput::ExportCredit);
+        }
+        let parts = [margin, money.cap_refunds, money.true_ups];
+        let restated: i128 = parts.iter().map(|it| i128::from(it.0)).sum();
+        let share = restated * 10_000 / charges.max(Money::YUAN.0.into());
+        Check::compare(CheckCode::Margin, share, LIMITS.margin_bp)
+    }
+
+    fn price_checks(&self) -> Vec<Check> {
+        let code = CheckCode::UtilityPrice;
+        let Some(price) = self.utility_price() else {
+            return vec![Check::lacking(code, MissingInput::UtilityBill)];
+        };
+        let level = Check::compare(code, price, LIMITS.utility_price);
+        if self.may_be_net() && price < *LIMITS.utility_price.start() {
+            return vec![level.without(MissingInput::ExportCredit)];
+        }
+        let previous = self
+            .earlier(1)
+            .filter(|it| !it.may_be_net() && !self.may_be_net());
+        // A previous price that was itself implausible has failed its own month.
+        let previous = previous.and_then(|it| it.utility_price());
+        let change = previous
+            .filter(|it| LIMITS.utility_price.contains(it))
+            .map(|before| {
+                let step = before * LIMITS.utility_price_change_percent / 100;
+                Check::compare(code, price, before - step..=before + step)
+                    .of_part(CheckPart::Change)
+            });
+        [level].into_iter().chain(change).collect()
+    }
+
+    fn tariff_checks(&self) -> Vec<Check> {
+        let own = i128::from(self.month.0);
+        let tariffs = self.inputs.iter().flat_map(|it| &it.tariffs);
+        let mut months: Vec<_> = tariffs.map(self.all.table_month).collect();
+        months.sort_unstable();
+        months.dedup();
+        let check = |month: Option<LocalMonth>| match month {
+            Some(month) => Check::compare(CheckCode::Tariff, month.0.into(), own..=own),
+            None => Check::lacking(CheckCode::Tariff, MissingInput::TableName),
+        };
+        months.into_iter().map(check).collect()
+    }
+}

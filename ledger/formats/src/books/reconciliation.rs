@@ -1,0 +1,235 @@
+//! The reconciliation of a month: three balances and their checks
+//! (docs/reference/reconciliation.md).
+
+pub(super) mod check;
+pub(super) mod inputs;
+pub(super) mod limits;
+
+use crate::billing::UtilityBill;
+use crate::derived::Dispute;
+use crate::record::Override;
+use crate::registration::ParticipantId;
+use check::{Check, CheckCode, CheckOutcome};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use wattle_market::interval::LocalMonth;
+use wattle_market::units::{Money, Price, WattHours};
+
+/// One month, restated. Amounts include VAT.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Reconciliation {
+    /// The month.
+    pub month: LocalMonth,
+    /// Whether it is calculated from a draft.
+    pub is_draft: bool,
+    /// The utility's bill, if it is recorded.
+    pub utility_bill: Option<UtilityBill>,
+    /// The meters against the grid connection.
+    pub energy: EnergyBalance,
+    /// The bills against the utility bill.
+    pub money: MoneyBalance,
+    /// The prices of grid energy.
+    pub prices: ResalePrices,
+    /// Each account from the previous close to this one.
+    pub receivables: Vec<Receivable>,
+    /// The payouts of that time. The latest closed month also lists those since its close.
+    pub payouts: Vec<Payout>,
+    /// Disputes about the month or filed in that time, unless a credit note followed.
+    pub open_disputes: Vec<Dispute>,
+    /// The checks, by code and subject.
+    pub checks: Vec<Check>,
+    /// Warnings about the draft's inputs that the approval overrode.
+    pub overridden_warnings: Vec<Override>,
+    /// The version of the limits.
+    pub limits: u16,
+}
+
+/// What measured the park's exchange with the grid.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum GridSource {
+    /// The main meters, read at both ends of the month.
+    MainMeter,
+    /// The main meters, prorated between readings on other days.
+    MainMeterProrated,
+    /// The utility bill, which stands in for missing main meter readings.
+    UtilityBill,
+}
+
+/// A month's energy.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct EnergyBalance {
+    /// The source of `imported` and `exported`; null if both are unknown.
+    pub source: Option<GridSource>,
+    /// The import from the grid.
+    pub imported: Option<WattHours>,
+    /// The export to the grid.
+    pub exported: Option<WattHours>,
+    /// The purchases less sales of all metering points.
+    pub net_use: WattHours,
+    /// The generation; null before the billing rules.
+    pub generated: Option<WattHours>,
+    /// The import less the export and `net_use`.
+    pub losses: Option<WattHours>,
+    /// The losses in basis points of the import plus generation.
+    pub losses_bp: Option<i64>,
+    /// The energy that the bills credit as sold to the grid; null before the billing rules.
+    pub credited_exports: Option<WattHours>,
+}
+
+/// The landlord's result for a month.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct MoneyBalance {
+    /// All bills as they were issued, including the landlord's own.
+    pub bills: Money,
+    /// Debit notes less credit notes and refunds.
+    pub notes: Money,
+    /// The landlord's own bill and notes.
+    pub own_use: Money,
+    /// Bills and notes less the utility bill; null until that is recorded.
+    pub margin: Option<Money>,
+    /// Later true-ups for this month, less those that its bills carry for earlier months.
+    pub true_ups: Money,
+    /// The refunds under the resale cap, which the margin already deducts.
+    pub cap_refunds: Money,
+}
+
+/// The price of grid energy for the park and for its tenants, per kWh.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ResalePrices {
+    /// The utility's charges before its payment for exports, divided by its imports.
+    pub utility: Option<Price>,
+    /// The tenants' grid charges after refunds and notes, divided by their grid energy.
+    pub charged: Option<Price>,
+    /// The markup of `charged` on `utility`, in basis points.
+    pub markup_bp: Option<i64>,
+    /// The tenant with the highest markup, and that markup.
+    pub highest_markup_bp: Option<(ParticipantId, i64)>,
+}
+
+/// One account between two closes. Debts are positive.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Receivable {
+    /// The account holder.
+    pub participant: ParticipantId,
+    /// The debt after the previous close.
+    pub opening: Money,
+    /// The month's bill.
+    pub bills: Money,
+    /// Notes and other adjustments that were posted, for whatever month.
+    pub notes: Money,
+    /// Money paid to the participant.
+    pub payouts: Money,
+    /// Money received, less reversals.
+    pub receipts: Money,
+    /// The debt after this close.
+    pub closing: Money,
+}
+
+/// Money that the office recorded as paid to a participant. Only the bank can confirm it.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Payout {
+    /// The payee.
+    pub participant: ParticipantId,
+    /// The amount.
+    pub amount: Money,
+    /// The bank reference.
+    pub reference: String,
+    /// Whether it followed the close. It then moves to the next month once that closes.
+    pub is_after_close: bool,
+}
+
+/// The restated totals of a closed month. Amounts include VAT.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct MonthTotals {
+    /// The month.
+    pub month: LocalMonth,
+    /// The import from the grid, if anything measured it.
+    pub imported: Option<WattHours>,
+    /// The export to the grid, if anything measured it.
+    pub exported: Option<WattHours>,
+    /// The purchases less sales of all metering points.
+    pub net_use: WattHours,
+    /// The import less the export and `net_use`.
+    pub losses: Option<WattHours>,
+    /// All bills as they were issued, including the landlord's own.
+    pub bills: Money,
+    /// The landlord's own bill and notes.
+    pub own_use: Money,
+    /// Debit notes less credit notes and refunds.
+    pub notes: Money,
+    /// Bills and notes less the utility bill; null until that is recorded.
+    pub margin: Option<Money>,
+    /// The number of check codes that failed.
+    pub failed_checks: usize,
+}
+
+impl Reconciliation {
+    /// The worst outcome of each check code that applies to the park.
+    pub fn outcomes(&self) -> BTreeMap<CheckCode, CheckOutcome> {
+        let mut worst = BTreeMap::new();
+        for check in &self.checks {
+            let outcome = worst.entry(check.code).or_insert(check.outcome);
+            *outcome = check.outcome.max(*outcome);
+        }
+        worst
+    }
+
+    /// The number of check codes with an outcome.
+    pub fn count(&self, outcome: CheckOutcome) -> usize {
+        self.outcomes()
+            .into_values()
+            .filter(|it| *it == outcome)
+            .count()
+    }
+
+    /// The checks that failed.
+    pub fn failures(&self) -> impl Iterator<Item = &Check> {
+        self.checks
+            .iter()
+            .filter(|it| it.outcome == CheckOutcome::Failed)
+    }
+
+    /// The failure of a check that has no subject.
+    pub fn failure(&self, code: CheckCode) -> Option<&Check> {
+        self.failures().find(|it| it.code == code)
+    }
+
+    /// Whether the month has generation, and the grid connection contradicts the meters on which
+    /// its green share rests.
+    pub fn contradicts_green_energy(&self) -> bool {
+        self.failure(CheckCode::Losses).is_some() && self.energy.generated != Some(WattHours::ZERO)
+    }
+
+    /// The month's row in a list of months.
+    pub fn totals(&self) -> MonthTotals {
+        MonthTotals {
+            month: self.month,
+            imported: self.energy.imported,
+            exported: self.energy.exported,
+            net_use: self.energy.net_use,
+            losses: self.energy.losses,
+            bills: self.money.bills,
+            own_use: self.money.own_use,
+            notes: self.money.notes,
+            margin: self.money.margin,
+            failed_checks: self.count(CheckOutcome::Failed),
+        }
+    }
+}

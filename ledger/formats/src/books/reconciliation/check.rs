@@ -1,0 +1,241 @@
+//! One check of a reconciliation, and the office's explanation of its failure.
+
+use crate::books::narrow;
+use crate::record::Override;
+use crate::registration::{MeterId, ParticipantId};
+use serde::{Deserialize, Serialize};
+use std::ops::RangeInclusive;
+use strum::IntoStaticStr;
+use wattle_market::interval::LocalMonth;
+
+/// What a check asks, with the unit of its value. The names never change.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(
+    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, IntoStaticStr,
+)]
+pub enum CheckCode {
+    /// The meters, bills, residue and balances agree exactly.
+    #[serde(rename = "books.identity")]
+    #[strum(serialize = "books.identity")]
+    Identity,
+    /// The utility's energy agrees with the main meter, in Wh.
+    #[serde(rename = "energy.utility")]
+    #[strum(serialize = "energy.utility")]
+    UtilityEnergy,
+    /// Losses are usual, in basis points of the import plus generation.
+    #[serde(rename = "energy.losses")]
+    #[strum(serialize = "energy.losses")]
+    Losses,
+    /// Credited exports agree with the main meter, in Wh.
+    #[serde(rename = "energy.exports")]
+    #[strum(serialize = "energy.exports")]
+    Exports,
+    /// The margin before cap refunds is usual, in basis points of the utility's charges.
+    #[serde(rename = "money.margin")]
+    #[strum(serialize = "money.margin")]
+    Margin,
+    /// The utility's average price is usual, in micro-yuan per kWh.
+    #[serde(rename = "money.price")]
+    #[strum(serialize = "money.price")]
+    UtilityPrice,
+    /// No price table belongs to another month. The value is its month, counted from year 0.
+    #[serde(rename = "money.tariff")]
+    #[strum(serialize = "money.tariff")]
+    Tariff,
+    /// No write-off exceeds the debt, and no current tenant without sales is paid, in nano-yuan.
+    #[serde(rename = "cash.unusual")]
+    #[strum(serialize = "cash.unusual")]
+    Cash,
+    /// No transformer ratio changed since the previous month, in thousandths.
+    #[serde(rename = "meter.ratio")]
+    #[strum(serialize = "meter.ratio")]
+    Ratio,
+    /// Generation fits the rating, in Wh per rated kW and day.
+    #[serde(rename = "plant.yield")]
+    #[strum(serialize = "plant.yield")]
+    PlantYield,
+    /// Use fits that of earlier months, in Wh per occupied day.
+    #[serde(rename = "tenant.use")]
+    #[strum(serialize = "tenant.use")]
+    TenantUse,
+}
+
+impl CheckCode {
+    /// The stable name, such as `energy.losses`.
+    pub fn name(self) -> &'static str {
+        self.into()
+    }
+}
+
+/// The result of a check, from the best to the worst.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum CheckOutcome {
+    /// The value is within its limits.
+    Passed,
+    /// An input is missing.
+    NotChecked,
+    /// The value is outside its limits.
+    Failed,
+}
+
+/// Which comparison of a code a check is.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum CheckPart {
+    /// The meters' net use less the settled net use, in Wh.
+    MeteredEnergy,
+    /// The bills' net purchases less the settled net use, in Wh.
+    BilledEnergy,
+    /// The margin less the movement of the residue, in nano-yuan.
+    Residue,
+    /// The sum of the differences between debts and ledger balances, in nano-yuan.
+    Balances,
+    /// The utility's import.
+    Import,
+    /// The utility's export.
+    Export,
+    /// The change in price since the previous month.
+    Change,
+    /// One write-off.
+    WriteOff,
+    /// One payout.
+    Payout,
+}
+
+/// Why a check could not be made.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum MissingInput {
+    /// The main meter was not read.
+    MainMeter,
+    /// The utility bill is not recorded.
+    UtilityBill,
+    /// Neither the main meter nor the utility bill gives the import.
+    GridImport,
+    /// The utility bill is net of a payment for exports that is unknown.
+    ExportCredit,
+    /// An interval's final settlement is on hold, or the log lacks part of the close.
+    WholeMonth,
+    /// The month or its accounts began before the billing rules.
+    BillingRules,
+    /// There is no earlier month to compare with.
+    PreviousMonth,
+    /// The prices are not those of a published table.
+    TableName,
+    /// The plant has no rating, or has never come near it.
+    Rating,
+    /// Notes have made the consumption and generation unknown.
+    Restatement,
+    /// Solar energy that is sold outside the pool counts as exported even if a neighbor uses it.
+    Pool,
+}
+
+/// One comparison of a value with its limits.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Check {
+    /// What it asks.
+    pub code: CheckCode,
+    /// Which comparison it is, if the code has several.
+    pub part: Option<CheckPart>,
+    /// The participant concerned, if any.
+    pub participant: Option<ParticipantId>,
+    /// The meter concerned, if any.
+    pub meter: Option<MeterId>,
+    /// The result.
+    pub outcome: CheckOutcome,
+    /// The value, in the unit of the code or part.
+    pub value: Option<i64>,
+    /// The lowest and highest value that is usual.
+    pub limits: Option<(i64, i64)>,
+    /// Why it could not be checked.
+    pub missing: Option<MissingInput>,
+    /// The office's reason for this failure. A failure without one is unexplained.
+    pub reason: Option<String>,
+    /// A reason that no longer applies, because it was given for another value.
+    pub lapsed: Option<Override>,
+}
+
+impl Check {
+    /// A check that found nothing to compare or object to.
+    pub(crate) fn passed(code: CheckCode) -> Check {
+        Check {
+            code,
+            part: None,
+            participant: None,
+            meter: None,
+            outcome: CheckOutcome::Passed,
+            value: None,
+            limits: None,
+            missing: None,
+            reason: None,
+            lapsed: None,
+        }
+    }
+
+    pub(crate) fn compare(code: CheckCode, value: i128, limits: RangeInclusive<i128>) -> Check {
+        Check {
+            outcome: match limits.contains(&value) {
+                true => CheckOutcome::Passed,
+                false => CheckOutcome::Failed,
+            },
+            value: Some(narrow(value)),
+            limits: Some((narrow(*limits.start()), narrow(*limits.end()))),
+            ..Check::passed(code)
+        }
+    }
+
+    pub(crate) fn lacking(code: CheckCode, input: MissingInput) -> Check {
+        Check::passed(code).without(input)
+    }
+
+    /// Keeps the value, but withdraws the result.
+    pub(crate) fn without(self, input: MissingInput) -> Check {
+        Check {
+            outcome: CheckOutcome::NotChecked,
+            missing: Some(input),
+            ..self
+        }
+    }
+
+    pub(crate) fn of_part(self, part: CheckPart) -> Check {
+        Check {
+            part: Some(part),
+            ..self
+        }
+    }
+
+    pub(crate) fn about(self, participant: ParticipantId, meter: Option<MeterId>) -> Check {
+        Check {
+            participant: Some(participant),
+            meter,
+            ..self
+        }
+    }
+
+    /// What an approval records for this failure, still without a reason.
+    pub fn to_override(&self, month: LocalMonth) -> Override {
+        Override::new(
+            month,
+            self.code.name(),
+            (self.participant, self.meter),
+            self.value,
+        )
+    }
+
+    /// Finds the latest reason for a failure among a month's overrides.
+    pub(crate) fn explain(&mut self, month: LocalMonth, overrides: &[Override]) {
+        let own = self.to_override(month);
+        let mut given = overrides
+            .iter()
+            .filter(|it| it.has_subject_of(&own) && !it.reason.is_empty());
+        let current = given.clone().rfind(|it| it.value == own.value);
+        self.reason = current.map(|it| it.reason.clone());
+        self.lapsed = given.next_back().filter(|_| current.is_none()).cloned();
+    }
+}

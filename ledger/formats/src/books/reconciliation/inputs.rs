@@ -1,0 +1,56 @@
+//! What a reconciliation takes from the ledger's state, because no month close records it.
+
+use crate::registration::{MeterId, ParticipantId};
+use std::collections::BTreeMap;
+use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_market::tariff::{CalendarTariff, Tariff};
+use wattle_market::units::{Money, WattHours};
+
+/// The state after the last entry that the books have read. `State::observe` fills it.
+#[derive(Debug, Clone, Default)]
+#[non_exhaustive]
+pub struct ReconciliationInputs {
+    /// The park's offset from UTC.
+    pub utc_offset_minutes: i16,
+    /// The inputs of single months.
+    pub months: BTreeMap<LocalMonth, MonthInputs>,
+    /// The rating of each generation meter, in watts.
+    pub ratings: BTreeMap<MeterId, u32>,
+    /// When each former tenant's last point ended.
+    pub departures: BTreeMap<ParticipantId, DeliveryInterval>,
+    /// Each debt according to the ledger's balance, without the charges of open months.
+    pub debts: BTreeMap<ParticipantId, i128>,
+    /// Whether the balances may include energy from before the first invoice.
+    pub has_uninvoiced_charges: bool,
+    /// The month whose close also swept the income of earlier rules.
+    pub switch_month: Option<LocalMonth>,
+    /// Whether every active point is in the surplus pool without a price limit.
+    pub is_pooled: bool,
+}
+
+/// What the state holds about one month.
+#[derive(Debug, Clone, Default)]
+#[non_exhaustive]
+pub struct MonthInputs {
+    /// The main meters, for as long as the state keeps their readings.
+    pub main_meter: Option<MainMeterTotals>,
+    /// The utility's payment for exports, which the state keeps for a year.
+    pub export_credit: Option<Money>,
+    /// The tariffs of the month's points at its last interval.
+    pub tariffs: Vec<TariffInForce>,
+}
+
+/// The main meters' import and export in a month.
+pub type MainMeterTotals = (WattHours, WattHours);
+
+/// A tariff's prices.
+#[derive(Debug, Clone)]
+pub enum TariffInForce {
+    /// The same on all days.
+    Plain(Tariff),
+    /// By kind of day, with the month in which they took effect.
+    ByCalendar(CalendarTariff, LocalMonth),
+}
+
+/// Tells which month's published table a tariff is, if it recognizes the prices.
+pub type TableMonth<'a> = &'a dyn Fn(&TariffInForce) -> Option<LocalMonth>;

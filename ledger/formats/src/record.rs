@@ -1,0 +1,160 @@
+//! Typed statements by the office, which store nothing and move no money
+//! (docs/reference/formats/records.md).
+//!
+//! The ledger checks only a record's signer and size. Readers interpret the content and skip what
+//! they cannot decode, so that an interpretation can be repaired without changing any log.
+
+use crate::codec;
+use crate::event::Action;
+use crate::registration::{MeterId, ParticipantId};
+use crate::rejection::Rejection;
+use bincode::{Decode, Encode};
+use serde::{Deserialize, Serialize};
+use wattle_market::interval::LocalMonth;
+
+/// The first edition that knows [`Action::Record`].
+pub const RECORD_EDITION: u32 = 6;
+/// The largest content of a record. A longer statement spans several records.
+pub const RECORD_BYTES_MAX: usize = 32 * 1024;
+/// This many overrides fit into one record, even with the longest reasons.
+const OVERRIDES_PER_RECORD: usize = 64;
+
+/// Whose views include a record. The office and the regulator see all records.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+pub enum Audience {
+    /// No participant's.
+    Office,
+    /// One participant's.
+    Participant(ParticipantId),
+    /// Every participant's.
+    Everyone,
+}
+
+/// A statement by the office.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct Record {
+    /// Who may see it.
+    pub audience: Audience,
+    /// The type of the content, such as [`Record::OVERRIDES`].
+    pub kind: u16,
+    /// The encoded statement.
+    pub content: Vec<u8>,
+}
+
+/// A warning that the office overrode when it approved a month.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Override {
+    /// The month.
+    pub month: LocalMonth,
+    /// The code of a check, such as `energy.losses`, or of a draft's flag, such as `draft.gap`.
+    pub code: String,
+    /// The participant concerned, if any.
+    pub participant: Option<ParticipantId>,
+    /// The meter concerned, if any.
+    pub meter: Option<MeterId>,
+    /// The value that the office saw. The reason lapses if it changes.
+    pub value: Option<i64>,
+    /// The version of the limits that the value exceeded.
+    pub limits: u16,
+    /// The office's reason. It is empty if none was given.
+    pub reason: String,
+}
+
+impl Override {
+    /// An override under the current limits, still without a reason.
+    pub fn new(
+        month: LocalMonth,
+        code: &str,
+        (participant, meter): (Option<ParticipantId>, Option<MeterId>),
+        value: Option<i64>,
+    ) -> Override {
+        Override {
+            month,
+            code: code.to_owned(),
+            participant,
+            meter,
+            value,
+            limits: crate::books::LIMITS.version,
+            reason: String::new(),
+        }
+    }
+
+    /// Whether both concern the same check of the same subject, whatever its value.
+    pub(crate) fn has_subject_of(&self, other: &Override) -> bool {
+        (self.month, &self.code, self.participant, self.meter)
+            == (other.month, &other.code, other.participant, other.meter)
+    }
+}
+
+impl Record {
+    /// A list of [`Override`]s.
+    pub const OVERRIDES: u16 = 0;
+
+    /// The actions that record some overrides. A tenant sees only their own.
+    pub fn of_overrides(mut overrides: Vec<Override>) -> Vec<Action> {
+        overrides.sort_by_key(|it| it.participant);
+        let by_audience = overrides.chunk_by(|a, b| a.participant == b.participant);
+        let parts = by_audience.flat_map(|own| own.chunks(OVERRIDES_PER_RECORD));
+        let record = |part: &[Override]| Record {
+            audience: part[0]
+                .participant
+                .map_or(Audience::Office, Audience::Participant),
+            kind: Record::OVERRIDES,
+            content: codec::encode(&part.to_vec()),
+        };
+        parts.map(|part| Action::Record(record(part))).collect()
+    }
+
+    /// The overrides in this record. It has none if it is of another kind or malformed.
+    pub fn overrides(&self) -> Vec<Override> {
+        match self.kind {
+            Record::OVERRIDES => codec::decode(&self.content).unwrap_or_default(),
+            _ => Vec::new(),
+        }
+    }
+
+    /// The ledger's only rule for the content.
+    ///
+    /// # Errors
+    /// [`Rejection::RecordInvalid`].
+    pub fn check(&self) -> Result<(), Rejection> {
+        match self.content.len() {
+            1..=RECORD_BYTES_MAX => Ok(()),
+            _ => Err(Rejection::RecordInvalid),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::limits::TEXT_BYTES_MAX;
+
+    #[test]
+    fn many_long_reasons_fit_and_each_tenant_sees_only_their_own() {
+        let overrides = (0..300).map(|number| {
+            let tenant = (number % 3 > 0).then_some(ParticipantId(number % 3));
+            let subject = (tenant, Some(MeterId(number)));
+            let mut one = Override::new(LocalMonth(9), "draft.night_generation", subject, Some(1));
+            one.reason = "x".repeat(TEXT_BYTES_MAX);
+            one
+        });
+        let mut count = 0;
+        for action in Record::of_overrides(overrides.collect()) {
+            let Action::Record(record) = action else {
+                panic!("{action:?}")
+            };
+            assert_eq!(record.check(), Ok(()));
+            for one in record.overrides() {
+                let own = one
+                    .participant
+                    .map_or(Audience::Office, Audience::Participant);
+                assert_eq!(record.audience, own);
+                count += 1;
+            }
+        }
+        assert_eq!(count, 300);
+    }
+}

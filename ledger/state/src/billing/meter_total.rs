@@ -1,0 +1,78 @@
+//! A meter's total over a period, prorated where it was read on other days.
+
+use super::Range;
+use crate::State;
+use wattle_formats::registration::{Meter, MeterId, MeterKind};
+use wattle_market::interval::DeliveryInterval;
+use wattle_market::units::WattHours;
+
+/// Primary energy over a period.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct MeterTotal {
+    /// The energy.
+    pub energy: WattHours,
+    /// Whether a register is missing at either end, so that the energy is prorated by time.
+    pub is_prorated: bool,
+}
+
+impl MeterTotal {
+    /// One meter's total, if its readings allow an estimate.
+    pub fn of(state: &State, meter: &Meter, (first, last): Range) -> Option<MeterTotal> {
+        let (id, first) = (meter.id, first.max(meter.from));
+        let measured = (first.0..=last.0)
+            .map(|at| Some(i128::from(state.measured(id, DeliveryInterval(at))?.0)));
+        let exact = state
+            .readings
+            .total(id, (first, last))
+            .or_else(|| measured.sum());
+        let total = exact.or_else(|| {
+            Some(cumulative(state, id, last)? - cumulative(state, id, first.minus(1))?)
+        });
+        Some(MeterTotal {
+            energy: WattHours(total?.try_into().ok()?),
+            is_prorated: exact.is_none(),
+        })
+    }
+
+    /// The sum of the main meters of one kind. `None` unless the park had one throughout.
+    pub fn of_main(state: &State, kind: MeterKind, period: Range) -> Option<MeterTotal> {
+        let all = || state.registry.boundary().iter();
+        all().find(|main| main.from <= period.0)?;
+        let mut sum = MeterTotal::default();
+        for main in all().filter(|main| main.kind == kind && main.from <= period.1) {
+            let total = MeterTotal::of(state, &state.registry.device(main.id)?, period)?;
+            sum.energy.0 = sum.energy.0.checked_add(total.energy.0)?;
+            sum.is_prorated |= total.is_prorated;
+        }
+        Some(sum)
+    }
+}
+
+/// Cumulative energy, interpolated over occupied time, for up to a week after the last register.
+fn cumulative(state: &State, meter: MeterId, at: DeliveryInterval) -> Option<i128> {
+    let readings = &state.readings;
+    let (latest, tenancy) = (readings.latest(meter)?, state.registry.tenancy());
+    // A vacant unit stays at its final read.
+    if let Some(row) = state.registry.meters().get(&meter)
+        && latest.0 <= at
+        && tenancy.has_ended(tenancy.point_of(row, at), latest.0.next())
+    {
+        return Some(readings.breaks().of(meter).cumulative(latest));
+    }
+    let recent = Some(latest).filter(|(read, _)| at <= read.plus(DeliveryInterval::PER_WEEK));
+    let high = readings.since(meter, at.next()).next().or(recent)?;
+    let low = readings.earlier(meter, high.0).next()?;
+    let low = Some(low).filter(|low| low.0 <= at)?;
+    let row = state.registry.meters().get(&meter);
+    let is_occupied = |at: &DeliveryInterval| {
+        row.is_none_or(|row| !tenancy.has_ended(tenancy.point_of(row, *at), *at))
+    };
+    let occupied = |last: DeliveryInterval| {
+        (low.0.next().0..=last.0)
+            .map(DeliveryInterval)
+            .filter(is_occupied)
+            .count() as i128
+    };
+    let breaks = readings.breaks().of(meter);
+    Some(breaks.cumulative(low) + breaks.rise(low, high) * occupied(at) / occupied(high.0).max(1))
+}

@@ -1,0 +1,107 @@
+//! The inputs of a reconciliation that only the state holds.
+
+use super::{MeterTotal, MonthDraft, Range};
+use crate::State;
+use crate::journal::AccountId;
+use std::collections::{BTreeMap, BTreeSet};
+use wattle_formats::books::{Books, ReconciliationInputs, TariffInForce};
+use wattle_formats::registration::{MeterKind, ParticipantId, TariffId};
+use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_market::units::Price;
+
+impl State {
+    /// Updates `inputs` for the closed months of `books` and for some drafts of this state.
+    ///
+    /// What the state no longer holds about a month stays as an earlier call found it.
+    pub fn observe(&self, inputs: &mut ReconciliationInputs, books: &Books, drafts: &[MonthDraft]) {
+        let closed = books
+            .closes()
+            .map(|it| (it.month, it.period, it.main_meter.is_some()));
+        let drafted = drafts
+            .iter()
+            .map(|it| (it.month, (it.first, it.last), false));
+        let credits: BTreeMap<_, _> = self.months.grid().lines().collect();
+        for (month, period, is_read) in closed.chain(drafted) {
+            let own = inputs.months.entry(month).or_default();
+            let main = |kind| Some(MeterTotal::of_main(self, kind, period)?.energy);
+            if !is_read {
+                own.main_meter = main(MeterKind::Import)
+                    .zip(main(MeterKind::Export))
+                    .or(own.main_meter);
+            }
+            own.export_credit = credits
+                .get(&month)
+                .map(|it| it.exports)
+                .or(own.export_credit);
+            own.tariffs = self.tariffs_in_force(period);
+        }
+        let (registry, gate) = (&self.registry, self.clock().next_gate);
+        let points = || registry.points().iter().map(|(_, point)| point);
+        let has_point_before = |at: &DeliveryInterval| points().any(|point| point.from < *at);
+        let plants = registry
+            .meters()
+            .iter()
+            .filter(|(_, it)| it.kind == MeterKind::Generation);
+        let mut active = points().filter(|it| !registry.tenancy().has_ended(it.id, gate));
+        inputs.utc_offset_minutes = registry.utc_offset_minutes();
+        inputs.ratings = plants.map(|(id, it)| (*id, it.rated_w)).collect();
+        inputs.departures = self.departures();
+        inputs.debts = self.invoiced_debts();
+        inputs.has_uninvoiced_charges = self.months.from().as_ref().is_none_or(has_point_before);
+        inputs.switch_month = self
+            .billing
+            .from()
+            .filter(has_point_before)
+            .map(|it| self.month_of(it));
+        inputs.is_pooled = active.all(|point| {
+            let own = self.instruction(point.id, gate.max(point.from));
+            own.enrolled && own.ask_limit == Price::ZERO && own.bid_limit.is_none()
+        });
+    }
+
+    /// What each participant owes, in nano-yuan, without the charges of open months.
+    pub fn invoiced_debts(&self) -> BTreeMap<ParticipantId, i128> {
+        let debt = |id| -i128::from(self.accounts.get(AccountId::Participant(id)).balance.0);
+        let participants = self.registry.participants().iter();
+        let mut debts: BTreeMap<_, _> = participants.map(|(id, _)| (*id, debt(*id))).collect();
+        for ((_, participant), open) in self.months.accounts() {
+            *debts.entry(*participant).or_default() += open.postings.iter().sum::<i128>();
+        }
+        debts
+    }
+
+    fn departures(&self) -> BTreeMap<ParticipantId, DeliveryInterval> {
+        let mut ends = BTreeMap::new();
+        for (id, point) in self.registry.points().iter() {
+            let end = self.registry.tenancy().end(*id);
+            let latest = ends.entry(point.participant).or_insert(end);
+            *latest = latest.zip(end).map(|(one, other)| one.max(other));
+        }
+        ends.into_iter()
+            .filter_map(|(id, end)| Some((id, end?)))
+            .collect()
+    }
+
+    /// None applies under average pricing.
+    fn tariffs_in_force(&self, period @ (first, last): Range) -> Vec<TariffInForce> {
+        let registry = &self.registry;
+        if registry.billing_terms_at(first).average.is_some() {
+            return Vec::new();
+        }
+        let points = registry.points().iter().map(|(_, point)| point);
+        let occupied = points.filter(|point| self.occupancy(point, period).is_some());
+        let in_force = |id: TariffId| {
+            let versions = (id, DeliveryInterval(0))..=(id, last);
+            let plain = registry.tariffs().range(versions.clone()).next_back();
+            match registry.calendars().tariffs().range(versions).next_back() {
+                Some((key, prices)) if plain.is_none_or(|(other, _)| other < key) => {
+                    let since = LocalMonth::of(key.1, registry.utc_offset_minutes());
+                    Some(TariffInForce::ByCalendar(prices.clone(), since))
+                }
+                _ => Some(TariffInForce::Plain(plain?.1.clone())),
+            }
+        };
+        let used: BTreeSet<TariffId> = occupied.map(|point| point.tariff).collect();
+        used.into_iter().filter_map(in_force).collect()
+    }
+}

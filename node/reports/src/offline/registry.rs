@@ -1,0 +1,141 @@
+//! The part of the registry that a bill needs, from accepted actions. A view has no state to read
+//! it from, but it contains all these actions.
+
+use wattle_client::api::{
+    Extent, RegisteredBilling, RegisteredCapacityPrices, RegisteredMonthTerms, RegisteredPoint,
+    RegisteredTariff, Registry,
+};
+use wattle_formats::event::Action;
+use wattle_formats::genesis::Genesis;
+use wattle_formats::registration::{RuleSet, TariffId};
+use wattle_market::interval::DeliveryInterval;
+use wattle_market::tariff::{CalendarTariff, Tariff};
+use wattle_market::units::Price;
+
+pub(super) fn founded(genesis: &Genesis, log: Extent) -> Registry {
+    let body = genesis.body();
+    let first =
+        |(id, prices): &(TariffId, Tariff)| tariff((*id, DeliveryInterval(0)), Some(prices), None);
+    Registry {
+        park: genesis.park(),
+        display_name: None,
+        participants: Vec::new(),
+        points: Vec::new(),
+        meters: Vec::new(),
+        boundary: Vec::new(),
+        month_terms: Vec::new(),
+        month_close_from: None,
+        fair_from: None,
+        nodes: Vec::new(),
+        tariffs: body.tariffs.iter().map(first).collect(),
+        calendars: Vec::new(),
+        terms: body.terms,
+        fixed_terms: Vec::new(),
+        spot: None,
+        capacity: None,
+        grid: Vec::new(),
+        factor: body.factor.clone(),
+        rules: None,
+        bounds: None,
+        bounds_later: None,
+        halted: false,
+        billing: None,
+        log,
+    }
+}
+
+pub(super) fn apply(registry: &mut Registry, action: &Action) {
+    match action {
+        Action::RegisterParticipant(participant) => registry.participants.push(participant.clone()),
+        Action::RegisterMeter(meter) => registry.meters.push(meter.clone()),
+        Action::RegisterPoint(point) => registry.points.push(RegisteredPoint {
+            point: point.clone(),
+            enrolled: false,
+            ask_limit: Price::ZERO,
+            bid_limit: None,
+            retail: None,
+            scheduled: None,
+            until: None,
+        }),
+        Action::EndPoint { point, from } => {
+            let own = registry
+                .points
+                .iter_mut()
+                .filter(|row| row.point.id == *point);
+            own.for_each(|row| row.until = Some(*from));
+        }
+        Action::SetTariff {
+            tariff: id,
+            from,
+            prices,
+        } => {
+            put(
+                &mut registry.tariffs,
+                tariff((*id, *from), Some(prices), None),
+                |it| (it.id, it.from),
+            );
+        }
+        Action::SetCalendarTariff {
+            tariff: id,
+            from,
+            prices,
+        } => {
+            put(
+                &mut registry.tariffs,
+                tariff((*id, *from), None, Some(prices)),
+                |it| (it.id, it.from),
+            );
+        }
+        &Action::SetMonthClose { from, terms } => {
+            put(
+                &mut registry.month_terms,
+                RegisteredMonthTerms { from, terms },
+                |it| it.from,
+            );
+        }
+        &Action::SetCapacity { from, prices } => {
+            let versions = &mut registry.capacity.get_or_insert_default().prices;
+            put(versions, RegisteredCapacityPrices { from, prices }, |it| {
+                it.from
+            });
+        }
+        &Action::ActivateRules {
+            rules: RuleSet::MonthClose,
+            from,
+        } => registry.month_close_from = Some(from),
+        &Action::ActivateRules {
+            rules: RuleSet::Billing,
+            from,
+        } => {
+            registry.billing = Some(RegisteredBilling {
+                from,
+                meters: Vec::new(),
+                terms: Vec::new(),
+            });
+        }
+        _ => {}
+    }
+}
+
+fn tariff(
+    (id, from): (TariffId, DeliveryInterval),
+    prices: Option<&Tariff>,
+    by_calendar: Option<&CalendarTariff>,
+) -> RegisteredTariff {
+    RegisteredTariff {
+        id,
+        from,
+        price: Price::ZERO,
+        lowest: None,
+        prices: prices.cloned(),
+        by_calendar: by_calendar.cloned(),
+    }
+}
+
+/// Inserts a version in order, in place of one with the same key.
+fn put<T, K: Ord>(versions: &mut Vec<T>, new: T, key: impl Fn(&T) -> K) {
+    match versions.binary_search_by_key(&key(&new), &key) {
+        Ok(index) => versions[index] = new,
+        Err(index) => versions.insert(index, new),
+    }
+}

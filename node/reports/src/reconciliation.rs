@@ -1,0 +1,254 @@
+//! A month's reconciliation as the office and the regulator read it.
+
+mod balances;
+mod sentences;
+
+use std::collections::BTreeMap;
+
+use tr::tr;
+use wattle_formats::books::{Check, CheckOutcome, Reconciliation};
+use wattle_formats::registration::{Participant, ParticipantId};
+use wattle_words::document::{Block, Document};
+use wattle_words::shown;
+use wattle_words::table::Table;
+
+pub use sentences::{remedy, title};
+
+/// A reconciliation with the names of its participants.
+#[derive(Debug, Clone)]
+pub struct ReconciliationReport<'a> {
+    /// The figures and checks.
+    pub month: &'a Reconciliation,
+    names: BTreeMap<ParticipantId, &'a str>,
+}
+
+impl<'a> ReconciliationReport<'a> {
+    /// A participant without a name is shown by ID.
+    pub fn new(
+        month: &'a Reconciliation,
+        names: impl IntoIterator<Item = (ParticipantId, &'a str)>,
+    ) -> ReconciliationReport<'a> {
+        ReconciliationReport {
+            month,
+            names: names.into_iter().collect(),
+        }
+    }
+
+    /// Takes the names from a registry.
+    pub fn among(month: &'a Reconciliation, all: &'a [Participant]) -> ReconciliationReport<'a> {
+        ReconciliationReport::new(month, all.iter().map(|it| (it.id, it.name.as_str())))
+    }
+
+    fn name(&self, id: ParticipantId) -> String {
+        self.names
+            .get(&id)
+            .map_or_else(|| id.to_string(), ToString::to_string)
+    }
+
+    /// Whether no check failed.
+    pub fn reconciles(&self) -> bool {
+        self.month.failures().next().is_none()
+    }
+
+    /// The result in one or two sentences.
+    pub fn verdict(&self) -> String {
+        let outcomes = [
+            CheckOutcome::Passed,
+            CheckOutcome::Failed,
+            CheckOutcome::NotChecked,
+        ];
+        let [passed, failed, unchecked] = outcomes.map(|it| self.month.count(it));
+        let month = self.month.month;
+        let result = match (failed, unchecked) {
+            (0, 0) => return tr!("{0} reconciles: all {1} checks passed.", month, passed),
+            (0, _) => tr!("No check failed for {}.", month),
+            _ => tr!("{} does not reconcile.", month),
+        };
+        let counts = tr!(
+            "Checks passed: {0}, failed: {1}, not possible: {2}.",
+            passed,
+            failed,
+            unchecked
+        );
+        format!("{result} {counts}")
+    }
+
+    /// The figures that show whether anyone was overcharged.
+    pub fn key_figures(&self) -> Vec<(String, String)> {
+        let (month, prices) = (self.month, &self.month.prices);
+        let price = |price: Option<_>| price.map(shown::average);
+        let percent = |share: Option<i64>| share.map(|it| shown::percent(i128::from(it)));
+        let paid_out = month.payouts.iter().map(|it| i128::from(it.amount.0)).sum();
+        let rows = [
+            (tr!("Utility price, CNY/kWh"), price(prices.utility)),
+            (tr!("Price charged, CNY/kWh"), price(prices.charged)),
+            (tr!("Markup"), percent(prices.markup_bp)),
+            (tr!("Losses"), percent(month.energy.losses_bp)),
+            (
+                tr!("Landlord's margin"),
+                month.money.margin.map(shown::amount),
+            ),
+            (tr!("Payouts"), Some(shown::money(paid_out))),
+        ];
+        rows.map(|(label, value)| (label, value.unwrap_or_else(|| tr!("unknown"))))
+            .into()
+    }
+
+    /// A failed check in one sentence, with its subject.
+    pub fn failure(&self, check: &Check) -> String {
+        self.about(check.participant, sentences::failure(check, self.month))
+    }
+
+    /// The office's reason for a failure, or that it is unexplained.
+    pub fn explanation(&self, check: &Check) -> String {
+        match (&check.reason, &check.lapsed) {
+            (Some(reason), _) => tr!("The office's reason: {}", reason),
+            (None, Some(lapsed)) => tr!(
+                "Unexplained. The office's reason was given for a different value: {}",
+                lapsed.reason
+            ),
+            (None, None) if self.month.is_draft => tr!("No reason is recorded yet."),
+            (None, None) => tr!("Unexplained."),
+        }
+    }
+
+    /// One sentence for each cause that prevented checks.
+    pub fn unchecked(&self) -> Vec<String> {
+        let mut by_cause = BTreeMap::<_, Vec<String>>::new();
+        for check in &self.month.checks {
+            if let Some(input) = check.missing {
+                by_cause.entry(input).or_default().push(title(check.code));
+            }
+        }
+        let sentence = |(input, mut titles): (_, Vec<String>)| {
+            titles.dedup();
+            tr!(
+                "Not checked: {0}. {1}",
+                titles.join(&tr!("; ")),
+                sentences::cause(input)
+            )
+        };
+        by_cause.into_iter().map(sentence).collect()
+    }
+
+    /// One sentence for each open dispute.
+    pub fn disputes(&self) -> Vec<String> {
+        let all = self.month.open_disputes.iter();
+        all.map(|it| {
+            tr!(
+                "{0} disputes {1}: {2}",
+                self.name(it.participant),
+                it.month,
+                it.reason
+            )
+        })
+        .collect()
+    }
+
+    fn about(&self, participant: Option<ParticipantId>, text: String) -> String {
+        match participant {
+            Some(id) => format!("[{}] {text}", self.name(id)),
+            None => text,
+        }
+    }
+
+    /// Appends the result, key figures, failures, payouts and disputes.
+    pub fn add_overview(&self, document: &mut Document) {
+        document.push(Block::Banner(self.verdict(), self.reconciles()));
+        document.push(Block::Figures(self.key_figures()));
+        document.push(Block::Fields(self.evidence()));
+        let failures = self.month.failures().map(|check| {
+            let label = tr!("Failed: {0} ({1})", title(check.code), check.code.name());
+            (
+                label,
+                format!("{} {}", self.failure(check), self.explanation(check)),
+            )
+        });
+        let overridden = self.month.overridden_warnings.iter().map(|it| {
+            let reason = match it.reason.is_empty() {
+                true => tr!("Unexplained."),
+                false => tr!("The office's reason: {}", it.reason),
+            };
+            let what = self.about(it.participant, sentences::overridden(it));
+            (tr!("Approved despite"), format!("{what} {reason}"))
+        });
+        let disputes = self
+            .disputes()
+            .into_iter()
+            .map(|text| (tr!("Open dispute"), text));
+        let findings: Vec<_> = failures.chain(overridden).chain(disputes).collect();
+        if !findings.is_empty() {
+            document.push(Block::Fields(findings));
+        }
+        if !self.month.payouts.is_empty() {
+            document.table(self.payouts());
+        }
+        document.notes(self.unchecked());
+    }
+
+    /// The inputs that can be compared with paper.
+    fn evidence(&self) -> Vec<(String, String)> {
+        let bill = self.month.utility_bill.as_ref().map(|bill| {
+            let (imported, exported) = (shown::energy(bill.imported), shown::energy(bill.exported));
+            let amount = shown::amount(bill.amount);
+            tr!(
+                "No. {0}: {1} for {2} imported and {3} exported",
+                bill.reference,
+                amount,
+                imported,
+                exported
+            )
+        });
+        let highest = self.month.prices.highest_markup_bp.map(|(id, markup)| {
+            let markup = shown::percent(i128::from(markup));
+            (
+                tr!("Highest markup"),
+                format!("{markup} ({})", self.name(id)),
+            )
+        });
+        let rows = [
+            (
+                tr!("Utility bill"),
+                bill.unwrap_or_else(|| tr!("not recorded")),
+            ),
+            (tr!("Main meter"), balances::main_meter(&self.month.energy)),
+        ];
+        rows.into_iter().chain(highest).collect()
+    }
+
+    fn payouts(&self) -> Table {
+        let mut table = Table::of([tr!("Payout to"), tr!("Bank reference"), tr!(">CNY")]);
+        for payout in &self.month.payouts {
+            let reference = match payout.is_after_close {
+                true => tr!("{} (after the close)", payout.reference),
+                false => payout.reference.clone(),
+            };
+            let amount = shown::yuan(payout.amount.0.into());
+            table.row([self.name(payout.participant), reference, amount]);
+        }
+        table
+    }
+
+    /// Appends the three balances and each tenant's use.
+    pub fn add_balances(&self, document: &mut Document) {
+        document.table(balances::energy(&self.month.energy));
+        document.table(balances::money(self.month));
+        document.table(balances::receivables(self));
+        let tenants = balances::tenants(self);
+        if !tenants.is_empty() {
+            document.table(tenants);
+        }
+        document.notes([tr!(
+            "The month is restated: its notes and later true-ups are included. The limits are \
+             those of version {}.",
+            self.month.limits
+        )]);
+    }
+
+    /// Appends the whole report under its heading.
+    pub fn add_to(&self, document: &mut Document) {
+        document.heading(tr!("Reconciliation of {}", self.month.month));
+        self.add_overview(document);
+        self.add_balances(document);
+    }
+}

@@ -1,0 +1,205 @@
+//! The checks of a reconciliation in words.
+
+use tr::tr;
+use wattle_formats::books::{Check, CheckCode, CheckPart, MissingInput, Reconciliation};
+use wattle_formats::record::Override;
+use wattle_market::interval::LocalMonth;
+use wattle_market::units::{Price, WattHours};
+use wattle_words::shown;
+
+/// What a check is about.
+pub fn title(code: CheckCode) -> String {
+    match code {
+        CheckCode::Identity => tr!("balance of the books"),
+        CheckCode::UtilityEnergy => tr!("utility's energy"),
+        CheckCode::Losses => tr!("losses"),
+        CheckCode::Exports => tr!("credited exports"),
+        CheckCode::Margin => tr!("margin"),
+        CheckCode::UtilityPrice => tr!("utility's price"),
+        CheckCode::Tariff => tr!("price table"),
+        CheckCode::Cash => tr!("payouts and write-offs"),
+        CheckCode::Ratio => tr!("transformer ratios"),
+        CheckCode::PlantYield => tr!("solar yield"),
+        CheckCode::TenantUse => tr!("tenants' use"),
+    }
+}
+
+/// What the office should look at after a failure.
+pub fn remedy(code: CheckCode) -> String {
+    match code {
+        CheckCode::Identity => tr!("Check whether a sub-meter reads more than its parent meter."),
+        CheckCode::UtilityEnergy | CheckCode::UtilityPrice => {
+            tr!("Compare the recorded utility bill with the paper.")
+        }
+        CheckCode::Losses => tr!("Look for a wrong ratio, a wrong reading or a missing meter."),
+        CheckCode::Exports => tr!("Check the readings and load profiles of hand-read meters."),
+        CheckCode::Margin => tr!("Check the utility bill, the tariff and the demand price."),
+        CheckCode::Tariff => tr!("Set this month's prices."),
+        CheckCode::Cash => tr!("Compare it with the bank statement and the tenant's account."),
+        CheckCode::Ratio | CheckCode::PlantYield | CheckCode::TenantUse => {
+            tr!("Check the meter's reading and its nameplate.")
+        }
+    }
+}
+
+pub(super) fn cause(input: MissingInput) -> String {
+    match input {
+        MissingInput::MainMeter => tr!("There are no main meter readings."),
+        MissingInput::UtilityBill => tr!("The utility bill is not recorded."),
+        MissingInput::GridImport => {
+            tr!("There is neither a main meter reading nor a utility bill.")
+        }
+        MissingInput::ExportCredit => tr!("The utility's payment for exports is not recorded."),
+        MissingInput::WholeMonth => tr!("Part of the month is not finally settled."),
+        MissingInput::BillingRules => tr!("Some of the charges predate the billing rules."),
+        MissingInput::PreviousMonth => tr!("There is no earlier month to compare with."),
+        MissingInput::TableName => tr!("The prices are not those of a published table."),
+        MissingInput::Rating => tr!("The meter's rating is far above the plant's output."),
+        MissingInput::Restatement => tr!("A note does not say which meter it corrects."),
+        MissingInput::Pool => {
+            tr!("Solar energy outside the pool counts as exported even if a neighbor uses it.")
+        }
+    }
+}
+
+/// The value of a failed check against its limits.
+pub(super) fn failure(check: &Check, month: &Reconciliation) -> String {
+    let (value, (low, high)) = (check.value.unwrap_or(0), check.limits.unwrap_or_default());
+    let all = |unit: fn(i64) -> String| [value, low, high].map(unit);
+    let energy = |it| shown::energy(WattHours(it));
+    let [kwh, kwh_low, kwh_high] = all(energy);
+    let [share, share_low, share_high] = all(|it| shown::percent(i128::from(it)));
+    let [price, price_low, price_high] = all(|it| shown::average(Price(it)));
+    let [amount, _, most] = all(|it| shown::money(it.into()));
+    let metered = |it: Option<WattHours>| energy(it.unwrap_or_default().0);
+    match (check.code, check.part) {
+        (CheckCode::Identity, Some(CheckPart::MeteredEnergy)) => {
+            tr!("The meters differ from the settled energy by {}.", kwh)
+        }
+        (CheckCode::Identity, Some(CheckPart::BilledEnergy)) => {
+            tr!("The bills differ from the settled energy by {}.", kwh)
+        }
+        (CheckCode::Identity, Some(CheckPart::Residue)) => {
+            tr!(
+                "The margin differs from the landlord's account by {}.",
+                shown::exact(value.into())
+            )
+        }
+        (CheckCode::Identity, _) => {
+            tr!(
+                "The tenants' debts differ from their balances by {}.",
+                shown::exact(value.into())
+            )
+        }
+        (CheckCode::UtilityEnergy, Some(CheckPart::Export)) => tr!(
+            "The utility bill shows exports of {0}, but the main meter shows {1}.",
+            kwh,
+            metered(month.energy.exported)
+        ),
+        (CheckCode::UtilityEnergy, _) => tr!(
+            "The utility bill shows imports of {0}, but the main meter shows {1}.",
+            kwh,
+            metered(month.energy.imported)
+        ),
+        (CheckCode::Losses, _) if value < 0 => tr!(
+            "The meters show {0} more than the grid supplied: losses are {1}, and {2} to {3} \
+             is usual.",
+            energy(month.energy.losses.unwrap_or_default().0.saturating_neg()),
+            share,
+            share_low,
+            share_high
+        ),
+        (CheckCode::Losses, _) => tr!(
+            "The grid supplied {0} more than the meters show: losses are {1}, and {2} to {3} \
+             is usual.",
+            metered(month.energy.losses),
+            share,
+            share_low,
+            share_high
+        ),
+        (CheckCode::Exports, _) => tr!(
+            "Tenants are credited for exports of {0}, but the park exported {1}.",
+            kwh,
+            metered(month.energy.exported)
+        ),
+        (CheckCode::Margin, _) => tr!(
+            "The margin before cap refunds is {0} of the utility's charges, and {1} to {2} \
+             is usual.",
+            share,
+            share_low,
+            share_high
+        ),
+        (CheckCode::UtilityPrice, Some(CheckPart::Change)) => tr!(
+            "The utility bill averages {0} CNY/kWh, against {1} in the previous month.",
+            price,
+            shown::average(Price(low.midpoint(high)))
+        ),
+        (CheckCode::UtilityPrice, _) => tr!(
+            "The utility bill averages {0} CNY/kWh, and {1} to {2} is usual.",
+            price,
+            price_low,
+            price_high
+        ),
+        (CheckCode::Tariff, _) => tr!(
+            "The price table of {0} is applied to {1}.",
+            LocalMonth(value.try_into().unwrap_or_default()),
+            month.month
+        ),
+        (CheckCode::Cash, Some(CheckPart::WriteOff)) => {
+            tr!("{0} was written off, but the debt was {1}.", amount, most)
+        }
+        (CheckCode::Cash, _) => tr!(
+            "{} was paid to a current tenant who sells no energy.",
+            amount
+        ),
+        (CheckCode::Ratio, _) => {
+            let [new, old, _] = all(|it| {
+                shown::fixed(it, 3)
+                    .trim_end_matches('0')
+                    .trim_end_matches('.')
+                    .to_owned()
+            });
+            let meter = check.meter.unwrap_or_default();
+            tr!(
+                "The ratio of meter {0} changed from {1} to {2}.",
+                meter,
+                old,
+                new
+            )
+        }
+        (CheckCode::PlantYield, _) => tr!(
+            "The plant yields {0} per rated kW and day, and {1} to {2} is usual.",
+            kwh,
+            kwh_low,
+            kwh_high
+        ),
+        (CheckCode::TenantUse, _) => {
+            let text = tr!(
+                "Daily use is {0}, and {1} to {2} is usual.",
+                kwh,
+                kwh_low,
+                kwh_high
+            );
+            check
+                .meter
+                .map_or(text.clone(), |meter| tr!("Meter {0}: {1}", meter, text))
+        }
+    }
+}
+
+/// A warning of the draft that an approval overrode.
+pub(super) fn overridden(warning: &Override) -> String {
+    let text = match warning.code.as_str() {
+        "draft.gap" => tr!("Missing readings were estimated."),
+        "draft.missing_read" => tr!("The closing reading was missing."),
+        "draft.night_generation" => tr!("Generation was counted at night."),
+        "draft.price_jump" => tr!("A price was unusual."),
+        "draft.utility_bill_missing" => tr!("The utility bill was not recorded."),
+        "draft.spot_prices_missing" => tr!("Some spot prices were estimates."),
+        "draft.held" => tr!("An interval could not be finally settled."),
+        other => format!("{other}."),
+    };
+    warning
+        .meter
+        .map_or(text.clone(), |meter| tr!("Meter {0}: {1}", meter, text))
+}
