@@ -1,24 +1,26 @@
 // The public page of a district with one verified park and forty that were never synced.
+// The park has closed December, and nothing of the new year.
 
 import assert from "node:assert/strict";
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { check, data, open, PARK, wattle } from "./browser.mjs";
+import { check, data, open, wattle } from "./browser.mjs";
+import { cli, HOME } from "./reference.mjs";
 
 const NAME = "</script><img src=x> 临港";
-const [source, policy] = [join(PARK, "export"), join(PARK, "policy")];
+const [source, policy] = [join(data, "reference-export"), join(HOME, "desk/policy")];
+cli("registrar", "log", "export", "--out", source);
 const [roster, site] = [join(data, "roster.toml"), join(data, "site")];
 const entry = (id, name, district) =>
   `[[park]]\nid="${id}"\nname="${name}"\ndistrict="${district}"\npolicy="${policy}"\n`;
 const others = Array.from({ length: 40 }, (_, at) => entry(`p${at}`, `Park ${at}`, "west"));
 writeFileSync(roster, `${others.join("")}${entry("real", NAME, "east")}exports=["${source}"]\n`);
-const region = ["--roster", roster, "--store", join(data, "store"), "--now", "2016-07-09T02:00Z"];
+const region = ["--roster", roster, "--store", join(data, "store"), "--now", "2027-02-14T02:00Z"];
 wattle("", "region", "sync", "--park", "real", "--offline", ...region);
 wattle("", "region", "publish", "--out", site, ...region);
-const green = JSON.parse(
-  wattle("", "carbon", "green", "--export", source, "--policy", policy, "--json"),
-);
+const december = ["--export", source, "--policy", policy, "--month", "2026-12", "--json"];
+const green = JSON.parse(wattle("", "carbon", "green", ...december));
 
 test("a total equals the park's report and leads to its root, in both languages", async () => {
   const page = await open();

@@ -22,6 +22,12 @@ pub(crate) enum Kind {
     Certificate,
     MeterKey,
     GenerationCurve,
+    /// A plant code that the park took back for a past period.
+    RetractedPlant,
+    /// A meter asset number that the park took back for a past period.
+    RetractedMeter,
+    /// A plant code on several meters of one park, which one plant may well have.
+    RepeatedPlant,
 }
 
 impl Kind {
@@ -32,6 +38,9 @@ impl Kind {
             Kind::Certificate => "certificate",
             Kind::MeterKey => "meter_key",
             Kind::GenerationCurve => "generation_curve",
+            Kind::RetractedPlant => "retracted_plant",
+            Kind::RetractedMeter => "retracted_meter",
+            Kind::RepeatedPlant => "repeated_plant",
         }
     }
 
@@ -42,12 +51,27 @@ impl Kind {
             Kind::Certificate => tr!("Same national certificate"),
             Kind::MeterKey => tr!("Same meter key"),
             Kind::GenerationCurve => tr!("Identical generation curve (lead only)"),
+            Kind::RetractedPlant => tr!("Same plant code, later withdrawn (lead only)"),
+            Kind::RetractedMeter => tr!("Same meter asset number, later withdrawn (lead only)"),
+            Kind::RepeatedPlant => tr!("Same plant code on several meters of a park (lead only)"),
         }
     }
 
     /// A lead deserves a look, but accuses nobody and changes no total.
     pub(crate) fn is_lead(self) -> bool {
-        self == Kind::GenerationCurve
+        !matches!(
+            self,
+            Kind::Plant | Kind::Meter | Kind::Certificate | Kind::MeterKey
+        )
+    }
+
+    /// The kind that a retracted identifier had. Other kinds stay as they are.
+    pub(crate) fn original(self) -> Kind {
+        match self {
+            Kind::RetractedPlant => Kind::Plant,
+            Kind::RetractedMeter => Kind::Meter,
+            other => other,
+        }
     }
 }
 

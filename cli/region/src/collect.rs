@@ -5,8 +5,10 @@
 //! interval through the batteries.
 
 mod assets;
+pub(crate) mod checks;
 pub(crate) mod figures;
 mod month;
+mod readings;
 
 use std::collections::BTreeMap;
 use std::io;
@@ -15,12 +17,15 @@ use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 use wattle_analysis::green_use::Use;
 use wattle_analysis::over_issued::OverIssued;
+use wattle_checks::reconciliation;
+use wattle_formats::batch::SignedHeader;
 use wattle_formats::books::{Booking, Books, Restatement, Withheld, restate_park};
 use wattle_formats::certificate::{CancelPurpose, CertificateFact};
 use wattle_formats::derived::{BillingFact, Fact};
 use wattle_formats::entry::Entry;
 use wattle_formats::event::{Action, SignedEvent};
 use wattle_formats::genesis::Genesis;
+use wattle_formats::identifier::IdentifierHistory;
 use wattle_formats::keys::PublicKey;
 use wattle_formats::log::tree::{Tree, leaf_hash};
 use wattle_formats::metering::MeteringChange;
@@ -30,13 +35,14 @@ use wattle_market::green::ParkUse;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::points::Points;
 use wattle_market::trace::Stock;
-use wattle_ordered::Set;
 use wattle_state::State;
 use wattle_state::ledger::Ledger;
 
 use assets::Assets;
+use checks::{CHECKS, LATEST_MONTH, LatestMonth, MonthChecks, ParkChecks};
 use figures::{Head, Month, SUMMARY, Summary, Sums, WITHHELD, WithheldMonths, pack, unpack};
 use month::{Line, OpenMonth, Rules};
+use readings::Punctuality;
 
 /// The state that is carried from one verification of a park to the next.
 #[derive(Debug, Default, Encode, Decode)]
@@ -62,6 +68,10 @@ pub struct Collector {
     parts: Vec<(String, Vec<u8>)>,
     /// A collector of version 0.2 ends before this field, so its park is collected again.
     books: Books,
+    identifiers: IdentifierHistory,
+    punctuality: Punctuality,
+    /// The interval of the latest batch.
+    now: DeliveryInterval,
 }
 
 /// What a range of entries produced. All bytes are compressed.
@@ -80,7 +90,7 @@ pub struct Increment {
 pub struct Estimated {
     /// Settled point-intervals.
     pub lines: u64,
-    /// Those with an estimated reading.
+    /// Those that are estimated although their readings are due.
     pub estimated_lines: u64,
 }
 
@@ -115,6 +125,11 @@ impl Collector {
                 if let Ok(event) = SignedEvent::parse(signed) {
                     self.assets.event(event.body(), outcome);
                     self.action(event.body().author, &event.body().action);
+                }
+            }
+            Entry::Batch { header, .. } => {
+                if let Ok(header) = SignedHeader::parse(header) {
+                    self.now = DeliveryInterval::containing(header.body().time);
                 }
             }
             Entry::Derived {
@@ -170,7 +185,8 @@ impl Collector {
             }
         }
         parts.push((WITHHELD.to_owned(), pack(&withheld)));
-        let (assets, inventory) = assets.list(state);
+        parts.extend(self.reconcile(state));
+        let (assets, inventory) = assets.list(state, self.identifiers.retractions());
         let summary = Summary {
             ledger: ledger.genesis().park(),
             head,
@@ -198,10 +214,9 @@ impl Collector {
         (sums.generated_wh, sums.consumed_wh) = (park.generated, park.used);
         (sums.green_wh, sums.exported_wh) = (park.green, park.exported);
         for change in changes {
-            *sums += Use::restated(change, self.rules.factor(change.last)).into();
+            *sums += Use::restated(change, 0).into();
         }
         sums.uncovered_wh = sums.uncovered_wh.max(0);
-        sums.uncovered_co2_ug = sums.uncovered_co2_ug.max(0);
         withheld
     }
 
@@ -212,7 +227,39 @@ impl Collector {
         }
     }
 
+    /// The parts that hold the reconciliations.
+    fn reconcile(&self, state: &State) -> [(String, Vec<u8>); 2] {
+        let mut months = reconciliation::closed(&self.books, state, |_| true);
+        let checks = ParkChecks {
+            open_from: self
+                .rules
+                .provisional_from
+                .map(|at| LocalMonth::of(at, self.rules.offset)),
+            months: months
+                .iter()
+                .map(|it| (it.month, MonthChecks::of(it)))
+                .collect(),
+            retractions: self.identifiers.retractions().to_vec(),
+        };
+        let latest = months.pop().map(|month| LatestMonth {
+            month,
+            participants: state
+                .registry
+                .participants()
+                .iter()
+                .map(|(_, it)| it.clone())
+                .collect(),
+        });
+        let latest = serde_json::to_vec(&latest).expect("a reconciliation serializes");
+        [
+            (CHECKS.to_owned(), pack(&checks)),
+            (LATEST_MONTH.to_owned(), pack(&latest)),
+        ]
+    }
+
     fn action(&mut self, author: PublicKey, action: &Action) {
+        self.books.read_action(action);
+        self.identifiers.read((self.last_event, self.now), action);
         match action {
             Action::ActivateRules {
                 rules: RuleSet::FinalRuns,
@@ -220,9 +267,6 @@ impl Collector {
             } => self.rules.provisional_from = Some(*from),
             Action::SetTrace { from, terms } => {
                 self.rules.traces.insert(*from, terms.clone());
-            }
-            Action::SetFactor { from, factor } => {
-                self.rules.factors.insert(*from, factor.milligrams_per_kwh);
             }
             Action::DeclareYearly {
                 year,
@@ -246,6 +290,7 @@ impl Collector {
 
     fn settlement(&mut self, participant: ParticipantId, fact: &Fact) {
         if let Booking::Point(run) = Booking::of(fact) {
+            self.punctuality.read(&run);
             let lines = self
                 .open_month(run.interval)
                 .lines
@@ -295,9 +340,8 @@ impl Collector {
                 quantity,
                 purpose: CancelPurpose::Use(_),
             }) => {
-                let factor = self.rules.factor(certificate.interval);
                 *self.amended(certificate.interval) +=
-                    Use::purchased(0, 0, quantity.0.into(), factor).into();
+                    Use::purchased(0, 0, quantity.0.into(), 0).into();
             }
             _ => {}
         }
@@ -334,23 +378,17 @@ impl Collector {
     }
 
     fn recent(&self, state: &State) -> Estimated {
-        let (registry, last) = (&state.registry, self.settled_until.minus(1));
-        let periodic = registry
-            .meters()
-            .iter()
-            .filter(|(id, _)| state.billing.is_periodic(**id, last));
-        // A sub-meter's estimate also makes its parent's energy an estimate.
-        let periodic: Set<_> = periodic
-            .flat_map(|(_, meter)| [Some(meter), state.parent_meter(meter, last)])
-            .flatten()
-            .map(|meter| registry.tenancy().point_of(meter, last))
-            .collect();
+        let (last, open_from) = (self.settled_until.minus(1), self.rules.provisional_from);
+        let overdue = self.punctuality.overdue_after(state, last, open_from);
         let months = self.open.values().chain([&self.last_day]);
         let mut recent = Estimated::default();
-        for (_, lines) in months.flat_map(|month| month.lines.range(self.recent_from()..)) {
-            for (_, line) in lines.iter().filter(|(point, _)| !periodic.contains(*point)) {
-                recent.lines += 1;
-                recent.estimated_lines += u64::from(!line.energy.actual);
+        for (interval, lines) in months.flat_map(|month| month.lines.range(self.recent_from()..)) {
+            for (point, line) in lines {
+                if let Some(read_until) = overdue.get(point) {
+                    recent.lines += 1;
+                    recent.estimated_lines +=
+                        u64::from(!line.energy.actual && interval > read_until);
+                }
             }
         }
         recent

@@ -2,6 +2,9 @@
 
 /// Sums over fewer participants are withheld.
 pub(crate) const PARTICIPANTS_MIN: usize = 3;
+/// A month's intervals are withheld unless the measured load of all but the two most variable
+/// participants varies by at least this share of the most variable one's.
+pub(crate) const COVER_PERCENT_MIN: i128 = 10;
 /// Older generation curves are no longer compared.
 pub(crate) const CURVE_DAYS: u64 = 45;
 /// An older status or settlement is not published as current.
@@ -27,5 +30,7 @@ pub(crate) const PROBES_MAX: usize = 3;
 pub(crate) const OPEN_DELIVERIES_MAX: usize = 16;
 /// A request that fails this often is given up.
 pub(crate) const ATTEMPTS_MAX: u32 = 3;
+/// The same for answers of 429 or 5xx. The pauses add up to 15.5 seconds.
+pub(crate) const OVERLOADED_ATTEMPTS_MAX: u32 = 6;
 /// Error text from a source is truncated to this many columns.
 pub(crate) const DETAIL_COLUMNS_MAX: usize = 400;

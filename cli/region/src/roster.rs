@@ -9,8 +9,11 @@ use std::str::FromStr;
 use tr::tr;
 use wattle_client::{Client, given};
 use wattle_formats::hash::sha256;
+use wattle_verdict::reports::factors::FactorSet;
 use wattle_words::terminal::shortened;
 use wattle_words::text::is_unseen;
+
+const DEFAULT_FACTORS: &str = "shanghai-2023";
 
 /// The parks that a regulator monitors.
 #[derive(Debug, Clone, Deserialize)]
@@ -18,6 +21,8 @@ use wattle_words::text::is_unseen;
 pub struct Roster {
     stall_hours: Option<u32>,
     estimated_percent: Option<u8>,
+    /// The name of the emission factors that the regulator publishes with.
+    factors: Option<String>,
     /// In the order of the file.
     #[serde(default, rename = "park")]
     pub parks: Vec<Park>,
@@ -82,6 +87,18 @@ impl Roster {
                     shortened(&reason, 300)
                 ))
             })
+    }
+
+    pub(crate) fn factors(&self) -> Result<FactorSet, Error> {
+        let name = self.factors.as_deref().unwrap_or(DEFAULT_FACTORS);
+        FactorSet::named(name).map_err(|known| {
+            let (name, known) = (format!("{name:?}"), known.join(", "));
+            Error::Input(tr!(
+                "invalid factors {0} in the roster: expected one of {1}",
+                name,
+                known
+            ))
+        })
     }
 
     fn parse(text: &str, base: &Path, only: &[String]) -> Result<Roster, String> {

@@ -13,7 +13,7 @@ pub enum Status {
     Failed,
     /// Two signed checkpoints contradict each other.
     SplitView,
-    /// The ledger fails verification.
+    /// Entries that the park signed fail verification.
     Invalid,
     /// New voting nodes await approval.
     PolicyChange,
@@ -21,7 +21,7 @@ pub enum Status {
     VerifierTooOld,
     /// The job stopped before the end of the ledger.
     LimitExceeded,
-    /// No source supplied current data.
+    /// No source supplied current, intact data of this park.
     Unreachable,
     /// A settlement or month close is overdue.
     Stalled,
@@ -166,7 +166,7 @@ pub enum Condition {
         /// By the regulator's clock.
         hours: u64,
     },
-    /// The last settled day relies on estimates.
+    /// Readings that are due are missing for the last settled day.
     Estimated {
         /// The share of its point-intervals.
         percent: u64,
@@ -185,14 +185,14 @@ impl Condition {
     pub fn status(&self) -> Status {
         match self {
             Self::Fork => Status::SplitView,
-            Self::Rejected { .. } | Self::Altered { .. } | Self::Unsigned | Self::OtherLedger => {
-                Status::Invalid
-            }
+            Self::Rejected { .. } => Status::Invalid,
             Self::NewVoters => Status::PolicyChange,
             Self::NewerFormat => Status::VerifierTooOld,
             Self::Unfinished | Self::TimeLimit | Self::MemoryLimit | Self::ChangeUnchecked => {
                 Status::LimitExceeded
             }
+            // Anyone can damage or misfile a copy, so only what the park signed makes it invalid.
+            Self::Altered { .. } | Self::Unsigned | Self::OtherLedger => Status::Unreachable,
             Self::NotSynced | Self::NoSource | Self::Incomplete { .. } | Self::Outdated => {
                 Status::Unreachable
             }

@@ -7,9 +7,11 @@ use bincode::Decode;
 use tr::tr;
 use wattle_market::interval::Timestamp;
 use wattle_ordered::Set;
+use wattle_verdict::reports::factors::FactorSet;
 
 use crate::Error;
 use crate::claims::{Asset, Finding, Inventory, join};
+use crate::collect::checks::{CHECKS, ParkChecks};
 use crate::collect::figures::{Head, SUMMARY, Summary, WITHHELD, WithheldMonths, unpack};
 use crate::limits::TRANSFERS_MAX;
 use crate::manifest::{Manifest, Object};
@@ -22,6 +24,7 @@ pub(crate) struct Survey {
     pub(crate) parks: Vec<Park>,
     pub(crate) findings: Vec<Finding>,
     pub(crate) damaged: Vec<Error>,
+    pub(crate) factors: FactorSet,
 }
 
 #[derive(Default)]
@@ -37,12 +40,15 @@ pub(crate) struct Park {
     pub(crate) summary: Option<Summary>,
     summary_part: Option<Object>,
     pub(crate) withheld: WithheldMonths,
+    /// Missing until a store of version 0.2 is synced again.
+    pub(crate) checks: Option<ParkChecks>,
     /// The intervals of each month of the summary.
     pub(crate) month_parts: Vec<Object>,
     /// Whether another roster entry represents the same ledger.
     pub(crate) is_duplicate: bool,
     /// Its assets that another park also claims.
     pub(crate) contested: Vec<Asset>,
+    repeated_plants: Option<Finding>,
     pub(crate) claims: usize,
     pub(crate) leads: usize,
 }
@@ -51,13 +57,14 @@ impl Survey {
     pub(crate) fn read(roster: &Roster, store: &Store) -> Result<Survey, Error> {
         let mut listed: Vec<_> = roster.parks.iter().collect();
         listed.sort_by_key(|park| &park.id);
-        let marks = Mutex::new(Vec::new());
+        let (marks, factors) = (Mutex::new(Vec::new()), roster.factors()?);
         let read = concurrently(&listed, |index, listed| {
             let mut park = Park::listed(listed);
-            match park.load(store) {
+            match park.load(store, &factors) {
                 Ok(assets) => {
                     let own = join::marks(index, &assets);
                     marks.lock().expect("no reader panics").extend(own);
+                    park.repeated_plants = join::repeated_plants(index, &assets);
                     Ok((park, None))
                 }
                 Err(error @ (Error::Damaged(_) | Error::Manifest(_))) => Ok((park, Some(error))),
@@ -84,7 +91,15 @@ impl Survey {
             )),
             _ => Ok(Vec::new()),
         })?;
-        let findings = join::findings(candidates.into_iter().flatten().collect());
+        let mut findings = join::findings(candidates.into_iter().flatten().collect());
+        for park in parks.iter_mut().filter(|park| !park.is_duplicate) {
+            let number = findings.len() + 1;
+            findings.extend(
+                park.repeated_plants
+                    .take()
+                    .map(|own| Finding { number, ..own }),
+            );
+        }
         for finding in &findings {
             let is_lead = finding.kind.is_lead();
             for &park in &finding.parks {
@@ -99,6 +114,7 @@ impl Survey {
             parks,
             findings,
             damaged,
+            factors,
         })
     }
 
@@ -132,7 +148,7 @@ impl Park {
         }
     }
 
-    fn load(&mut self, store: &Store) -> Result<Vec<Asset>, Error> {
+    fn load(&mut self, store: &Store, factors: &FactorSet) -> Result<Vec<Asset>, Error> {
         let Some(mut manifest) = Manifest::load(store, &self.id)? else {
             return Ok(Vec::new());
         };
@@ -157,6 +173,15 @@ impl Park {
         if let Some(withheld) = manifest.parts.get(WITHHELD) {
             self.withheld = read_part(withheld, store)?;
         }
+        self.checks = manifest
+            .parts
+            .get(CHECKS)
+            .map(|part| read_part(part, store))
+            .transpose()?;
+        summary
+            .months
+            .iter_mut()
+            .for_each(|month| month.sums.weigh(factors));
         let assets = std::mem::take(&mut summary.assets);
         (self.summary, self.summary_part) = (Some(summary), Some(part));
         Ok(assets)

@@ -45,13 +45,12 @@ pub(crate) fn run(
         RegionCommand::Sync(args) => run_sync(args, settings, output),
         RegionCommand::Status(args) => {
             let (parks, store) = select(args, settings)?;
-            conclude(
-                parks
-                    .iter()
-                    .map(|park| ParkReport::stored(&store, park))
-                    .collect(),
-                output,
-            )
+            let stored = parks.iter().map(|park| ParkReport::stored(&store, park));
+            let reports = stored.map(|report| match args.parks.is_empty() {
+                true => Ok(report),
+                false => report.reconciled(&store),
+            });
+            conclude(reports.collect::<Result<_, _>>()?, output)
         }
         RegionCommand::Claims(args) => publish::claims(args, settings, output),
         RegionCommand::Publish(args) => publish::run(args, settings, output),

@@ -51,14 +51,14 @@ fn only_new_tiles_are_fetched_and_an_older_copy_is_no_accusation() {
 }
 
 #[test]
-fn a_damaged_copy_is_invalid_only_without_a_good_one() {
+fn a_damaged_copy_accuses_nobody() {
     let monitor = Monitor::new(&DAY, "mirrors = ['@one', '@two']");
     let all = DAY.leaves.len();
     monitor.export("one", &DAY, all);
     monitor.edit("one/tile/entries/002", |bytes| bytes.truncate(999));
-    monitor.sync("", 6, "unreachable incomplete");
+    let intact = monitor.sync("", 6, "unreachable incomplete")["size"].clone();
     monitor.edit("one/tile/entries/001", |bytes| flip(bytes));
-    assert_eq!(monitor.sync("", 5, "invalid altered")["size"], 0);
+    assert_eq!(monitor.sync("", 6, "unreachable altered")["size"], intact);
     monitor.export("two", &DAY, all);
     assert_eq!(
         monitor.sync("", 0, "verified")["sources"][0]["state"],
@@ -102,11 +102,11 @@ fn a_checkpoint_must_satisfy_the_pinned_policy() {
     let note = fs::read_to_string(monitor.path("one/checkpoint")).unwrap();
     let without_quorum = format!("{}\n", note.trim_end().rsplit_once('\n').unwrap().0);
     for (text, expected) in [
-        (without_quorum, "invalid unsigned"),
-        (note.replace("/day/", "/other/"), "invalid other_ledger"),
+        (without_quorum, "unreachable unsigned"),
+        (note.replace("/day/", "/other/"), "unreachable other_ledger"),
     ] {
         fs::write(monitor.path("one/checkpoint"), text).unwrap();
-        assert_eq!(monitor.sync("", 5, expected)["size"], 0);
+        assert_eq!(monitor.sync("", 6, expected)["size"], 0);
     }
     monitor
         .run("region sync --store one/store")
@@ -277,14 +277,46 @@ fn limited_killed_and_duplicated_jobs_reach_the_totals_of_one_replay() {
 }
 
 #[test]
-fn a_park_without_readings_runs_on_estimates() {
-    let day = months::record(false);
-    let monitor = Monitor::new(&day, "exports = ['one']");
-    monitor.export("one", &day, seal(&day, 1500));
+fn a_park_runs_on_estimates_only_if_its_readings_are_overdue() {
+    // A park that imports its readings at the end of the month has none before.
+    let importing = months::record(false);
+    let monitor = Monitor::new(&importing, "exports = ['one']");
+    monitor.export("one", &importing, seal(&importing, 1500));
+    monitor.sync("", 0, "verified");
+    let silenced = months::record_metered(48);
+    let monitor = Monitor::new(&silenced, "exports = ['one']");
+    monitor.export("one", &silenced, seal(&silenced, 2000));
     assert_eq!(
         monitor.sync("", 5, "estimates estimated")["conditions"][0]["percent"],
         100
     );
+}
+
+#[test]
+fn an_overloaded_mirror_is_asked_again_and_a_lost_file_keeps_the_progress() {
+    let monitor = Monitor::new(&DAY, "mirrors = ['@one']");
+    monitor.export("one", &DAY, DAY.leaves.len());
+    fs::remove_file(monitor.path("one/tile/entries/003")).unwrap();
+    let first = monitor.sync("", 6, "unreachable incomplete")["size"]
+        .as_u64()
+        .unwrap();
+    assert!((513..=768).contains(&first), "{first}");
+    monitor.export("one", &DAY, DAY.leaves.len());
+    for (path, status) in [
+        ("checkpoint", 503),
+        ("tile/entries/003", 429),
+        ("tile/entries/003", 502),
+    ] {
+        monitor
+            .refusals
+            .lock()
+            .unwrap()
+            .push((format!("one/{path}"), status));
+    }
+    let rest = monitor.sync("", 0, "verified");
+    assert_eq!(rest["new_entries"], DAY.leaves.len() as u64 - first);
+    assert!(monitor.refusals.lock().unwrap().is_empty());
+    monitor.reverify();
 }
 
 #[test]

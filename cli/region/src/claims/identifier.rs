@@ -5,16 +5,14 @@ use std::ops::Range;
 use unicode_normalization::UnicodeNormalization;
 use wattle_formats::identifier::serial_range;
 
-/// What offices type when they do not know an identifier.
-const PLACEHOLDERS: [&str; 10] = [
-    "", "NA", "NONE", "NULL", "TBD", "UNKNOWN", "无", "暂无", "未知", "待定",
-];
-
-/// Ignores case, character width, punctuation and leading zeros. A placeholder yields `None`.
+/// Ignores case, character width, punctuation and leading zeros. Text without a digit is what
+/// offices type when they do not know an identifier, and yields `None`.
 pub(crate) fn normalized(text: &str) -> Option<String> {
     let text = alphanumeric(text);
     let text = text.trim_start_matches('0');
-    (!PLACEHOLDERS.contains(&text)).then(|| text.to_owned())
+    text.bytes()
+        .any(|it| it.is_ascii_digit())
+        .then(|| text.to_owned())
 }
 
 fn alphanumeric(text: &str) -> String {

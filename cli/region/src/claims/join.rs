@@ -25,7 +25,11 @@ fn spans(asset: &Asset) -> Vec<(String, Range<u128>)> {
     let period = asset.period.start.0.into()..asset.period.end.0.into();
     match asset.kind {
         Kind::Certificate => identifier::serials(&asset.identifier),
-        Kind::Meter | Kind::Plant => {
+        Kind::Meter
+        | Kind::Plant
+        | Kind::RetractedMeter
+        | Kind::RetractedPlant
+        | Kind::RepeatedPlant => {
             Vec::from_iter(identifier::normalized(&asset.identifier).map(|key| (key, period)))
         }
         Kind::MeterKey | Kind::GenerationCurve => vec![(asset.identifier.clone(), period)],
@@ -49,12 +53,43 @@ pub(crate) fn park_of(mark: u64) -> usize {
 /// A park's input to the first pass.
 pub(crate) fn marks(park: usize, assets: &[Asset]) -> Vec<u64> {
     let of = |asset: &Asset| {
-        let kind = asset.kind;
+        let kind = asset.kind.original();
         spans(asset)
             .into_iter()
             .map(move |(key, _)| mark(kind, &key, park))
     };
     assets.iter().flat_map(of).collect()
+}
+
+/// A park's own finding: the plant codes that several of its meters have at the same time.
+pub(crate) fn repeated_plants(park: usize, assets: &[Asset]) -> Option<Finding> {
+    let mut by_code: Map<String, Vec<Candidate>> = Map::new();
+    for asset in assets.iter().filter(|it| it.kind == Kind::Plant) {
+        for (key, span) in spans(asset) {
+            // Each meter takes the place of a park in the sweep.
+            let party = Party {
+                park: asset.local_id as usize,
+                asset: asset.clone(),
+            };
+            let own = by_code.entry(key.clone()).or_default();
+            own.push(Candidate {
+                key: (Kind::Plant, key),
+                span,
+                party,
+            });
+        }
+    }
+    let overlaps = by_code
+        .values()
+        .flat_map(|group| conflicts(&Vec::from_iter(group)))
+        .flatten();
+    let parties: Vec<Party> = overlaps.map(|party| Party { park, ..party }).collect();
+    (!parties.is_empty()).then(|| Finding {
+        number: 0,
+        kind: Kind::RepeatedPlant,
+        parks: vec![park],
+        parties,
+    })
 }
 
 /// The marks of identifiers that appear in several parks, sorted.
@@ -74,9 +109,13 @@ pub(crate) fn candidates(park: usize, assets: &[Asset], shared: &[u64]) -> Vec<C
     let mut found = Vec::new();
     for asset in assets {
         for (key, span) in spans(asset) {
-            if !span.is_empty() && shared.binary_search(&mark(asset.kind, &key, park)).is_ok() {
+            if !span.is_empty()
+                && shared
+                    .binary_search(&mark(asset.kind.original(), &key, park))
+                    .is_ok()
+            {
                 found.push(Candidate {
-                    key: (asset.kind, key),
+                    key: (asset.kind.original(), key),
                     span,
                     party: Party {
                         park,
@@ -94,10 +133,17 @@ pub(crate) fn findings(mut candidates: Vec<Candidate>) -> Vec<Finding> {
     candidates.sort_unstable_by(|a, b| a.key.cmp(&b.key));
     let mut merged: Map<(Kind, Vec<usize>), Vec<Party>> = Map::new();
     for group in candidates.chunk_by(|a, b| a.key == b.key) {
-        for parties in conflicts(group) {
+        let retracted = |party: &Party| Some(party.asset.kind).filter(|it| *it != it.original());
+        let current = group.iter().filter(|it| retracted(&it.party).is_none());
+        let claims = conflicts(&Vec::from_iter(current))
+            .into_iter()
+            .map(|it| (group[0].key.0, it));
+        let leads = conflicts(&Vec::from_iter(group)).into_iter();
+        let leads = leads.filter_map(|it| Some((it.iter().find_map(retracted)?, it)));
+        for (kind, parties) in claims.chain(leads) {
             let parks: Set<usize> = parties.iter().map(|party| party.park).collect();
             merged
-                .entry((group[0].key.0, parks.iter().copied().collect()))
+                .entry((kind, parks.iter().copied().collect()))
                 .or_default()
                 .extend(parties);
         }
@@ -126,8 +172,8 @@ fn order(Party { park, asset }: &Party) -> (usize, u32, u64, u64, &str) {
 }
 
 /// The parties to each stretch of one identifier's axis that several parks claim.
-fn conflicts(group: &[Candidate]) -> Vec<Vec<Party>> {
-    let edges = |it: &Candidate| {
+fn conflicts(group: &[&Candidate]) -> Vec<Vec<Party>> {
+    let edges = |it: &&Candidate| {
         [
             (it.span.start, true, it.party.park),
             (it.span.end, false, it.party.park),
@@ -205,6 +251,8 @@ mod tests {
             (Kind::Plant, "沪PV\u{200b}1", "沪 pv 1", 1),
             (Kind::Plant, "沪PV1", "苏PV1", 0),
             (Kind::Plant, "n/a", "n/a", 0),
+            (Kind::Plant, "待补", "待补", 0),
+            (Kind::Plant, "未备案", "未备案", 0),
             (Kind::Meter, "0000", "0000", 0),
             (Kind::Certificate, "G0101..0105", "g-0105..0109", 1),
             (Kind::Certificate, "G0101..0105", "G0106..0109", 0),

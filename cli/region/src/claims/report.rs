@@ -48,6 +48,9 @@ struct Side {
     until: String,
     tree_size: u64,
     root: Option<Hash>,
+    /// The registrar's reason, if the identifier was withdrawn.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reason: Option<String>,
 }
 
 impl Report {
@@ -122,6 +125,15 @@ impl Report {
                 ]);
             }
             document.table(table);
+            document.notes(listed.assets.iter().filter_map(|side| {
+                let reason = side.reason.as_ref()?;
+                Some(tr!(
+                    "{0} withdrew {1} (reason: {2})",
+                    side.park,
+                    side.identifier,
+                    reason
+                ))
+            }));
         }
         document.heading(tr!("What this check cannot detect"));
         document.table(self.assets.table());
@@ -135,7 +147,13 @@ impl Listed {
         let is_point = matches!(finding.kind, Kind::Certificate | Kind::GenerationCurve);
         let side = |Party { park, asset }: &Party| {
             let park = &survey.parks[*park];
+            let mut retractions = park.checks.iter().flat_map(|it| &it.retractions);
+            let retraction = retractions
+                .rfind(|it| (it.meter.0, &it.identifier) == (asset.local_id, &asset.identifier));
             Side {
+                reason: retraction
+                    .filter(|_| asset.kind != asset.kind.original())
+                    .map(|it| it.reason.clone()),
                 park: park.id.clone(),
                 identifier: asset.identifier.clone(),
                 meter: (!is_point).then_some(asset.local_id),

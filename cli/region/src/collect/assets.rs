@@ -9,7 +9,7 @@ use wattle_formats::codec;
 use wattle_formats::derived::Fact;
 use wattle_formats::event::{Action, EventBody};
 use wattle_formats::hash::sha256;
-use wattle_formats::identifier::IdentifierKind;
+use wattle_formats::identifier::{IdentifierKind, Retraction};
 use wattle_formats::keys::PublicKey;
 use wattle_formats::registration::{MeterId, MeterKind, Role};
 use wattle_market::interval::{DeliveryInterval, LocalQuarter};
@@ -115,7 +115,7 @@ impl Assets {
     }
 
     /// All claims, and how many of the assets in service have no identifier.
-    pub(super) fn list(self, state: &State) -> (Vec<Asset>, Inventory) {
+    pub(super) fn list(self, state: &State, retracted: &[Retraction]) -> (Vec<Asset>, Inventory) {
         let registry = &state.registry;
         let now = DeliveryInterval::containing(state.clock().time);
         let is_generation = |id| {
@@ -149,6 +149,13 @@ impl Assets {
                 identified.insert((kind, binding.meter));
             }
             claim(kind, &binding.identifier, binding.meter, period);
+        }
+        for old in retracted {
+            let kind = match old.kind {
+                IdentifierKind::Meter => Kind::RetractedMeter,
+                IdentifierKind::Plant => Kind::RetractedPlant,
+            };
+            claim(kind, &old.identifier, old.meter, old.from..old.until);
         }
         for (key, periods) in self.reporting {
             if let Some(Role::Meter(meter)) = registry.keys().get(&key).map(|key| key.role) {

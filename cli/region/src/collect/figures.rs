@@ -12,6 +12,7 @@ use wattle_formats::codec;
 use wattle_formats::hash::Hash;
 use wattle_formats::yearly::YearlyInput;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_verdict::reports::factors::FactorSet;
 
 use crate::claims::{Asset, Inventory};
 
@@ -104,13 +105,19 @@ sums! {
     purchased_co2_ug, uncovered_co2_ug, intervals, lines, estimated_lines, corrections, notes
 }
 
+impl Sums {
+    /// Sets the emissions from the regulator's factors. A park's own factor is never published.
+    pub(crate) fn weigh(&mut self, factors: &FactorSet) {
+        self.purchased_co2_ug = self.purchased_wh * i128::from(factors.location_mg);
+        self.uncovered_co2_ug = self.uncovered_wh * i128::from(factors.market_mg);
+    }
+}
+
 impl From<Use> for Sums {
     fn from(of: Use) -> Sums {
         Sums {
             purchased_wh: of.taken,
             uncovered_wh: of.rest,
-            purchased_co2_ug: of.taken_ug,
-            uncovered_co2_ug: of.rest_ug,
             ..Sums::default()
         }
     }

@@ -12,9 +12,10 @@ use wattle_market::interval::{DeliveryInterval, LocalMonth, LocalQuarter};
 use wattle_market::points::Points;
 use wattle_market::settlement::PointSettlement;
 use wattle_market::trace::Stock;
+use wattle_ordered::Map;
 
 use super::figures::{Contributors, Head, Interval, Month, Sums};
-use crate::limits::PARTICIPANTS_MIN;
+use crate::limits::{COVER_PERCENT_MIN, PARTICIPANTS_MIN};
 
 /// The park settings that the figures depend on.
 #[derive(Debug, Default, Encode, Decode)]
@@ -23,8 +24,6 @@ pub(super) struct Rules {
     /// The first interval that awaits final settlement, once that is enabled.
     pub(super) provisional_from: Option<DeliveryInterval>,
     pub(super) traces: BTreeMap<DeliveryInterval, TraceTerms>,
-    /// Milligrams of CO2 per kWh.
-    pub(super) factors: BTreeMap<DeliveryInterval, u32>,
 }
 
 impl Rules {
@@ -37,15 +36,7 @@ impl Rules {
                 .contains(&RuleSet::FinalRuns)
                 .then_some(body.first_interval),
             traces: BTreeMap::new(),
-            factors: [(DeliveryInterval(0), body.factor.milligrams_per_kwh)].into(),
         }
-    }
-
-    pub(super) fn factor(&self, interval: DeliveryInterval) -> u32 {
-        self.factors
-            .range(..=interval)
-            .next_back()
-            .map_or(0, |(_, factor)| *factor)
     }
 }
 
@@ -115,6 +106,11 @@ impl OpenMonth {
                 rows.push(row);
             }
         }
+        if !self.hides_every_load() {
+            for row in &mut rows {
+                row.contributors.consumers = row.contributors.consumers.min(1);
+            }
+        }
         let contributors = contributors(self.lines.values().flat_map(Points::values));
         (
             Month {
@@ -128,19 +124,41 @@ impl OpenMonth {
         )
     }
 
+    /// Whether the other tenants' measured loads vary enough to cover each tenant's curve. Constant
+    /// loads and estimates, which follow a known profile, cover nothing.
+    fn hides_every_load(&self) -> bool {
+        let (mut previous, mut variation) = (Map::new(), Map::<_, (i128, i128)>::new());
+        for (point, line) in self.lines.values().flatten() {
+            let Some(before) = previous.insert(*point, line.energy) else {
+                continue;
+            };
+            let change = i128::from(before.load.abs_diff(line.energy.load));
+            let (all, measured) = variation.entry(line.participant).or_default();
+            *all += change;
+            *measured += change * i128::from(before.actual && line.energy.actual);
+        }
+        let mut ranked: Vec<(i128, i128)> = variation.into_values().collect();
+        ranked.sort_unstable();
+        let (largest, _) = ranked.pop().unwrap_or_default();
+        // One neighbor knows their own load, so the best cover does not count.
+        let covers = ranked.iter().map(|(_, measured)| *measured);
+        let cover = covers.clone().sum::<i128>() - covers.max().unwrap_or(0);
+        cover * 100 >= largest * COVER_PERCENT_MIN
+    }
+
     fn row(&self, interval: DeliveryInterval, lines: &Points<Line>, rules: &Rules) -> Interval {
         let sum = |of: fn(&Line) -> i64| lines.values().map(|line| i128::from(of(line))).sum();
         let purchased = Use::purchased(
             sum(|line| line.purchased),
             sum(|line| line.certificates),
             0,
-            rules.factor(interval),
+            0,
         );
         Interval {
             interval,
             is_final: rules.provisional_from.is_none_or(|from| interval < from)
                 && !self.held.contains(&interval),
-            contributors: contributors(lines.values()),
+            contributors: measured_contributors(lines),
             sums: Sums {
                 generated_wh: sum(|line| line.energy.generation),
                 consumed_wh: sum(|line| line.energy.load),
@@ -150,6 +168,17 @@ impl OpenMonth {
                 ..purchased.into()
             },
         }
+    }
+}
+
+/// Estimates can be subtracted from a sum, so they never make a group large enough.
+fn measured_contributors(lines: &Points<Line>) -> Contributors {
+    let all = contributors(lines.values());
+    let measured = contributors(lines.values().filter(|line| line.energy.actual));
+    Contributors {
+        consumers: measured.consumers.max(all.consumers.min(1)),
+        buyers: measured.buyers.max(all.buyers.min(1)),
+        producers: measured.producers.max(all.producers.min(1)),
     }
 }
 

@@ -15,6 +15,7 @@ use wattle_words::moment;
 use super::indicators::{DECLARED, Indicators, Outcome, Terms};
 use super::totals::PublishedSums;
 use super::{Options, privacy};
+use crate::collect::checks::MonthChecks;
 use crate::collect::figures::Month;
 use crate::limits::{CURRENT_MS_MAX, PARK_PERIODS_MAX};
 use crate::status::Status;
@@ -58,7 +59,11 @@ pub(super) enum Exclusion {
     FewParticipants,
     /// Notes have made the consumption and generation unknown.
     NotRestatable,
+    /// The main meter or the utility bill contradicts the meters behind the green energy.
+    Contradicted,
     Duplicate,
+    /// The month awaits its final settlement.
+    Open,
     NoData,
 }
 
@@ -76,6 +81,9 @@ pub(super) struct Figures {
     /// Whether months are excluded or the verified data ends early.
     pub(super) partial: bool,
     pub(super) sums: Option<PublishedSums>,
+    /// The results of a month's checks that concern no single tenant.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) checks: Option<MonthChecks>,
     #[serde(skip)]
     counted_sums: PublishedSums,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -291,12 +299,25 @@ impl<'a> Park<'a> {
     }
 
     pub(super) fn first_exclusion(&self) -> Option<Exclusion> {
-        self.excluded.or_else(|| {
-            self.months()
-                .iter()
-                .filter_map(|month| self.exclusion(month))
-                .min()
-        })
+        let mut all = self
+            .months()
+            .iter()
+            .filter_map(|month| self.exclusion(month));
+        let closed = all.clone().filter(|it| *it != Exclusion::Open).min();
+        let is_new = self.months().iter().all(|month| self.is_open(month));
+        self.excluded.or(closed).or(all.next().filter(|_| is_new))
+    }
+
+    /// Without final settlement, a park's intervals are final at once.
+    fn is_open(&self, month: &Month) -> bool {
+        match &self.stored.checks {
+            Some(checks) => checks.open_from.is_some_and(|first| first <= month.name),
+            None => !month.is_final,
+        }
+    }
+
+    fn checks(&self, month: LocalMonth) -> Option<&MonthChecks> {
+        self.stored.checks.as_ref()?.months.get(&month)
     }
 
     /// Whether it has a double claim in a period, of generation or of anything.
@@ -314,10 +335,17 @@ impl<'a> Park<'a> {
     fn exclusion(&self, month: &Month) -> Option<Exclusion> {
         if self.excluded.is_some() {
             self.excluded
+        } else if self.is_open(month) {
+            Some(Exclusion::Open)
         } else if !privacy::is_public(month.contributors, self.options.protects_producers) {
             Some(Exclusion::FewParticipants)
         } else if self.stored.withheld.get(&month.name) == Some(&Withheld::Consumption) {
             Some(Exclusion::NotRestatable)
+        } else if self
+            .checks(month.name)
+            .is_some_and(|it| it.contradicts_green_energy)
+        {
+            Some(Exclusion::Contradicted)
         } else {
             self.is_contested(Period::Month(month.name), true)
                 .then_some(Exclusion::DoubleClaim)
@@ -352,6 +380,12 @@ impl<'a> Park<'a> {
                 *counted_sums.get_or_insert_default() += own;
             }
         }
+        // The current year always has an open month, which is no objection to its closed ones.
+        let is_partial = excluded.is_some();
+        let excluded = excluded.filter(|it| *it != Exclusion::Open || counted_sums.is_none());
+        let checks = self
+            .checks(*range.start())
+            .filter(|_| !period.is_year() && self.excluded.is_none());
         let span = period.intervals(summary.offset);
         let green = sums.and_then(|sums| sums.green);
         let zero_carbon = green.filter(|_| period.is_year()).map(|sums| {
@@ -374,7 +408,8 @@ impl<'a> Park<'a> {
             counted: counted_sums.is_some(),
             excluded,
             withheld,
-            partial: excluded.is_some() || summary.settled_until < span.end.min(expected),
+            checks: checks.cloned(),
+            partial: is_partial || summary.settled_until < span.end.min(expected),
             sums,
             counted_sums: counted_sums.unwrap_or_default(),
             zero_carbon,

@@ -71,7 +71,7 @@ pub(super) fn render(region: &Region<'_>) -> String {
                 main {
                     noscript { (plain_totals(region)) }
                     div #dashboard hidden { (overview(region)) (lists()) }
-                    (method())
+                    (method(region))
                 }
                 dialog #detail aria-labelledby="detail-name" {
                     form method="dialog" {
@@ -105,10 +105,13 @@ fn overview(region: &Region<'_>) -> Markup {
         claims,
         leads
     );
+    // The page opens with the first, and a new year has no closed month until February.
+    let mut periods = region.detailed_periods();
+    periods.sort_by_cached_key(|period| region.total(None, *period).parks == 0);
     html! {
         div.filters {
             label { (tr!("Reporting period")) select #period {
-                @for period in region.detailed_periods() { option { (period) } }
+                @for period in periods { option { (period) } }
             } }
             label { (tr!("District")) select #district {
                 option value="" { (tr!("All districts")) }
@@ -169,13 +172,14 @@ fn lists() -> Markup {
     }
 }
 
-fn method() -> Markup {
+fn method(region: &Region<'_>) -> Markup {
     html! {
         section {
             h2 { (tr!("About these figures")) }
             div.method {
                 @for (heading, text) in text::method() { div { h3 { (heading) } p { (text) } } }
             }
+            p.note { (region.survey.factors.text()) }
             details {
                 summary { (tr!("What each status means")) }
                 dl { @for status in text::statuses() {

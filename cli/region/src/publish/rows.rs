@@ -6,6 +6,7 @@ use serde::Serialize;
 use wattle_formats::hash::{RunningHash, sha256};
 use wattle_market::interval::LocalMonth;
 use wattle_ordered::Set;
+use wattle_verdict::reports::factors::FactorSet;
 
 use super::indicators::{INPUTS, Terms};
 use super::model::{Figures, Park, Period, Region, settlement};
@@ -22,7 +23,7 @@ use crate::tables::parquet::ParquetWriter;
 use crate::tables::{Cell, Column, Value, flag, integer, label, number, text, utc, wide, words};
 
 /// Change this with the columns or privacy rules of `intervals`, to rewrite closed months.
-const INTERVALS_VERSION: u8 = 0;
+const INTERVALS_VERSION: u8 = 1;
 
 /// A table whose rows start with the park and the log that they were computed from.
 struct Writer(ParquetWriter<Vec<u8>>);
@@ -114,7 +115,7 @@ pub(super) fn files<'a>(region: &'a Region<'a>, store: &'a Store) -> Vec<File<'a
                 let parts: Vec<_> = members().filter_map(|park| Part::of(park, month)).collect();
                 for (index, parts) in parts.chunks(PARKS_PER_FILE_MAX).enumerate() {
                     let key = format!("intervals/month={month}/{district}/part-{index}.parquet");
-                    files.extend(interval_file(key, parts, store));
+                    files.extend(interval_file(key, parts, (store, &region.survey.factors)));
                 }
             }
         }
@@ -247,14 +248,27 @@ fn months(region: &Region<'_>, month: Period) -> Vec<u8> {
         STANDING
             .into_iter()
             .chain(PublishedSums::names().map(|name| wide(name, 0)))
-            .chain([label("withheld")]),
+            .chain(
+                [
+                    "withheld",
+                    "checks_passed",
+                    "checks_failed",
+                    "checks_not_possible",
+                ]
+                .map(label),
+            ),
     );
     for park in &region.parks {
         if let Some(figures) = park.figures(month) {
             let values = figures.sums.unwrap_or_default().values();
             let sums = values.map(|value| figures.sums.and(value).map(Value::Wide));
             let cells = standing(park, &figures, figures.counted).chain(sums);
-            table.row(park, cells.chain([code(figures.withheld)]));
+            let checks = figures
+                .checks
+                .as_ref()
+                .map(|it| [&it.passed, &it.failed, &it.not_checked]);
+            let checks = [0, 1, 2].map(|at| checks.and_then(|it| words(it[at].join(" "))));
+            table.row(park, cells.chain([code(figures.withheld)]).chain(checks));
         }
     }
     table.finish()
@@ -308,13 +322,18 @@ impl<'a> Part<'a> {
 }
 
 /// Withheld parks keep their place in `parts`, so that a change of status rewrites one file.
-fn interval_file<'a>(key: String, parts: &[Part<'a>], store: &'a Store) -> Option<File<'a>> {
+fn interval_file<'a>(
+    key: String,
+    parts: &[Part<'a>],
+    (store, factors): (&'a Store, &'a FactorSet),
+) -> Option<File<'a>> {
     let parts: Vec<_> = parts
         .iter()
         .copied()
         .filter(|part| part.is_public)
         .collect();
     let mut inputs = RunningHash::default();
+    inputs.update(&factors.location_mg.to_le_bytes());
     for Part {
         park,
         index,
@@ -327,11 +346,12 @@ fn interval_file<'a>(key: String, parts: &[Part<'a>], store: &'a Store) -> Optio
         inputs.update(&park.months()[*index].head.root.0);
         inputs.update(&park.stored.month_parts[*index].sha256.0);
     }
-    (!parts.is_empty())
-        .then(|| File::new(key, move || intervals(&parts, store)).made_from(inputs.finish()))
+    (!parts.is_empty()).then(|| {
+        File::new(key, move || intervals(&parts, store, factors)).made_from(inputs.finish())
+    })
 }
 
-fn intervals(parts: &[Part<'_>], store: &Store) -> Result<Vec<u8>, Error> {
+fn intervals(parts: &[Part<'_>], store: &Store, factors: &FactorSet) -> Result<Vec<u8>, Error> {
     let amounts = [
         "consumed_wh",
         "generated_wh",
@@ -357,7 +377,10 @@ fn intervals(parts: &[Part<'_>], store: &Store) -> Result<Vec<u8>, Error> {
         ..
     } in parts
     {
-        let rows: Vec<Interval> = read_part(&park.stored.month_parts[index], store)?;
+        let mut rows: Vec<Interval> = read_part(&park.stored.month_parts[index], store)?;
+        rows.iter_mut().for_each(|row| row.sums.weigh(factors));
+        // Version 0.2 counted estimates as participants, so its intervals may reveal a tenant.
+        let is_current = park.stored.checks.is_some();
         let source = source(park, Some(park.months()[index].head));
         let [consumption, generation, purchases] = privacy::public_intervals(&rows);
         for (
@@ -371,7 +394,7 @@ fn intervals(parts: &[Part<'_>], store: &Store) -> Result<Vec<u8>, Error> {
         ) in rows.into_iter().enumerate()
         {
             let amount = |public: &[bool], value| {
-                (consumption[at] && public[at]).then_some(Value::Wide(value))
+                (is_current && consumption[at] && public[at]).then_some(Value::Wide(value))
             };
             let cells = [
                 number(interval.start().0),

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Serialize, Serializer};
 use wattle_formats::hash::Hash;
+use wattle_verdict::reports::factors::FactorSet;
 use wattle_words::language::{Language, within};
 use wattle_words::moment;
 
@@ -17,6 +18,7 @@ struct Summary<'a> {
     claims: Vec<Finding>,
     leads: Vec<Finding>,
     assets: Inventory,
+    factors: &'a FactorSet,
     cannot_detect: [String; 5],
     totals: BTreeMap<Period, Total>,
     #[serde(serialize_with = "districts")]
@@ -75,6 +77,7 @@ pub(super) fn json(region: &Region<'_>) -> Vec<u8> {
         claims: findings(false),
         leads: findings(true),
         assets: region.survey.inventory(),
+        factors: &region.survey.factors,
         cannot_detect: within(Language::English, blind_spots),
         totals: totals(region, None),
         districts: region,

@@ -51,7 +51,7 @@ pub(super) fn statuses() -> Vec<StatusText> {
             Status::Stalled => ("warn", tr!("A settlement or month close is overdue.")),
             Status::Estimates => (
                 "warn",
-                tr!("The ledger is valid, but many recent readings are estimates."),
+                tr!("The ledger is valid, but many readings are overdue."),
             ),
             Status::Recovered => ("info", tr!("The ledger was restored from a backup.")),
             Status::Lagging => (
@@ -92,6 +92,8 @@ pub(super) fn exclusion(reason: Exclusion) -> String {
         Exclusion::DoubleClaim => tr!("double-claimed generation"),
         Exclusion::FewParticipants => tr!("fewer than three participants"),
         Exclusion::NotRestatable => tr!("corrected by notes that name no meter"),
+        Exclusion::Contradicted => tr!("contradicted by the main meter"),
+        Exclusion::Open => tr!("month not closed"),
         Exclusion::Duplicate => tr!("ledger listed twice"),
         Exclusion::NoData => tr!("no verified data"),
     }
@@ -99,7 +101,8 @@ pub(super) fn exclusion(reason: Exclusion) -> String {
 
 pub(super) fn exclusions() -> BTreeMap<Exclusion, String> {
     use Exclusion::{
-        DoubleClaim, Duplicate, FewParticipants, Invalid, NoData, NotRestatable, SplitView,
+        Contradicted, DoubleClaim, Duplicate, FewParticipants, Invalid, NoData, NotRestatable,
+        Open, SplitView,
     };
     [
         Invalid,
@@ -107,7 +110,9 @@ pub(super) fn exclusions() -> BTreeMap<Exclusion, String> {
         DoubleClaim,
         FewParticipants,
         NotRestatable,
+        Contradicted,
         Duplicate,
+        Open,
         NoData,
     ]
     .map(|it| (it, exclusion(it)))
@@ -221,13 +226,13 @@ pub(super) fn method() -> [(String, String); 6] {
         (
             tr!("How totals are formed"),
             tr!(
-                "Ratios are computed from summed quantities. Invalid and conflicting ledgers are left out, as are both parks in a month with double-claimed generation. A dash means unknown or withheld, never zero."
+                "Only closed months count, and ratios are computed from summed quantities. Invalid and conflicting ledgers are left out, as are months with double-claimed generation and months whose main meter contradicts their green energy. A dash means unknown or withheld, never zero."
             ),
         ),
         (
             tr!("Green share and emissions"),
             tr!(
-                "Green energy is generated and consumed in the park, directly or through a battery. Emissions are purchased electricity multiplied by each park's recorded factor. The estimated share counts metering points and 15-minute intervals."
+                "Green energy is generated and consumed in the park, directly or through a battery. Emissions are purchased electricity multiplied by the regulator's factor, never by a park's own. The estimated share counts metering points and 15-minute intervals."
             ),
         ),
         (

@@ -158,8 +158,9 @@ impl Job<'_> {
                     (SourceState::Unreachable, _) => Some(Condition::NoSource),
                     _ => None,
                 });
+        // A misfiled or unsigned copy says more than a source that did not answer.
         problems
-            .min_by_key(Condition::status)
+            .min_by_key(|it| !matches!(it, Condition::Unsigned | Condition::OtherLedger))
             .or((!self.copies().any(is_good)).then_some(Condition::NoSource))
     }
 

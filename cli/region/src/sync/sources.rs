@@ -3,7 +3,7 @@
 use super::{Head, Options, Tip};
 use crate::Error;
 use crate::archive::Files;
-use crate::limits::{ATTEMPTS_MAX, DETAIL_COLUMNS_MAX};
+use crate::limits::{ATTEMPTS_MAX, DETAIL_COLUMNS_MAX, OVERLOADED_ATTEMPTS_MAX};
 use crate::roster::Park;
 use crate::status::{SourceReport, SourceState};
 use std::fs;
@@ -117,7 +117,10 @@ impl Poll<'_> {
         }
         let is_signed =
             |note: &String| Head::parse(note).is_some_and(|it| it.satisfies(self.policy));
-        let mut note = client.checkpoint()?;
+        let mut note = match client.checkpoint() {
+            Err(error) if is_overloaded(&error) => retried(|| client.checkpoint()),
+            first => first,
+        }?;
         let lacks_witness = |head: Head| self.policy.evaluate(&head.note).unknown.is_empty();
         if is_node && !is_signed(&note) {
             // An old witnessed checkpoint must not hide a change of voters.
@@ -254,28 +257,42 @@ impl Place {
 }
 
 fn download(client: &Client, path: TilePath) -> Result<Vec<u8>, ClientError> {
-    let mut result = client.tile(&path);
-    for number in 1..ATTEMPTS_MAX {
-        if result.as_ref().is_err_and(is_transient) {
-            std::thread::sleep(Duration::from_millis(500) * number);
-            result = client.tile(&path);
-        }
-    }
+    let result = retried(|| client.tile(&path));
     // A server may delete a partial file once it has the full one.
     result.or_else(|error| {
         match path
             .full()
             .filter(|full| *full != path && !is_transient(&error))
         {
-            Some(full) => client.tile(&full).map_err(|_| error),
+            Some(full) => retried(|| client.tile(&full)).map_err(|_| error),
             None => Err(error),
         }
     })
 }
 
+/// Repeats a request after a transient failure, with pauses that double.
+fn retried<T>(request: impl Fn() -> Result<T, ClientError>) -> Result<T, ClientError> {
+    let (mut attempts, mut pause) = (1, Duration::from_millis(500));
+    loop {
+        match request() {
+            Err(error) if is_overloaded(&error) && attempts < OVERLOADED_ATTEMPTS_MAX => {}
+            Err(error) if is_transient(&error) && attempts < ATTEMPTS_MAX => {}
+            result => return result,
+        }
+        std::thread::sleep(pause);
+        (attempts, pause) = (attempts + 1, 2 * pause);
+    }
+}
+
+/// Whether a node, mirror or proxy answered with 429 or 5xx.
+fn is_overloaded(error: &ClientError) -> bool {
+    match error {
+        ClientError::Busy { .. } | ClientError::NoQuorum { .. } => true,
+        ClientError::Problem(problem) => problem.status >= 500,
+        _ => false,
+    }
+}
+
 fn is_transient(error: &ClientError) -> bool {
-    matches!(
-        error,
-        ClientError::Unreachable { .. } | ClientError::Busy { .. }
-    )
+    is_overloaded(error) || matches!(error, ClientError::Unreachable { .. })
 }

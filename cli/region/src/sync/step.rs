@@ -25,7 +25,8 @@ pub(super) struct Step {
 }
 
 impl Step {
-    /// Reads up to `head`, or to the first seal after the budget or the deadline.
+    /// Reads up to `head`, or to the first seal after the budget or the deadline, or to the
+    /// last seal before a file that is unavailable.
     pub(super) fn fetch(
         tiles: &mut Tiles<'_>,
         head: &Head,
@@ -33,22 +34,28 @@ impl Step {
         (budget, deadline): (u64, Instant),
     ) -> Result<Step, Unavailable> {
         let (tip, mut to) = (head.tip(), head.size());
-        let (mut bundles, mut bytes) = (Vec::new(), 0);
+        let (mut bundles, mut bytes, mut sealed) = (Vec::new(), 0, None);
         for index in from / WIDTH..tip.0.div_ceil(WIDTH) {
-            let (path, bundle) = tiles.bundle(tip, index)?;
+            let (path, bundle) = match (tiles.bundle(tip, index), sealed) {
+                (Ok(found), _) => found,
+                // What was read is kept, and the next step reports the missing file.
+                (Err(_), Some(size)) => {
+                    to = size;
+                    break;
+                }
+                (Err(unavailable), None) => return Err(unavailable),
+            };
             bytes += bundle.len() as u64;
-            if bytes >= budget || Instant::now() >= deadline {
-                let leaves = parse_bundle(&bundle, path.width()).unwrap_or_default();
-                let last = leaves
-                    .iter()
-                    .rposition(|leaf| matches!(Entry::decode(leaf), Ok(Entry::Seal { .. })));
-                let sealed = last.map(|last| index * WIDTH + last as u64 + 1);
-                to = sealed
-                    .filter(|size| *size > from && path.leaves().end < tip.0)
-                    .unwrap_or(to);
-            }
+            let leaves = parse_bundle(&bundle, path.width()).unwrap_or_default();
+            let last = leaves
+                .iter()
+                .rposition(|leaf| matches!(Entry::decode(leaf), Ok(Entry::Seal { .. })));
+            let own = last.map(|last| index * WIDTH + last as u64 + 1);
+            let own = own.filter(|size| *size > from && path.leaves().end < tip.0);
+            sealed = own.or(sealed);
             bundles.push(bundle);
-            if to < tip.0 {
+            if let Some(size) = own.filter(|_| bytes >= budget || Instant::now() >= deadline) {
+                to = size;
                 break;
             }
         }

@@ -1,15 +1,20 @@
 //! The result of a run, as JSON and as text. It is private to the regulator.
 
+use crate::Error;
+use crate::collect::checks::{LATEST_MONTH, LatestMonth};
 use crate::manifest::{Choice, Manifest};
 use crate::roster::Park;
 use crate::status::{Condition, SourceReport, Status};
 use crate::store::Store;
+use crate::survey::read_part;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::io::{self, Write};
 use tr::tr;
 use wattle_formats::hash::Hash;
 use wattle_market::interval::Timestamp;
+use wattle_reports::reconciliation::ReconciliationReport;
+use wattle_words::document::Document;
 use wattle_words::language::translated;
 use wattle_words::moment::minute_text;
 use wattle_words::table::Table;
@@ -55,6 +60,8 @@ pub struct ParkReport {
     pending: Vec<Choice>,
     evidence: Vec<String>,
     error: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    reconciliation: Option<LatestMonth>,
 }
 
 /// The results of all selected parks.
@@ -102,7 +109,25 @@ impl ParkReport {
                 .map(|object| object.key)
                 .collect(),
             error,
+            reconciliation: None,
         }
+    }
+
+    /// Adds the reconciliation of the park's latest closed month, which is private.
+    ///
+    /// # Errors
+    /// If the store is inaccessible or damaged.
+    pub fn reconciled(mut self, store: &Store) -> Result<ParkReport, Error> {
+        let manifest = Manifest::load(store, &self.id)
+            .ok()
+            .flatten()
+            .unwrap_or_default();
+        if let Some(part) = manifest.parts.get(LATEST_MONTH) {
+            let json: Vec<u8> = read_part(part, store)?;
+            self.reconciliation =
+                serde_json::from_slice(&json).map_err(|_| Error::Damaged(part.key.clone()))?;
+        }
+        Ok(self)
     }
 
     /// Whether the regulator has to follow up or decide something.
@@ -111,6 +136,12 @@ impl ParkReport {
     }
 
     fn write_details(&self, writer: &mut dyn Write) -> io::Result<()> {
+        if let Some(latest) = &self.reconciliation {
+            let mut document = Document::new(String::new());
+            document.heading(self.id.clone());
+            ReconciliationReport::among(&latest.month, &latest.participants).add_to(&mut document);
+            document.write_text(writer)?;
+        }
         let mut lines: Vec<String> = self.conditions.iter().map(Condition::describe).collect();
         lines.extend(self.error.as_deref().map(translated));
         lines.extend(

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 use wattle_formats::certificate::ExternalLink;
 use wattle_formats::event::Action;
 use wattle_formats::identifier::{IdentifierKind, IdentifierPeriod, Identifiers};
-use wattle_formats::registration::MeterId;
+use wattle_formats::registration::{MeterId, MeterKind};
 use wattle_market::point::PointId;
 use wattle_region::claims::Report;
 
@@ -12,13 +12,23 @@ use super::district::{District, assert_has};
 use super::park::{FINAL_RULES, JULY, PLANT, Park, START, key};
 
 fn identify(park: &mut Park, kind: IdentifierKind, text: &str, from: u64, until: Option<u64>) {
+    identify_meter(park, (PLANT, kind), text, from, until);
+}
+
+fn identify_meter(
+    park: &mut Park,
+    (meter, kind): (u32, IdentifierKind),
+    text: &str,
+    from: u64,
+    until: Option<u64>,
+) {
     let period = IdentifierPeriod {
         identifier: text.into(),
         from: START.plus(from),
         until: until.map(|step| START.plus(step)),
     };
     park.office(Action::SetIdentifiers(Box::new(Identifiers {
-        meter: MeterId(PLANT),
+        meter: MeterId(meter),
         kind,
         periods: vec![period],
         reason: "SECRET".into(),
@@ -81,7 +91,27 @@ fn a_shared_plant_is_left_out_of_totals_until_it_is_corrected_and_is_never_named
         district.summary()["totals"]["2026"]["sums"]["generated_wh"],
         24_000
     );
-    assert!(district.rows("findings/").is_empty());
+    let summary = district.summary();
+    assert_eq!(summary["claims"], json!([]));
+    assert_eq!(kinds(&summary["leads"]), ["retracted_plant"]);
+    let private = json!(Report::read(&district.roster, &district.store).unwrap());
+    assert_has(
+        &private["leads"][0]["assets"][1],
+        json!({"identifier": "secret 17", "reason": "SECRET"}),
+    );
+}
+
+#[test]
+fn a_plant_code_on_two_meters_of_one_park_is_a_lead() {
+    let mut park = Park::new(1, &[], &[1, 2, 3]);
+    park.meter(11, 2, MeterKind::Generation);
+    for meter in [PLANT, 11] {
+        identify_meter(&mut park, (meter, IdentifierKind::Plant), "PV-17", 0, None);
+    }
+    park.settle(1);
+    let summary = District::of(&[&park]).summary();
+    assert_eq!(summary["claims"], json!([]));
+    assert_eq!(kinds(&summary["leads"]), ["repeated_plant"]);
 }
 
 #[test]

@@ -14,6 +14,7 @@ use wattle_formats::metering::Revision;
 use wattle_formats::registration::{MeterId, MeterKind, ParticipantId};
 use wattle_formats::trace::TraceTerms;
 use wattle_formats::yearly::YearlyInput;
+use wattle_market::interval::LocalMonth;
 use wattle_market::point::PointId;
 use wattle_market::units::{Money, WattHours};
 use wattle_region::collect::Collector;
@@ -22,6 +23,10 @@ use wattle_words::moment;
 
 use super::district::{District, assert_has};
 use super::park::{FINAL_RULES, JULY, PLANT, Park, START, TENANT, TREASURER, factor, key};
+
+/// Shanghai's average and the national residual factor of 2023, in mg/kWh.
+const LOCATION_MG: i128 = 573_700;
+const MARKET_MG: i128 = 609_600;
 
 /// Four tenants use 1 kWh per interval. The plant generates 6 kWh in each of July's intervals, and
 /// tenant 2 stores 2 kWh each time, to discharge them in August. The last generation reading is
@@ -43,6 +48,12 @@ fn corrected(is_billing: bool, noted_wh: i64) -> Park {
     });
     if is_billing {
         park.activate_billing();
+    }
+    for point in (1..=4).map(PointId) {
+        park.office(Action::EndPoint {
+            point,
+            from: START.plus(8),
+        });
     }
     for step in 0..8 {
         let (charge, discharge) = if step < 4 { (2_000, 0) } else { (0, 2_000) };
@@ -122,7 +133,16 @@ fn corrected(is_billing: bool, noted_wh: i64) -> Park {
         let event = park.sign(TREASURER, Action::IssueNote(note));
         park.office(Action::CountersignNotes(vec![event]));
     }
-    park.settle(days * 96 + 17);
+    if is_billing {
+        park.settle(31 * 96 + 16);
+        park.sign(
+            TREASURER,
+            Action::ApproveMonth {
+                month: LocalMonth(JULY.0 + 1),
+            },
+        );
+    }
+    park.settle((31 + days) * 96 + 32);
     park
 }
 
@@ -156,8 +176,8 @@ fn assert_equals_carbon_reports(park: &Park, district: &District) {
             "generated_wh": trace.park.generated, "consumed_wh": trace.park.used,
             "green_wh": trace.park.green, "exported_wh": trace.park.exported,
             "reversed_wh": trace.over_issued_wh, "intervals": trace.intervals,
-            "purchased_wh": used.taken, "purchased_co2_ug": used.taken_ug,
-            "uncovered_wh": used.rest, "uncovered_co2_ug": used.rest_ug,
+            "purchased_wh": used.taken, "purchased_co2_ug": used.taken * LOCATION_MG,
+            "uncovered_wh": used.rest, "uncovered_co2_ug": used.rest * MARKET_MG,
             "estimated_lines": used.substituted,
         });
         assert_has(
@@ -182,15 +202,16 @@ fn a_split_at_every_seal_equals_a_full_replay_and_the_known_energy() {
                     .or_insert(july["settlement"].clone());
             }
         }
-        assert_eq!(generated[&Some(22_000)], "provisional");
+        // The wrong reading is never published, because July is still open then.
+        assert!(generated.keys().eq(&[None, Some(24_000)]), "{generated:?}");
         assert_eq!(stepped.summary(), full.summary());
         assert!(stepped.files() == full.files());
-        // Three tenants and the battery purchase 5 kWh per interval, half at 0.5 and half at
-        // 0.6 kg/kWh. The certificate covers 0.4 kWh at 0.5.
+        // Three tenants and the battery purchase 5 kWh per interval, and the certificate covers
+        // 0.4 kWh. The park's own factors of 0.5 and 0.6 kg/kWh do not count.
         let july = json!({
             "settlement": "final", "generated_wh": 24_000, "consumed_wh": 16_000,
             "green_wh": 16_000, "exported_wh": 0, "purchased_wh": 20_000, "uncovered_wh": 19_600,
-            "purchased_co2_ug": 11_000_000_000_i64, "uncovered_co2_ug": 10_800_000_000_i64,
+            "purchased_co2_ug": 11_474_000_000_i64, "uncovered_co2_ug": 11_948_160_000_i64,
             "lines": 16, "corrections": 1, "notes": i32::from(is_billing),
             "reversed_wh": 0, "root": park.driver.ledger.root(),
         });
@@ -198,7 +219,7 @@ fn a_split_at_every_seal_equals_a_full_replay_and_the_known_energy() {
         assert_has(&months[0], july);
         assert_has(
             &months[1],
-            json!({"settlement": "provisional", "green_wh": 8_000}),
+            json!({"settlement": "final", "green_wh": 8_000}),
         );
         assert_equals_carbon_reports(&park, &full);
         let closed = &full.rows("intervals/")[0];

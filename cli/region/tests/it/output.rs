@@ -113,6 +113,30 @@ fn a_single_producer_has_no_published_curve() {
     assert_eq!(district.rows("intervals/").len(), 1);
 }
 
+/// With two constant or estimated neighbors, the park's curve is the mill's plus a known one.
+#[test]
+fn a_curve_is_published_only_if_measured_neighbors_cover_each_tenant() {
+    for (swing, is_read, is_public) in [(900, true, true), (0, true, false), (900, false, false)] {
+        let mut park = Park::new(1, &[], &[1, 2, 3]);
+        for step in 0..4 {
+            let high = step as i64 % 2;
+            let neighbors = [(2, 1_000 + swing * high), (3, 2_000 - swing * high)];
+            let read = neighbors.into_iter().filter(|_| is_read);
+            park.read(step, read.chain([(1, 1_000 + 5_000 * high), (PLANT, 0)]));
+        }
+        park.settle(4);
+        let district = District::of(&[&park]);
+        district.publish().unwrap();
+        let rows = district.rows("intervals/");
+        let published = rows.iter().filter(|row| !row["consumed_wh"].is_null());
+        assert_eq!(
+            published.count(),
+            4 * usize::from(is_public),
+            "{swing} {is_read}"
+        );
+    }
+}
+
 #[test]
 fn closed_months_are_not_read_again() {
     let mut park = Park::steady(1, &[1, 2, 3], 2_000);

@@ -19,6 +19,8 @@ pub(crate) enum RegionCommand {
     /// current state is unknown.
     Sync(SyncArgs),
     /// Show the result of each park's last sync
+    ///
+    /// With --park, also shows the reconciliation of the latest closed month.
     Status(SelectionArgs),
     /// List meters, plants and national certificates that several parks claim
     ///

@@ -24,6 +24,11 @@ pub(crate) fn consumption(first: u64, last: u64) -> i64 {
 /// Records it. Orders are placed six days ahead, and the mill's readings of 31 July and 1 August
 /// arrive late. Without `is_metered`, no reading ever arrives.
 pub(crate) fn record(is_metered: bool) -> Day {
+    record_metered(if is_metered { STEPS } else { 0 })
+}
+
+/// The same, but the meters report only the first intervals.
+pub(crate) fn record_metered(intervals: u64) -> Day {
     let mut recorder = found();
     let mut waiting: BTreeMap<MeterId, Vec<Reading>> = BTreeMap::new();
     for step in 0..STEPS {
@@ -38,7 +43,7 @@ pub(crate) fn record(is_metered: bool) -> Day {
                 register: WattHours(*register),
             });
             let is_late = id == MeterId(1) && (10 * 96..12 * 96).contains(&step);
-            if step % 4 == 3 && is_metered && !is_late {
+            if step % 4 == 3 && step < intervals && !is_late {
                 actions.push((
                     meter_seed(id),
                     Action::SubmitReadings(std::mem::take(readings)),

@@ -29,6 +29,8 @@ pub(super) struct Monitor {
     home: tempfile::TempDir,
     url: String,
     pub(super) requests: Arc<Mutex<Vec<String>>>,
+    /// Paths that are each answered once with a status instead of the file.
+    pub(super) refusals: Arc<Mutex<Vec<(String, u16)>>>,
 }
 
 impl Monitor {
@@ -39,8 +41,10 @@ impl Monitor {
             home: tempfile::tempdir().unwrap(),
             url: format!("http://{}/", listener.local_addr().unwrap()),
             requests: Arc::default(),
+            refusals: Arc::default(),
         };
         let (root, requests) = (monitor.path(""), Arc::clone(&monitor.requests));
+        let refusals = Arc::clone(&monitor.refusals);
         thread::spawn(move || {
             for mut stream in listener.incoming().flatten() {
                 let lines = BufReader::new(&stream).lines().map_while(Result::ok);
@@ -51,8 +55,11 @@ impl Monitor {
                     .unwrap_or_default()
                     .trim_start_matches('/');
                 requests.lock().unwrap().push(path.to_owned());
-                let (status, body) =
-                    fs::read(root.join(path)).map_or((404, Vec::new()), |it| (200, it));
+                let mut refusals = refusals.lock().unwrap();
+                let (status, body) = match refusals.iter().position(|(it, _)| it == path) {
+                    Some(at) => (refusals.remove(at).1, Vec::new()),
+                    None => fs::read(root.join(path)).map_or((404, Vec::new()), |it| (200, it)),
+                };
                 let head = format!(
                     "HTTP/1.0 {status} -\r\nconnection: close\r\ncontent-length: {}\r\n\r\n",
                     body.len()

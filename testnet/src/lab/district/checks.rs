@@ -107,26 +107,27 @@ pub(super) fn totals(parks: &[Park], summary: &Value) -> anyhow::Result<String> 
         }
         let months = &row(summary, "park", park)?["months"];
         let july = &months[JULY];
-        // The stalled park never closes July, so its lost readings are still estimated.
-        let (settlement, expected) = match park.case {
-            Case::Stall => (
-                "provisional",
-                Energy {
-                    generated: published(july)?.generated,
-                    ..park.july
-                },
-            ),
-            _ => ("final", park.july),
+        // Nobody closes August, and the stalled park never closes July.
+        let open = if park.case == Case::Stall {
+            july
+        } else {
+            &months[AUGUST]
         };
         ensure!(
-            july["settlement"] == settlement,
-            "{}: July is not {settlement}",
+            open["excluded"] == "open" && open["sums"].is_null(),
+            "{}: an open month is published: {open}",
             park.id
         );
-        same_energy(&park.id, july, expected)?;
-        if park.case != Case::Estimates {
-            same_energy(&park.id, &months[AUGUST], park.august)?;
+        if park.case == Case::Stall {
+            continue;
         }
+        ensure!(
+            july["settlement"] == "final",
+            "{}: July is not final",
+            park.id
+        );
+        let expected = park.july;
+        same_energy(&park.id, july, expected)?;
         if park.case != Case::DoubleClaim {
             counted += 1;
             total.generated += expected.generated;
@@ -141,7 +142,7 @@ pub(super) fn totals(parks: &[Park], summary: &Value) -> anyhow::Result<String> 
     same_energy("the district", july, total)?;
     Ok(format!(
         "July, {counted} of {} parks: {} kWh generated, {} kWh consumed.\n\
-         Every fully metered month equals its meters to the watt-hour.\n",
+         Every closed month equals its meters to the watt-hour.\n",
         parks.len(),
         kilowatt_hours(WattHours(total.generated)),
         kilowatt_hours(WattHours(total.consumed)),

@@ -45,7 +45,6 @@ pub(super) struct Park {
     pub(super) id: String,
     pub(super) case: Case,
     pub(super) july: Energy,
-    pub(super) august: Energy,
     number: u16,
     last_day: u64,
     directory: PathBuf,
@@ -68,14 +67,9 @@ impl Park {
             Case::Unreachable => 0,
             _ => calendar.days(),
         };
-        let end = calendar
-            .first()
-            .plus(last_day * DAY)
-            .max(calendar.august(1));
         let park = Self {
             directory: settings.out.join("parks").join(&id),
             july: energy(&profile, calendar.first()..calendar.august(1)),
-            august: energy(&profile, calendar.august(1)..end),
             id,
             case,
             number,
