@@ -103,7 +103,8 @@ class Park:
         """Imported and exported energy, charges and export credit. The park gets 12% off."""
         imports = {at: max(0, self.main_meter[at]) for at in self.months[month]}
         exported = sum(max(0, -self.main_meter[at]) for at in imports)
-        charges = sum(energy * RETAIL[at] for at, energy in imports.items()) * 88 // 100
+        prices = [price + 80_000 for price in self.spot] if self.spot else RETAIL
+        charges = sum(energy * prices[at] for at, energy in imports.items()) * 88 // 100
         charges += 4 * max(imports.values()) * DEMAND_PRICE * len(imports) // len(MONTHS[month])
         return (
             sum(imports.values()),
