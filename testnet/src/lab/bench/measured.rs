@@ -1,4 +1,4 @@
-//! Battery dispatch and efficiency analysis on measured data, which the project does not ship.
+//! Dispatch, efficiency analysis and billing checks on measured data, which is not shipped.
 //!
 //! Every second building of the index is held out from tuning the efficiency analysis. Every fourth
 //! one, and the steel works' second half-year, are held out from tuning dispatch.
@@ -7,6 +7,7 @@ mod data;
 mod dispatch;
 mod efficiency;
 mod solar;
+mod tenant_use;
 
 use std::io::Write;
 use std::path::PathBuf;
@@ -24,6 +25,8 @@ enum Part {
     Efficiency,
     /// Alerts for lost solar output
     Solar,
+    /// Wrong readings that the reconciliation finds, and its false warnings
+    Reconciliation,
 }
 
 /// Arguments of `wattle-testnet bench measured`.
@@ -64,6 +67,9 @@ pub fn run(args: &Args, out: &mut dyn Write) -> Result<()> {
     }
     if wanted(Part::Solar) {
         solar::run(&args.data, out)?;
+    }
+    if wanted(Part::Reconciliation) {
+        tenant_use::run(&args.data, out)?;
     }
     Ok(())
 }
