@@ -102,8 +102,8 @@ class BillingPark(Park):
     def act(self) -> None:
         rng = self.rng
         n, at = rng.randint(1, 5), self.interval() - rng.randrange(rng.choice((40, 300, 1200)))
-        if rng.random() < 0.3:
-            at = rng.choice(self.ledger.before(n, self.interval(), 3))[0]
+        if rng.random() < 0.3 and (read := self.ledger.before(n, self.interval(), 3)):
+            at = rng.choice(read)[0]
         times = range(at, max(at + 1, min(at + rng.choice((1, 3, 120)), self.interval())))
         step, registers = STEPS[n], self.registers_of(n, times)
         total = registers[0][1]
