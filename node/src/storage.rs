@@ -37,7 +37,7 @@ pub struct Storage {
     last_entry: u64,
     syncs: u64,
     /// Held while the log is open; closing the file releases it.
-    _lock: File,
+    _lock: Lock,
 }
 
 /// Whose data a folder holds: a park's id and a node's.
@@ -130,7 +130,7 @@ impl Storage {
         Ok((storage, durable))
     }
 
-    fn create(folder: &Path, identity: Identity, lock: File) -> Result<Storage, StorageError> {
+    fn create(folder: &Path, identity: Identity, lock: Lock) -> Result<Storage, StorageError> {
         let failed = |source| StorageError::Folder {
             path: folder.to_owned(),
             source,
@@ -143,7 +143,7 @@ impl Storage {
         Ok(storage)
     }
 
-    fn with(wal: Wal, known: Known, lock: File) -> Storage {
+    fn with(wal: Wal, known: Known, lock: Lock) -> Storage {
         Storage {
             wal,
             known,
@@ -226,8 +226,19 @@ impl Storage {
     }
 }
 
+/// A locked file. Closing it would not release the lock while a child process that is just starting
+/// shares its descriptor.
+#[derive(Debug)]
+struct Lock(File);
+
+impl Drop for Lock {
+    fn drop(&mut self) {
+        let _ = self.0.unlock();
+    }
+}
+
 /// Holds a lock file for a folder that only one process may use.
-fn lock(path: &Path, folder: &Path) -> Result<File, StorageError> {
+fn lock(path: &Path, folder: &Path) -> Result<Lock, StorageError> {
     let failed = |source| StorageError::Folder {
         path: path.to_owned(),
         source,
@@ -239,7 +250,7 @@ fn lock(path: &Path, folder: &Path) -> Result<File, StorageError> {
         .open(path);
     let file = file.map_err(failed)?;
     match file.try_lock() {
-        Ok(()) => Ok(file),
+        Ok(()) => Ok(Lock(file)),
         Err(TryLockError::WouldBlock) => Err(StorageError::InUse {
             path: folder.to_owned(),
         }),
