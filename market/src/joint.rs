@@ -143,9 +143,29 @@ pub fn clear_jointly<K: Ord + Clone, B: Ord + Clone>(
     orders: &[IntervalOrders<K>],
     bundles: &[Bundle<B>],
 ) -> JointClearing<K, B> {
+    clear_day(orders, bundles, false)
+}
+
+/// Clears a day as [`clear_jointly`] does, but keeps each interval's price between the highest bid
+/// and the lowest offer that are not completely filled (rules.md, section 33).
+///
+/// # Panics
+/// Where [`clear_jointly`] does.
+pub fn clear_jointly_clamped<K: Ord + Clone, B: Ord + Clone>(
+    orders: &[IntervalOrders<K>],
+    bundles: &[Bundle<B>],
+) -> JointClearing<K, B> {
+    clear_day(orders, bundles, true)
+}
+
+fn clear_day<K: Ord + Clone, B: Ord + Clone>(
+    orders: &[IntervalOrders<K>],
+    bundles: &[Bundle<B>],
+    is_clamped: bool,
+) -> JointClearing<K, B> {
     let mut quarters: Map<DeliveryInterval, Quarter<K>> = Map::new();
     for of_interval in orders {
-        let twice = quarters.insert(of_interval.interval, Quarter::new(of_interval));
+        let twice = quarters.insert(of_interval.interval, Quarter::new(of_interval, is_clamped));
         assert!(twice.is_none(), "an interval's orders stand in one list");
     }
     let mut by_id: Vec<&Bundle<B>> = bundles.iter().collect();

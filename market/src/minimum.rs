@@ -49,6 +49,27 @@ pub struct MinimumClearing<K> {
     pub removed: Vec<Removal<K>>,
 }
 
+impl<K: Ord> MinimumClearing<K> {
+    /// Keeps the price between the highest bid and the lowest offer that are not completely filled
+    /// (rules.md, section 33). Orders with a minimum and no fill do not count.
+    pub fn clamp_price(&mut self, asks: &[MinimumQuote<K>], bids: &[MinimumQuote<K>]) {
+        let Some(price) = self.clearing.price else {
+            return;
+        };
+        let open_limit = |order: &MinimumQuote<K>, fills: &[(K, WattHours)]| {
+            let fill = filled(&order.quote.key, fills);
+            (fill < order.quote.quantity && (fill.0 > 0 || order.minimum.0 <= 0))
+                .then_some(order.quote.limit)
+        };
+        let clearing = &self.clearing;
+        let offers = asks.iter().filter(|order| order.quote.limit < price);
+        let offers = offers.filter_map(|order| open_limit(order, &clearing.asks));
+        let bids = bids.iter().filter(|order| order.quote.limit > price);
+        let bids = bids.filter_map(|order| open_limit(order, &clearing.bids));
+        self.clearing.price = Some(bids.fold(offers.fold(price, Price::min), Price::max));
+    }
+}
+
 /// Clears `asks` against `bids` until no filled order is below its minimum.
 ///
 /// Of the orders that a round fills above zero and below their minimum, the one with the smallest

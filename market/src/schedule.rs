@@ -40,6 +40,10 @@ pub trait PriceRecords {
     fn average_pricing(&self, _at: DeliveryInterval) -> Option<AveragePricing> {
         None
     }
+    /// Whether the valley deduction replaces the cap on the feed-in price (rules.md, section 33).
+    fn is_metered(&self, _at: DeliveryInterval) -> bool {
+        false
+    }
 }
 
 /// A park's prices by interval. Under spot pricing they are estimates.
@@ -111,7 +115,13 @@ impl<R: PriceRecords> PriceSchedule<R> {
         retail: impl IntoIterator<Item = Price>,
     ) -> ParkTerms {
         match self.fair_from.is_some_and(|from| from <= at) {
-            true => terms.without_pump(retail, self.records.has_one_connection(at)),
+            true => {
+                let records = &self.records;
+                terms.without_pump(
+                    retail,
+                    records.has_one_connection(at) && !records.is_metered(at),
+                )
+            }
             false => terms,
         }
     }

@@ -4,6 +4,7 @@ mod certificates;
 mod energy;
 mod input;
 pub mod invariants;
+mod metered;
 mod pool;
 mod posting;
 pub mod supply;
@@ -22,6 +23,7 @@ pub use input::{
     ConnectionEnergy, ForwardPosition, MeteredEnergy, ParkTerms, PointInput, PointTerms,
 };
 pub use invariants::InvariantError;
+pub use metered::valley_deductions;
 pub use pool::PoolRule;
 pub use posting::{Account, Posting, PostingKind, differences};
 
@@ -71,7 +73,7 @@ pub struct PointSettlement {
     pub unmatched: Tranches,
     /// Step 5: net demand supplied within the park, by contract or pool.
     pub received: WattHours,
-    /// Step 5: the wheeling charge, w × received.
+    /// Step 5: the wheeling charge, w × (n − unmatched need).
     pub wheeling: Money,
     /// Step 8, fi: net demand bought forward.
     pub forward_intake: WattHours,
@@ -95,6 +97,12 @@ pub struct PointSettlement {
 }
 
 impl PointSettlement {
+    /// The energy on which wheeling is charged. Under [`PoolRule::Metered`] it exceeds `received`
+    /// by what a seller failed to deliver.
+    pub fn wheeled(&self) -> WattHours {
+        WattHours(self.need.0.saturating_sub(self.unmatched.need.0))
+    }
+
     /// The generation that certificates are issued for in this run: all of it, or none where an
     /// input of step 1 was a substitute.
     pub fn certified(&self) -> GreenSplit {
@@ -253,8 +261,11 @@ pub fn settle_by(
 ) -> Result<Settlement, SettlementError> {
     input::check(park, points)?;
     let mut settlement = pool::run(rule, park, points);
-    certificates::assign(points, &mut settlement);
-    posting::post(park, points, &mut settlement)?;
-    invariants::check(park, points, &settlement)?;
+    posting::post(rule, park, points, &mut settlement)?;
+    if rule.is_metered() {
+        metered::remove_unmetered(&mut settlement);
+    }
+    certificates::assign(rule, points, &mut settlement);
+    invariants::check_by(rule, park, points, &settlement)?;
     Ok(settlement)
 }

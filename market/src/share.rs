@@ -35,7 +35,7 @@ pub fn share<K: Ord + Clone>(
 ///
 /// # Panics
 /// If a weight or `total` is negative.
-pub(crate) fn proportion<K: Ord + Clone>(
+pub fn proportion<K: Ord + Clone>(
     total: WattHours,
     weights: &[(K, WattHours)],
 ) -> Vec<(K, WattHours)> {

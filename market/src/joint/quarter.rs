@@ -10,6 +10,8 @@ pub(super) struct Quarter<'a, K> {
     orders: &'a IntervalOrders<K>,
     asks: Vec<(Price, i64)>,
     bids: Vec<(Price, i64)>,
+    /// Whether unfilled orders bound the price.
+    is_clamped: bool,
     /// What the legs of the bundles that are left sell.
     pub(super) selling: i128,
     /// What they buy.
@@ -89,11 +91,12 @@ impl<'a> Queue<'a> {
 }
 
 impl<'a, K: Ord + Clone> Quarter<'a, K> {
-    pub(super) fn new(orders: &'a IntervalOrders<K>) -> Quarter<'a, K> {
+    pub(super) fn new(orders: &'a IntervalOrders<K>, is_clamped: bool) -> Quarter<'a, K> {
         Quarter {
             orders,
             asks: best_first(&orders.asks, Side::Sell),
             bids: best_first(&orders.bids, Side::Buy),
+            is_clamped,
             selling: 0,
             buying: 0,
         }
@@ -133,7 +136,11 @@ impl<'a, K: Ord + Clone> Quarter<'a, K> {
             (None, Some(bid)) => Some((neutral.min(bid), bid)),
             (None, None) => has_legs.then_some((neutral, neutral)),
         };
-        let price = limits.map(|(ask, bid)| midway(ask, bid));
+        let mut price = limits.map(|(ask, bid)| midway(ask, bid));
+        if let Some(price) = price.as_mut().filter(|_| self.is_clamped) {
+            *price = asks.best_left().map_or(*price, |left| left.min(*price));
+            *price = bids.best_left().map_or(*price, |left| left.max(*price));
+        }
         let reckoned = price.unwrap_or(neutral);
         Found {
             price,

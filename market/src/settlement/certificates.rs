@@ -6,23 +6,29 @@
 //! the same. Certificates that find no certified need stay with their producers, and a later run
 //! with readings moves them.
 
-use super::{CertificateTransfer, PointInput, PointSettlement, Settlement};
+use super::{CertificateTransfer, PointInput, PointSettlement, PoolRule, Settlement};
 use crate::point::{BuildingId, PointId};
 use crate::points::Points;
 use crate::share::share;
 use crate::units::WattHours;
 
 /// Assigns certificates and their pairing to a settlement that steps 1 to 5 have filled in.
-pub(super) fn assign(points: &Points<PointInput>, settlement: &mut Settlement) {
+pub(super) fn assign(rule: PoolRule, points: &Points<PointInput>, settlement: &mut Settlement) {
     let lines = &mut settlement.points;
     for settled in lines.values_mut().filter(|settled| settled.actual) {
         settled.delivered_green = WattHours(settled.green.surplus.0 - settled.unmatched.green.0);
     }
     let delivered = quantities(lines, |settled| settled.delivered_green);
-    let forward = quantities(lines, |settled| settled.forward_intake);
-    let pool = quantities(lines, |settled| settled.pool_intake);
+    // Before the metered rules, forward purchases were served first.
+    let forward = match rule.is_metered() {
+        true => Vec::new(),
+        false => quantities(lines, |settled| settled.forward_intake),
+    };
+    let pool = quantities(lines, |settled| match rule.is_metered() {
+        true => settled.received,
+        false => settled.pool_intake,
+    });
     let moving = sum(&delivered).min(sum(&forward) + sum(&pool));
-    // Forward intake comes first: it was bought by name before anyone saw the meters.
     let moving_forward = moving.min(sum(&forward));
 
     for (place, sent) in share(WattHours(moving), &delivered) {

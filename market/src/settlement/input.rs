@@ -35,6 +35,13 @@ impl ParkTerms {
         retail.into_iter().fold(self.export, Price::min)
     }
 
+    /// The pool's price for solar energy if all buyers have this retail price. There is none if
+    /// they would pay more than for grid energy.
+    pub fn pool_price(&self, retail: Price) -> Option<Price> {
+        let bid = retail.checked_sub(self.wheeling)?;
+        (self.feed_in <= bid).then(|| crate::auction::midway(self.feed_in, bid))
+    }
+
     /// These prices as a fair interval has them (rules.md, section 23), given the retail prices of
     /// all points: nobody is paid more for energy than another point saves that takes it. That
     /// holds for a plant's energy too where the park pays for it, behind its one connection.

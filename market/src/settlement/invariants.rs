@@ -5,7 +5,9 @@
 
 mod error;
 
-use super::{Account, ParkTerms, PointInput, PointSettlement, PostingKind, Settlement, Tranches};
+use super::{
+    Account, ParkTerms, PointInput, PointSettlement, PoolRule, PostingKind, Settlement, Tranches,
+};
 use crate::limits;
 use crate::point::PointId;
 use crate::points::Points;
@@ -24,16 +26,33 @@ pub fn check(
     points: &Points<PointInput>,
     settlement: &Settlement,
 ) -> Result<(), InvariantError> {
+    check_by(PoolRule::Limits, park, points, settlement)
+}
+
+/// Checks a settlement as [`check`] does, under the rule of its interval.
+///
+/// # Errors
+/// The first invariant that does not hold.
+pub fn check_by(
+    rule: PoolRule,
+    park: &ParkTerms,
+    points: &Points<PointInput>,
+    settlement: &Settlement,
+) -> Result<(), InvariantError> {
     if !points.keys().eq(settlement.points.keys()) {
         return Err(InvariantError::PointsDiffer);
     }
     check_bounds(settlement)?;
     check_prices(park, points, settlement)?;
     for ((point, input), settled) in points.iter().zip(settlement.points.values()) {
-        check_quantities(park, *point, input, settled)?;
+        check_quantities((rule, park), *point, input, settled)?;
         check_contract(*point, input, settled)?;
     }
-    check_energy(settlement)?;
+    check_energy(rule, settlement)?;
+    let lowest = points.values().map(|input| input.terms.retail).min();
+    let deduction_max = lowest
+        .filter(|lowest| rule.has_valley_deduction() && *lowest < park.feed_in)
+        .map_or(Price::ZERO, |lowest| Price(park.feed_in.0 - lowest.0));
     let postings = PostingSums::of(settlement)?;
     let lines = points.iter().zip(settlement.points.values());
     for (((point, input), settled), credit) in lines.zip(postings.of_points) {
@@ -43,7 +62,7 @@ pub fn check(
                 postings_ncny: credit,
             });
         }
-        check_credit(park, settlement, *point, input, settled)?;
+        check_credit((park, deduction_max), settlement, *point, input, settled)?;
     }
     check_balancing(park, settlement, postings.of_balancing)?;
     check_certificates(settlement)
@@ -245,7 +264,7 @@ fn check_contract(
 
 /// What steps 1, 3 and 5 say of one point hangs together and follows from its inputs.
 fn check_quantities(
-    park: &ParkTerms,
+    (rule, park): (PoolRule, &ParkTerms),
     point: PointId,
     input: &PointInput,
     settled: &PointSettlement,
@@ -264,7 +283,7 @@ fn check_quantities(
     );
     let split =
         (0..5).all(|i| pool[i] >= 0 && unmatched[i] >= 0 && tranches[i] == pool[i] + unmatched[i]);
-    let received = settled.need.0 - settled.unmatched.need.0;
+    let (received, wheeled) = (settled.received.0, settled.wheeled());
     Claims::default()
         .claim("the net", settled.net.0 == net)
         .claim("the surplus", settled.surplus.0 == net.max(0))
@@ -281,10 +300,13 @@ fn check_quantities(
             "the pool",
             input.terms.enrolled || settled.pool == Tranches::default(),
         )
-        .claim("the received energy", settled.received.0 == received)
+        .claim(
+            "the received energy",
+            received == wheeled.0 || (rule.is_metered() && received < wheeled.0),
+        )
         .claim(
             "the wheeling",
-            i128::from(settled.wheeling.0) == product(settled.received, park.wheeling),
+            i128::from(settled.wheeling.0) == product(wheeled, park.wheeling),
         )
         .claim(
             "the intake",
@@ -305,6 +327,7 @@ struct EnergySums {
     pool_sold: i64,
     pool_bought: i64,
     received: i64,
+    wheeled: i64,
     delivered: i64,
     long: i64,
     short: i64,
@@ -321,6 +344,7 @@ impl EnergySums {
             sums.pool_sold += pool.green.0 + pool.other.0 + pool.long.0;
             sums.pool_bought += pool.need.0 + pool.short.0;
             sums.received += settled.received.0;
+            sums.wheeled += settled.wheeled().0;
             sums.delivered += settled.surplus.0 - unmatched.green.0 - unmatched.other.0;
             sums.long += unmatched.long.0;
             sums.short += unmatched.short.0;
@@ -332,7 +356,7 @@ impl EnergySums {
 }
 
 /// Invariant 1.
-fn check_energy(settlement: &Settlement) -> Result<(), InvariantError> {
+fn check_energy(rule: PoolRule, settlement: &Settlement) -> Result<(), InvariantError> {
     let sums = EnergySums::of(settlement);
     if sums.contracted != 0 {
         return Err(InvariantError::ContractsUnbalanced {
@@ -345,6 +369,10 @@ fn check_energy(settlement: &Settlement) -> Result<(), InvariantError> {
         return Err(InvariantError::PoolUnbalanced { sold, bought });
     }
     let totals = &settlement.totals;
+    let backed = match rule.is_metered() {
+        true => sums.wheeled.min(sums.delivered),
+        false => sums.wheeled,
+    };
     let flows = [
         ("what was received", totals.received.0, sums.received),
         ("what was delivered", totals.delivered.0, sums.delivered),
@@ -352,10 +380,11 @@ fn check_energy(settlement: &Settlement) -> Result<(), InvariantError> {
         ("what is short", totals.short.0, sums.short),
         (
             "delivered less received",
-            sums.delivered - sums.received,
+            sums.delivered - sums.wheeled,
             sums.long - sums.short,
         ),
         ("the park's net", sums.net, sums.net_unmatched),
+        ("the metered energy", sums.received, backed),
     ];
     for (flow, found, expected) in flows {
         if found != expected {
@@ -407,9 +436,9 @@ impl PostingSums {
     }
 }
 
-/// Invariants 3 and 4.
+/// Invariants 3 and 4, which allow for a valley deduction of up to `deduction_max` per kWh.
 fn check_credit(
-    park: &ParkTerms,
+    (park, deduction_max): (&ParkTerms, Price),
     settlement: &Settlement,
     point: PointId,
     input: &PointInput,
@@ -429,8 +458,9 @@ fn check_credit(
     }
     let position = &input.position;
     let is_idle = position.sold.0 == 0 && position.bought.0 == 0 && position.cash.0 == 0;
-    let differs = !input.terms.enrolled && credit_ncny != alone_ncny;
-    if is_idle && (credit_ncny < alone_ncny || differs) {
+    let deductible = product(settled.unmatched.green, deduction_max);
+    let differs = !input.terms.enrolled && credit_ncny > alone_ncny;
+    if is_idle && (credit_ncny < alone_ncny - deductible || differs) {
         return Err(InvariantError::WorseThanGridAlone {
             point,
             credit_ncny,
@@ -444,7 +474,8 @@ fn check_credit(
         + product(tranches.long, totals.excess_price)
         - product(tranches.need, retail)
         - product(tranches.short, totals.shortfall_price)
-        - product(settled.forward_intake, park.wheeling);
+        - product(WattHours(settled.need.0 - tranches.need.0), park.wheeling)
+        - deductible;
     if credit_ncny < floor_ncny {
         return Err(InvariantError::BelowFloor {
             point,

@@ -14,6 +14,24 @@ pub enum PoolRule {
     /// rules.md, section 23: the price follows from what all points' energy is worth with the
     /// grid alone. Limits and enrolment say who takes part and never what others pay.
     Values,
+    /// rules.md, section 33: as [`PoolRule::Values`], but forward trades change neither the price
+    /// nor the order of fills, and only metered energy counts as received within the park.
+    Metered {
+        /// Whether the park has one connection, so that the valley deduction applies.
+        has_one_connection: bool,
+    },
+}
+
+impl PoolRule {
+    /// Whether the interval follows section 33.
+    pub fn is_metered(self) -> bool {
+        matches!(self, PoolRule::Metered { .. })
+    }
+
+    /// Whether the feed-in price is reduced for solar energy that stays in the park.
+    pub(super) fn has_valley_deduction(self) -> bool {
+        matches!(self, PoolRule::Metered { has_one_connection } if has_one_connection)
+    }
 }
 
 /// A tranche as the second part of a pool quote's key. The order is that of rules.md's
@@ -53,6 +71,7 @@ pub(super) fn run(rule: PoolRule, park: &ParkTerms, points: &Points<PointInput>)
     let clearing = match rule {
         PoolRule::Limits => by_limits(&offers),
         PoolRule::Values => by_values(&offers),
+        PoolRule::Metered { .. } => by_meters(&offers, metered_price(park, points, &settled)),
     };
     for ((place, tranche), quantity) in clearing.asks.into_iter().chain(clearing.bids) {
         let settlement = settled.at_mut(place);
@@ -156,26 +175,73 @@ fn by_limits(offers: &Offers) -> Clearing<Key> {
     )
 }
 
-/// One price from the values of all tranches, at which those trade that are enrolled and whose
-/// tenants accept it. All that give are worth no more than the price and all that take no less,
-/// so that an auction among them fills the lesser side whole and the other one by value.
+/// One price from the values of all tranches.
 fn by_values(offers: &Offers) -> Clearing<Key> {
-    let quotes = |offers: &[Offer], takes_part: &dyn Fn(&Offer) -> bool| -> Vec<Quote<Key>> {
-        let offers = offers.iter().filter(|offer| takes_part(offer));
-        offers.map(|offer| offer.quote).collect()
+    let quotes = |offers: &[Offer]| Vec::from_iter(offers.iter().map(|offer| offer.quote));
+    let price = auction::price(&quotes(&offers.asks), &quotes(&offers.bids));
+    fill_at(offers, price, |quote, _| quote.limit)
+}
+
+/// The price that the pool would have without forward trades.
+fn metered_price(
+    park: &ParkTerms,
+    points: &Points<PointInput>,
+    settled: &Points<PointSettlement>,
+) -> Option<Price> {
+    let quote = |quantity, limit| Quote {
+        key: (),
+        quantity: WattHours(quantity),
+        limit,
     };
-    let all = |_: &Offer| true;
-    let price = auction::price(&quotes(&offers.asks, &all), &quotes(&offers.bids, &all));
+    let (mut green, mut surplus, mut bids) = (0, 0, Vec::new());
+    for (input, line) in points.values().zip(settled.values()) {
+        green += line.green.surplus.0;
+        surplus += line.surplus.0;
+        if line.need.0 > 0 {
+            let limit = Price(input.terms.retail.0 - park.wheeling.0);
+            bids.push(quote(line.need.0, limit));
+        }
+    }
+    let asks = [
+        quote(green, park.feed_in),
+        quote(surplus - green, park.export),
+    ];
+    auction::price(&asks, &bids)
+}
+
+/// Fills long and short after all other tranches of their side, by moving those one step ahead.
+fn by_meters(offers: &Offers, price: Option<Price>) -> Clearing<Key> {
+    fill_at(offers, price, |quote, price| match quote.key.1 {
+        Tranche::Green | Tranche::Other => Price(quote.limit.0 - 1),
+        Tranche::Need => Price(quote.limit.0 + 1),
+        Tranche::Long | Tranche::Short => price,
+    })
+}
+
+/// Trades the enrolled tranches whose tenants accept the price. No seller's value is above the
+/// price and no buyer's below it, so the smaller side is filled whole, and the other by `rank`.
+fn fill_at(
+    offers: &Offers,
+    price: Option<Price>,
+    rank: impl Fn(&Quote<Key>, Price) -> Price,
+) -> Clearing<Key> {
     let Some(price) = price else {
         return clear(&[], &[]);
     };
-    let gives = |offer: &Offer| {
-        offer.enrolled && offer.quote.limit <= price && offer.own.is_none_or(|own| own <= price)
+    let quotes = |offers: &[Offer], accepts: &dyn Fn(Price) -> bool| -> Vec<Quote<Key>> {
+        let willing = offers.iter().filter(|offer| {
+            offer.enrolled && accepts(offer.quote.limit) && offer.own.is_none_or(accepts)
+        });
+        let ranked = |offer: &Offer| Quote {
+            limit: rank(&offer.quote, price),
+            ..offer.quote
+        };
+        willing.map(ranked).collect()
     };
-    let takes = |offer: &Offer| {
-        offer.enrolled && offer.quote.limit >= price && offer.own.is_none_or(|own| own >= price)
-    };
-    let clearing = clear(&quotes(&offers.asks, &gives), &quotes(&offers.bids, &takes));
+    let clearing = clear(
+        &quotes(&offers.asks, &|limit| limit <= price),
+        &quotes(&offers.bids, &|limit| limit >= price),
+    );
     Clearing {
         price: clearing.price.map(|_| price),
         ..clearing

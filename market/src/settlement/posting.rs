@@ -3,7 +3,10 @@
 use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
-use super::{ParkTerms, ParkTotals, PointInput, PointSettlement, Settlement, SettlementError};
+use super::{
+    ParkTerms, ParkTotals, PointInput, PointSettlement, PoolRule, Settlement, SettlementError,
+    valley_deductions,
+};
 use wattle_ordered::Map;
 
 use crate::point::PointId;
@@ -144,7 +147,7 @@ impl Journal {
         points: &Points<PointInput>,
         settlement: &Settlement,
         kind: PostingKind,
-        amount: impl Fn(&PointInput, &PointSettlement) -> i128,
+        mut amount: impl FnMut(&PointInput, &PointSettlement) -> i128,
     ) -> Result<i128, SettlementError> {
         let mut sum = 0;
         let lines = points.iter().zip(settlement.points.values());
@@ -216,6 +219,7 @@ fn product(energy: WattHours, price: Price) -> i128 {
 
 /// Step 7: the postings of steps 3 to 6 and of the forward trades.
 fn journal(
+    rule: PoolRule,
     park: &ParkTerms,
     points: &Points<PointInput>,
     settlement: &Settlement,
@@ -230,11 +234,17 @@ fn journal(
             product(WattHours(sold - pool.need.0 - pool.short.0), price)
         })?;
     }
+    let retail = points.values().map(|input| input.terms.retail);
+    let deductions = valley_deductions(rule, park, retail.zip(settlement.points.values()));
+    let account = Account::Grid;
+    let deductions = deductions.ok_or(SettlementError::AmountOutOfRange { account })?;
+    let mut deductions = deductions.into_iter();
     let to_points =
         journal.post_points(points, settlement, PostingKind::Grid, |input, settled| {
             let unmatched = &settled.unmatched;
             product(unmatched.green, park.feed_in) + product(unmatched.other, park.export)
                 - product(unmatched.need, input.terms.retail)
+                - i128::from(deductions.next().unwrap_or_default().0)
         })?;
     journal.post(Account::Grid, -to_points, PostingKind::Grid)?;
     let to_points =
@@ -251,11 +261,12 @@ fn journal(
 /// Step 7, with each point's credit, the sum of its postings, and what the grid alone would have
 /// brought it.
 pub(super) fn post(
+    rule: PoolRule,
     park: &ParkTerms,
     points: &Points<PointInput>,
     settlement: &mut Settlement,
 ) -> Result<(), SettlementError> {
-    let Journal { postings, credits } = journal(park, points, settlement)?;
+    let Journal { postings, credits } = journal(rule, park, points, settlement)?;
     settlement.postings = postings;
     let lines = settlement.points.iter_mut().zip(points.values());
     for (((point, settled), input), credit) in lines.zip(credits) {

@@ -86,11 +86,25 @@ pub fn deliveries(
     points: &Points<PointInput>,
     contracts: &[Supply],
 ) -> Vec<SupplyDelivery> {
+    deliveries_by(PoolRule::Values, park, points, contracts)
+}
+
+/// The deliveries under an interval's rule. Under [`PoolRule::Metered`], forward purchases do not
+/// reduce what a buyer takes from a contract.
+pub fn deliveries_by(
+    rule: PoolRule,
+    park: &ParkTerms,
+    points: &Points<PointInput>,
+    contracts: &[Supply],
+) -> Vec<SupplyDelivery> {
     let mut delivered = Vec::new();
     if contracts.is_empty() || input::check(park, points).is_err() {
         return delivered;
     }
-    let mut needs = points.map(|input| energy::measure(input).tranches.need);
+    let mut needs = points.map(|input| match rule.is_metered() {
+        true => energy::measure(input).need,
+        false => energy::measure(input).tranches.need,
+    });
     for supply in contracts {
         let Some(plant) = points.get(&supply.plant) else {
             continue;

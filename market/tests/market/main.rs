@@ -11,6 +11,7 @@ mod exposure;
 mod fair_pool;
 mod invariants;
 mod joint;
+mod metered;
 mod minimum;
 mod parks;
 mod settlement;
