@@ -19,6 +19,7 @@ use clap::{Parser, Subcommand};
 use crate::client::park::{PeriodArgs, RangeArgs, WhoArgs};
 use crate::client::settings::GlobalArgs;
 use crate::office::billing::args::BillingCommand;
+use crate::office::billing::correct::args::CorrectCommand;
 use crate::office::metering::args::MeteringCommand;
 use crate::office::metering::reading::args::MeterReadingCommand;
 use crate::office::months::MonthsArgs;
@@ -141,6 +142,13 @@ pub(crate) enum Command {
     /// Draft, approve and correct monthly bills
     #[command(subcommand)]
     Billing(BillingCommand),
+    /// Correct a wrong input in closed and open months
+    ///
+    /// Closed months are recalculated, and the differences are issued as debit and credit notes.
+    /// Open months are corrected directly. The inputs are recorded in the ledger, and the command
+    /// is safe to repeat.
+    #[command(subcommand)]
+    Correct(CorrectCommand),
     /// Create, show and rotate your key
     #[command(subcommand)]
     Key(KeyCommand),

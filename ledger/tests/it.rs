@@ -36,9 +36,10 @@ mod it {
     mod index;
     pub(crate) mod joint;
     mod joint_properties;
+    pub(crate) mod leases;
     mod lifecycle;
     mod membership;
-    pub(crate) mod months;
+    mod months;
     mod offices;
     mod own;
     pub(crate) mod park;

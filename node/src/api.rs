@@ -14,6 +14,7 @@ mod browser_keys;
 mod bundles;
 mod certificate;
 mod clock;
+mod corrections;
 mod days;
 mod disk;
 mod draft;

@@ -19,6 +19,7 @@ use crate::clock::Clock;
 use crate::evidence::{EvidenceFolderError, EvidenceStore, Recorded};
 use crate::history::{History, HistoryError, HistoryReader};
 use crate::index::{Index, IndexError};
+use crate::lock_states::LockStates;
 use crate::network::Outbound;
 use crate::safeguards::Safeguards;
 use crate::snapshots::{SnapshotError, SnapshotFile, Snapshots};
@@ -112,6 +113,7 @@ pub struct EventLoop {
     unreachable: Set<NodeId>,
     watch: Watch,
     safeguards: Option<Safeguards>,
+    lock_states: Option<LockStates>,
 }
 
 impl EventLoop {
@@ -149,6 +151,7 @@ impl EventLoop {
             unreachable: Set::new(),
             watch: Watch::new(utc_offset_minutes, speed),
             safeguards: None,
+            lock_states: None,
         };
         let mut outputs = Vec::new();
         event_loop.drain(&mut outputs);
@@ -171,6 +174,7 @@ impl EventLoop {
     pub(crate) fn safeguard(&mut self, data_dir: &std::path::Path, is_real_clock: bool) {
         let now = is_real_clock.then(|| now(&self.clock));
         self.safeguards = Some(Safeguards::open(data_dir, &mut self.replica, now));
+        self.lock_states = Some(LockStates::new(data_dir));
     }
 
     /// Reads the history's files without asking the loop.
@@ -285,6 +289,9 @@ impl EventLoop {
     fn handle(&mut self, input: Input, round: &mut Round) {
         self.replica.handle(now(&self.clock), input);
         self.drain(&mut round.outputs);
+        if let Some(states) = &mut self.lock_states {
+            states.observe(self.replica.ledger());
+        }
     }
 
     fn drain(&mut self, outputs: &mut Vec<Output>) {

@@ -33,6 +33,7 @@ use wattle_formats::derived::{BillingFact, BundleState, Fact};
 use wattle_formats::entry::Entry;
 use wattle_formats::event::{Action, SignedEvent, event_hash};
 use wattle_formats::hash::Hash;
+use wattle_formats::record::{Audience, Record};
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
 use wattle_market::units::WattHours;
@@ -51,8 +52,15 @@ pub struct Index {
     last_seal: Option<u64>,
     /// The last event, which the facts after it follow from.
     last_event: Vec<u8>,
+    /// The records for everyone, by entry.
+    public_records: Map<u64, Record>,
     leaves: u64,
 }
+
+/// What a record's row has in the place of a participant.
+const OTHER_RECORD: u32 = 0;
+const PUBLIC_RECORD: u32 = 1;
+const CORRECTION_RECORD: u32 = 2;
 
 /// Why the index cannot go on; the node stops.
 #[derive(Debug, thiserror::Error)]
@@ -117,6 +125,7 @@ impl Index {
             state_root: None,
             last_seal: None,
             last_event: Vec::new(),
+            public_records: Map::new(),
             leaves: 0,
         };
         let lacking = index.runs.end().min(history.size());
@@ -124,6 +133,22 @@ impl Index {
         let size = history.size();
         history.read_again(index.leaves, |first, leaves| index.append(first, leaves))?;
         assert_eq!(index.leaves, size, "the history was read to its end");
+        let public = index
+            .find(Span::new(Kind::Record, PUBLIC_RECORD, 0, 0))
+            .leaves();
+        for place in public.map_err(|source| IndexError::file(folder, source))? {
+            if !index.public_records.contains_key(&place) {
+                // The node must be able to start in order to repair a damaged bundle.
+                let leaf = history.entry(place).unwrap_or_else(|error| {
+                    tracing::warn!(%error, place, "a tariff record is unreadable until the next start");
+                    None
+                });
+                let record = leaf.as_deref().and_then(record_in);
+                index
+                    .public_records
+                    .extend(record.map(|record| (place, record)));
+            }
+        }
         Ok(index)
     }
 
@@ -233,9 +258,20 @@ impl Index {
         self.find(Span::all(Kind::ParkMonth))
     }
 
-    /// The events with the office's records.
+    /// The events with records that are neither for everyone nor parts of corrections.
     pub(crate) fn records(&self) -> Found {
-        self.find(Span::all(Kind::Record))
+        self.find(Span::new(Kind::Record, OTHER_RECORD, 0, 0))
+    }
+
+    /// The records that may be parts of a correction.
+    pub(crate) fn correction_records(&self, evidence: &Hash) -> Found {
+        let prefix = hash_prefix(evidence);
+        self.find(Span::new(Kind::Record, CORRECTION_RECORD, prefix, prefix))
+    }
+
+    /// The records for everyone, oldest first.
+    pub(crate) fn public_records(&self) -> impl Iterator<Item = &Record> {
+        self.public_records.values()
     }
 
     /// The state root in the last seal leaf.
@@ -320,12 +356,10 @@ impl Index {
                 let header = SignedHeader::parse(&header).expect("a recorded header decodes");
                 self.time = header.body().time;
             }
-            Entry::Event { signed, .. } => {
+            Entry::Event { signed, outcome } => {
                 self.put_key(hash_key(Kind::Event, &event_hash(&signed), place), place);
-                if SignedEvent::parse(&signed)
-                    .is_ok_and(|it| matches!(it.body().action, Action::Record(_)))
-                {
-                    self.put(Kind::Record, 0, 0, place);
+                if let Some(record) = accepted_record(&signed, &outcome) {
+                    self.take_record(record, place);
                 }
                 self.last_event = signed;
             }
@@ -345,6 +379,22 @@ impl Index {
                 self.last_seal = Some(place + 1);
                 self.put_key(seal_key(place + 1, self.time.0, place), place);
             }
+        }
+    }
+
+    fn take_record(&mut self, record: Record, place: u64) {
+        if let Some(evidence) = record.correction_evidence() {
+            self.put(
+                Kind::Record,
+                CORRECTION_RECORD,
+                hash_prefix(&evidence),
+                place,
+            );
+        } else if record.audience == Audience::Everyone {
+            self.put(Kind::Record, PUBLIC_RECORD, 0, place);
+            self.public_records.insert(place, record);
+        } else {
+            self.put(Kind::Record, OTHER_RECORD, 0, place);
         }
     }
 
@@ -432,6 +482,9 @@ impl Index {
                 }
             }
             Fact::MeteringCorrected(it) => self.put(Kind::Month, whose, it.first.0, place),
+            Fact::RegisterRestarted { interval, .. } => {
+                self.put(Kind::Month, whose, interval.0, place)
+            }
             Fact::EstimateRepaid { last, .. } => self.put(Kind::Month, whose, last.0, place),
             Fact::PointCharged { month, .. }
             | Fact::GridCharged { month, .. }
@@ -455,6 +508,25 @@ impl Index {
             _ => {}
         }
     }
+}
+
+/// The accepted record in an encoded entry.
+pub(crate) fn record_in(leaf: &[u8]) -> Option<Record> {
+    match Entry::decode(leaf).ok()? {
+        Entry::Event { signed, outcome } => accepted_record(&signed, &outcome),
+        _ => None,
+    }
+}
+
+fn accepted_record(signed: &[u8], outcome: &[u16]) -> Option<Record> {
+    match &SignedEvent::parse(signed).ok()?.body().action {
+        Action::Record(record) if outcome == [0] => Some(record.clone()),
+        _ => None,
+    }
+}
+
+fn hash_prefix(hash: &Hash) -> u64 {
+    u64::from_be_bytes(*hash.0.first_chunk().expect("a hash has 32 bytes"))
 }
 
 /// The bank's reference in a signed deposit or withdrawal.

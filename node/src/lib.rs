@@ -62,6 +62,7 @@ pub mod witnesses;
 
 mod folder;
 mod following;
+mod lock_states;
 mod memory;
 pub mod notices;
 mod recorder;

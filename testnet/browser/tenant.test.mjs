@@ -122,7 +122,9 @@ test("a tenant taps from a bill down to the register readings, and prints the bi
   await page.tap(`a[href$='${DECEMBER}']`);
   await page.waitForURL(/bills\/2026/);
   await check(page, "bill");
-  await page.tap("a[href='?line=supply_bought']");
+  // Noon is in the flat band, which has the lower contract price.
+  const contract = bill.lines.filter(([kind]) => kind === "supply_bought");
+  await page.tap(`a[href='?line=supply_bought.${Math.min(...contract.map((it) => it[1]))}']`);
   await page.tap("a[href$='day=2026-12-25']");
   await page.waitForURL(/day=/);
   await check(page, "bill-line");

@@ -161,3 +161,31 @@ fn halted_intervals_and_the_period_are_kept_to() {
     assert_eq!(part.halted, BTreeSet::new());
     assert_eq!(part.conduct[&CAROL].placed, 4);
 }
+
+#[test]
+fn a_pair_is_flagged_from_the_eighth_trade_that_its_meters_do_not_back() {
+    // Alice sells Bob 10 kWh in each interval, of which he uses `used`.
+    let flagged = |intervals: u32, used: u32| {
+        let mut text = "tenant alice\ntenant bob\npoint a1 alice\npoint b1 bob\n\
+                        meter a1 generation\nmeter b1 load\n"
+            .to_owned();
+        let interval = |step: u32| format!("interval {:02}:{:02}\n", step / 4, step % 4 * 15);
+        for step in 0..intervals {
+            text += &interval(step);
+            text += &format!("order s{step} a1 sell 10kWh @ 0.5\n");
+            text += &format!("order p{step} b1 buy 10kWh @ 0.6\n");
+        }
+        for step in 0..intervals {
+            let (generation, load) = (10 * (step + 1), used * (step + 1));
+            text += &interval(step);
+            text += &format!("delivery ends\nread a1 generation {generation}kWh\n");
+            text += &format!("read b1 load {load}kWh\n");
+        }
+        text += "settle\n";
+        let pairs = watched(&text, Period::default()).unbacked_pairs;
+        Vec::from_iter(pairs.iter().map(|it| (it.seller, it.buyer, it.unbacked_wh)))
+    };
+    assert_eq!(flagged(8, 1), [(ALICE, BOB, 8 * 9_000)]);
+    assert_eq!(flagged(7, 1), []);
+    assert_eq!(flagged(8, 6), []);
+}

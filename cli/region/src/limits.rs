@@ -3,7 +3,7 @@
 /// Sums over fewer participants are withheld.
 pub(crate) const PARTICIPANTS_MIN: usize = 3;
 /// A month's intervals are withheld unless the measured load of all but the two most variable
-/// participants varies by at least this share of the most variable one's.
+/// participants varies by at least this share of the largest variation among them.
 pub(crate) const COVER_PERCENT_MIN: i128 = 10;
 /// Older generation curves are no longer compared.
 pub(crate) const CURVE_DAYS: u64 = 45;

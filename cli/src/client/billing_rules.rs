@@ -4,7 +4,7 @@ use tr::tr;
 use wattle_checks::billing::inactive;
 use wattle_checks::energy_balance::Period;
 use wattle_client::Client;
-use wattle_client::api::{InstalledMeter, RegisteredBilling, Registry};
+use wattle_client::api::{InstalledMeter, MonthState, RegisteredBilling, Registry, UnclosedMonth};
 use wattle_files::Zone;
 use wattle_formats::limits::READING_AGE_INTERVALS_MAX;
 use wattle_formats::registration::ParticipantId;
@@ -13,7 +13,7 @@ use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_office::readings::{self, Converted, Known};
 
 use crate::client::failure::Failure;
-use crate::client::park::{Park, WhoArgs};
+use crate::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY, WhoArgs};
 use crate::client::{meter_file, participant};
 
 /// The billing part of the registry, or how to activate the rules.
@@ -84,4 +84,24 @@ pub(crate) fn load(
         meter,
         readings::is_primary(series, &options),
     )?)
+}
+
+/// The reason that is recorded for everything that a park enters while it moves in.
+pub(crate) fn move_in_reason() -> String {
+    tr!("terms that applied when the park moved to Wattle")
+}
+
+/// The first interval of a park that was founded in the past, while its first month is open.
+pub(crate) fn move_in_start(park: &Park<'_>) -> Result<Option<DeliveryInterval>, Failure> {
+    let first = park.genesis.body().first_interval;
+    if !park.genesis.is_move_in() || park.status.next_open() <= first {
+        return Ok(None);
+    }
+    let key = park.first_key(&[REGISTRAR_KEY, TREASURER_KEY, REGISTRAR_KEY])?;
+    let status = park.private_client(key)?.billing(None)?;
+    let oldest = status.unwrap_or_default().months.into_iter().next();
+    let is_open = |it: UnclosedMonth| {
+        it.first == first && matches!(it.state, MonthState::Running | MonthState::Open)
+    };
+    Ok(oldest.is_none_or(is_open).then_some(first))
 }

@@ -55,6 +55,14 @@ pub(crate) struct Told {
 }
 
 impl Failure {
+    /// Prefixes it with a file's line.
+    pub(crate) fn on_line(mut self, line: u64) -> Failure {
+        if let Failure::Told(told) = &mut self {
+            told.chain[0].insert_str(0, &format!("{}: ", tr!("line {}", line)));
+        }
+        self
+    }
+
     /// A failure without further causes.
     pub(crate) fn new(exit: Exit, what: impl Into<String>, next: impl Into<String>) -> Failure {
         let (chain, next) = (vec![what.into()], next.into());

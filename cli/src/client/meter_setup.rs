@@ -9,13 +9,16 @@ use wattle_formats::metering::{Amendment, MeterSetup};
 use wattle_formats::registration::{Meter, MeterId, Ratio};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
+use wattle_office::plan::Plan;
+use wattle_office::plan::demand::after_amendment;
 use wattle_verdict::corrections::ratio_text;
 
 use crate::client::billing_rules::{installed, rules};
 use crate::client::failure::Failure;
 use crate::client::output::Output;
-use crate::client::park::{self, Park};
-use crate::client::review;
+use crate::client::park::{self, Park, REGISTRAR_KEY};
+use crate::client::records::with_records;
+use crate::client::review::{self, ReviewArgs};
 use args::{AmendArgs, MeterArgs, MeterRatioArgs, ReadingMode, SetupArgs};
 
 /// `registrar meter` and `metering install`.
@@ -46,19 +49,20 @@ pub(crate) fn install(
 /// `registrar meter-ratio`: a new transformer at a known register, or else a correction.
 pub(crate) fn ratio(
     args: &MeterRatioArgs,
-    park: &Park<'_>,
-    registry: &Registry,
-) -> Result<Action, Failure> {
+    context @ (park, _): (&Park<'_>, &Registry),
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
     let MeterRatioArgs {
         meter, from, ratio, ..
     } = *args;
     if let Some(register) = args.register {
-        return Ok(Action::SetRatio {
+        let action = Action::SetRatio {
             meter: MeterId(meter),
             from: from.interval(park.clock())?,
             register,
             ratio,
-        });
+        };
+        return review::submit(action, &ReviewArgs::default(), context, output);
     }
     let setup = SetupArgs {
         ratio: Some(ratio),
@@ -71,9 +75,10 @@ pub(crate) fn ratio(
         rated: None,
         setup,
         no_parent: false,
+        keep_demand: false,
         reason,
     };
-    amend(&args, installed(rules(registry)?, meter)?, park)
+    amend(&args, context, output)
 }
 
 /// Applies the flags that were given and keeps the other attributes.
@@ -106,11 +111,29 @@ fn changed(old: MeterSetup, args: &SetupArgs) -> Result<MeterSetup, Failure> {
     Ok(setup)
 }
 
+/// `metering amend`, with the entered demands that depend on the ratio.
 pub(crate) fn amend(
+    args: &AmendArgs,
+    context @ (park, registry): (&Park<'_>, &Registry),
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let amendment = amendment(args, installed(rules(registry)?, args.meter)?, park)?;
+    let key = park.key(REGISTRAR_KEY)?;
+    let demands = with_records(context, &key, |records| match args.keep_demand {
+        true => Plan::default(),
+        false => after_amendment(&amendment, park.office(registry), records),
+    })?;
+    review::plan(&demands, park, true, output)?;
+    let recorded = park.submit(&key, Action::AmendMeter(Box::new(amendment)))?;
+    review::print(&recorded, context, output)?;
+    review::sign_all(demands.actions, &key, park)?.map_or(Ok(()), |last| last.check())
+}
+
+fn amendment(
     args: &AmendArgs,
     meter: &InstalledMeter,
     park: &Park<'_>,
-) -> Result<Action, Failure> {
+) -> Result<Amendment, Failure> {
     let from = args.from.interval(park.clock())?;
     let mut old = meter.setup(from);
     old.parent = old.parent.filter(|_| !args.no_parent);
@@ -129,14 +152,14 @@ pub(crate) fn amend(
             park.interval_text(*later)
         ));
     }
-    Ok(Action::AmendMeter(Box::new(Amendment {
+    Ok(Amendment {
         meter: meter.meter,
         from,
         ratio,
         rated_w: args.rated.unwrap_or(meter.rated_w),
         setup: changed(old, &args.setup)?,
         reason: args.reason.clone(),
-    })))
+    })
 }
 
 pub(crate) fn meter(args: &MeterArgs, from: DeliveryInterval, registry: &Registry) -> Meter {

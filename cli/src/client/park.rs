@@ -221,6 +221,35 @@ impl<'a> Park<'a> {
         )
     }
 
+    /// The key of this name in the data directory, whatever `--key` names.
+    pub(crate) fn own_key(&self, name: &str) -> Result<SigningKey, Failure> {
+        crate::client::secret::read_key(self.settings, &self.settings.data_dir()?.join(name))
+    }
+
+    /// The key that signs a meter's readings: its own or, if that is missing or revoked, the
+    /// registrar's.
+    pub(crate) fn reading_key(&self, meter: MeterId) -> Result<SigningKey, Failure> {
+        let own = meter_key(meter);
+        let key = self.first_key(&[&own, REGISTRAR_KEY, &own])?;
+        let status = self.client.key(&key.public());
+        match status.is_ok_and(|it| it.revoked.is_some()) {
+            true => self.first_key(&[REGISTRAR_KEY, &own]),
+            false => Ok(key),
+        }
+    }
+
+    /// Submits a meter's own action, which the registrar's key enters on its behalf.
+    pub(crate) fn submit_readings(
+        &self,
+        (meter, key): (MeterId, &SigningKey),
+        action: Action,
+    ) -> Result<Recorded, Failure> {
+        match self.role_of(&key.public()) {
+            Ok(Role::Registrar) => self.submit(key, action.entered_for(meter)),
+            _ => self.submit(key, action),
+        }
+    }
+
     /// A client that signs requests for what is private.
     pub(crate) fn private_client(&self, key: SigningKey) -> Result<Client, Failure> {
         let park = self.genesis.park();

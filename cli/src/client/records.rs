@@ -36,7 +36,16 @@ pub(crate) fn with_records<T>(
     key: &SigningKey,
     plan: impl FnOnce(&dyn Records) -> T,
 ) -> Result<T, Failure> {
-    let (client, failure) = (park.private_client(key.clone())?, RefCell::new(None));
+    with_client((park, registry), &park.private_client(key.clone())?, plan)
+}
+
+/// The same with a client that has the key's credentials.
+pub(crate) fn with_client<T>(
+    (park, registry): (&Park<'_>, &Registry),
+    client: &Client,
+    plan: impl FnOnce(&dyn Records) -> T,
+) -> Result<T, Failure> {
+    let failure = RefCell::new(None);
     let records = NodeRecords {
         park,
         registry,
@@ -82,7 +91,7 @@ fn join(all: &mut MeterRegisters, next: MeterRegisters) {
 struct NodeRecords<'a> {
     park: &'a Park<'a>,
     registry: &'a Registry,
-    client: Client,
+    client: &'a Client,
     failure: RefCell<Option<ClientError>>,
 }
 
@@ -92,7 +101,7 @@ impl NodeRecords<'_> {
         if failure.is_some() {
             return None;
         }
-        if_available(request(&self.client)).unwrap_or_else(|error| {
+        if_available(request(self.client)).unwrap_or_else(|error| {
             *failure = Some(error);
             None
         })

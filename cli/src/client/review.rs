@@ -8,6 +8,8 @@ use wattle_checks::billing::time_argument;
 use wattle_checks::price_change::PriceChange;
 use wattle_client::api::Registry;
 use wattle_formats::event::Action;
+use wattle_formats::keys::SigningKey;
+use wattle_formats::metering::Amendment;
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::LocalMonth;
 use wattle_office::plan::{Doubt, DoubtCode, Plan, prices};
@@ -142,9 +144,19 @@ pub(crate) fn prices(
     yes: bool,
     output: &mut Output<'_>,
 ) -> Result<Option<PriceChange>, Failure> {
-    let Some((change, doubted)) = prices::review(action, park.office(registry)) else {
-        return Ok(None);
-    };
+    let reviewed = prices::review(action, park.office(registry));
+    let show = |it| show_prices(it, action, (park, registry), yes, output);
+    reviewed.map(show).transpose()
+}
+
+/// Prints a reviewed price change, and applies its doubts.
+pub(crate) fn show_prices(
+    (change, doubted): (PriceChange, Vec<Doubt>),
+    action: &Action,
+    (park, registry): (&Park<'_>, &Registry),
+    yes: bool,
+    output: &mut Output<'_>,
+) -> Result<PriceChange, Failure> {
     change
         .document(park.offset())
         .write_text(&mut io::stderr())?;
@@ -176,7 +188,7 @@ pub(crate) fn prices(
     }
     doubts(&doubted, park.settings, yes)?;
     output.doubts.extend(doubted);
-    Ok(Some(change))
+    Ok(change)
 }
 
 /// Reviews an action, signs it as the registrar and prints the outcome.
@@ -225,6 +237,7 @@ fn remedy(recorded: &Recorded, park: &Park<'_>, registry: &Registry) -> Option<S
     let is_covered = |from| billing.is_some_and(|first| first <= from);
     let for_closed = || {
         let command = match action {
+            Action::AmendMeter(it) if changes_parent(it, park, registry) => "correct sub-meter",
             Action::SetRatio { .. } | Action::AmendMeter(_) => "correct ratio",
             Action::SetTariff { from, .. } | Action::SetCalendarTariff { from, .. }
                 if is_covered(*from) =>
@@ -232,12 +245,18 @@ fn remedy(recorded: &Recorded, park: &Park<'_>, registry: &Registry) -> Option<S
                 "correct tariff"
             }
             Action::SetMonthClose { from, .. } if is_covered(*from) => "correct demand-price",
-            Action::CorrectReading { interval, .. } if is_covered(*interval) => "correct readings",
+            Action::CorrectReading { interval, .. } if is_covered(*interval) => "correct reading",
             Action::ReviseReadings(revision) if is_covered(revision.first) => "correct readings",
-            _ => "note issue",
+            Action::SetLease { .. } => "correct lease",
+            Action::EndPoint { from, .. } | Action::AssignMeter { from, .. }
+                if is_covered(*from) =>
+            {
+                "correct move-out"
+            }
+            _ => "billing note issue",
         };
         match billing {
-            Some(_) => tr!("correct closed months with: wattle billing {}", command),
+            Some(_) => tr!("correct closed months with: wattle {}", command),
             None => tr!(
                 "closed months are corrected with notes, which need the billing rules \
                  (see wattle doctor)"
@@ -267,4 +286,32 @@ fn remedy(recorded: &Recorded, park: &Park<'_>, registry: &Registry) -> Option<S
         }
         _ => return None,
     })
+}
+
+/// Backdates an action if it starts in the past.
+pub(crate) fn dated(action: Action, reason: &str, park: &Park<'_>) -> Action {
+    match action.effective_from() {
+        Some(from) if from < park.status.next_open() => action.backdate(reason),
+        _ => action,
+    }
+}
+
+/// Signs actions in order, up to the first that is rejected. Returns the last outcome.
+pub(crate) fn sign_all(
+    actions: impl IntoIterator<Item = Action>,
+    key: &SigningKey,
+    park: &Park<'_>,
+) -> Result<Option<Recorded>, Failure> {
+    let mut last = None;
+    for action in actions {
+        if last.insert(park.submit(key, action)?).check().is_err() {
+            break;
+        }
+    }
+    Ok(last)
+}
+
+fn changes_parent(amendment: &Amendment, park: &Park<'_>, registry: &Registry) -> bool {
+    let meter = park.office(registry).installed(amendment.meter);
+    meter.is_some_and(|it| it.setup(amendment.from).parent != amendment.setup.parent)
 }

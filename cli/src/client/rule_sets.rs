@@ -22,6 +22,8 @@ pub(crate) enum RulesArg {
     Fairness,
     /// Drafts, approval, corrections, sub-meters and solar contracts; by default from next month
     Billing,
+    /// Leases per metering point, and a market that follows the meters; by default from next month
+    Leases,
 }
 
 impl RulesArg {
@@ -44,6 +46,7 @@ impl From<RulesArg> for RuleSet {
             RulesArg::JointAuction => RuleSet::JointAuction,
             RulesArg::Fairness => RuleSet::Fairness,
             RulesArg::Billing => RuleSet::Billing,
+            RulesArg::Leases => RuleSet::Leases,
         }
     }
 }

@@ -19,7 +19,7 @@ pub(crate) fn is_billing(action: &Action) -> bool {
     matches!(
         action,
         Action::ActivateRules {
-            rules: RuleSet::Billing,
+            rules: RuleSet::Billing | RuleSet::Leases,
             ..
         }
     )
@@ -32,7 +32,7 @@ pub(crate) fn plan(
     from: DeliveryInterval,
     utc_offset_minutes: i16,
 ) -> Result<Vec<(String, Option<Action>)>, Failure> {
-    let (Some(rules), Some(bounds)) = (&registry.rules, registry.bounds_later) else {
+    let (Some(rules), Some(bounds)) = (registry.activated(), registry.bounds_later) else {
         return Err(Failure::new(
             Exit::Failure,
             tr!("the node runs an older version that does not report its active rules"),
@@ -98,7 +98,7 @@ pub(crate) fn is_essential(action: &Action) -> bool {
     )
 }
 
-fn describe(action: &Action) -> String {
+pub(crate) fn describe(action: &Action) -> String {
     match action {
         Action::ActivateRules { rules, .. } => format!("rules {}", RulesArg::name(*rules)),
         &Action::SetPriceBounds { floor, cap, .. } => {

@@ -3,6 +3,7 @@
 use tr::tr;
 use wattle_client::api::PriceBounds;
 use wattle_formats::registration::Ratio;
+use wattle_market::units::Money;
 use wattle_market::units::Price;
 use wattle_words::amount::{self};
 
@@ -38,6 +39,30 @@ pub(crate) fn bounds_text(bounds: PriceBounds) -> String {
 pub(crate) fn number(price: Price) -> String {
     let text = price.to_string();
     text.trim_end_matches(" CNY/kWh").to_owned()
+}
+
+/// Whether a spreadsheet's cell says that there is no value.
+pub(crate) fn is_blank(cell: &str) -> bool {
+    matches!(cell, "" | "-" | "/" | "—" | "无")
+}
+
+/// An amount in a spreadsheet, where a negative one may be in parentheses, and a calculated one
+/// may have more decimals than are shown.
+pub(crate) fn money_cell(cell: &str) -> Result<Money, String> {
+    let text = amount::without_currency_sign(&amount::plain(cell));
+    let inner = text
+        .strip_prefix(['(', '（'])
+        .and_then(|rest| rest.strip_suffix([')', '）']));
+    let number = inner.unwrap_or(&text);
+    let amount = amount::money(number).or_else(|error| match number.parse::<f64>() {
+        Ok(value) if number.contains('.') => amount::money(&format!("{value:.2}")),
+        _ => Err(error),
+    })?;
+    Ok(if inner.is_some() {
+        Money(-amount.0)
+    } else {
+        amount
+    })
 }
 
 #[cfg(test)]

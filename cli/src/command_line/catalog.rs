@@ -19,20 +19,19 @@ const TENANT: &str = "\
     efficiency record, agent backtest, agent plan, agent run, key new, key rotate, \
     delegate add, outbox resend";
 const OFFICE: &str = "\
-    reading import, reading watch, metering read, metering revise, metering demand, \
-    metering losses, treasurer bill record, treasurer bill reverse, billing status, \
+    reading import, reading watch, metering read, metering demand, metering losses, \
+    treasurer bill record, treasurer bill reverse, registrar lease price, billing status, \
     billing draft, billing approve, billing withdraw, billing bills, billing vouchers, \
     months, billing bank, treasurer deposit, treasurer withdraw, \
     treasurer deposits list, treasurer deposits confirm, billing payment list, \
     billing payment correct, billing payment reverse, billing receivables, \
-    billing closing, billing correct ratio, billing correct tariff, \
-    billing correct demand-price, billing correct readings, \
-    billing correct utility-bill, billing note issue, billing note countersign, invite, \
+    billing closing, correct, billing note issue, billing note countersign, invite, \
     browser-key revoke";
 const OPERATOR: &str = "\
     node init, park init, registrar start, registrar import, park list, doctor, \
     registrar participant, registrar point, registrar point-end, registrar key add, \
-    registrar key revoke, registrar tariff set, registrar calendar, \
+    registrar key revoke, registrar lease set, registrar lease list, \
+    registrar tariff set, registrar calendar, \
     registrar month-close set, billing terms, metering install, metering amend, \
     metering list, registrar meter-replace, registrar meter-ratio, \
     registrar meter-assign, meter, node status, node register, node promote, \
@@ -40,6 +39,7 @@ const OPERATOR: &str = "\
     recovery key, recovery replace, recovery plan, recovery finish";
 const REGULATOR: &str = "\
     log export, verify, log verifier, log compare, log cut, log tables, log next-policy, \
+    correct check, \
     evidence verify, carbon report, carbon green, certificate match, surveillance, \
     what-if, region sync, region status, region publish";
 

@@ -58,6 +58,7 @@ pub(crate) fn run(
         Command::Reading(command) => reading::run(command, settings, output),
         Command::Metering(command) => metering::run(command, settings, output),
         Command::Billing(command) => billing::run(command, settings, output),
+        Command::Correct(command) => billing::correct::run(command, settings, output),
         Command::Book(args) => book::run(args, settings, output),
         Command::Trades(args) => trades::run(args, settings, output),
         Command::Statement(args) => statement::run(args, settings, output),

@@ -51,7 +51,7 @@ pub(crate) const EXAMPLES: &[&str] = &[
     "wattle metering read --meter 3 --register 1234.5kWh --at 2026-12-01T00:00",
     "wattle billing draft",
     "wattle billing approve",
-    "wattle billing correct demand-price --demand 40 --month 2026-12 --reason typo",
+    "wattle correct demand-price --demand 40 --month 2026-12 --reason typo",
     "wattle billing contract offer --buyer 3 --tariff-share 85%",
     "wattle backup --out /mnt/backup/ledger",
     "wattle recovery key --new /media/safe/recovery.pem",
@@ -61,20 +61,26 @@ pub(crate) const EXAMPLES: &[&str] = &[
 ];
 
 /// Older spellings, which keep working, and the commands that replace them.
-pub(super) const SUPERSEDED: [(&str, &str); 8] = [
+pub(super) const SUPERSEDED: [(&str, &str); 11] = [
+    ("billing correct", "wattle correct"),
     ("days", "wattle usage"),
     ("invoice", "wattle bill"),
     ("log verify", "wattle verify"),
+    ("metering revise", "wattle correct readings"),
     ("order cancel", "wattle cancel"),
     ("order list", "wattle orders"),
     ("order place", "wattle buy, wattle sell"),
     ("reading submit", "wattle metering read"),
     ("registrar meter", "wattle metering install"),
+    ("registrar reading correct", "wattle correct reading"),
 ];
 
 /// A sentence that names what replaces a command.
 pub(super) fn successor(path: &str) -> Option<String> {
-    let (_, successor) = SUPERSEDED.iter().find(|(old, _)| *old == path)?;
+    let (_, successor) = SUPERSEDED.iter().find(|(old, _)| {
+        path.strip_prefix(old)
+            .is_some_and(|rest| rest.is_empty() || rest.starts_with(' '))
+    })?;
     Some(tr!("Superseded by: {}", successor))
 }
 

@@ -1,8 +1,9 @@
 //! `wattle billing`: the office's month-end work, and tenants' contracts and disputes.
 
 pub(crate) mod args;
+mod compare;
 mod contract;
-mod correct;
+pub(crate) mod correct;
 mod documents;
 mod draft;
 mod note;
@@ -55,7 +56,7 @@ pub(crate) fn run(
         BillingCommand::Closing { who, format } => {
             online(&mut |park| draft::closing(who, *format, park, output))
         }
-        BillingCommand::Correct(command) => online(&mut |park| correct::run(command, park, output)),
+        BillingCommand::Correct(command) => correct::run(command, settings, output),
         BillingCommand::Note(command) => online(&mut |park| note::run(command, park, output)),
         BillingCommand::Corrections(who) => online(&mut |(park, _)| history(who, park, output)),
         BillingCommand::Dispute {

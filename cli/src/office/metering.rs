@@ -9,7 +9,7 @@ mod typed_reading;
 use wattle_market::point::PointId;
 use wattle_office::plan::demand;
 
-use crate::client::billing_rules::{installed, rules};
+use crate::client::billing_rules::rules;
 use crate::client::failure::Failure;
 use crate::client::meter_setup::{amend, install};
 use crate::client::output::Output;
@@ -28,7 +28,7 @@ pub(crate) fn run(
     let billing = || rules(&registry);
     let action = match command {
         MeteringCommand::Install(args) => return install(args, &park, &registry, output),
-        MeteringCommand::Amend(args) => amend(args, installed(billing()?, args.meter)?, &park)?,
+        MeteringCommand::Amend(args) => return amend(args, (&park, &registry), output),
         MeteringCommand::Demand(args) => {
             billing()?;
             let mut plan = demand::plan(

@@ -5,6 +5,8 @@ pub(crate) mod args;
 mod capacity;
 mod identifiers;
 mod import;
+mod lease;
+mod meter_change;
 mod rules;
 mod spot;
 mod start;
@@ -108,6 +110,13 @@ pub(crate) fn run(
             from,
         })) => {
             return activate::run(*from, &park, &registry, output);
+        }
+        RegistrarCommand::Lease(command) => return lease::run(command, (&park, &registry), output),
+        RegistrarCommand::Rules(RegistrarRulesCommand::MeterReplace(args)) => {
+            return meter_change::run(args, (&park, &registry), output);
+        }
+        RegistrarCommand::Rules(RegistrarRulesCommand::MeterRatio(args)) => {
+            return meter_setup::ratio(args, (&park, &registry), output);
         }
         RegistrarCommand::Rules(command) => rules::action(command, &park, &registry)?,
     };

@@ -211,6 +211,10 @@ fn add_content(document: &mut Document, answer: &WhatIf, change: &Change) {
     document.text(tr!("Surplus pool: {0} kWh ({1} as settled). Supplied within the park: {2} kWh ({3} as settled).", pool, pool_settled, local, local_settled));
     document.notes([
         tr!("Amounts are account movements in CNY: negative is a payment."),
+        tr!(
+            "The rows add up to the utility bill for energy behind one connection, at the \
+             tenants' prices. Only a change in that bill is a gain for the park."
+        ),
         translated(UNKNOWN),
     ]);
 }
@@ -224,7 +228,6 @@ fn participants(answer: &WhatIf) -> Table {
         &tr!(">grid-only"),
         &tr!(">what-if"),
     ]);
-    let mut sum = Compared::default();
     let cells = |name: String, row: &Compared| {
         vec![
             name,
@@ -236,13 +239,11 @@ fn participants(answer: &WhatIf) -> Table {
         ]
     };
     for (id, row) in &answer.participants {
-        sum.settled += row.settled;
-        sum.what_if += row.what_if;
-        sum.grid_alone_settled += row.grid_alone_settled;
-        sum.grid_alone_what_if += row.grid_alone_what_if;
         table.row(cells(format!("{id} {}", row.name), row));
     }
-    table.row(cells(tr!("total"), &sum));
+    table.row(cells(tr!("Landlord"), &answer.landlord));
+    table.rule();
+    table.row(cells(tr!("Utility bill"), &answer.utility));
     table.limit(0, 16);
     table
 }

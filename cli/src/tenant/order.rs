@@ -7,10 +7,11 @@ mod worst_case;
 use serde::Serialize;
 use tr::tr;
 use wattle_checks::order::Now;
-use wattle_client::api::{EventOutcome, ItemOutcome, OpenOrder, Trade};
+use wattle_client::api::{EventOutcome, ItemOutcome, OpenOrder, Registry, Trade};
 use wattle_formats::event::{OrderId, OrderItem};
 use wattle_formats::keys::{PublicKey, SigningKey};
 use wattle_formats::registration::ParticipantId;
+use wattle_formats::rejection::Rejection;
 use wattle_market::order::Side;
 use wattle_market::units::Money;
 use wattle_office::plan::order as planner;
@@ -27,7 +28,7 @@ use crate::client::point::own_point;
 use crate::client::review;
 use crate::client::settings::Settings;
 use crate::client::trade_table::{self, side_text};
-use args::{CancelArgs, OrderCommand, OrderOptions, PlaceArgs, SideArg, TradeArgs};
+use args::{CancelArgs, Limit, OrderCommand, OrderOptions, PlaceArgs, SideArg, TradeArgs};
 
 pub(crate) fn run(
     command: &OrderCommand,
@@ -38,7 +39,12 @@ pub(crate) fn run(
     match command {
         OrderCommand::Place(args) => {
             let items = items(args, &park, settings)?;
-            place(&items, &args.options, &park, output)
+            place(
+                &items,
+                &args.options,
+                (&park, &park.client.registry()?),
+                output,
+            )
         }
         OrderCommand::Cancel(args) => cancel(args, &park, output),
         OrderCommand::Change(args) => change::change(args, &park, output),
@@ -64,15 +70,37 @@ pub(crate) fn trade(
     let point = own_point(args.options.point, settings)?;
     let park = Park::open(settings)?;
     let first = park.next_open(args.at.map(|at| at.start))?;
-    let item = |(later, quantity)| OrderItem {
-        point,
-        interval: first.plus(later),
-        side,
-        quantity,
-        limit: args.price,
+    let registry = park.client.registry()?;
+    let suggested = |at| {
+        planner::suggested_limit(point, at, side, park.office(&registry))
+            .ok_or(Rejection::UnknownPoint)
     };
-    let items: Vec<OrderItem> = (0..).zip(quantities).map(item).collect();
-    place(&items, &args.options, &park, output)
+    let Some(limit) = args.price else {
+        let price = suggested(first)?;
+        return Err(Failure::usage(
+            tr!("--price is missing"),
+            tr!(
+                "add --price pool for the expected pool price, which is {0} at {1}",
+                shown::unit_price(price),
+                park.interval_text(first)
+            ),
+        ));
+    };
+    let mut items = Vec::new();
+    for (interval, quantity) in (0..).map(|later| first.plus(later)).zip(quantities) {
+        let limit = match limit {
+            Limit::Fixed(price) => price,
+            Limit::Pool => suggested(interval)?,
+        };
+        items.push(OrderItem {
+            point,
+            interval,
+            side,
+            quantity,
+            limit,
+        });
+    }
+    place(&items, &args.options, (&park, &registry), output)
 }
 
 /// An event of orders, with the names that its orders have from now on.
@@ -90,10 +118,9 @@ struct Placed<'a> {
 fn place(
     items: &[OrderItem],
     args: &OrderOptions,
-    park: &Park<'_>,
+    (park, registry): (&Park<'_>, &Registry),
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let registry = park.client.registry()?;
     let key = match args.dry_run {
         true => None,
         false => Some(park.key(TENANT_KEY)?),
@@ -121,7 +148,7 @@ fn place(
         execution.is_all_or_nothing,
         execution.is_immediate,
     ) = (args.minimum, args.fill_or_kill, args.immediate);
-    let mut plan = planner::place(items, execution, trader, park.office(&registry));
+    let mut plan = planner::place(items, execution, trader, park.office(registry));
     review::plan(&plan, park, args.yes, output)?;
     let Some(key) = key else {
         return worst_case::print(items, park, output);

@@ -7,6 +7,7 @@ use wattle_client::api::EventOutcome;
 use wattle_formats::event::SignedEvent;
 use wattle_formats::hash::Hash;
 use wattle_formats::keys::PublicKey;
+use wattle_formats::rejection::Rejection;
 use wattle_words::table::Table;
 
 use crate::client::failure::Failure;
@@ -132,6 +133,9 @@ fn resend(settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
     for row in &rows {
         let told = match (&row.outcome, &row.error) {
             (Some(outcome), _) => match outcome.first_refusal() {
+                Some((_, item)) if item.code == Rejection::DepositRepeated.code() => {
+                    tr!("this deposit is already recorded")
+                }
                 Some((_, item)) => tr!("entry {0}, rejected: {1}", outcome.leaf, item.name),
                 None => tr!("entry {}, accepted", outcome.leaf),
             },

@@ -5,7 +5,7 @@ mod explain;
 
 use tr::tr;
 use wattle_client::Client;
-use wattle_client::api::Statement;
+use wattle_client::api::{SettledLine, Statement};
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::DeliveryInterval;
 use wattle_reports::estimates::Estimates;
@@ -14,7 +14,7 @@ use wattle_reports::statement::{Account, moved};
 use crate::client::accounts::statements;
 use crate::client::failure::{Exit, Failure};
 use crate::client::output::{Output, ReportFormat};
-use crate::client::park::Park;
+use crate::client::park::{Park, parts};
 use crate::client::settings::Settings;
 use args::{StatementArgs, StatementCommand};
 
@@ -56,6 +56,12 @@ pub(crate) fn run(
     if registry.billing.is_some() && args.format != ReportFormat::Csv {
         account.position = client.position(participant)?;
         account.add_true_ups(&client.invoices(participant)?.invoices);
+    }
+    let traded = |line: &SettledLine| line.last().is_some_and(|run| run.line.contracted.0 != 0);
+    if args.format != ReportFormat::Csv && account.statement.lines.iter().any(traded) {
+        let ask = |from, to| client.days(participant, from, to);
+        let days = parts(period, ask, |all, more| all.days.extend(more.days))?.days;
+        account.add_order_gain(&days);
     }
     output.report(&account, args.format)
 }

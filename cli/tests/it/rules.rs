@@ -36,7 +36,7 @@ fn what_registrars_say_wrongly_is_refused_with_the_reason() {
         (&format!("{reading} 5 --reason misread"), "5"),
         ("registrar meter-reset --meter 1 --interval #9", "--last"),
         (
-            "registrar meter-replace --meter 1 --interval #9 --last 5kWh",
+            "registrar meter-replace --meter 1 --interval #9 --last 5kWh --meter-key zz",
             "--meter-key",
         ),
         (

@@ -16,6 +16,7 @@ use wattle_ordered::Map;
 pub(crate) struct RulesInForce {
     finals_from: Option<DeliveryInterval>,
     fair_from: Option<DeliveryInterval>,
+    leases_from: Option<DeliveryInterval>,
     /// The first interval with a meter at the park's boundary.
     connected_from: Option<DeliveryInterval>,
     /// The park's prices by the interval from which on they hold.
@@ -30,6 +31,7 @@ impl RulesInForce {
         RulesInForce {
             finals_from: state.runs.course().map(|course| course.from),
             fair_from: state.fairness.from(),
+            leases_from: state.registry.leases().from(),
             ..RulesInForce::default()
         }
     }
@@ -81,6 +83,7 @@ impl RulesInForce {
         match rules {
             RuleSet::FinalRuns => self.finals_from = Some(from),
             RuleSet::Fairness => self.fair_from = Some(from),
+            RuleSet::Leases => self.leases_from = Some(from),
             _ => {}
         }
     }
@@ -96,12 +99,22 @@ impl RulesInForce {
         holds(self.fair_from) && holds(self.finals_from)
     }
 
+    /// Whether an interval's market follows the meters (rules.md, section 33).
+    pub(crate) fn is_metered(&self, interval: DeliveryInterval) -> bool {
+        self.leases_from.is_some_and(|from| from <= interval)
+    }
+
     /// How an interval is priced, as far as the log has been read.
     pub(crate) fn pricing(&self, interval: DeliveryInterval) -> Pricing {
         let set = self.terms.range(..=interval).next_back();
         let spot = self.spot.range(..=interval).next_back();
+        let is_connected = self.connected_from.is_some_and(|from| from <= interval);
         Pricing {
-            pool_rule: if self.is_fair(interval) {
+            pool_rule: if self.is_metered(interval) {
+                PoolRule::Metered {
+                    has_one_connection: is_connected,
+                }
+            } else if self.is_fair(interval) {
                 PoolRule::Values
             } else {
                 PoolRule::Limits
@@ -109,7 +122,7 @@ impl RulesInForce {
             set: set
                 .filter(|_| spot.is_none_or(|(_, follows)| !follows))
                 .map(|(_, terms)| *terms),
-            is_connected: self.connected_from.is_some_and(|from| from <= interval),
+            is_connected,
         }
     }
 }
@@ -133,8 +146,9 @@ impl Pricing {
     ) -> ParkTerms {
         match self.pool_rule {
             PoolRule::Limits => change(&pinned),
-            PoolRule::Values => {
-                change(&self.set.unwrap_or(pinned)).without_pump(retail, self.is_connected)
+            rule => {
+                let caps_feed_in = self.is_connected && !rule.is_metered();
+                change(&self.set.unwrap_or(pinned)).without_pump(retail, caps_feed_in)
             }
         }
     }

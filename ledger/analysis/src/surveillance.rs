@@ -12,6 +12,7 @@ mod influence;
 mod night;
 mod shares;
 mod short;
+mod unbacked;
 mod watch;
 
 use crate::opening::Opening;
@@ -28,6 +29,7 @@ use wattle_market::units::{Price, WattHours};
 
 pub use shares::{Concentration, Share};
 pub use short::ShortSeller;
+pub use unbacked::UnbackedPair;
 
 /// An order is *late* if it was placed or last changed so shortly before its gate, and a withdrawal
 /// is if it came so shortly before orders are firm.
@@ -67,6 +69,8 @@ pub struct Surveillance {
     pub far_prices: Vec<FarPrice>,
     /// Sellers who left at least half of their sales undelivered, in eight or more intervals.
     pub short_sellers: Vec<ShortSeller>,
+    /// Pairs whose meters backed at most half of their trades, in eight or more intervals.
+    pub unbacked_pairs: Vec<UnbackedPair>,
     /// Measured generation between 22:00 and 04:00, in Wh, if it totals at least 1 kWh.
     pub night_generation: BTreeMap<ParticipantId, i128>,
     /// Intervals with trades that are not settled yet: what the grid asks for them is not pinned.

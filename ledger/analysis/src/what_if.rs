@@ -20,6 +20,7 @@ use wattle_formats::registration::ParticipantId;
 use wattle_market::calendar::{Calendar, DayKind};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
+use wattle_market::points::Points;
 use wattle_market::settlement::supply::settle_supplied;
 use wattle_market::settlement::{
     Account, ForwardPosition, ParkTerms, PointInput, Settlement, SettlementError,
@@ -107,6 +108,11 @@ pub struct WhatIf {
     pub participants: BTreeMap<ParticipantId, Compared>,
     /// The park's own accounts.
     pub park_accounts: BTreeMap<&'static str, Compared>,
+    /// The landlord's margin: the tenants' payments less the utility's bill.
+    pub landlord: Compared,
+    /// What the park receives from the utility behind one connection, at its tenants' mean retail
+    /// price. It is the sum of the participants and the landlord.
+    pub utility: Compared,
     /// Matched in the pool, as settled.
     pub pool_settled: i128,
     /// Matched in the pool, as it would have been.
@@ -207,6 +213,15 @@ pub fn what_if(
         let row = answer.participants.entry(id).or_default();
         name.clone_into(&mut row.name);
     }
+    let (utility, landlord) = (&mut answer.utility, &mut answer.landlord);
+    (utility.grid_alone_settled, utility.grid_alone_what_if) = (utility.settled, utility.what_if);
+    *landlord = utility.clone();
+    for row in answer.participants.values() {
+        landlord.settled -= row.settled;
+        landlord.what_if -= row.what_if;
+        landlord.grid_alone_settled -= row.grid_alone_settled;
+        landlord.grid_alone_what_if -= row.grid_alone_what_if;
+    }
     Ok(answer)
 }
 
@@ -288,6 +303,9 @@ impl WhatIf {
         if let Some(reason) = settled.differences(&before).into_iter().next() {
             return Err(not_reproduced(reason));
         }
+        // The utility pays the configured feed-in price, whatever caps it inside the park.
+        let configured = pricing.repinned(settled.terms, |set| *set, std::iter::empty());
+        self.utility.settled += i128::from(sign) * utility_credit(&before, &inputs, &configured);
         for input in inputs.values_mut() {
             change.apply(input, interval, self.utc_offset_minutes);
         }
@@ -296,6 +314,8 @@ impl WhatIf {
         deliveries.retain(|_| !change.no_forward);
         let after = settle_supplied(rule, &park, &inputs, &deliveries)
             .map_err(|source| WhatIfError::Terms { interval, source })?;
+        self.utility.what_if +=
+            i128::from(sign) * utility_credit(&after, &inputs, &change.park(&configured));
         self.intervals = self.intervals.saturating_add_signed(sign.into());
         self.first = Some(self.first.map_or(interval, |first| first.min(interval)));
         self.last = Some(self.last.map_or(interval, |last| last.max(interval)));
@@ -339,6 +359,20 @@ impl WhatIf {
                 *sum += sign * i128::from(posting.amount.0);
             }
         }
+    }
+}
+
+/// The value of the net flow through the park's connection. Imports are negative.
+fn utility_credit(settlement: &Settlement, inputs: &Points<PointInput>, terms: &ParkTerms) -> i128 {
+    let (mut need, mut cost, mut surplus) = (0, 0, 0);
+    for (line, input) in settlement.points.values().zip(inputs.values()) {
+        need += i128::from(line.need.0);
+        cost += i128::from(line.need.0) * i128::from(input.terms.retail.0);
+        surplus += i128::from(line.surplus.0);
+    }
+    match need > surplus {
+        true => -cost * (need - surplus) / need,
+        false => (surplus - need) * i128::from(terms.feed_in.0),
     }
 }
 

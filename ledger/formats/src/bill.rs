@@ -68,6 +68,9 @@ pub enum LineKind {
     Excess,
     /// The true-up of output that closed months estimated.
     SalesTrueUp,
+    /// The feed-in price less the retail price, on solar energy that stayed in the park in hours
+    /// when the retail price was lower.
+    ValleyDeduction,
 }
 
 /// The parts of a bill that are totaled and taxed separately.
@@ -100,7 +103,8 @@ impl LineKind {
 pub struct BillLine {
     /// What it is for.
     pub kind: LineKind,
-    /// The retail price of a time-of-use line. Spot-priced energy and other lines have none.
+    /// The price of a time-of-use line or, under the lease rules, of contract solar. Spot-priced
+    /// energy and other lines have none.
     pub price: Option<Price>,
     /// The energy bought or sold. It is zero for monthly charges; a true-up can be negative.
     pub energy: WattHours,

@@ -72,3 +72,6 @@ pub struct Party {
     /// Days from a bill's date until it is due.
     pub payment_days: Option<u16>,
 }
+
+/// The start of the reference of a deposit or a reversed payment that enters an opening balance.
+pub const OPENING_BALANCE: &str = "#opening";

@@ -110,7 +110,10 @@ impl Permission {
             | Action::ReverseUtilityBill { .. }
             | Action::SetGridLines { .. } => self == Self::UtilityBills,
             Action::ApproveMonth { .. } | Action::WithdrawApproval { .. } => self == Self::Approval,
-            Action::Record(record) => self == Self::Approval && record.kind == Record::OVERRIDES,
+            Action::Record(record) => matches!(
+                (self, record.kind),
+                (Self::Approval, Record::OVERRIDES) | (Self::Tariffs, Record::BAND_NAMES)
+            ),
             _ => false,
         }
     }

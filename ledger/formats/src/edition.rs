@@ -4,6 +4,7 @@
 //! Programs tell each other a number, their edition. Nodes of the first release say nothing, which
 //! counts as edition 0.
 
+use crate::bill::LineKind;
 use crate::codec::{self, CodecError};
 use crate::event::{Action, EVENT_DOMAIN, EVENT_VERSION, EventBody, SignedEvent};
 use crate::hash::Hash;
@@ -51,8 +52,8 @@ pub const EDITIONS: Editions = Editions(&[
         rules: 7,
     },
     Edition {
-        actions: 93,
-        rules: 7,
+        actions: 94,
+        rules: 8,
     },
 ]);
 
@@ -79,6 +80,14 @@ impl Editions {
         match event.body().action {
             Action::ActivateRules { rules, .. } => by_action.max(self.of_rules(rules)),
             Action::SetEdition(edition) => by_action.max(edition),
+            Action::IssueNote(ref note)
+                if note
+                    .lines
+                    .iter()
+                    .any(|it| it.kind == LineKind::ValleyDeduction) =>
+            {
+                self.of_rules(RuleSet::Leases)
+            }
             // The ledger rejects these, but older nodes cannot even decode the role.
             Action::AddKey {
                 role: Role::Clerk, ..

@@ -19,6 +19,7 @@ use crate::certificate::{CancelItem, CertificatePolicy, ExternalLink, TransferIt
 use crate::hash::Hash;
 use crate::identifier::Identifiers;
 use crate::keys::{PublicKey, Signature};
+use crate::lease::Lease;
 use crate::metering::{Amendment, BillingRead, IntervalEnergy, MeterSetup, MeterValues, Revision};
 use crate::nodes::{NodeRecord, NodeStanding};
 use crate::record::Record;
@@ -623,6 +624,15 @@ pub enum Action {
     SetIdentifiers(Box<Identifiers>),
     /// Registrar or treasurer: a typed statement, which stores nothing and moves no money.
     Record(Record),
+    /// Registrar: sets a point's own terms.
+    SetLease {
+        /// The point.
+        point: PointId,
+        /// The first interval of a month, of the point or of the lease rules.
+        from: DeliveryInterval,
+        /// The terms, or `None` to return to the registered ones.
+        lease: Option<Lease>,
+    },
 }
 
 impl From<Registration> for Action {

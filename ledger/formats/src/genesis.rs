@@ -3,17 +3,20 @@
 //! The genesis is signed by the registrar's key with park id zero. Its leaf hash is the *park id*,
 //! which every later signature covers, and the log's origin ends in its hex.
 
+use crate::billing::MonthCloseTerms;
 use crate::codec::{self, CodecError};
 use crate::entry::Entry;
+use crate::event::Action;
 use crate::hash::Hash;
 use crate::keys::{KeyError, PublicKey, Signature, SigningKey};
 use crate::limits::{NAME_BYTES_MAX, VOTERS_MAX};
 use crate::log::policy::Policy;
 use crate::log::tree::leaf_hash;
 use crate::nodes::{NodeRecord, seal_quorum};
-use crate::registration::{CarbonFactor, NodeId, RuleSet, TariffId};
+use crate::registration::{CarbonFactor, NodeId, Participant, RuleSet, TariffId, is_name};
 use bincode::{Decode, Encode};
 use wattle_market::interval::{DeliveryInterval, Timestamp};
+use wattle_market::invoice::MonthPrices;
 use wattle_market::settlement::ParkTerms;
 use wattle_market::tariff::Tariff;
 use wattle_ordered::Set;
@@ -24,7 +27,8 @@ pub const GENESIS_DOMAIN: &[u8] = b"wattle/genesis/v0\n";
 /// What the registrar signs to found a park.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct GenesisBody {
-    /// Version of the format: 0, or 1 where rule sets follow the body ([`Genesis::rules`]).
+    /// Version of the format: 0, 1 where rule sets follow the body ([`Genesis::rules`]), or 2 where
+    /// [`FoundingBilling`] follows those.
     /// [`Genesis::sign_with_rules`] sets it.
     pub version: u8,
     /// The park's name: 1 to 40 of `a-z`, `0-9` and `-`; it stands in the log's origin.
@@ -49,6 +53,31 @@ pub struct GenesisBody {
     pub factor: CarbonFactor,
 }
 
+/// What a park needs in order to bill from its first interval, which may then be in the past.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[non_exhaustive]
+pub struct FoundingBilling {
+    /// The landlord's account, which owns the residue.
+    pub landlord: Participant,
+    /// The demand price, fee and VAT rate.
+    pub prices: MonthPrices,
+}
+
+impl FoundingBilling {
+    /// Billing for this landlord at these prices.
+    pub fn new(landlord: Participant, prices: MonthPrices) -> FoundingBilling {
+        FoundingBilling { landlord, prices }
+    }
+
+    /// The terms of month close.
+    pub fn terms(&self) -> MonthCloseTerms {
+        MonthCloseTerms {
+            prices: self.prices,
+            residue_owner: self.landlord.id,
+        }
+    }
+}
+
 /// Why bytes are not a genesis.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
@@ -63,7 +92,7 @@ pub enum GenesisError {
     #[error("the registrar's signature on the genesis record is invalid")]
     BadSignature,
     /// A version that this program does not know.
-    #[error("unsupported genesis version {0}: expected 0 or 1; upgrade Wattle")]
+    #[error("unsupported genesis version {0}: expected 0, 1 or 2; upgrade Wattle")]
     UnknownVersion(u8),
     /// The name cannot stand in an origin.
     #[error("invalid park name {0:?}: expected 1 to 40 characters from a-z, 0-9 and '-'")]
@@ -99,12 +128,25 @@ pub enum GenesisError {
 pub struct Genesis {
     body: GenesisBody,
     rules: Vec<RuleSet>,
+    billing: Option<FoundingBilling>,
     signed: Vec<u8>,
     park: Hash,
 }
 
 /// The version of a genesis whose body is followed by rule sets.
 const VERSION_WITH_RULES: u8 = 1;
+/// The version in which [`FoundingBilling`] follows the rule sets.
+const VERSION_WITH_BILLING: u8 = 2;
+/// The rule sets that a genesis of that version must list.
+const BILLING_RULES: [RuleSet; 5] = [
+    RuleSet::FinalRuns,
+    RuleSet::MonthClose,
+    RuleSet::Fairness,
+    RuleSet::Billing,
+    RuleSet::Leases,
+];
+
+type Content = (GenesisBody, Vec<RuleSet>, Option<FoundingBilling>);
 
 fn message(body: &[u8]) -> Vec<u8> {
     [GENESIS_DOMAIN, &[0; 32], body].concat()
@@ -112,13 +154,16 @@ fn message(body: &[u8]) -> Vec<u8> {
 
 /// The body and its rule sets. The version stands first, so that a later one is named as such
 /// whatever follows it.
-fn read(bytes: &[u8]) -> Result<(GenesisBody, Vec<RuleSet>), GenesisError> {
+fn read(bytes: &[u8]) -> Result<Content, GenesisError> {
     let read = match bytes.first() {
-        Some(&VERSION_WITH_RULES) => codec::decode(bytes),
-        Some(&version) if version > VERSION_WITH_RULES => {
+        Some(&VERSION_WITH_RULES) => codec::decode(bytes).map(|(body, rules)| (body, rules, None)),
+        Some(&VERSION_WITH_BILLING) => {
+            codec::decode(bytes).map(|(body, rules, billing)| (body, rules, Some(billing)))
+        }
+        Some(&version) if version > VERSION_WITH_BILLING => {
             return Err(GenesisError::UnknownVersion(version));
         }
-        _ => codec::decode(bytes).map(|body| (body, Vec::new())),
+        _ => codec::decode(bytes).map(|body| (body, Vec::new(), None)),
     };
     read.map_err(|error| match error {
         CodecError::Newer { .. } => GenesisError::Newer(error),
@@ -127,7 +172,19 @@ fn read(bytes: &[u8]) -> Result<(GenesisBody, Vec<RuleSet>), GenesisError> {
 }
 
 /// Why a park cannot begin with these rule sets.
-fn check_rules(rules: &[RuleSet], first: DeliveryInterval) -> Result<(), &'static str> {
+fn check_rules(
+    rules: &[RuleSet],
+    move_in: Option<&FoundingBilling>,
+    first: DeliveryInterval,
+) -> Result<(), &'static str> {
+    if let Some(billing) = move_in {
+        if !BILLING_RULES.iter().all(|one| rules.contains(one)) {
+            return Err("billing from the first interval needs all default rule sets");
+        }
+        if !is_name(&billing.landlord.name) || !billing.prices.is_valid() {
+            return Err("the landlord's name or the monthly prices are invalid");
+        }
+    }
     if rules.is_empty() {
         return Ok(());
     }
@@ -137,6 +194,8 @@ fn check_rules(rules: &[RuleSet], first: DeliveryInterval) -> Result<(), &'stati
     for one in rules {
         match one {
             RuleSet::FinalRuns | RuleSet::PriceIndex | RuleSet::Certificates => {}
+            RuleSet::MonthClose | RuleSet::Billing | RuleSet::Leases if move_in.is_some() => {}
+            RuleSet::Leases => return Err("leases require billing; activate them afterwards"),
             RuleSet::MonthClose => {
                 return Err(
                     "month close needs billing terms; set the terms after initialization, \
@@ -180,12 +239,28 @@ impl Genesis {
         rules: &[RuleSet],
         registrar: &SigningKey,
     ) -> Result<Genesis, GenesisError> {
-        if body.version > VERSION_WITH_RULES {
+        Genesis::sign_with_billing(body, rules, None, registrar)
+    }
+
+    /// Signs a genesis as [`Genesis::sign_with_rules`] does. With `billing`, it is of version 2.
+    ///
+    /// # Errors
+    /// What [`Genesis::parse`] says of the result.
+    pub fn sign_with_billing(
+        body: &GenesisBody,
+        rules: &[RuleSet],
+        billing: Option<&FoundingBilling>,
+        registrar: &SigningKey,
+    ) -> Result<Genesis, GenesisError> {
+        if body.version > VERSION_WITH_BILLING {
             return Err(GenesisError::UnknownVersion(body.version));
         }
         let mut signed = codec::encode(body);
         signed[0] = 0;
-        if !rules.is_empty() {
+        if let Some(billing) = billing {
+            signed[0] = VERSION_WITH_BILLING;
+            codec::encode_onto(&(rules.to_vec(), billing.clone()), &mut signed);
+        } else if !rules.is_empty() {
             signed[0] = VERSION_WITH_RULES;
             codec::encode_onto(&rules.to_vec(), &mut signed);
         }
@@ -200,7 +275,7 @@ impl Genesis {
             let reason = "too short to contain a signature".to_owned();
             return Err(GenesisError::Malformed(CodecError::Malformed { reason }));
         };
-        let (body, rules) = read(body_bytes)?;
+        let (body, rules, billing) = read(body_bytes)?;
         body.registrar
             .check()
             .map_err(|source| GenesisError::BadKey {
@@ -211,11 +286,13 @@ impl Genesis {
             .verify(&message(body_bytes), &Signature(*signature))
             .map_err(|_| GenesisError::BadSignature)?;
         body.check()?;
-        check_rules(&rules, body.first_interval).map_err(GenesisError::BadRules)?;
+        check_rules(&rules, billing.as_ref(), body.first_interval)
+            .map_err(GenesisError::BadRules)?;
         let park = leaf_hash(&Entry::Genesis(signed.to_vec()).encode());
         Ok(Genesis {
             body,
             rules,
+            billing,
             signed: signed.to_vec(),
             park,
         })
@@ -229,6 +306,31 @@ impl Genesis {
     /// The rule sets that hold from the park's first interval on, in their order.
     pub fn rules(&self) -> &[RuleSet] {
         &self.rules
+    }
+
+    /// The landlord and monthly prices, if the park bills from its first interval.
+    pub fn billing(&self) -> Option<&FoundingBilling> {
+        self.billing.as_ref()
+    }
+
+    /// Whether the park moved in with a past month, and so bills from its first interval.
+    pub fn is_move_in(&self) -> bool {
+        self.body.version == VERSION_WITH_BILLING
+    }
+
+    /// The registrar's actions that the genesis replaces, in order.
+    pub fn founding_actions(&self) -> Vec<Action> {
+        let from = self.body.first_interval;
+        let billing = self.billing.iter().flat_map(|billing| {
+            let terms = billing.terms();
+            [
+                Action::RegisterParticipant(billing.landlord.clone()),
+                Action::SetMonthClose { from, terms },
+            ]
+        });
+        let rules = self.rules.iter();
+        let rules = rules.map(|&rules| Action::ActivateRules { rules, from });
+        billing.chain(rules).collect()
     }
 
     /// Body and signature, exactly as signed.

@@ -83,7 +83,7 @@ pub(crate) fn registered_key(action: &Action, author: Option<Role>) -> Option<(P
 }
 
 impl Holders {
-    /// Only the offices hold something when a park is founded: their keys.
+    /// A new park has only the offices' keys, and possibly the landlord's account.
     pub fn found(genesis: &Genesis) -> Holders {
         let body = genesis.body();
         let keys = [
@@ -91,15 +91,23 @@ impl Holders {
             (body.treasurer, Role::Treasurer),
             (body.regulator, Role::Regulator),
         ];
+        let landlord = genesis.billing().map(|billing| billing.landlord.clone());
         Holders {
             park: Some(genesis.park()),
             keys: keys.into(),
+            participants: landlord.into_iter().map(|it| (it.id, it.name)).collect(),
             ..Holders::default()
         }
     }
 
     /// Takes in the next leaf of the log.
     pub fn gather(&mut self, entry: &Entry) {
+        if let Entry::Genesis(signed) = entry
+            && let Ok(genesis) = Genesis::parse(signed)
+            && let Some(billing) = genesis.billing()
+        {
+            self.hold_name(billing.landlord.id, billing.landlord.name.clone());
+        }
         if let Entry::Event { signed, outcome } = entry
             && outcome.contains(&0)
             && let Ok(event) = SignedEvent::parse(signed)

@@ -52,6 +52,7 @@ pub mod hex;
 pub mod holders;
 pub mod identifier;
 pub mod keys;
+pub mod lease;
 pub mod limits;
 pub mod log;
 pub mod metering;

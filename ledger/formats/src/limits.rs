@@ -157,3 +157,5 @@ const _: () = assert!(EVIDENCE_RECORDED_BYTES_MAX + 256 < EVENT_BYTES_MAX);
 const _: () = assert!(BATCH_EVENTS_MAX * 34 + 512 < LEAF_BYTES_MAX);
 const _: () = assert!(VOTERS_MAX * 2 <= 16);
 const _: () = assert!(BOOK_ORDERS_MAX <= wattle_market::book::ORDERS_MAX);
+/// For how many days a deposit with the same account, amount, reference and date is rejected.
+pub const DEPOSIT_MEMORY_DAYS: u64 = 92;

@@ -4,6 +4,12 @@
 //! The ledger checks only a record's signer and size. Readers interpret the content and skip what
 //! they cannot decode, so that an interpretation can be repaired without changing any log.
 
+mod correction;
+mod prices;
+
+pub use correction::CORRECTION_BYTES_MAX;
+pub use prices::{AverageInputs, AveragePrice, BandNames};
+
 use crate::codec;
 use crate::event::Action;
 use crate::registration::{MeterId, ParticipantId};
@@ -91,28 +97,42 @@ impl Override {
 impl Record {
     /// A list of [`Override`]s.
     pub const OVERRIDES: u16 = 0;
+    /// [`BandNames`].
+    pub const BAND_NAMES: u16 = 1;
+    /// An [`AveragePrice`].
+    pub const AVERAGE_PRICE: u16 = 2;
+    /// A part of a correction's inputs.
+    pub const CORRECTION: u16 = 3;
 
     /// The actions that record some overrides. A tenant sees only their own.
     pub fn of_overrides(mut overrides: Vec<Override>) -> Vec<Action> {
         overrides.sort_by_key(|it| it.participant);
         let by_audience = overrides.chunk_by(|a, b| a.participant == b.participant);
         let parts = by_audience.flat_map(|own| own.chunks(OVERRIDES_PER_RECORD));
-        let record = |part: &[Override]| Record {
-            audience: part[0]
+        let record = |part: &[Override]| {
+            let audience = part[0]
                 .participant
-                .map_or(Audience::Office, Audience::Participant),
-            kind: Record::OVERRIDES,
-            content: codec::encode(&part.to_vec()),
+                .map_or(Audience::Office, Audience::Participant);
+            Record::action(audience, Record::OVERRIDES, &part.to_vec())
         };
-        parts.map(|part| Action::Record(record(part))).collect()
+        parts.map(record).collect()
     }
 
     /// The overrides in this record. It has none if it is of another kind or malformed.
     pub fn overrides(&self) -> Vec<Override> {
-        match self.kind {
-            Record::OVERRIDES => codec::decode(&self.content).unwrap_or_default(),
-            _ => Vec::new(),
-        }
+        self.read(Record::OVERRIDES).unwrap_or_default()
+    }
+
+    fn read<T: Decode<()>>(&self, kind: u16) -> Option<T> {
+        (self.kind == kind).then(|| codec::decode(&self.content).ok())?
+    }
+
+    fn action(audience: Audience, kind: u16, content: &impl Encode) -> Action {
+        Action::Record(Record {
+            audience,
+            kind,
+            content: codec::encode(content),
+        })
     }
 
     /// The ledger's only rule for the content.

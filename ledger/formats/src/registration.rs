@@ -230,11 +230,13 @@ pub enum RuleSet {
     Fairness,
     /// rules.md, section 27: sub-meters, periodic reads, true-ups and revisions.
     Billing,
+    /// Leases per point, and a market that follows the meters (rules.md, sections 33 and 34).
+    Leases,
 }
 
 impl RuleSet {
     /// All of them, in order.
-    pub const ALL: [RuleSet; 7] = [
+    pub const ALL: [RuleSet; 8] = [
         RuleSet::FinalRuns,
         RuleSet::PriceIndex,
         RuleSet::Certificates,
@@ -242,6 +244,7 @@ impl RuleSet {
         RuleSet::JointAuction,
         RuleSet::Fairness,
         RuleSet::Billing,
+        RuleSet::Leases,
     ];
 }
 

@@ -204,6 +204,9 @@ rejections! {
     325 UnknownSupply "unknown_supply" "There is no solar contract with this ID for you to accept or end; check the list of contracts.";
     326 IdentifiersInvalid "identifiers_invalid" "Invalid identifiers; use 1 to 64 bytes each, for at most 64 periods that end after they start and do not overlap.";
     327 RecordInvalid "record_invalid" "Invalid record; use 1 to 32,768 bytes of content.";
+    328 LeasesInactive "leases_inactive" "The lease rules do not apply at this time; ask the registrar to activate them, or start later.";
+    329 LeaseInvalid "lease_invalid" "Invalid lease; start it with a month or with its metering point, and use a rating above 0 W, at most 1,000 CNY/kW, a fee of at most 1,000,000 CNY and an uplift of at most 100%.";
+    330 LeaseConflict "lease_conflict" "Leases cannot be combined with park-wide average pricing, nor their demand prices with a shared capacity charge; end the other one first.";
 
     400 AmountInvalid "amount_invalid" "Invalid amount; enter more than zero and at most 10,000,000 CNY (the API uses nano-yuan).";
     401 InsufficientFunds "insufficient_funds" "The available balance does not cover the withdrawal; withdraw less or wait for settlement.";
@@ -226,6 +229,7 @@ rejections! {
     417 NotePending "note_pending" "An identical note, or 10,000 other notes, already await a countersignature; ask the registrar to countersign or cancel them.";
     418 UnknownNote "unknown_note" "Note not found (a pending note may have been posted or cancelled); check the list of notes.";
     419 MonthNotEnded "month_not_ended" "The month has not ended on the park's clock; check the month.";
+    420 DepositRepeated "deposit_repeated" "A payment with this account, amount, reference and date is already recorded; record it with --again only if it is a separate transfer.";
 
     500 CertificateUnknown "certificate_unknown" "The participant does not hold this park certificate; check the list of certificates.";
     501 CertificateProvisional "certificate_provisional" "The park certificate is still provisional; wait for the interval's final settlement.";

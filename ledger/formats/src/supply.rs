@@ -70,7 +70,8 @@ pub struct SupplyContract {
     pub id: u64,
     /// The terms.
     pub offer: SupplyOffer,
-    /// The earliest delivery. It is absent while reduced wheeling awaits the registrar.
+    /// The earliest delivery. It is absent while reduced wheeling awaits the registrar, and while
+    /// a replacement or a past start awaits anyone.
     pub from: Option<DeliveryInterval>,
     /// One for each of the offer's buyers.
     pub shares: Vec<SupplyShare>,
@@ -84,6 +85,11 @@ impl SupplyContract {
             .map(|share| share.until)
             .max()
             .unwrap_or_default()
+    }
+
+    /// Whether an offer's term overlaps this one, from its offer's start to its last share's end.
+    pub fn overlaps(&self, offer: &SupplyOffer) -> bool {
+        offer.from < self.until() && self.offer.from < offer.until
     }
 
     /// The contract as it applies in an interval, if it does.

@@ -10,6 +10,7 @@
 mod backdate;
 mod close;
 mod corrections;
+mod deposits;
 mod draft;
 mod forecast;
 mod lines;
@@ -27,6 +28,7 @@ mod setup;
 mod sound;
 mod spread;
 mod supply;
+mod supply_revision;
 mod true_up;
 
 pub use draft::{Carried, Draft, Gap, MonthDraft, Rehearsal};
@@ -97,6 +99,11 @@ pub struct Billing {
     income: Table<LocalMonth, [i128; 2]>,
     notes: Table<u64, Note>,
     contracts: Table<u64, SupplyContract>,
+    /// Offers that replace a contract or start in the past, until all parties have accepted.
+    revisions: Table<u64, supply_revision::Acceptances>,
+    /// A plant's contracts as initial settlement saw them before an interval.
+    superseded: Table<(PointId, DeliveryInterval), Vec<SupplyContract>>,
+    deposits: Table<(ParticipantId, u64), deposits::RecentDeposit>,
 }
 
 parts!(Billing {
@@ -121,7 +128,10 @@ parts!(Billing {
     lines,
     income,
     notes,
-    contracts
+    contracts,
+    revisions,
+    superseded,
+    deposits
 });
 
 #[derive(Debug, Clone, Copy, Encode, Decode)]
@@ -188,6 +198,9 @@ impl Default for Billing {
             income: Table::new(table_number::OPEN_INCOME),
             notes: Table::new(table_number::PENDING_NOTES),
             contracts: Table::new(table_number::SUPPLY_CONTRACTS),
+            revisions: Table::new(table_number::SUPPLY_REVISIONS),
+            superseded: Table::new(table_number::SUPERSEDED_SUPPLIES),
+            deposits: Table::new(table_number::RECENT_DEPOSITS),
         }
     }
 }
@@ -253,7 +266,7 @@ impl Billing {
             .map_or(LATEST, |progress| progress.open)
     }
 
-    fn require(&self, at: DeliveryInterval) -> Result<(), Rejection> {
+    pub(crate) fn require(&self, at: DeliveryInterval) -> Result<(), Rejection> {
         ensure(self.covers(at), Rejection::BillingInactive)
     }
 
@@ -316,6 +329,11 @@ impl State {
 
     fn is_month_start(&self, at: DeliveryInterval) -> bool {
         self.month_of(at.minus(1)) != self.month_of(at)
+    }
+
+    /// Whether an interval starts a month, or the billing rules.
+    pub(crate) fn starts_billing_month(&self, at: DeliveryInterval) -> bool {
+        self.is_month_start(at) || self.billing.from() == Some(at)
     }
 
     fn current_interval(&self) -> DeliveryInterval {

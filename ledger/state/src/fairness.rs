@@ -6,7 +6,9 @@
 use crate::registry::StandingInstruction;
 use crate::rows::parts;
 use crate::rows::table::Table;
+use crate::rules::Rules;
 use crate::{State, table_number};
+use wattle_formats::books::EarlierMarket;
 use wattle_formats::hash::{Hash, sha256};
 use wattle_formats::registration::ParticipantId;
 use wattle_formats::rejection::Rejection;
@@ -48,10 +50,27 @@ pub fn lot(interval: DeliveryInterval, participant: ParticipantId) -> Hash {
 impl State {
     /// How the pool of an interval finds its price.
     pub fn pool_rule(&self, interval: DeliveryInterval) -> PoolRule {
-        match self.is_fair(interval) {
-            true => PoolRule::Values,
-            false => PoolRule::Limits,
+        match self.rules_at(interval) {
+            Rules::Leases => PoolRule::Metered {
+                has_one_connection: self.registry.boundary().has_one_connection(interval),
+            },
+            Rules::Fairness | Rules::Billing => PoolRule::Values,
+            Rules::SingleRun | Rules::FinalRuns => PoolRule::Limits,
         }
+    }
+
+    /// What reports need to know about a range's intervals under the earlier market rules.
+    pub fn earlier_market(&self, first: DeliveryInterval, last: DeliveryInterval) -> EarlierMarket {
+        let (registry, settled) = (&self.registry, self.clock().next_settlement);
+        let end = registry
+            .leases()
+            .from()
+            .map_or(settled, |from| from.min(settled));
+        let intervals = (first.0..end.0.min(last.0.saturating_add(1))).map(DeliveryInterval);
+        EarlierMarket::new(intervals.map(|at| {
+            let is_capped = self.enrolls_all(at) && registry.spot().at(at).is_none();
+            (at, is_capped.then(|| registry.terms_at(at).feed_in))
+        }))
     }
 
     /// Whether a point is in the pool of an interval before its tenant has said anything.

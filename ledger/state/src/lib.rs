@@ -193,6 +193,13 @@ pub mod table_number {
     pub const BILLING_TERMS: u8 = 114;
     pub const UNMOVED_CERTIFICATES: u8 = 115;
     pub const CLAIMABLE_USE: u8 = 116;
+    pub const LEASE_RULES: u8 = 117;
+    pub const LEASES: u8 = 118;
+    pub const RESOLD_ENERGIES: u8 = 119;
+    pub const RECENT_DEPOSITS: u8 = 120;
+    pub const SUPPLY_REVISIONS: u8 = 121;
+    pub const SUPERSEDED_SUPPLIES: u8 = 122;
+    pub const LATE_CONNECTIONS: u8 = 123;
     pub const EDITION: u8 = 130;
     pub const RECOVERY_RECORDS: u8 = 131;
     pub const KEPT_SEQUENCES: u8 = 132;

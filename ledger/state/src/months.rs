@@ -25,7 +25,6 @@ use wattle_formats::registration::ParticipantId;
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
 use wattle_market::point::PointId;
-use wattle_market::resale::GridPurchase;
 use wattle_market::settlement::{Account, MeteredEnergy, Posting, PostingKind};
 use wattle_market::units::{Money, WattHours};
 
@@ -236,21 +235,12 @@ impl Months {
     pub(crate) fn count_purchase(
         &mut self,
         (month, at): (LocalMonth, DeliveryInterval),
-        purchase: &GridPurchase,
+        point: PointId,
+        used: grid::GridUse,
     ) {
-        self.raise_demand(
-            month,
-            purchase.point,
-            Demand {
-                need: WattHours::ZERO,
-                at,
-            },
-        );
-        self.grid.add_use(
-            (month, purchase.point),
-            purchase.energy.0.into(),
-            purchase.price,
-        );
+        let need = WattHours::ZERO;
+        self.raise_demand(month, point, Demand { need, at });
+        self.grid.add_use((month, point), used);
     }
 
     pub(crate) fn charged_points(&self, month: LocalMonth) -> impl Iterator<Item = PointId> {

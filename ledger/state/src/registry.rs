@@ -3,6 +3,7 @@
 pub mod boundary;
 mod calendar;
 mod keys;
+pub mod leases;
 pub mod members;
 mod prices;
 pub mod recovery;
@@ -84,6 +85,7 @@ pub struct Registry {
     calendars: Calendars,
     terms: InForce<ParkTerms>,
     billing_terms: InForce<BillingTerms>,
+    leases: leases::Leases,
     spot: Spot,
     factors: InForce<CarbonFactor>,
     traces: InForce<TraceTerms>,
@@ -101,7 +103,7 @@ pub struct Registry {
 
 parts!(Registry {
     participants, points, meters, keys, tariffs, calendars, terms, spot, factors, traces,
-    instructions, tenancy, boundary, members, billing_terms, recovery
+    instructions, tenancy, boundary, members, billing_terms, recovery, leases
 } beside {
     utc_offset_minutes, first_interval, prices
 });
@@ -119,6 +121,7 @@ impl Registry {
             calendars: Calendars::default(),
             terms: InForce::new(table_number::TERMS),
             billing_terms: InForce::new(table_number::BILLING_TERMS),
+            leases: leases::Leases::default(),
             spot: Spot::default(),
             factors: InForce::new(table_number::FACTORS),
             traces: InForce::new(table_number::TRACE_TERMS),
@@ -156,6 +159,7 @@ impl Registry {
         self.check_prices()?;
         self.check_places()?;
         self.recovery.check()?;
+        self.leases.check(self)?;
         self.members.check()
     }
 

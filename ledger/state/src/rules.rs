@@ -13,14 +13,16 @@ pub enum Rules {
     FinalRuns,
     /// Legacy: the same, with the fairness rules' auction, pool and estimates.
     Fairness,
-    /// The default: the final run follows the month's lock.
+    /// The final run follows the month's lock.
     Billing,
+    /// The default: points can have leases, and the market follows the meters.
+    Leases,
 }
 
 impl Rules {
-    /// Whether these are the default rules.
+    /// Whether these include the billing rules.
     pub fn is_billing(self) -> bool {
-        self == Rules::Billing
+        self >= Rules::Billing
     }
 
     /// Whether an interval is settled again when its month becomes final.
@@ -33,7 +35,10 @@ impl State {
     /// The rules that apply to an interval.
     pub fn rules_at(&self, interval: DeliveryInterval) -> Rules {
         if self.billing.covers(interval) {
-            Rules::Billing
+            match self.registry.leases().covers(interval) {
+                true => Rules::Leases,
+                false => Rules::Billing,
+            }
         } else if self.fair_from().is_some_and(|from| from <= interval) {
             Rules::Fairness
         } else if self.runs.covers(interval) {

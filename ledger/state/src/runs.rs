@@ -235,7 +235,8 @@ impl State {
         let Some(park) = self.pins.park(interval) else {
             return Points::new();
         };
-        let settled = self.settle_inputs(interval, &park, &self.initial_inputs(interval));
+        let rules = self.run_rules(interval, Run::Initial);
+        let settled = rules.settle(&park, &self.initial_inputs(interval));
         settled.map_or_else(|_| Points::new(), |(settled, _)| settled.points)
     }
 
@@ -264,7 +265,7 @@ impl State {
     /// last run, the final one where it has one, is due or over.
     pub fn is_past_last_run(&self, interval: DeliveryInterval) -> bool {
         match self.rules_at(interval) {
-            Rules::Billing => interval < self.billing.first_unlocked(),
+            Rules::Billing | Rules::Leases => interval < self.billing.first_unlocked(),
             Rules::Fairness | Rules::FinalRuns => {
                 self.runs.is_final(interval) || self.deadline_time() >= self.final_due(interval)
             }

@@ -20,9 +20,9 @@ use wattle_formats::registration::{MeterKind, ParticipantId, Point};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::points::Points;
-use wattle_market::settlement::supply::{SupplyDelivery, deliveries, settle_supplied};
+use wattle_market::settlement::supply::{Supply, SupplyDelivery, deliveries_by, settle_supplied};
 use wattle_market::settlement::{
-    Account, ParkTerms, PointInput, PointTerms, Posting, PostingKind, Settlement,
+    Account, ParkTerms, PointInput, PointTerms, PoolRule, Posting, PostingKind, Settlement,
 };
 use wattle_market::units::{Money, WattHours};
 
@@ -87,6 +87,25 @@ impl Pins {
         let all = (interval, 0)..=(interval, u64::MAX);
         self.points.remove_groups(all);
         self.park.remove(&interval);
+    }
+}
+
+/// What a settlement depends on besides prices and energy.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) struct RunRules {
+    pool: PoolRule,
+    supplies: Vec<Supply>,
+}
+
+impl RunRules {
+    pub(crate) fn settle(
+        &self,
+        park: &ParkTerms,
+        inputs: &Points<PointInput>,
+    ) -> Result<(Settlement, Vec<SupplyDelivery>), String> {
+        let deliveries = deliveries_by(self.pool, park, inputs, &self.supplies);
+        let settled = settle_supplied(self.pool, park, inputs, &deliveries);
+        Ok((settled.map_err(|error| error.to_string())?, deliveries))
     }
 }
 
@@ -167,16 +186,16 @@ impl State {
         }
     }
 
-    /// Settles inputs under an interval's pool rule and solar contracts.
-    pub(crate) fn settle_inputs(
-        &self,
-        interval: DeliveryInterval,
-        park: &ParkTerms,
-        inputs: &Points<PointInput>,
-    ) -> Result<(Settlement, Vec<SupplyDelivery>), String> {
-        let deliveries = deliveries(park, inputs, &self.billing.supplies(interval));
-        let settled = settle_supplied(self.pool_rule(interval), park, inputs, &deliveries);
-        Ok((settled.map_err(|error| error.to_string())?, deliveries))
+    /// The pool rule and solar contracts of one of an interval's settlements.
+    pub(crate) fn run_rules(&self, interval: DeliveryInterval, run: Run) -> RunRules {
+        let (pool, supplies) = match run {
+            Run::Initial => (
+                self.initial_pool_rule(interval),
+                self.billing.initial_supplies(interval),
+            ),
+            _ => (self.pool_rule(interval), self.billing.supplies(interval)),
+        };
+        RunRules { pool, supplies }
     }
 
     /// The initial run of an interval. Whether it left anything: an interval without points does
@@ -234,7 +253,9 @@ impl State {
         park: ParkTerms,
     ) -> Result<InitialRun, String> {
         let (inputs, substituted) = self.settlement_inputs(interval);
-        let (settled, deliveries) = self.settle_inputs(interval, &park, &inputs)?;
+        let (settled, deliveries) = self
+            .run_rules(interval, Run::Initial)
+            .settle(&park, &inputs)?;
         let holders = self.holders(&inputs);
         let entry = holders.journal_entry(&settled.postings)?;
         self.accounts

@@ -18,11 +18,12 @@ use wattle_state::outcomes::RecordedOutcome;
 use crate::Node;
 
 /// The rule sets of a new park, in activation order.
-pub const DEFAULT_RULES: [RuleSet; 4] = [
+pub const DEFAULT_RULES: [RuleSet; 5] = [
     RuleSet::FinalRuns,
     RuleSet::Fairness,
     RuleSet::MonthClose,
     RuleSet::Billing,
+    RuleSet::Leases,
 ];
 /// The landlord's account in a park with the default rules.
 pub const OPERATOR: ParticipantId = ParticipantId(0);

@@ -205,6 +205,7 @@ enter_readings: registrar
 confirm_deposits: treasurer
 set_identifiers: registrar
 record: registrar, treasurer
+set_lease: registrar
 ";
 
 /// Everything that a browser key can sign.

@@ -64,7 +64,12 @@ fn only_the_treasurers_own_key_releases_a_deposit() {
 fn a_reversal_removes_exactly_the_named_deposit() {
     for signer in [CLERK, TREASURER] {
         let mut park = Park::peopled().with_browsers();
-        let bounced = park.accept(TREASURER, deposit(500)) + 1;
+        let cheque = Action::Deposit {
+            participant: ParticipantId(1),
+            amount: fen(500),
+            reference: "cheque".into(),
+        };
+        let bounced = park.accept(TREASURER, cheque) + 1;
         let entry = park.accept(CLERK, deposit(500)) + 1;
         park.rejects(CLERK, reverse(bounced, 500), UnknownDeposit);
         park.accept(TREASURER, reverse(bounced, 500));

@@ -130,15 +130,15 @@ fn a_genesis_without_rules_is_that_of_the_first_release() {
 #[test]
 fn a_genesis_of_a_newer_program_is_named_as_one() {
     assert_eq!(parse(&encoded(1, &[0, 1, 2, 5])), signed(&ALL));
-    let newer = parse(&encoded(1, &[0, 7])).unwrap_err();
+    let newer = parse(&encoded(1, &[0, 8])).unwrap_err();
     assert!(
         matches!(newer, GenesisError::Newer(CodecError::Newer { .. })),
         "{newer:?}"
     );
     assert!(newer.to_string().contains("upgrade"), "{newer}");
     assert_eq!(
-        parse(&encoded(2, &[])),
-        Err(GenesisError::UnknownVersion(2))
+        parse(&encoded(3, &[])),
+        Err(GenesisError::UnknownVersion(3))
     );
     // Rule sets belong to version 1 alone.
     assert!(matches!(

@@ -136,7 +136,15 @@ fn cleared(park: &Park) -> Vec<Fact> {
 
 #[test]
 fn a_battery_buys_at_noon_and_sells_in_the_evening() {
-    let mut park = joint_park();
+    // Bob's orders are only partly filled, so they set both prices.
+    battery_trades_at(joint_park(), 300_000, 900_000);
+    // Before the lease rules, the neutral price of 0.60 counts half: it is midway from feed-in to
+    // retail.
+    let earlier = Park::founded_with(FIRST, &[RuleSet::FinalRuns, RuleSet::Fairness]);
+    battery_trades_at(joint_park_in(earlier.with_people()), 450_000, 750_000);
+}
+
+fn battery_trades_at(mut park: Park, noon: i64, evening: i64) {
     neighbor(&mut park);
     assert_eq!(park.submit(ALICE, battery(1_000_000_000)), [0]);
     // Buying back 8 kWh at 0.80 and wheeling for 10 kWh at 0.05, less the limit of 1 yuan.
@@ -148,9 +156,6 @@ fn a_battery_buys_at_noon_and_sells_in_the_evening() {
     assert_eq!(cleared(&park), []);
     assert_eq!(bundles_of(&park).len(), 1);
     hold(&mut park);
-    // The neutral price is 0.60, midway from feed-in to retail. Noon: from 0.30 half the way to
-    // it. Evening: from it half the way to 0.90.
-    let (noon, evening) = (450_000, 750_000);
     let Fact::BundleClosed {
         state,
         cash,
@@ -177,7 +182,7 @@ fn a_battery_buys_at_noon_and_sells_in_the_evening() {
     // At most what is left of what was held for the bundle: 5.9 yuan less the 5 of noon.
     assert_eq!(
         sold.reserved,
-        Money((8_000 * (800_000 - evening)).min(900_000_000))
+        Money((8_000 * (800_000 - evening)).clamp(0, 900_000_000))
     );
     assert_eq!(reserved(&park, 1), bought.reserved.0 + sold.reserved.0);
     // What the battery left of Bob's orders is still open.
@@ -235,8 +240,8 @@ fn the_rest_of_an_order_meets_the_gate() {
     let orders = &park.ledger.state().orders;
     let position = orders.position(NOON, PointId(1)).forward;
     assert_eq!(position.bought, WattHours(14_000));
-    // 10 kWh at 0.45 jointly, 4 kWh at the gate midway from 0.30 to 0.50.
-    assert_eq!(position.cash, Money(-10_000 * 450_000 - 4_000 * 400_000));
+    // 10 kWh jointly and 4 kWh at the gate, where 1 kWh of Bob's offer at 0.30 is still left.
+    assert_eq!(position.cash, Money(-14_000 * 300_000));
     let position = orders.position(NOON, PointId(2)).forward;
     assert_eq!(position.sold, WattHours(14_000));
     verifies(&mut park);
@@ -264,15 +269,15 @@ fn a_settled_amount_is_taken_apart_down_to_fills_and_legs() {
     let fill = leg.fills[0];
     assert_eq!(
         (fill.filled, fill.price),
-        (WattHours(10_000), Price(450_000))
+        (WattHours(10_000), Price(300_000))
     );
-    assert_eq!(of_battery.position.cash, Money(-10_000 * 450_000));
+    assert_eq!(of_battery.position.cash, Money(-10_000 * 300_000));
     let of_neighbor = explain(&export, PointId(2), NOON).unwrap();
     assert_eq!(of_neighbor.differences, [""; 0]);
     let fill = of_neighbor.orders[0].fills[0];
     assert_eq!(
         (fill.filled, fill.price),
-        (WattHours(10_000), Price(450_000))
+        (WattHours(10_000), Price(300_000))
     );
     assert_eq!(of_neighbor.position.sold, WattHours(10_000));
 }
@@ -336,7 +341,7 @@ fn simple_orders_meet_at_noon_without_any_bundle() {
     hold(&mut park);
     let position = park.ledger.state().orders.position(NOON, PointId(1));
     assert_eq!(position.forward.sold, WattHours(3_000));
-    assert_eq!(position.forward.cash, Money(3_000 * 500_000));
+    assert_eq!(position.forward.cash, Money(3_000 * 400_000));
     let open: Vec<i64> = open_of(&park, 2)
         .iter()
         .map(|(_, item)| item.quantity.0)
@@ -709,5 +714,5 @@ fn joint_trades_count_in_the_price_index() {
     hold(&mut park);
     let turnover = park.ledger.state().trading.index.day(DAY).auction;
     assert_eq!(turnover.volume, WattHours(18_000));
-    assert_eq!(turnover.value, 10_000 * 450_000 + 8_000 * 750_000);
+    assert_eq!(turnover.value, 10_000 * 300_000 + 8_000 * 900_000);
 }

@@ -14,6 +14,7 @@ use wattle_formats::derived::{BillingFact, Fact};
 use wattle_formats::entry::Entry;
 use wattle_formats::event::{Action, SignedEvent};
 use wattle_formats::genesis::Genesis;
+use wattle_formats::lease::Lease;
 use wattle_formats::registration::{ParticipantId, RuleSet};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::point::PointId;
@@ -46,6 +47,7 @@ struct Open {
     charged: Vec<(PointId, WattHours, Money, Money)>,
     /// Occupied and calendar intervals, under the billing rules.
     prorated: Map<PointId, (u32, u32)>,
+    leases: Map<PointId, Lease>,
     rates: Vec<(u64, u32)>,
     /// What the connection costs less what nobody is charged, where its bill is shared.
     capacity: Option<i128>,
@@ -173,7 +175,8 @@ impl MonthBooks {
             RuleSet::PriceIndex
             | RuleSet::Certificates
             | RuleSet::JointAuction
-            | RuleSet::Fairness => {}
+            | RuleSet::Fairness
+            | RuleSet::Leases => {}
             RuleSet::Billing => self.billing_from = Some(from),
         }
     }
@@ -251,6 +254,17 @@ impl MonthBooks {
                     .or_default()
                     .prorated
                     .insert(*point, (*occupied, *intervals));
+            }
+            Fact::Billing(BillingFact::Leased {
+                month,
+                point,
+                lease,
+            }) => {
+                self.open
+                    .entry(*month)
+                    .or_default()
+                    .leases
+                    .insert(*point, *lease);
             }
             Fact::ResaleCapped {
                 month,
@@ -567,8 +581,9 @@ impl Open {
     }
 
     fn check_prices(&self, terms: &MonthCloseTerms) -> Checked {
-        let prices = &terms.prices;
         let priced = self.charged.iter().all(|(point, need, demand, fee)| {
+            let lease = self.leases.get(point);
+            let prices = lease.map_or(terms.prices, |lease| lease.prices(terms.prices));
             let (occupied, intervals) = self.prorated.get(point).copied().unwrap_or((1, 1));
             let prorate = |amount: i128| {
                 amount
@@ -594,7 +609,7 @@ impl Open {
             priced,
             "a metering point's charges do not match the month close terms",
         )?;
-        let rate = prices.vat_basis_points;
+        let rate = terms.prices.vat_basis_points;
         let taxed = self.rates.iter().all(|(_, own)| *own == rate);
         ensure(
             taxed,

@@ -3,7 +3,9 @@
 use tr::tr;
 use wattle_client::api::{BillingStatus, FlagKind, MonthState, PriceName, Registry, UnclosedMonth};
 pub use wattle_formats::books::bill_mismatch;
+use wattle_formats::genesis::Genesis;
 use wattle_market::interval::DeliveryInterval;
+use wattle_market::units::Price;
 use wattle_words::moment::{minute_text, plain_text};
 use wattle_words::shown::{self, energy};
 
@@ -194,6 +196,41 @@ pub fn inactive(registry: &Registry) -> Option<Problem> {
         .billing
         .is_none()
         .then(|| Problem::new(what, command))
+}
+
+/// What a park with billing is missing without the lease rules. In the week from `now`, the earlier
+/// market rules may pay solar owners less than the feed-in price.
+pub fn without_leases(
+    registry: &Registry,
+    genesis: &Genesis,
+    now: DeliveryInterval,
+) -> Option<Problem> {
+    let prices = registry.price_schedule(genesis);
+    let week = (0..DeliveryInterval::PER_WEEK).map(|later| now.plus(later));
+    let gaps = week.map(|at| prices.uncapped_terms(at).feed_in.0 - prices.terms(at).feed_in.0);
+    let gaps: Vec<i64> = gaps.filter(|gap| *gap > 0).collect();
+    let has_solar = registry.points.iter().any(|row| row.point.generation_w > 0);
+    let what = match gaps.iter().max().filter(|_| has_solar) {
+        _ if registry.leases().is_some() => return None,
+        Some(gap) => tr!(
+            "the lease rules are not active, so solar owners receive up to {0} less than the \
+             feed-in price in {1} hours of the next week, even for energy that leaves the park",
+            shown::unit_price(Price(*gap)),
+            gaps.len().div_ceil(4)
+        ),
+        None if inactive(registry).is_some() => return None,
+        None => tr!(
+            "the lease rules are not active: points cannot have their own terms, and sham trades \
+             can take a neighbor's share of the surplus pool"
+        ),
+    };
+    let command = inactive(registry).map(|first| first.mend);
+    Some(Problem::new(
+        what,
+        command
+            .as_deref()
+            .unwrap_or("wattle registrar rules activate leases"),
+    ))
 }
 
 /// Months and notes that await a signature.

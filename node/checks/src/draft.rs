@@ -6,6 +6,7 @@ mod prices;
 
 use std::collections::BTreeMap;
 
+use wattle_client::api::MeterRestart;
 use wattle_client::api::{
     Draft, DraftBill, DraftMonth, Extent, Flag, FlagKind, Invoices, MonthState, Position,
     UnclosedMonth,
@@ -14,6 +15,7 @@ use wattle_formats::books::{Books, CheckCode, GridSource, bill_mismatch};
 use wattle_formats::derived::BillingFact;
 use wattle_formats::derived::Fact;
 use wattle_formats::registration::MeterKind;
+use wattle_market::interval::DeliveryInterval;
 use wattle_market::interval::LocalMonth;
 use wattle_market::units::Money;
 use wattle_state::State;
@@ -110,7 +112,7 @@ fn checked(state: &State, draft: &MonthDraft) -> Option<DraftMonth> {
         .as_ref()
         .filter(|it| it.energy.source != Some(GridSource::UtilityBill));
     let mut month = DraftMonth {
-        bills: bills(draft, state.registry.utc_offset_minutes()),
+        bills: bills(state, draft),
         consumed: own.as_ref().map(|it| it.energy.net_use),
         losses: by_main_meter.and_then(|it| it.energy.losses),
         average_price: state.average_price(status.first),
@@ -132,7 +134,8 @@ fn checked(state: &State, draft: &MonthDraft) -> Option<DraftMonth> {
     Some(month)
 }
 
-fn bills(draft: &MonthDraft, offset: i16) -> Vec<DraftBill> {
+fn bills(state: &State, draft: &MonthDraft) -> Vec<DraftBill> {
+    let offset = state.registry.utc_offset_minutes();
     let mut facts: BTreeMap<_, Vec<(u64, Fact)>> = BTreeMap::new();
     for (participant, fact) in &draft.facts {
         facts
@@ -146,10 +149,25 @@ fn bills(draft: &MonthDraft, offset: i16) -> Vec<DraftBill> {
             Fact::Billing(BillingFact::MeterBilled(meter)) => Some((**meter).clone()),
             _ => None,
         });
+        let mut meters: Vec<_> = meters.collect();
+        let mut invoice = Invoices::of(participant, &own, offset).invoices.pop();
+        if let Some(details) = invoice.as_mut().and_then(|it| it.billing.as_mut()) {
+            let breaks = state.readings.breaks();
+            let restarts = meters.iter().flat_map(|row| {
+                breaks
+                    .since(row.meter, DeliveryInterval(0))
+                    .map(move |(at, it)| {
+                        let before = breaks.of(row.meter).at(at.minus(1)).ratio;
+                        MeterRestart::new(row.meter, at, (it.last, it.start), before)
+                    })
+            });
+            details.split_meters(&restarts.collect::<Vec<_>>());
+            meters.clone_from(&details.meters);
+        }
         DraftBill {
             bill: bill.clone(),
-            meters: meters.collect(),
-            invoice: Invoices::of(participant, &own, offset).invoices.pop(),
+            meters,
+            invoice,
         }
     });
     bills.collect()

@@ -83,7 +83,7 @@ pub fn possible(
         let point = own_point(item.point, whose, registry)?;
         check_limit(item.limit, registry)?;
         check_time(item.interval, now)?;
-        check_rating(item, point)?;
+        check_rating(item, point, registry)?;
     }
     Ok(())
 }
@@ -194,7 +194,7 @@ pub fn fits(
             .sum();
         let mut points = registry.points.iter();
         let point = points.find(|known| known.point.id == item.point);
-        let most = point.map(|point| energy_per_interval(rated(item.side, point)));
+        let most = point.map(|point| energy_per_interval(rated(item, point, registry)));
         if let Some(most) = most.filter(|most| beside + item.quantity.0 > most.0) {
             return Err(refused(
                 Rejection::ExceedsCapacity,
@@ -236,10 +236,10 @@ fn crosses(item: &OrderItem, other: &OpenOrder) -> bool {
 }
 
 /// What a point can give or take, in watts.
-fn rated(side: Side, point: &RegisteredPoint) -> u32 {
-    match side {
+fn rated(item: &OrderItem, point: &RegisteredPoint, registry: &Registry) -> u32 {
+    match item.side {
         Side::Sell => point.point.generation_w,
-        Side::Buy => point.point.connection_w,
+        Side::Buy => registry.lease(&point.point, item.interval).connection_w,
     }
 }
 
@@ -273,8 +273,12 @@ fn check_time(interval: DeliveryInterval, now: &Now) -> Result<(), Refused> {
     Ok(())
 }
 
-fn check_rating(item: &OrderItem, point: &RegisteredPoint) -> Result<(), Refused> {
-    let most = energy_per_interval(rated(item.side, point));
+fn check_rating(
+    item: &OrderItem,
+    point: &RegisteredPoint,
+    registry: &Registry,
+) -> Result<(), Refused> {
+    let most = energy_per_interval(rated(item, point, registry));
     if item.quantity <= most {
         return Ok(());
     }

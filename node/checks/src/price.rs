@@ -20,8 +20,19 @@ pub fn grid_price(
     interval: DeliveryInterval,
     (registry, genesis): (&Registry, &Genesis),
 ) -> Option<Price> {
-    let tariff = tariff_of(point, registry)?;
+    let tariff = tariff_of(point, interval, registry)?;
     registry.price_schedule(genesis).retail(tariff, interval)
+}
+
+/// The price at which the pool is expected to trade solar energy with a point, unless the grid's
+/// prices leave no room for a trade.
+pub fn expected_pool_price(
+    point: PointId,
+    interval: DeliveryInterval,
+    park @ (registry, genesis): (&Registry, &Genesis),
+) -> Option<Price> {
+    let terms = registry.price_schedule(genesis).terms(interval);
+    terms.pool_price(grid_price(point, interval, park)?)
 }
 
 /// The highest retail price that can apply under spot pricing.
@@ -30,15 +41,16 @@ pub fn dearest_grid_price(
     interval: DeliveryInterval,
     (registry, genesis): (&Registry, &Genesis),
 ) -> Option<Price> {
-    let tariff = tariff_of(point, registry)?;
+    let tariff = tariff_of(point, interval, registry)?;
     registry
         .price_schedule(genesis)
         .retail_max(tariff, interval)
 }
 
-fn tariff_of(point: PointId, registry: &Registry) -> Option<TariffId> {
+fn tariff_of(point: PointId, at: DeliveryInterval, registry: &Registry) -> Option<TariffId> {
     let mut points = registry.points.iter();
-    Some(points.find(|known| known.point.id == point)?.point.tariff)
+    let point = &points.find(|known| known.point.id == point)?.point;
+    Some(registry.lease(point, at).tariff)
 }
 
 /// How an interval's prices follow the market's, and what that is expected to be.

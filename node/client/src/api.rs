@@ -16,6 +16,7 @@ mod evidence;
 mod extent;
 mod green;
 mod invitation;
+mod leases;
 mod market;
 mod metering;
 mod months;
@@ -32,7 +33,7 @@ mod statement;
 mod status;
 mod witness;
 
-pub use account::{AccountHistory, BillDetails, Occupancy, TrueUp};
+pub use account::{AccountHistory, BillDetails, MeterRestart, Occupancy, TrueUp};
 pub use billing::{BillingStatus, Corrections, MonthState, PendingNote, UnclosedMonth};
 pub use browser_keys::{BrowserKeys, UnconfirmedDeposits};
 pub use bundle::{Bundles, ClosedBundle, OpenBundle};
@@ -49,6 +50,7 @@ pub use evidence::{
 pub use extent::{Extent, STALE_HEADER, Sealing, Stage};
 pub use green::{GreenMonth, GreenPark, GreenPoint, GreenSettings};
 pub use invitation::{Invitation, Invitations, JoinRequest};
+pub use leases::RegisteredLeases;
 pub use market::{
     Balance, Book, ClearedInterval, Entries, EntryRecord, IndexedDay, JointPart, JointPrice, Level,
     OpenOrder, OpenOrders, PoolSchedule, PriceIndex, Prices, Trade, TradedSoFar, Trades,

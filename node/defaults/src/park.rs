@@ -3,10 +3,10 @@
 use std::sync::LazyLock;
 
 use wattle_formats::billing::MonthCloseTerms;
-use wattle_formats::genesis::GenesisBody;
+use wattle_formats::genesis::{FoundingBilling, GenesisBody};
 use wattle_formats::keys::PublicKey;
 use wattle_formats::nodes::NodeRecord;
-use wattle_formats::registration::{CarbonFactor, ParticipantId, RuleSet, TariffId};
+use wattle_formats::registration::{CarbonFactor, Participant, ParticipantId, RuleSet, TariffId};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::invoice::MonthPrices;
 use wattle_market::settlement::ParkTerms;
@@ -20,6 +20,7 @@ pub const RULES: &[RuleSet] = &[
     RuleSet::Fairness,
     RuleSet::MonthClose,
     RuleSet::Billing,
+    RuleSet::Leases,
 ];
 /// China Standard Time.
 pub const UTC_OFFSET_MINUTES: i16 = 480;
@@ -63,10 +64,19 @@ pub fn founding_rules() -> Vec<RuleSet> {
         RuleSet::FinalRuns | RuleSet::PriceIndex | RuleSet::Certificates | RuleSet::Fairness => {
             true
         }
-        RuleSet::MonthClose | RuleSet::JointAuction | RuleSet::Billing => false,
+        RuleSet::MonthClose | RuleSet::JointAuction | RuleSet::Billing | RuleSet::Leases => false,
     });
     rules.sort();
     rules
+}
+
+/// What a park with a start in the past is founded with, in addition to all of [`RULES`].
+pub fn founding_billing() -> FoundingBilling {
+    let landlord = Participant {
+        id: OPERATOR,
+        name: OPERATOR_NAME.to_owned(),
+    };
+    FoundingBilling::new(landlord, MONTH_TERMS.prices)
 }
 
 /// The newest built-in Shanghai two-part tariff, at 10 kV.

@@ -66,6 +66,8 @@ impl Setup {
             plain_tariff: tariffs()
                 .find_map(|(id, tariff)| (*id == TARIFF).then(|| tariff.clone())),
             retail_max: tariffs().filter_map(|(_, tariff)| tariff.price_max()).max(),
+            participants: Vec::from_iter(genesis.billing().map(|it| it.landlord.clone())),
+            month_terms_from: genesis.billing().map(|_| body.first_interval),
             ..Setup::default()
         }
     }
@@ -76,11 +78,13 @@ impl Setup {
         let mut actions = Vec::new();
         for &rules in RULES.iter().filter(|set| !self.rules.contains(set)) {
             match (rules, choices.month_terms) {
-                (RuleSet::MonthClose | RuleSet::Billing, None) => {}
-                (RuleSet::Billing, Some(_)) => actions.push(Action::ActivateRules {
-                    rules,
-                    from: self.billing_start(from),
-                }),
+                (RuleSet::MonthClose | RuleSet::Billing | RuleSet::Leases, None) => {}
+                (RuleSet::Billing | RuleSet::Leases, Some(_)) => {
+                    actions.push(Action::ActivateRules {
+                        rules,
+                        from: self.billing_start(from),
+                    })
+                }
                 (RuleSet::MonthClose, Some(terms)) => actions.extend(self.month_close(terms, from)),
                 _ => actions.push(Action::ActivateRules { rules, from }),
             }
@@ -203,7 +207,7 @@ mod tests {
             bounds: Some((Price::ZERO, Price(900_000))),
             ..new_park(Tariff::uniform(Price(700_000)))
         };
-        let activations = [RuleSet::MonthClose, RuleSet::Billing]
+        let activations = [RuleSet::MonthClose, RuleSet::Billing, RuleSet::Leases]
             .map(|rules| Action::ActivateRules { rules, from: later });
         assert_eq!(setup.missing(&Choices::default(), FROM), activations);
     }

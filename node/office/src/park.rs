@@ -3,7 +3,7 @@
 use wattle_client::api::{ClosedMonth, DraftMonth, InstalledMeter, MeterRegisters, Registry};
 use wattle_formats::event::{Action, Reading};
 use wattle_formats::genesis::Genesis;
-use wattle_formats::registration::{MeterId, ParticipantId, Role};
+use wattle_formats::registration::{MeterId, ParticipantId, Point, Role};
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::point::PointId;
@@ -50,6 +50,12 @@ impl<'a> Park<'a> {
                 .find(|it| it.id == id)?
                 .name,
         )
+    }
+
+    /// A point's connection rating in a month, in watts.
+    pub(crate) fn rating(self, point: &Point, month: LocalMonth) -> u32 {
+        let last = moment::of_month(month, self.offset()).map_or(self.now, |(_, last)| last);
+        self.registry.lease(point, last).connection_w
     }
 
     /// Whether the billing rules apply to an interval.

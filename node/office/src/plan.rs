@@ -12,6 +12,8 @@ pub mod demand;
 pub mod documents;
 pub(crate) mod history;
 pub mod import;
+pub mod lease;
+pub mod meter_change;
 pub mod note;
 pub mod order;
 pub mod payment;
@@ -110,6 +112,12 @@ pub enum DoubtCode {
     DraftWarnings,
     /// A check of the month's reconciliation failed.
     FailedChecks,
+    /// A lease's average price has not been calculated from the month's utility bill.
+    AverageNotPriced,
+    /// A correction builds on one whose notes are not countersigned.
+    PendingCorrection,
+    /// Both a fixed or average price and a demand price recover the utility's demand charge.
+    DemandPaidTwice,
 }
 
 impl DoubtCode {

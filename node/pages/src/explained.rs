@@ -101,14 +101,12 @@ pub fn with_billing(page: &Explained, billing: &Billing) -> Content {
 fn of_point(point: &Point, billing: &Billing, offset: i16) -> Markup {
     let line = &point.line;
     let sums = Day::of_lines(line.interval, std::slice::from_ref(line));
-    let settled = Settled {
-        line: line.clone(),
-        deliveries: billing
-            .deliveries
-            .get(&line.point)
-            .cloned()
-            .unwrap_or_default(),
-    };
+    let deliveries = billing
+        .deliveries
+        .get(&line.point)
+        .cloned()
+        .unwrap_or_default();
+    let settled = Settled::new(line.clone(), deliveries, None);
     let name = tr!("Point {}", line.point.0);
     html! { div.cards {
         section.charges {

@@ -135,6 +135,38 @@ impl Customer {
         }
     }
 
+    /// The customer's and the landlord's legal details on the document in a ledger entry. Later
+    /// versions only fill in what was blank, so that an issued document never changes.
+    pub fn parties_at(&self, leaf: u64) -> (Party, Party) {
+        let frozen = |versions: &[(u64, Party)], latest: &Party| {
+            let current = versions.partition_point(|(entry, _)| *entry < leaf);
+            let candidates = || {
+                versions[current.saturating_sub(1)..]
+                    .iter()
+                    .map(|(_, it)| it)
+            };
+            let field = |of: fn(&Party) -> &String| {
+                let filled = candidates().map(of).find(|text| !text.is_empty());
+                filled.unwrap_or(of(latest)).clone()
+            };
+            Party {
+                legal_name: field(|it| &it.legal_name),
+                tax_id: field(|it| &it.tax_id),
+                address: field(|it| &it.address),
+                bank: field(|it| &it.bank),
+                bank_account: field(|it| &it.bank_account),
+                payment_days: candidates().next().and_then(|it| it.payment_days),
+            }
+        };
+        match &self.invoices.account {
+            Some(history) => (
+                frozen(&history.details, &self.party),
+                frozen(&history.landlord_details, &self.landlord),
+            ),
+            None => (self.party.clone(), self.landlord.clone()),
+        }
+    }
+
     /// All payments, including reversals.
     pub fn payments(&self) -> impl Iterator<Item = &Payment> {
         self.entries.iter().filter_map(|entry| match &entry.kind {

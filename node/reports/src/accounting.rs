@@ -31,6 +31,7 @@ type Coded = (String, String);
 pub struct Settings {
     /// The markup above which a tenant is marked, in basis points.
     pub markup_limit_bp: u32,
+    voucher_type: String,
     items: TaxItems,
     accounts: Accounts,
 }
@@ -51,6 +52,7 @@ struct Accounts {
     input_vat: Coded,
     output_vat: Coded,
     clearing: Coded,
+    opening: Coded,
     revenue: Coded,
     fee_revenue: Coded,
     cost: Coded,
@@ -95,6 +97,7 @@ pub struct Journal {
 struct Voucher {
     /// Consecutive within the month.
     number: usize,
+    voucher_type: String,
     date: Date,
     /// The number of the bill or note, or the ledger entry.
     document: String,
@@ -158,16 +161,18 @@ impl Journal {
                     .push((issued.number, note_document(customer, entry, issued)));
             }
             let postings = journal.book((customer, entry), (&document, &items), settings);
+            let (buyer, _) = customer.parties_at(entry.leaf);
             let line = |((account, name), debit): (&Coded, i128)| VoucherLine {
                 account: account.clone(),
                 name: name.clone(),
-                party: customer.party.legal_name.clone(),
+                party: buyer.legal_name.clone(),
                 debit: debit.max(0),
                 credit: (-debit).max(0),
             };
             if !postings.is_empty() {
                 journal.vouchers.push(Voucher {
                     number: journal.vouchers.len() + 1,
+                    voucher_type: settings.voucher_type.clone(),
                     date: entry.date.clamp(first, Date(first.0.last_of_month())),
                     document,
                     participant: customer.id,
@@ -188,7 +193,11 @@ impl Journal {
     ) -> Vec<(&'a Coded, i128)> {
         let (accounts, codes) = (&settings.accounts, &settings.items);
         let mut postings = vec![(&accounts.receivable, entry.amount)];
-        match entry.kind {
+        let (tenant, landlord) = customer.parties_at(entry.leaf);
+        match &entry.kind {
+            EntryKind::Payment(it) if it.is_opening() => {
+                postings.push((&accounts.opening, -entry.amount))
+            }
             EntryKind::Payment(_) => postings.push((&accounts.bank, -entry.amount)),
             _ if items.is_empty() => postings.push((&accounts.clearing, -entry.amount)),
             _ => {}
@@ -228,8 +237,8 @@ impl Journal {
                 (tax, -vat(amount, rate)),
             ]);
             let (seller, buyer, gross) = match section {
-                Section::Sales => (&customer.party, &customer.landlord, -amount),
-                _ => (&customer.landlord, &customer.party, amount),
+                Section::Sales => (&tenant, &landlord, -amount),
+                _ => (&landlord, &tenant, amount),
             };
             let original = entry.month.map(|month| bill_number(month, customer.id));
             self.vat_invoices.push(VatLine {

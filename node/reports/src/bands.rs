@@ -1,12 +1,15 @@
-//! Time-of-use bands. A tariff holds only prices, so the band follows from a price's rank.
+//! Time-of-use bands. A seasonal tariff names its own, and a record those of a calendar tariff.
+//! Without such a record, a band follows from its price's rank.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use tr::tr;
-use wattle_client::api::RegisteredTariff;
+use wattle_client::api::{RegisteredTariff, Registry};
 use wattle_formats::metering::{BandWindow, FLAT_BAND};
+use wattle_formats::record::BandNames;
 use wattle_market::calendar::DayKind;
 use wattle_market::interval::LocalMonth;
+use wattle_market::tariff::{Band, BandRange};
 use wattle_market::units::Price;
 use wattle_words::moment;
 
@@ -25,7 +28,122 @@ pub fn name(band: u8) -> String {
     }
 }
 
-/// The band of each price in a month. `None` if the prices do not fit five bands.
+/// The bands of one version of a tariff.
+#[derive(Debug, Clone, Copy)]
+pub struct Bands<'a> {
+    tariff: &'a RegisteredTariff,
+    stored: Option<&'a [BandWindow]>,
+}
+
+impl<'a> Bands<'a> {
+    /// Looks up the stored names.
+    pub fn of(tariff: &'a RegisteredTariff, registry: &'a Registry) -> Bands<'a> {
+        let prices = tariff.by_calendar.as_ref();
+        let names = prices.and_then(|it| BandNames::find(registry.band_names(), tariff.id, it));
+        Bands {
+            tariff,
+            stored: names.map(|it| &it.windows[..]),
+        }
+    }
+
+    /// The band of each of a day's 96 intervals, unless it can be neither looked up nor inferred.
+    pub fn day(self, month: LocalMonth, kind: DayKind) -> Option<Vec<u8>> {
+        let (prices, index) = (day(self.tariff, month, kind)?, month.0 % 12);
+        if let Some(windows) = self.stored {
+            let band = |quarter: u8| {
+                let own = windows.iter().find(|it| {
+                    it.months & (1 << index) != 0
+                        && it.days & (1 << kind as u8) != 0
+                        && (it.from_quarter..it.until_quarter).contains(&quarter)
+                });
+                own.map_or(FLAT_BAND, |it| it.band.min(DEEP_VALLEY))
+            };
+            return Some((0..96).map(band).collect());
+        }
+        if let Some(plain) = self
+            .tariff
+            .prices
+            .as_ref()
+            .filter(|_| self.tariff.by_calendar.is_none())
+        {
+            let season = plain
+                .seasons
+                .get(usize::from(plain.months[index as usize]))?;
+            let ranges = season.ranges.iter();
+            let quarters = |it: &BandRange| {
+                (it.from_quarter..it.until_quarter).map({
+                    let band = register_of(it.band);
+                    move |_| band
+                })
+            };
+            return Some(ranges.flat_map(quarters).collect());
+        }
+        let ranks = of(self.tariff, month)?;
+        prices
+            .iter()
+            .map(|price| ranks.get(price).copied())
+            .collect()
+    }
+
+    /// The band of each price in a month, except for a price that several bands have.
+    pub fn by_price(self, month: LocalMonth) -> Option<BTreeMap<Price, u8>> {
+        let mut pairs = BTreeSet::new();
+        for kind in DayKind::ALL {
+            pairs.extend(
+                day(self.tariff, month, kind)?
+                    .into_iter()
+                    .zip(self.day(month, kind)?),
+            );
+        }
+        let pairs = Vec::from_iter(pairs);
+        let unique = pairs
+            .chunk_by(|a, b| a.0 == b.0)
+            .filter(|same| same.len() == 1);
+        Some(unique.flatten().copied().collect())
+    }
+
+    /// The program of a meter that follows these bands.
+    pub fn windows(self) -> Option<Vec<BandWindow>> {
+        let mut months: BTreeMap<_, u16> = BTreeMap::new();
+        for index in 0..12 {
+            // A tariff repeats every year.
+            let month = LocalMonth::new(2000, index + 1)?;
+            let mut days: BTreeMap<_, u8> = BTreeMap::new();
+            for kind in DayKind::ALL {
+                let mut from = 0;
+                for run in self.day(month, kind)?.chunk_by(|a, b| a == b) {
+                    let until = from + run.len() as u8;
+                    *days.entry((run[0], from, until)).or_default() |= 1 << kind as u8;
+                    from = until;
+                }
+            }
+            for window in days {
+                *months.entry(window).or_default() |= 1 << index;
+            }
+        }
+        let window = |(((band, from_quarter, until_quarter), days), months)| BandWindow {
+            band,
+            months,
+            days,
+            from_quarter,
+            until_quarter,
+        };
+        let all = months.into_iter().map(window);
+        Some(all.filter(|window| window.band != FLAT_BAND).collect())
+    }
+}
+
+/// The time-of-use register of a seasonal tariff's band.
+pub fn register_of(band: Band) -> u8 {
+    match band {
+        Band::SuperPeak => 0,
+        Band::Peak => 1,
+        Band::Flat => FLAT_BAND,
+        Band::Valley => 3,
+    }
+}
+
+/// The band of each price in a month, by rank. `None` if the prices do not fit five bands.
 pub fn of(tariff: &RegisteredTariff, month: LocalMonth) -> Option<BTreeMap<Price, u8>> {
     let workday = day(tariff, month, DayKind::ALL[0])?;
     let ascending = BTreeSet::from_iter(workday.iter().copied());
@@ -50,38 +168,13 @@ pub fn of(tariff: &RegisteredTariff, month: LocalMonth) -> Option<BTreeMap<Price
     Some(bands)
 }
 
-/// The program of a meter that follows a tariff's bands.
+/// The program of a meter that follows a tariff's bands, without regard to stored names.
 pub fn windows(tariff: &RegisteredTariff) -> Option<Vec<BandWindow>> {
-    let mut months: BTreeMap<_, u16> = BTreeMap::new();
-    for index in 0..12 {
-        // A tariff repeats every year.
-        let month = LocalMonth::new(2000, index + 1)?;
-        let bands = of(tariff, month)?;
-        let mut days: BTreeMap<_, u8> = BTreeMap::new();
-        for kind in DayKind::ALL {
-            let mut from = 0;
-            for run in day(tariff, month, kind)?.chunk_by(|a, b| a == b) {
-                let until = from + run.len() as u8;
-                *days.entry((bands[&run[0]], from, until)).or_default() |= 1 << kind as u8;
-                from = until;
-            }
-        }
-        for window in days {
-            *months.entry(window).or_default() |= 1 << index;
-        }
+    Bands {
+        tariff,
+        stored: None,
     }
-    let all = months
-        .into_iter()
-        .map(
-            |(((band, from_quarter, until_quarter), days), months)| BandWindow {
-                band,
-                months,
-                days,
-                from_quarter,
-                until_quarter,
-            },
-        );
-    Some(all.filter(|window| window.band != FLAT_BAND).collect())
+    .windows()
 }
 
 /// The 96 prices of one kind of day in a month.

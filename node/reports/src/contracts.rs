@@ -53,7 +53,7 @@ pub fn fields(
             }
             _ if until < contract.offer.until => tr!("withdrawn or declined"),
             (None, _) => tr!("awaiting the buyer's acceptance"),
-            _ => tr!("awaiting the registrar's acceptance of the wheeling charge"),
+            _ => tr!("awaiting acceptance by the registrar or another buyer"),
         };
         fields.push((tr!("Supply to point {}", point.0), status));
     }

@@ -96,9 +96,11 @@ impl Measure {
 /// The energy cost, its grid-only baseline and the savings, as labeled amounts.
 pub fn costs(total: &Day) -> Vec<(String, String)> {
     let measures = [Measure::Charges, Measure::GridOnly, Measure::Savings];
-    measures
-        .map(|measure| (measure.label(), shown::money(measure.value(total))))
-        .into()
+    let orders = total
+        .order_gain
+        .map(|gain| (tr!("Of which from orders"), shown::amount(gain)));
+    let costs = measures.map(|measure| (measure.label(), shown::money(measure.value(total))));
+    costs.into_iter().chain(orders).collect()
 }
 
 /// The share of consumption matched by on-site solar or delivered certificates, with its label.

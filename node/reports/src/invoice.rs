@@ -37,6 +37,7 @@ use crate::energy::{self, BothWays};
 use crate::estimates::Estimates;
 use crate::payment::Date;
 use crate::sheet::{Cell, Sheet};
+pub(crate) use document::charges;
 pub use document::{bundle, note_document};
 pub use explain::{Basis, Breakdown, Line};
 pub use items::Item;
@@ -174,7 +175,13 @@ impl Bill {
                 [legacy::energy(&invoice, settled.as_ref()?), monthly].concat(),
             )),
         };
-        let items = items::of(&invoice, lines, (registry, customer.id), (first, last))?;
+        let items = items::of(
+            &invoice,
+            lines,
+            (registry, customer.id),
+            (first, last, offset),
+        )?;
+        let (buyer, seller) = customer.parties_at(draft.map_or(invoice.leaf, |_| u64::MAX));
         let points = registry
             .points
             .iter()
@@ -223,8 +230,8 @@ impl Bill {
             park_display_name: registry.display_name.clone(),
             participant: customer.id,
             name: customer.name.clone(),
-            buyer: customer.party.clone(),
-            seller: customer.landlord.clone(),
+            buyer,
+            seller,
             is_own_use: customer.is_landlord,
             is_closing: end.is_some(),
             draft,
@@ -328,20 +335,22 @@ impl AmountDue {
             .skip(1)
             .filter(|entry| is_latest || entry.month == Some(invoice.month));
         let sum = |entries: &[Entry]| entries.iter().map(|entry| entry.amount).sum::<i128>();
+        let is_opening = |it: &Entry| matches!(&it.kind, EntryKind::Payment(it) if it.is_opening());
+        let (opening, before): (Vec<_>, Vec<_>) = before.iter().cloned().partition(is_opening);
         let payments = before
             .iter()
             .filter(|entry| matches!(entry.kind, EntryKind::Payment(_)));
         let payments = payments.map(|entry| entry.amount).sum();
         AmountDue {
-            brought_forward: sum(settled),
-            notes: sum(before) - payments,
+            brought_forward: sum(settled) + sum(&opening),
+            notes: sum(&before) - payments,
             payments,
             amount_due: sum(earlier)
                 + draft.map_or(0, |it| fen(it.earlier))
                 + fen(invoice.total().0.into()),
             due_date: rest.first().map(|bill| bill.due),
             outstanding: sum(all),
-            before: before.to_vec(),
+            before,
             after: after.cloned().collect(),
         }
     }

@@ -86,5 +86,6 @@ pub fn line_name(kind: LineKind) -> String {
         LineKind::PoolSold => tr!("Sold in the surplus pool"),
         LineKind::Excess => tr!("Bought but not used"),
         LineKind::SalesTrueUp => tr!("True-up of earlier sales"),
+        LineKind::ValleyDeduction => tr!("Valley deduction"),
     }
 }

@@ -6,11 +6,14 @@ use std::str::FromStr;
 use serde::{Serialize, Serializer};
 use tr::tr;
 use wattle_client::api::Funds;
+use wattle_formats::billing::OPENING_BALANCE;
 use wattle_formats::browser::REVERSAL;
 use wattle_market::interval::{LocalMonth, Timestamp};
 use wattle_market::units::Money;
 
 const DATE_MARK: &str = " @";
+/// Precedes the number that distinguishes separate transfers with one reference and date.
+const REPEAT_MARK: &str = " #again";
 
 /// A calendar day in park time.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -97,15 +100,26 @@ pub fn reference(bank_reference: &str, value_date: Option<Date>) -> String {
     }
 }
 
+/// A bank's reference that the ledger accepts although `earlier` deposits have used it.
+pub fn repeated(bank_reference: &str, earlier: usize) -> String {
+    match earlier {
+        0 => bank_reference.to_owned(),
+        _ => format!("{bank_reference}{REPEAT_MARK}{earlier}"),
+    }
+}
+
 /// Splits a signed reference text into the bank's reference and the value date.
 pub fn split(text: &str) -> (&str, Option<Date>) {
-    match text
+    let (bare, date) = match text
         .rsplit_once(DATE_MARK)
         .map(|(bare, date)| (bare, date.parse()))
     {
         Some((bare, Ok(date))) => (bare, Some(date)),
         _ => (text, None),
-    }
+    };
+    let repeat = bare.rsplit_once(REPEAT_MARK);
+    let repeat = repeat.filter(|(_, number)| number.parse::<usize>().is_ok());
+    (repeat.map_or(bare, |(bare, _)| bare), date)
 }
 
 /// The reference text of the entry that cancels a payment.
@@ -149,6 +163,11 @@ impl Payment {
         !self.reversed && self.reverses.is_none()
     }
 
+    /// Whether it enters or changes an opening balance, and is no bank transfer.
+    pub fn is_opening(&self) -> bool {
+        self.reference == OPENING_BALANCE
+    }
+
     /// Its description on a bill or voucher.
     pub fn label(&self) -> String {
         match (self.reverses, self.amount.0) {
@@ -157,6 +176,7 @@ impl Payment {
                 self.date,
                 leaf
             ),
+            _ if self.is_opening() => tr!("Opening balance on {}", self.date),
             (None, ..0) => tr!("Paid out {0}, {1}", self.date, self.reference),
             (None, _) => tr!("Payment received {0}, {1}", self.date, self.reference),
         }

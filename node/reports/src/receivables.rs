@@ -97,7 +97,8 @@ pub(crate) fn unpaid(customer: &Customer, date: Date) -> (Vec<(&Entry, i128)>, i
         credit += settle(own.map(|(_, unpaid)| unpaid), -entry.amount);
     }
     // A payout uses up credit before any bill does.
-    debts.sort_by_key(|(debt, _)| (!matches!(debt.kind, EntryKind::Payment(_)), debt.due));
+    let is_payout = |it: &Entry| matches!(&it.kind, EntryKind::Payment(it) if !it.is_opening());
+    debts.sort_by_key(|(debt, _)| (!is_payout(debt), debt.due));
     let prepaid = settle(debts.iter_mut().map(|(_, unpaid)| unpaid), credit);
     (debts, prepaid)
 }

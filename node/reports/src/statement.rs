@@ -250,4 +250,9 @@ impl Account {
         self.total.from_grid += energy.imported;
         self.total.surplus += energy.sold;
     }
+
+    /// Adds what orders gained on the period's days, which needs the pool's prices.
+    pub fn add_order_gain(&mut self, days: &[Day]) {
+        self.total.shown.order_gain = days.iter().sum::<Day>().order_gain;
+    }
 }

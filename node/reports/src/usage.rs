@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::io::{self, Write};
 
 use wattle_client::api::{Day, Invoice, Registry};
+use wattle_formats::bill::LineKind;
 use wattle_formats::books::View;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::DeliveryInterval;
@@ -147,7 +148,7 @@ impl Usage {
                 .filter(|_| self.period.span == Span::Day)
                 .and_then(&mut band);
             for charge in &totals.charges {
-                if let Some(price) = charge.price {
+                if let (LineKind::GridEnergy, Some(price)) = (charge.kind, charge.price) {
                     let sum = self.bands.entry(band(price)).or_default();
                     *sum = (sum.0 + charge.energy, sum.1 + charge.amount);
                 }

@@ -7,6 +7,7 @@ use wattle_client::api::{BillingStatus, Corrections, PendingNote};
 use wattle_formats::derived::BillingFact;
 use wattle_formats::derived::Fact;
 use wattle_formats::registration::ParticipantId;
+use wattle_market::point::PointId;
 
 use super::Api;
 use super::access::Reader;
@@ -42,7 +43,7 @@ pub(super) async fn status(
     let status = api.ask(move |view| {
         let state = view.ledger().state();
         let is_visible = |id| only.is_none_or(|only| only == id);
-        let is_party = |point| {
+        let is_party = |point: &PointId| {
             state
                 .registry
                 .points()
@@ -56,6 +57,9 @@ pub(super) async fn status(
                     .buyers
                     .iter()
                     .any(|(point, _)| is_party(point))
+                || state
+                    .awaited_by_revision(contract.id)
+                    .is_some_and(|(buyers, _)| buyers.into_iter().any(|it| is_party(&it)))
         });
         let notes = state
             .billing

@@ -162,7 +162,7 @@ fn demand_terms(state: &LedgerState, point: &Point, now: DeliveryInterval) -> Op
     let capacity = capacity(state)?;
     let watts = capacity
         .contract(point.id, DeliveryInterval(u64::MAX))
-        .unwrap_or(point.connection_w);
+        .unwrap_or(state.registry.lease_of(point, now).connection_w);
     Some(DemandTerms {
         current: DemandBasis::Contract {
             kw: f64::from(watts) / 1e3,

@@ -231,7 +231,7 @@ pub(super) fn recorded(
                 generation,
                 stored,
             },
-            registry.retail_at(point.tariff, interval)?,
+            registry.retail_at(registry.lease_of(point, interval).tariff, interval)?,
         ))
     };
     (from.0..=to.0)

@@ -17,6 +17,7 @@ use wattle_client::api::{
 use wattle_formats::keys::PublicKey;
 use wattle_formats::limits::ORDER_HORIZON_INTERVALS;
 use wattle_formats::nodes::NodeRecord;
+use wattle_formats::registration::RuleSet;
 use wattle_formats::registration::{MeterId, Point, Role, TariffId};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::tariff::Tariff;
@@ -128,7 +129,7 @@ pub(super) fn registry_of(api: &Api, view: &View) -> Registry {
             .retail_at(*id, gate.max(*from))
             .expect("a tariff is in force at its own first interval"),
     });
-    Registry {
+    let mut served = Registry {
         billing: super::metering::registered(state),
         park: api.genesis.park(),
         display_name: api.display_name.clone(),
@@ -183,12 +184,25 @@ pub(super) fn registry_of(api: &Api, view: &View) -> Registry {
             })
             .collect(),
         factor: registry.factor_at(gate).clone(),
-        rules: Some(view.ledger().activated().collect()),
+        // Released clients reject a list that has an unknown rule set.
+        rules: Some(
+            view.ledger()
+                .activated()
+                .filter(|it| *it != RuleSet::Leases)
+                .collect(),
+        ),
         bounds: bounds(gate),
         bounds_later: bounds(DeliveryInterval(u64::MAX)),
         halted: state.trading.halts.is_halted(gate),
         log: extent(view),
+    };
+    if let Some(from) = registry.leases().from() {
+        served.start_leases(from).versions = registry.leases().iter().collect();
     }
+    view.index
+        .public_records()
+        .for_each(|record| served.add_record(record));
+    served
 }
 
 /// Prices that follow the market's; none where that was never signed.

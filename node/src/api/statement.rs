@@ -47,22 +47,25 @@ pub(super) async fn statement_of(
             let spot = view.ledger().state().registry.spot();
             let follows = |interval: &u64| spot.at(DeliveryInterval(*interval)).is_some();
             let estimated: Set<u64> = (from.0..=to.0).filter(follows).collect();
-            let standings = (standings(view, (from, to)), estimated);
+            let market = view.ledger().state().earlier_market(from, to);
+            let standings = (standings(view, (from, to)), estimated, market);
             ((settled, months, funds), standings, tail)
         })
         .await?;
-    let (standings, estimated) = standings;
+    let (standings, estimated, mut market) = standings;
     let (settled, months, moved) = found;
     let mut statement = Statement::empty(participant, from, to);
     statement.log = log;
     let leaves: Vec<u64> = settlement_leaves(settled)?.into_keys().collect();
     for (leaf, fact) in facts(api, &leaves, &open)? {
         let standing = |interval| standings.get(&interval).copied();
+        market.read(&fact);
         statement.take(leaf, fact, |interval| {
             standing(interval).unwrap_or(Standing::Only)
         });
     }
     for line in &mut statement.lines {
+        line.correct(&market);
         let can_change = line.standing == Standing::Provisional;
         line.is_price_estimated = can_change && estimated.contains(&line.interval.0);
     }
@@ -74,7 +77,7 @@ pub(super) async fn statement_of(
     Ok(statement)
 }
 
-/// The leaves that settle a participant's points, and the park's latest leaves with the prices of
+/// The leaves that settle a participant's points, and the park's leaves with the prices of
 /// the same intervals.
 fn settlement_leaves(
     (own, park): (Found, FoundIntervals),
@@ -82,9 +85,9 @@ fn settlement_leaves(
     let own = read(own.places())?.into_iter();
     let mut leaves: Map<_, _> = own.map(|(at, leaf)| (leaf, DeliveryInterval(at))).collect();
     let intervals: Set<DeliveryInterval> = leaves.values().copied().collect();
-    let park = read(park.intervals())?.into_iter();
-    let park = park.filter(|one| intervals.contains(&one.interval));
-    leaves.extend(park.map(|one| (one.leaf, one.interval)));
+    let park = read(park.places())?.into_iter();
+    let park = park.filter(|(interval, _)| intervals.contains(interval));
+    leaves.extend(park.map(|(interval, leaf)| (leaf, interval)));
     Ok(leaves)
 }
 

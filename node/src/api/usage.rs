@@ -3,12 +3,12 @@
 //! The event loop only hands out index cursors, one month at a time. A request that runs out of
 //! time keeps what it has cached, and the browser continues with the next request.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use tokio::sync::Semaphore;
-use wattle_formats::books::Restatement;
+use wattle_formats::books::{EarlierMarket, Restatement};
 use wattle_formats::hash::{Hash, sha256};
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::DeliveryInterval;
@@ -121,9 +121,10 @@ impl Source {
                 view.index.settled(id, first, last),
                 view.index.cleared(first, last),
                 view.history.open_bundle(),
+                view.ledger().state().earlier_market(first, last),
             )
         });
-        let (own, cleared, open) = found.await?;
+        let (own, cleared, open, market) = found.await?;
         let task = tokio::task::spawn_blocking(move || {
             let _turn = turn;
             let mut own = read(own.places())?;
@@ -133,7 +134,8 @@ impl Source {
                 range,
                 own,
                 cleared: Some(cleared),
-                park: BTreeMap::new(),
+                park: BTreeSet::new(),
+                market,
                 open,
             })
         });
@@ -148,8 +150,9 @@ struct Reader {
     own: Vec<(u64, u64)>,
     /// The cursor that fills `park` on the first cache miss.
     cleared: Option<FoundIntervals>,
-    /// The entry with each interval's prices.
-    park: BTreeMap<DeliveryInterval, u64>,
+    /// The entries with each interval's prices.
+    park: BTreeSet<(DeliveryInterval, u64)>,
+    market: EarlierMarket,
     open: OpenBundle,
 }
 
@@ -169,7 +172,7 @@ impl Reader {
             .parts()
             .filter(|day| first <= day.last && day.first <= last)
             .collect();
-        let key = |day: &Period| format!("usage2/{id}/{}", day.first.0).into_bytes();
+        let key = |day: &Period| format!("usage3/{id}/{}", day.first.0).into_bytes();
         let mut all = Vec::new();
         for (day, cached) in days.iter().zip(sums.get(days.iter().map(key).collect())) {
             let version = self.version(*day);
@@ -218,17 +221,13 @@ impl Reader {
 
     fn settled(&mut self, day: Period) -> Result<Vec<Settled>, Failure> {
         if let Some(cleared) = self.cleared.take() {
-            self.park.extend(
-                read(cleared.intervals())?
-                    .iter()
-                    .map(|it| (it.interval, it.leaf)),
-            );
+            self.park.extend(read(cleared.places())?);
         }
         let mut entries = self.entries(day);
         if !entries.is_empty() {
             entries.extend(
                 self.park
-                    .range(day.first..=day.last)
+                    .range((day.first, 0)..=(day.last, u64::MAX))
                     .map(|(_, entry)| entry),
             );
         }
@@ -237,7 +236,9 @@ impl Reader {
         for packed in self.drafted(day) {
             facts.extend(Intervals::unpack(packed)?.into_iter().map(|fact| (0, fact)));
         }
+        facts.iter().for_each(|(_, fact)| self.market.read(fact));
         let mut all = Settled::all(facts);
+        all.iter_mut().for_each(|it| it.line.correct(&self.market));
         all.retain(|it| (self.range.0..=self.range.1).contains(&it.line.interval));
         Ok(all)
     }

@@ -38,6 +38,20 @@ impl History {
         Ok(())
     }
 
+    /// One encoded entry, checked against the history's root.
+    pub(crate) fn entry(&self, place: u64) -> Result<Option<Vec<u8>>, HistoryError> {
+        let width = u64::from(TILE_WIDTH);
+        let (index, within) = (place / width, (place % width) as usize);
+        let mut tiles = bound(&self.folder, self.size(), self.open_files());
+        if index >= tiles.full_bundles() {
+            return Ok(self.bundle(index * width)?.into_iter().nth(within));
+        }
+        let bundle = tiles
+            .bundle(index)
+            .map_err(|error| damaged(&self.folder, error))?;
+        Ok(bundle.leaves().nth(within).map(<[u8]>::to_vec))
+    }
+
     /// The first leaf of the bundle from which on to read so that a batch's header and a seal come
     /// before the leaf `before`: what follows then has a time, and a seal to follow. The beginning
     /// of the log where there is none.

@@ -81,6 +81,12 @@ impl Results {
 pub struct FoundIntervals(pub(super) Results);
 
 impl FoundIntervals {
+    /// The interval and entry of every auction and settlement, in the order of the log.
+    pub(crate) fn places(self) -> io::Result<Vec<(DeliveryInterval, u64)>> {
+        let rows = self.0.rows()?.into_iter();
+        Ok(rows.map(|(interval, leaf, _)| (interval, leaf)).collect())
+    }
+
     /// The intervals in order.
     ///
     /// # Errors

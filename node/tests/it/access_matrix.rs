@@ -45,6 +45,7 @@ fn allowed(path: &str) -> Option<&'static [Class]> {
         _ if path.starts_with("/office") => &[Office],
         _ if path.starts_with("/tile/entries") || path == "/export.zip" => &[Office],
         "/v1/time" | "/v1/entries" | "/v1/reconciliation" | "/v1/references/{hash}" => &[Office],
+        "/v1/state" | "/v1/corrections/{hash}" => &[Office],
         "/mine" | "/v1/months" => &[Office, Owner, Neighbor],
         "/v1/efficiency/inputs" => &[Owner],
         "/v1/efficiency/temperatures" => &[Office],

@@ -128,14 +128,17 @@ fn every_answer_is_as_it_is_described() {
     let silent =
         all.filter(|(path, methods)| methods.get("get").is_some() && !answered.contains(*path));
     let silent: Vec<&String> = silent.map(|(path, _)| path).collect();
-    // What nothing of this park has: witnesses, a full tile, certificates, evidence, meters, TLS.
+    // What nothing of this park has: witnesses, a full tile, certificates, corrections, evidence,
+    // meters, a locked month, TLS.
     let expected = [
         "/checkpoint/witnessed",
         "/tile/entries/{index}",
         "/tile/{level}/{index}",
         "/v1/certificates/{id}",
+        "/v1/corrections/{hash}",
         "/v1/evidence/{id}",
         "/v1/readings",
+        "/v1/state",
         "/v1/trust",
     ];
     assert_eq!(silent, expected);

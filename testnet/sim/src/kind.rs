@@ -52,7 +52,7 @@ classify! {
         GrantBrowserKey EnterReadings ConfirmDeposits
         // Month close under the billing rules.
         SetBillingTerms ApproveMonth WithdrawApproval Backdate IssueNote CountersignNotes CancelNote
-        OfferSupply AcceptSupply EndSupply
+        OfferSupply AcceptSupply EndSupply SetLease
         // Certificates.
         TransferCertificates CancelCertificates WithdrawCertificate LinkCertificates
         SetCertificatePolicy;

@@ -61,6 +61,7 @@ fn prerequisites(set: RuleSet) -> &'static [RuleSet] {
     match set {
         RuleSet::MonthClose | RuleSet::Fairness => &[RuleSet::FinalRuns],
         RuleSet::Billing => &[RuleSet::Fairness, RuleSet::MonthClose],
+        RuleSet::Leases => &[RuleSet::Billing],
         _ => &[],
     }
 }

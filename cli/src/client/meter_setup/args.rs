@@ -68,6 +68,9 @@ pub(crate) struct AmendArgs {
     /// Stop treating the meter as a sub-meter
     #[arg(long, conflicts_with = "parent")]
     pub(crate) no_parent: bool,
+    /// Keep entered maximum demands, because they were not multiplied by the wrong ratio
+    #[arg(long)]
+    pub(crate) keep_demand: bool,
     /// The reason, which tenants and the regulator see
     #[arg(long)]
     pub(crate) reason: String,
@@ -126,6 +129,20 @@ pub(crate) fn band(text: &str) -> Result<(usize, &str), String> {
         index.ok_or_else(|| tr!("expected sharp=, peak=, flat=, valley= or deep-valley="))?,
         rest,
     ))
+}
+
+pub(crate) fn band_register(text: &str) -> Result<(usize, WattHours), String> {
+    let (index, register) = band(text)?;
+    Ok((index, amount::energy(register)?))
+}
+
+/// All time-of-use registers if any is given. The others are zero.
+pub(crate) fn all_bands(given: &[(usize, WattHours)]) -> Option<[WattHours; BANDS]> {
+    let mut all = [WattHours::ZERO; BANDS];
+    given
+        .iter()
+        .for_each(|(band, register)| all[*band] = *register);
+    (!given.is_empty()).then_some(all)
 }
 
 pub(crate) fn window(text: &str) -> Result<BandWindow, String> {

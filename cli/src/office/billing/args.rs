@@ -4,7 +4,6 @@ use std::path::PathBuf;
 
 use clap::{ArgGroup, Args as ClapArgs, Subcommand, ValueEnum};
 use tr::tr;
-use wattle_formats::registration::Ratio;
 use wattle_market::interval::LocalMonth;
 use wattle_market::units::{Money, Price, WattHours};
 use wattle_words::amount::{self, percent};
@@ -12,9 +11,7 @@ use wattle_words::amount::{self, percent};
 use crate::client::output::{PageFormat, ReportFormat};
 use crate::client::park::WhoArgs;
 use crate::client::review::ReviewArgs;
-use crate::client::tariff_file::TariffPrices;
 use crate::client::time_argument::Moment;
-use crate::client::values::demand;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum BillingCommand {
@@ -51,11 +48,8 @@ pub(crate) enum BillingCommand {
         format: PageFormat,
     },
     /// Recalculate closed months with corrected inputs and issue notes for the differences
-    ///
-    /// If the error continues into the open months, they are corrected too. The command is safe to
-    /// repeat. Keep `corrections/` in the data directory, because later corrections build on it.
     #[command(subcommand)]
-    Correct(CorrectCommand),
+    Correct(super::correct::args::CorrectCommand),
     /// Issue, countersign and reverse debit and credit notes
     #[command(subcommand)]
     Note(NoteCommand),
@@ -90,88 +84,19 @@ pub(crate) struct DraftArgs {
     /// Output format
     #[arg(long, value_enum, default_value_t = ReportFormat::Text)]
     pub(crate) format: ReportFormat,
+    /// Compare with your own spreadsheet, which has the columns participant and amount, and
+    /// optionally energy, demand charge and fee
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["export", "participant"])]
+    pub(crate) compare: Option<PathBuf>,
+    /// File format hint, such as encoding=gb18030 or sheet=NAME; repeatable
+    #[arg(long = "as", value_name = "WORD", requires = "compare")]
+    pub(crate) words: Vec<String>,
     /// Calculate offline from this export
     #[arg(long, value_name = "DIR", requires = "policy")]
     pub(crate) export: Option<PathBuf>,
     /// Trust policy (C2SP tlog-policy) pinned when the park was initialized
     #[arg(long, value_name = "FILE", requires = "export")]
     pub(crate) policy: Option<PathBuf>,
-}
-
-#[derive(Debug, Subcommand)]
-pub(crate) enum CorrectCommand {
-    /// Correct a transformer ratio
-    Ratio {
-        /// Meter ID
-        #[arg(long)]
-        meter: u32,
-        /// Transformer ratio, such as 400/5 or 80
-        #[arg(long, value_parser = crate::client::values::ratio)]
-        ratio: Ratio,
-        /// Start of the first corrected interval
-        #[arg(long, value_name = "TIME")]
-        from: Moment,
-        #[command(flatten)]
-        options: CorrectArgs,
-    },
-    /// Correct a tariff, up to its next version
-    Tariff {
-        #[command(flatten)]
-        prices: TariffPrices,
-        /// Start of the first corrected interval
-        #[arg(long, value_name = "TIME")]
-        from: Moment,
-        #[command(flatten)]
-        options: CorrectArgs,
-    },
-    /// Correct the demand price, up to its next change
-    DemandPrice {
-        /// Demand charge, in CNY per kW of each point's 15-minute peak import
-        #[arg(long, value_name = "PRICE", value_parser = demand)]
-        demand: Price,
-        /// First corrected month
-        #[arg(long, value_parser = wattle_words::moment::month)]
-        month: LocalMonth,
-        #[command(flatten)]
-        options: CorrectArgs,
-    },
-    /// Correct one meter's readings from a file
-    Readings {
-        /// CSV file or workbook
-        file: PathBuf,
-        /// Meter ID
-        #[arg(long)]
-        meter: u32,
-        /// How to interpret the file, as for `reading import` (repeatable)
-        #[arg(long = "as", value_name = "WORD")]
-        words: Vec<String>,
-        #[command(flatten)]
-        options: CorrectArgs,
-    },
-    /// Apply the average price of a utility bill that was recorded after the close
-    UtilityBill {
-        /// Closed month, such as 2026-07
-        #[arg(long, value_parser = wattle_words::moment::month)]
-        month: LocalMonth,
-        #[command(flatten)]
-        options: CorrectArgs,
-    },
-}
-
-#[derive(Debug, ClapArgs)]
-pub(crate) struct CorrectArgs {
-    /// Last corrected month [default: as long as the wrong value applied]
-    #[arg(long, value_name = "MONTH", value_parser = wattle_words::moment::month)]
-    pub(crate) through: Option<LocalMonth>,
-    /// The reason, which tenants and the regulator see
-    #[arg(long)]
-    pub(crate) reason: String,
-    /// Proceed despite warnings
-    #[arg(long)]
-    pub(crate) yes: bool,
-    /// Show the change without signing it
-    #[arg(long)]
-    pub(crate) dry_run: bool,
 }
 
 #[derive(Debug, Subcommand)]
@@ -288,9 +213,12 @@ pub(crate) struct TermsArgs {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ContractCommand {
-    /// Offer your plant's output to other tenants
+    /// Offer your plant's output to other tenants, or correct its contract
+    ///
+    /// The offer replaces the plant's current contract once all old and new buyers accept it. The
+    /// registrar must also accept a start in the past.
     Offer(OfferArgs),
-    /// Accept an offer as a buyer, or its reduced wheeling charge as the registrar
+    /// Accept an offer as a buyer, or its past start or wheeling charge as the registrar
     Accept {
         /// Contract ID
         id: u64,
@@ -328,7 +256,7 @@ pub(crate) struct OfferArgs {
     /// Reduced wheeling charge, which the registrar must accept
     #[arg(long, value_name = "PRICE", value_parser = amount::price)]
     pub(crate) wheeling: Option<Price>,
-    /// Effective from this interval [default: the next open interval]
+    /// Start of supply, which can be in an open month [default: the next open interval]
     #[arg(long, value_name = "TIME")]
     pub(crate) from: Option<Moment>,
     /// End of the term [default: after 20 years]

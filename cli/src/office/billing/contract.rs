@@ -96,6 +96,12 @@ fn offer(
             recorded.outcome.leaf
         )
     );
+    if from < park.status.next_gate {
+        eprintln!(
+            "{}",
+            tr!("Because it starts in the past, the registrar must accept it too.")
+        );
+    }
     Ok(())
 }
 

@@ -1,75 +1,116 @@
-//! `wattle billing correct`: prices a correction of closed months and issues its notes.
+//! `wattle correct`: issues the notes for closed months, and corrects the open ones.
 
+pub(crate) mod args;
+mod check;
+pub(super) mod inputs;
 mod replay;
-
-use std::path::Path;
+mod request;
 
 use tr::tr;
-use wattle_formats::bill::Note;
 use wattle_formats::hash::{Hash, sha256};
-use wattle_formats::registration::MeterId;
-use wattle_formats::rejection::Rejection;
-use wattle_office::plan::correction::{Correction, Input, Pricing, undeducted};
-use wattle_office::plan::prices::Prices;
-use wattle_ordered::Set;
+use wattle_formats::registration::Role;
+use wattle_office::plan::correction::{Pricing, unconfirmed, undeducted};
 
 use super::Context;
-use super::args::{CorrectArgs, CorrectCommand};
 use super::note::{self, Office};
-use crate::client::billing_rules::{self, installed, period, rules};
+use crate::client::billing_rules::rules;
 use crate::client::failure::Failure;
 use crate::client::output::Output;
-use crate::client::tariff_file::tariff_prices;
-use crate::client::{folder, review};
+use crate::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
+use crate::client::review;
+use crate::client::settings::Settings;
+use args::CorrectCommand;
+use inputs::Earlier;
 
-/// Holds each correction's inputs, in a file named after the evidence hash of its notes.
-const DIRECTORY: &str = "corrections";
+pub(crate) fn run(
+    command: &CorrectCommand,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    if let CorrectCommand::Check(args) = command {
+        return check::run(args, output);
+    }
+    let park = Park::open(settings)?;
+    let registry = park.client.registry()?;
+    rules(&registry)?;
+    correct(command, (&park, &registry), output)
+}
 
-/// Enough for years of one meter's readings.
-const FILE_BYTES_MAX: u64 = 64 << 20;
-
-pub(super) fn run(
+fn correct(
     command: &CorrectCommand,
     context @ (park, _): Context<'_>,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let office = Office::open(context)?;
-    let (new, args) = correction(command, &office, context, output)?;
+    let key = park.first_key(&[TREASURER_KEY, REGISTRAR_KEY, TREASURER_KEY])?;
+    let is_registrar = park.role_of(&key.public())? == Role::Registrar;
+    let mut office = Office::with_key(key.clone(), context)?;
+    office.registrar = office.registrar.or(is_registrar.then_some(key));
+    let (new, args) = request::parse(command, &office.client, context, output)?;
     let evidence = serde_json::to_vec_pretty(&new).expect("a correction has no map keys");
     let (hash, yes) = (sha256(&[&evidence]), args.yes || args.dry_run);
-    let mut months = office.client.months()?.months;
-    months.retain(|month| new.concerns(month.month, month.last));
-    if months.is_empty() {
-        return Err(Failure::usage(
-            tr!("the correction affects no closed month"),
-            tr!("correct open months at the source, as in docs/guides/operator/month-close.md"),
-        ));
-    }
+    let months = office.client.months()?.months;
+    let is_closed = |month| {
+        months
+            .iter()
+            .any(|it| it.month == month && new.concerns(month, it.last))
+    };
+    let has_closed = months.iter().any(|it| is_closed(it.month));
+    check_keys(command, has_closed, (is_registrar, &office), args.dry_run)?;
 
-    let directory = park.settings.data_dir()?.join(DIRECTORY);
     let mut notes = office.notes.standing();
-    notes.retain(|note| months.iter().any(|month| month.month == note.month));
-    let (mut corrections, unknown) = earlier(&notes, hash, &directory)?;
+    let earlier = Earlier::load((&new, hash), (&notes, &months), &mut |hash| {
+        inputs::fetch(hash, &office.client, park)
+    })?;
+    notes.retain(|note| is_closed(note.month));
+    let is_known = |evidence| evidence == Hash::ZERO || earlier.evidence.contains(&evidence);
     let manual = notes
         .iter()
         .copied()
-        .filter(|note| unknown.contains(&note.evidence));
-    let doubts = Vec::from_iter(undeducted(manual, &directory.display().to_string()));
+        .filter(|it| !is_known(it.evidence) && it.evidence != hash);
+    let pending = office.notes.pending.iter().map(|it| &it.note);
+    let pending =
+        pending.filter(|it| it.evidence != hash && earlier.evidence.contains(&it.evidence));
+    let directory = inputs::directory(park)?.display().to_string();
+    let doubts = undeducted(manual, &directory)
+        .into_iter()
+        .chain(unconfirmed(pending.count()));
+    let doubts = Vec::from_iter(doubts);
     review::doubts(&doubts, park.settings, yes)?;
     output.doubts.extend(doubts);
-    notes.retain(|note| !unknown.contains(&note.evidence));
-    corrections.push(new);
+    notes.retain(|note| is_known(note.evidence) || note.evidence == hash);
 
     let lines = office.client.billing(None)?.unwrap_or_default().bill_lines;
-    let mut pricing = Pricing::new(corrections, months, lines);
-    let ledger = replay::run(&office.client, &park.genesis, &mut |month, locked| {
-        Ok(pricing.add_month(month, locked)?)
-    })?;
+    let corrections = earlier
+        .corrections
+        .iter()
+        .cloned()
+        .chain([new.clone()])
+        .collect();
+    let mut pricing = Pricing::new(corrections, months.clone(), lines);
+    let ledger = replay::online(&office.client, &park.genesis, &mut pricing)?;
     let notes = pricing.notes(ledger.state(), &notes, (&args.reason, hash));
-    let (from, open) = pricing.open_months(ledger.state(), &args.reason)?;
+    let (from, open) = pricing.open_months(&ledger, &args.reason)?;
     open.notes.iter().for_each(|note| review::warn(note));
+    if let Some(obstacle) = open.obstacle.filter(|_| office.registrar.is_some()) {
+        match args.dry_run && has_closed {
+            true => review::warn(&obstacle.what),
+            false => return Err(obstacle.into()),
+        }
+    }
+    let from = from.map(|from| park.interval_text(from));
+    if !has_closed {
+        let outcome = match from {
+            None => tr!("the ledger already has these values"),
+            Some(_) if args.dry_run => tr!("nothing was signed"),
+            Some(from) => {
+                review::agree(park, yes, &tr!("Correct the open months from {}?", from))?;
+                sign_open(open.actions, &office, park)?;
+                tr!("The open months are corrected from {}.", from)
+            }
+        };
+        return note::print(&[], (!args.dry_run).then_some(&[]), &outcome, output);
+    }
     if let Some(from) = from {
-        let from = park.interval_text(from);
         review::warn(&match office.registrar {
             Some(_) => tr!(
                 "the error continues in the open months, which are corrected from {}",
@@ -85,140 +126,50 @@ pub(super) fn run(
     if args.dry_run {
         return note::print(&notes, None, &tr!("nothing was signed"), output);
     }
-    let path = directory.join(format!("{hash}.json"));
-    if !path.exists() {
-        folder::create(&directory)?;
-        folder::write_new(&path, &evidence, true)?;
+    inputs::import_directory(&office.client, &office.treasurer, park)?;
+    if !notes.is_empty() {
+        inputs::store(&evidence, &office.client, &office.treasurer, park)?;
     }
-    if let Some(key) = &office.registrar {
-        for action in open.actions {
-            park.submit(key, action)?.check()?;
-        }
-    }
+    sign_open(open.actions, &office, park)?;
     office.issue(&notes, plan, Some(hash), output)
 }
 
-fn correction<'a>(
-    command: &'a CorrectCommand,
-    office: &Office<'_>,
-    (park, registry): Context<'_>,
-    output: &mut Output<'_>,
-) -> Result<(Correction, &'a CorrectArgs), Failure> {
-    let billing = rules(registry)?;
-    let start = |month| period(month, park).map(|(first, last)| first.max(billing.from.min(last)));
-    let mut show = |prices: Prices, from, args: &CorrectArgs| {
-        review::prices(
-            &prices.action(from),
-            park,
-            registry,
-            args.yes || args.dry_run,
-            output,
-        )
+fn check_keys(
+    command: &CorrectCommand,
+    has_closed: bool,
+    (is_registrar, office): (bool, &Office<'_>),
+    dry_run: bool,
+) -> Result<(), Failure> {
+    let (what, key) = match has_closed {
+        false if matches!(command, CorrectCommand::UtilityBill { .. }) => {
+            return Err(Failure::usage(
+                tr!("the correction affects no closed month"),
+                tr!("correct open months at the source, as in docs/guides/operator/month-close.md"),
+            ));
+        }
+        _ if dry_run => return Ok(()),
+        true if is_registrar => (
+            tr!("notes for closed months need the treasurer's key"),
+            TREASURER_KEY,
+        ),
+        false if office.registrar.is_none() => {
+            (tr!("open months need the registrar's key"), REGISTRAR_KEY)
+        }
+        _ => return Ok(()),
     };
-    let (from, input, args) = match command {
-        CorrectCommand::Ratio {
-            meter,
-            ratio,
-            from,
-            options,
-        } => {
-            let meter = installed(billing, *meter)?.meter;
-            (
-                from.first(park.clock())?,
-                Input::Ratio {
-                    meter,
-                    ratio: *ratio,
-                    wrong: None,
-                },
-                options,
-            )
-        }
-        CorrectCommand::Tariff {
-            prices,
-            from,
-            options,
-        } => {
-            let from = from.first(park.clock())?;
-            let (_, prices) = tariff_prices(prices, from, park, registry)?;
-            show(prices.clone(), from, options)?;
-            let input = match prices {
-                Prices::Tariff(tariff, prices) => Input::Tariff(tariff, prices),
-                Prices::CalendarTariff(tariff, prices) => Input::CalendarTariff(tariff, prices),
-                _ => unreachable!("a tariff has one of these forms"),
-            };
-            (from, input, options)
-        }
-        CorrectCommand::DemandPrice {
-            demand,
-            month,
-            options,
-        } => {
-            let from = start(*month)?;
-            let row = registry.month_terms.iter().rfind(|row| row.from <= from);
-            let mut terms = row.ok_or(Rejection::MonthNotClosed)?.terms;
-            terms.prices.demand = demand.0;
-            show(Prices::Monthly(terms), from, options)?;
-            (
-                from,
-                Input::DemandPrice {
-                    price: demand.0,
-                    wrong: None,
-                },
-                options,
-            )
-        }
-        CorrectCommand::Readings {
-            file,
-            meter,
-            words,
-            options,
-        } => {
-            let values = billing_rules::load(
-                &office.client,
-                (file, words),
-                installed(billing, *meter)?,
-                park,
-            )?;
-            let first = values.intervals().min().ok_or(Rejection::ListEmpty)?;
-            // The opening register belongs to the interval before the billing rules.
-            let from = if first.next() == billing.from {
-                billing.from
-            } else {
-                first
-            };
-            (from, Input::Readings(MeterId(*meter), values), options)
-        }
-        CorrectCommand::UtilityBill { month, options } => {
-            (start(*month)?, Input::UtilityBill(*month), options)
-        }
-    };
-    Ok((Correction::new(from, args.through, input), args))
+    Err(Failure::usage(
+        what,
+        tr!("run the command on the computer that has {}", key),
+    ))
 }
 
-/// The inputs of the other corrections behind these notes, and the evidence that has none.
-fn earlier(
-    notes: &[&Note],
-    own: Hash,
-    directory: &Path,
-) -> Result<(Vec<Correction>, Set<Hash>), Failure> {
-    let (mut seen, mut known, mut unknown) =
-        (Set::from_iter([own, Hash::ZERO]), Vec::new(), Set::new());
-    for hash in notes
-        .iter()
-        .rev()
-        .map(|note| note.evidence)
-        .filter(|hash| seen.insert(*hash))
-    {
-        let path = directory.join(format!("{hash}.json"));
-        let bytes = path
-            .exists()
-            .then(|| folder::read_at_most(&path, FILE_BYTES_MAX))
-            .transpose()?;
-        let bytes = bytes.filter(|bytes| sha256(&[bytes]) == hash);
-        match bytes.and_then(|bytes| serde_json::from_slice(&bytes).ok()) {
-            Some(correction) => known.insert(0, correction),
-            None => _ = unknown.insert(hash),
-        }
+fn sign_open(
+    actions: Vec<wattle_formats::event::Action>,
+    office: &Office<'_>,
+    park: &Park<'_>,
+) -> Result<(), Failure> {
+    match &office.registrar {
+        Some(key) => review::sign_all(actions, key, park)?.map_or(Ok(()), |last| last.check()),
+        None => Ok(()),
     }
-    Ok((known, unknown))
 }

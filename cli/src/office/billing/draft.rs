@@ -19,6 +19,7 @@ use wattle_words::document::Report as _;
 
 use super::Context;
 use super::args::DraftArgs;
+use super::compare;
 use crate::client::billing_rules::reader;
 use crate::client::failure::{Exit, Failure};
 use crate::client::output::{Output, PageFormat, ReportFormat};
@@ -35,6 +36,11 @@ pub(super) fn show(
     let (client, participant) = reader(&args.who, park)?;
     let draft = client.draft(participant)?.ok_or_else(no_draft)?;
     let month = select(&draft, args.month)?;
+    if let Some(path) = &args.compare {
+        let file = (path.as_path(), &args.words[..]);
+        let comparison = compare::run(file, (&draft, month), &client, park.office(registry))?;
+        return output.report(&comparison, args.format);
+    }
     let whole = participant
         .is_none()
         .then(|| client.reconciliation(month.status.month));
@@ -114,7 +120,7 @@ pub(super) fn approve(
     };
     let mut warnings = approval::warnings(shown, considered, park.office(registry));
     explain(&mut warnings, reasons, (!yes).then_some(park.settings));
-    let plan = approval::approve(shown, considered, &warnings)?;
+    let plan = approval::approve(shown, considered, &warnings, park.office(registry))?;
     review::binding_plan(&plan, park, (yes, &tr!("Approve these bills?")), output)?;
     let (last, records) = plan
         .actions
@@ -125,6 +131,7 @@ pub(super) fn approve(
     }
     let recorded = park.submit(&key, last.clone())?;
     recorded.print(output)?;
+    super::correct::inputs::import_directory(&client, &key, park)?;
 
     // Readings can arrive between the review and the signature.
     let draft = client.draft(None)?.ok_or_else(no_draft)?;

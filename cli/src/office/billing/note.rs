@@ -132,7 +132,7 @@ pub(super) fn run(
 /// The treasurer's computer, which may also hold the registrar's key.
 pub(super) struct Office<'a> {
     context: Context<'a>,
-    treasurer: SigningKey,
+    pub(super) treasurer: SigningKey,
     pub(super) registrar: Option<SigningKey>,
     pub(super) client: Client,
     pub(super) notes: Notes,
@@ -140,7 +140,14 @@ pub(super) struct Office<'a> {
 
 impl<'a> Office<'a> {
     pub(super) fn open(context @ (park, _): Context<'a>) -> Result<Office<'a>, Failure> {
-        let treasurer = park.key(TREASURER_KEY)?;
+        Office::with_key(park.key(TREASURER_KEY)?, context)
+    }
+
+    /// A correction that needs no notes can use the registrar's key in the treasurer's place.
+    pub(super) fn with_key(
+        treasurer: SigningKey,
+        context @ (park, _): Context<'a>,
+    ) -> Result<Office<'a>, Failure> {
         let client = park.private_client(treasurer.clone())?;
         let path = park.settings.data_dir()?.join(REGISTRAR_KEY);
         let registrar = path

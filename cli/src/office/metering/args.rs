@@ -7,7 +7,7 @@ use wattle_market::interval::LocalMonth;
 use wattle_market::units::WattHours;
 use wattle_words::amount;
 
-use crate::client::meter_setup::args::{AmendArgs, MeterArgs, band};
+use crate::client::meter_setup::args::{AmendArgs, MeterArgs, band_register};
 use crate::client::park::WhoArgs;
 use crate::client::time_argument::Moment;
 
@@ -96,9 +96,4 @@ pub(crate) struct DemandArgs {
     /// The reason, which tenants and the regulator see
     #[arg(long)]
     pub(crate) reason: String,
-}
-
-fn band_register(text: &str) -> Result<(usize, WattHours), String> {
-    let (index, register) = band(text)?;
-    Ok((index, amount::energy(register)?))
 }

@@ -14,7 +14,7 @@ use super::args::ReadArgs;
 use super::reading::args::SubmitArgs;
 use crate::client::failure::{Exit, Failure};
 use crate::client::output::Output;
-use crate::client::park::{Park, Recorded, meter_key};
+use crate::client::park::{Park, Recorded};
 use crate::client::records::with_records;
 use crate::client::review;
 
@@ -31,7 +31,7 @@ pub(super) fn read(
     if let Some(billing) = &registry.billing {
         crate::client::billing_rules::installed(billing, args.meter)?;
     }
-    let key = park.key(&meter_key(meter))?;
+    let key = park.reading_key(meter)?;
     if registry.billing.is_none() {
         is_submitted(
             meter,
@@ -82,8 +82,8 @@ fn record(
     plan.doubts
         .retain(|it| !(confirmed.mismatch && it.code == DoubtCode::BandMismatch));
     review::plan(&plan, park, confirmed.all, output)?;
-    park.submit(
-        key,
+    park.submit_readings(
+        (request.meter, key),
         plan.actions
             .pop()
             .unwrap_or_else(|| reading::submission(request, register, office)),
@@ -137,7 +137,7 @@ pub(super) fn submit(
             format!("submit a reading taken at {first} or later"),
         ));
     }
-    let key = park.key(&meter_key(meter))?;
+    let key = park.reading_key(meter)?;
     let text = format!(
         "meter {meter} at {}: {}",
         park.interval_text(shown_at),
@@ -174,14 +174,22 @@ pub(super) fn submit(
 }
 
 /// The registers that are signed and wait for the park to record them.
-pub(super) fn waiting(park: &Park<'_>, key: &SigningKey) -> Result<Vec<Reading>, Failure> {
+pub(super) fn waiting(
+    park: &Park<'_>,
+    meter: MeterId,
+    key: &SigningKey,
+) -> Result<Vec<Reading>, Failure> {
     let events = park.outbox()?.waiting()?;
     let own = events
         .iter()
         .map(SignedEvent::body)
         .filter(|body| body.author == key.public());
     Ok(own
-        .flat_map(|body| reading::registers_of(&body.action))
+        .flat_map(|body| match body.action.as_submitted() {
+            Some((other, _)) if other != meter => Vec::new(),
+            Some((_, action)) => reading::registers_of(&action),
+            None => reading::registers_of(&body.action),
+        })
         .collect())
 }
 
@@ -192,7 +200,7 @@ fn is_submitted(
     key: &SigningKey,
     park: &Park<'_>,
 ) -> Result<bool, Failure> {
-    let pending = waiting(park, key)?
+    let pending = waiting(park, meter, key)?
         .into_iter()
         .rfind(|it| it.interval == reading.interval);
     let known = match pending {

@@ -1,7 +1,7 @@
 //! Missing billing rules, approvals, failed checks, arrears and browser keys. All are warnings.
 
 use tr::tr;
-use wattle_checks::billing::{inactive, tasks};
+use wattle_checks::billing::{inactive, tasks, without_leases};
 use wattle_checks::node::Problem;
 use wattle_client::api::{BillingStatus, MonthState, Registry};
 use wattle_client::{Client, keyfile};
@@ -21,6 +21,10 @@ pub(super) fn check(seen: &Seen, settings: &Settings) -> Option<Check> {
     let registry = seen.registry.as_ref()?;
     let mut warnings = Vec::from_iter(inactive(registry));
     if seen.pinned == Some(registry.park) {
+        let park = Park::open(settings).ok();
+        warnings.extend(
+            park.and_then(|park| without_leases(registry, &park.genesis, park.status.next_gate)),
+        );
         warnings.extend(office_work(registry, settings).ok().flatten().unwrap_or_else(|| {
             vec![Problem::new(
                 tr!("arrears and approvals were not checked, which needs an unlocked office key"),

@@ -65,6 +65,10 @@ pub(crate) struct ParkInitArgs {
     #[arg(long, value_name = "TIME")]
     pub(crate) first_interval: Option<Moment>,
 
+    /// Bill from the first interval [default: if that is the start of a past or current month]
+    #[arg(long, conflicts_with = "rules")]
+    pub(crate) move_in: bool,
+
     /// Published table and voltage for tariff 1, such as jiangsu-2026-10/10kV [default: the newest
     /// built-in Shanghai table at 10kV]
     #[arg(long, value_name = "TABLE/VOLTAGE", conflicts_with = "retail_flat")]

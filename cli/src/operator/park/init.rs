@@ -89,8 +89,15 @@ pub(crate) fn run(
     let nodes = records.iter().map(|file| file.node.record()).collect();
     // All but the keys is known now, so that a mistake shows before anything is made.
     let (name, display_name) = names(args, &file)?;
-    let rules = founding_rules(args, &file)?;
+    let mut rules = founding_rules(args, &file)?;
     let draft = draft(args, &file, (name, nodes, &rules))?;
+    let (first, offset) = (draft.first_interval, draft.utc_offset_minutes);
+    let is_past_month = first == first.minus(1).last_of_month(offset).next()
+        && first_interval().is_ok_and(|earliest| first < earliest);
+    if args.move_in || (is_past_month && args.rules.is_empty() && file.rules.is_none()) {
+        rules = defaults::RULES.to_vec();
+        rules.sort();
+    }
     let regulator = args.regulator_key.or(file.regulator_key);
     check_draft(&draft, &rules, regulator)?;
     let doubts = review_new_park(&draft, &defaults::TERMS, &defaults::tariff().workdays());
@@ -206,6 +213,10 @@ fn print(
         published::warn_of_other_month(table, defaults::TARIFF, month);
     }
     eprintln!("{}", next_steps(&founded));
+    if genesis.is_move_in() {
+        let month = LocalMonth::of(body.first_interval, body.utc_offset_minutes);
+        eprintln!("{}", wattle_reports::comparison::real_bills_notice(month));
+    }
     Ok(())
 }
 
@@ -403,7 +414,9 @@ fn check_draft(
 }
 
 fn sign(body: &GenesisBody, rules: &[RuleSet], registrar: &SigningKey) -> Result<Genesis, Failure> {
-    Genesis::sign_with_rules(body, rules, registrar).map_err(|error| {
+    let moves_in = rules.len() == defaults::RULES.len() && rules.contains(&RuleSet::Leases);
+    let billing = moves_in.then(defaults::founding_billing);
+    Genesis::sign_with_billing(body, rules, billing.as_ref(), registrar).map_err(|error| {
         let next = tr!("correct the node records or the settings. No park was created");
         let failure = Failure::of(Exit::Usage, &error, &next);
         match error {

@@ -55,7 +55,7 @@ pub(crate) fn run(
         ),
         Listed::Points => (
             json!({ "points": registry.points, "log": log }),
-            tables::points(&registry, offset),
+            tables::points(&registry, gate, offset),
         ),
         Listed::Meters => (
             json!({ "meters": registry.meters, "boundary": registry.boundary, "log": log }),
@@ -93,6 +93,11 @@ fn keep(registry: &mut Registry, whose: ParticipantId) {
         points.iter().map(|known| known.point.tariff).collect()
     };
     let points: Vec<_> = registry.points.iter().map(|known| known.point.id).collect();
+    let versions = registry.leases().into_iter().flat_map(|it| &it.versions);
+    let leased = versions
+        .filter(|it| points.contains(&it.0))
+        .filter_map(|it| it.2);
+    let tariffs: Vec<_> = leased.map(|lease| lease.tariff).chain(tariffs).collect();
     registry.participants.retain(|known| known.id == whose);
     registry
         .meters
@@ -134,7 +139,7 @@ fn summary(registry: &Registry, output: &mut Output<'_>) -> Result<(), Failure> 
     if let Some(terms) = grid.and_then(|row| row.terms.as_ref()) {
         rows.push(("grid energy", grid_text(terms)));
     }
-    if let Some(rules) = &registry.rules {
+    if let Some(rules) = registry.activated() {
         let names: Vec<String> = rules.iter().map(|rules| RulesArg::name(*rules)).collect();
         rows.push(("rules", names.join(", ")));
     }

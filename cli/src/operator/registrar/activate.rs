@@ -46,6 +46,17 @@ pub(crate) fn run(
         "{}",
         tr!("The billing rules apply from {}", park.interval_text(from))
     );
+    // Older nodes refuse this, and `doctor` then reports that it is missing.
+    let leases = Action::ActivateRules {
+        rules: RuleSet::Leases,
+        from,
+    };
+    if park.submit(&key, leases).and_then(|it| it.check()).is_ok() {
+        eprintln!(
+            "{}",
+            tr!("The lease rules apply from {}", park.interval_text(from))
+        );
+    }
     if is_new {
         return Ok(());
     }

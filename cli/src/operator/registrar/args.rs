@@ -30,10 +30,11 @@ pub(crate) enum RegistrarCommand {
     /// Import tenants, keys, metering points and meters from a table
     ///
     /// The header row of the CSV file or workbook names the columns. For the tenant: participant,
-    /// legal name, tax id, address, bank, bank account, payment days, key. For the point: building,
-    /// tariff, generation, connection, metering, from. For the meter: meter, meter key, rated,
-    /// register, ratio, asset, parent, mode, profile, windows, sharp, peak, flat, valley, deep
-    /// valley.
+    /// legal name, tax id, address, bank, bank account, payment days, key, opening balance, opening
+    /// debt. For the point: building, tariff, generation, connection, metering, from. For its
+    /// lease: fixed price, average uplift, demand price, fee, loss uplift. For the meter: meter,
+    /// meter key, rated, register, ratio, asset, parent, mode, profile, windows, sharp, peak, flat,
+    /// valley, deep valley.
     ///
     /// Use one row per meter. The participant park-operator holds the landlord's details and the
     /// main meters (main-import, main-export). Missing meter keys are generated in the data
@@ -43,6 +44,9 @@ pub(crate) enum RegistrarCommand {
     Participant(ParticipantArgs),
     /// Register a metering point: one participant's connection in one building
     Point(PointArgs),
+    /// Set a metering point's own tariff, rating and charges
+    #[command(subcommand)]
+    Lease(super::lease::LeaseCommand),
     /// Register a meter at a metering point, with its signing key
     Meter(MeterArgs),
     /// Bind meters and plants to externally issued identifiers
@@ -115,7 +119,8 @@ pub(crate) struct RegistryImportArgs {
     /// CSV file or workbook
     pub(crate) file: PathBuf,
 
-    /// First interval of new points and meters [default: the next open interval]
+    /// First interval of new points and meters [default: the next open interval, or the park's
+    /// first while it moves in]
     #[arg(long, value_name = "TIME")]
     pub(crate) from: Option<Moment>,
 
@@ -130,6 +135,10 @@ pub(crate) struct RegistryImportArgs {
     /// Store generated keys unencrypted [default: only if the registrar's key is unencrypted]
     #[arg(long)]
     pub(crate) no_passphrase: bool,
+
+    /// Proceed despite warnings about leases
+    #[arg(long)]
+    pub(crate) yes: bool,
 
     /// Preview the registrations without signing anything
     #[arg(long)]

@@ -4,24 +4,26 @@
 mod columns;
 mod keys;
 mod plan;
+mod terms;
 
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use serde::Serialize;
 use tr::tr;
 use wattle_client::api::{ItemOutcome, Registry};
-use wattle_files::ReadOptions;
+
 use wattle_formats::event::Action;
 use wattle_formats::keys::SigningKey;
 use wattle_formats::registration::{Registration, Role};
 
 use super::args::RegistryImportArgs;
+use crate::client::billing_rules::{move_in_reason, move_in_start};
 use crate::client::failure::Failure;
 use crate::client::output::Output;
-use crate::client::park::{Park, REGISTRAR_KEY, meter_key};
+use crate::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY, meter_key};
 use crate::client::settings::Settings;
-use crate::client::{folder, meter_file};
+use crate::client::{meter_file, review};
 use columns::{FIELDS, Line};
 use keys::Keys;
 use plan::{Planned, Start, Step, Work};
@@ -60,8 +62,13 @@ pub(super) fn run(
     registry: &Registry,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let default = park.next_open(args.from)?;
-    let backdated = registry.billing.as_ref().filter(|_| args.reason.is_some());
+    let past = move_in_start(park)?;
+    let default = match past.filter(|_| args.from.is_none()) {
+        Some(first) => first,
+        None => park.next_open(args.from)?,
+    };
+    let reason = args.reason.clone().or(past.map(|_| move_in_reason()));
+    let backdated = registry.billing.as_ref().filter(|_| reason.is_some());
     let earliest = backdated
         .map_or(park.status.next_open(), |billing| billing.from)
         .min(default);
@@ -70,8 +77,7 @@ pub(super) fn run(
         earliest,
         clock: park.clock(),
     };
-    let table = read(&args.file, &meter_file::options(&args.words)?)?;
-    meter_file::show(&table.how);
+    let table = meter_file::list(&args.file, &FIELDS, &args.words)?;
     let (lines, mut keys) = (Line::all(&table.rows)?, Keys::new(settings));
     let mut work = plan::plan(
         &lines,
@@ -80,7 +86,16 @@ pub(super) fn run(
         &mut |name| keys.provide(name),
     )?;
     plan_details(&mut work, park, registry)?;
-    if let Some(reason) = &args.reason {
+    let doubts = terms::plan_leases(&mut work, park, registry)?;
+    let balances = terms::plan_balances(&work, park, registry)?;
+    if past == Some(default) && !work.planned.is_empty() {
+        let note = tr!(
+            "Rows without a date start at {}.",
+            park.interval_text(default)
+        );
+        eprintln!("{}", tr!("note: {}", note));
+    }
+    if let Some(reason) = &reason {
         work.planned
             .iter_mut()
             .for_each(|item| backdate(&mut item.step, reason, park));
@@ -89,6 +104,8 @@ pub(super) fn run(
         work.warnings.push(super::start::without_main_meter());
     }
     meter_file::show(&work.warnings);
+    review::doubts(&doubts, settings, args.yes || args.dry_run)?;
+    output.doubts.extend(doubts);
     let mut report = Report {
         known: work.known,
         items: Vec::new(),
@@ -100,13 +117,19 @@ pub(super) fn run(
         report.items = work
             .planned
             .into_iter()
+            .chain(balances.into_iter().flat_map(|(_, planned)| planned))
             .map(|item| told(item, None))
             .collect();
     } else {
         report.keys = keys.save(args.no_passphrase)?;
-        report.register(&work.planned, park)?;
+        if !work.planned.is_empty() {
+            report.register(&work.planned, &park.key(REGISTRAR_KEY)?, park)?;
+        }
         if report.check().is_ok() {
             open_bands(&work, &keys, park)?;
+            if let Some((treasurer, planned)) = &balances {
+                report.register(planned, treasurer, park)?;
+            }
         }
     }
     output.print(&report, |writer| {
@@ -131,9 +154,9 @@ pub(super) fn run(
     report.check()
 }
 
-fn read(path: &Path, options: &ReadOptions) -> Result<wattle_files::Records, Failure> {
-    let bytes = folder::read_at_most(path, wattle_files::limits::LIST_BYTES_MAX as u64 + 1)?;
-    wattle_files::records(&bytes, &FIELDS, options).map_err(meter_file::failure)
+/// The treasurer can repeat an import in order to enter its opening balances.
+fn office_key(park: &Park<'_>) -> Result<SigningKey, Failure> {
+    park.first_key(&[REGISTRAR_KEY, TREASURER_KEY, REGISTRAR_KEY])
 }
 
 /// Adds the legal details that differ from those recorded.
@@ -146,7 +169,7 @@ fn plan_details(work: &mut Work, park: &Park<'_>, registry: &Registry) -> Result
             .any(|known| known.id == participant)
         {
             let account = park
-                .private_client(park.key(REGISTRAR_KEY)?)?
+                .private_client(office_key(park)?)?
                 .invoices(participant)?
                 .account;
             old = account.and_then(|mut account| account.details.pop());
@@ -186,7 +209,7 @@ fn backdate(step: &mut Step, reason: &str, park: &Park<'_>) {
 /// Adds the time-of-use registers to each opening reading that has none yet.
 fn open_bands(work: &Work, keys: &Keys<'_>, park: &Park<'_>) -> Result<(), Failure> {
     for (meter, read) in &work.opening {
-        let known = park.private_client(park.key(REGISTRAR_KEY)?)?.registers(
+        let known = park.private_client(office_key(park)?)?.registers(
             *meter,
             read.interval,
             read.interval,
@@ -208,33 +231,16 @@ fn open_bands(work: &Work, keys: &Keys<'_>, park: &Park<'_>) -> Result<(), Failu
             park.role_of(&key.public())
                 .is_ok_and(|role| role == Role::Meter(*meter))
         };
-        match keys.find(&meter_key(*meter))?.filter(is_own) {
-            Some(key) => park
-                .submit(&key, wattle_office::plan::reading::opening(*read))?
-                .check()?,
-            None => eprintln!(
-                "{}",
-                tr!(
-                    "warning: to enter the opening time-of-use registers, put {} in the data \
-                     directory and repeat the import",
-                    meter_key(*meter)
-                )
-            ),
-        }
+        let own = keys.find(&meter_key(*meter))?.filter(is_own);
+        let key = own.map_or_else(|| park.key(REGISTRAR_KEY), Ok)?;
+        let action = wattle_office::plan::reading::opening(*read);
+        park.submit_readings((*meter, &key), action)?.check()?;
     }
     Ok(())
 }
 
 fn at(line: u64, (what, next): (String, String)) -> Failure {
-    on_line(line, Failure::usage(what, next))
-}
-
-/// Prefixes a failure with its line.
-fn on_line(line: u64, mut failure: Failure) -> Failure {
-    if let Failure::Told(told) = &mut failure {
-        told.chain[0].insert_str(0, &format!("{}: ", tr!("line {}", line)));
-    }
-    failure
+    Failure::usage(what, next).on_line(line)
 }
 
 fn told(planned: Planned, outcome: Option<ItemOutcome>) -> Told {
@@ -246,11 +252,12 @@ fn told(planned: Planned, outcome: Option<ItemOutcome>) -> Told {
 }
 
 impl Report {
-    fn register(&mut self, planned: &[Planned], park: &Park<'_>) -> Result<(), Failure> {
-        if planned.is_empty() {
-            return Ok(());
-        }
-        let key = park.key(REGISTRAR_KEY)?;
+    fn register(
+        &mut self,
+        planned: &[Planned],
+        key: &SigningKey,
+        park: &Park<'_>,
+    ) -> Result<(), Failure> {
         let listed = |item: &Planned| match &item.step {
             Step::Listed(registration) => Some(registration.clone()),
             Step::Alone(_) => None,
@@ -261,7 +268,7 @@ impl Report {
                 Step::Alone(action) => action.clone(),
                 Step::Listed(_) => Action::Register(part.iter().filter_map(listed).collect()),
             };
-            let recorded = park.submit(&key, action);
+            let recorded = park.submit(key, action);
             let recorded = recorded.map_err(|failure| match self.items.is_empty() {
                 true => failure,
                 false => {
@@ -293,7 +300,7 @@ impl Report {
             let kind = told.what.split(' ').next().unwrap_or_default();
             *counts.entry(kind).or_default() += 1;
         }
-        let mut parts: Vec<String> = ["participant", "key", "point", "meter"]
+        let mut parts: Vec<String> = ["participant", "key", "point", "meter", "lease", "balance"]
             .iter()
             .filter_map(|kind| Some((kind, counts.get(kind)?)))
             .map(|(kind, count)| format!("{count} {kind}{}", if *count == 1 { "" } else { "s" }))

@@ -48,6 +48,14 @@ pub(super) fn action(
                 rules: (*rules).into(),
                 from: match (rules, from) {
                     (RulesArg::JointAuction, None) => park.next_joint_day(),
+                    (RulesArg::Leases, None) => {
+                        let billing = crate::client::billing_rules::rules(registry)?.from;
+                        let next = park.status.next_open();
+                        match billing >= next {
+                            true => billing,
+                            false => next.minus(1).last_of_month(park.offset()).next(),
+                        }
+                    }
                     _ => park.next_open(*from)?,
                 },
             }
@@ -75,16 +83,8 @@ pub(super) fn action(
             last: args.last,
             start: args.start,
         },
-        RegistrarRulesCommand::MeterReplace(args) => Action::ReplaceMeter {
-            meter: MeterId(args.meter),
-            interval: named(args.interval)?,
-            last: args.last,
-            start: args.start,
-            ratio: args.ratio,
-            key: args.meter_key,
-        },
-        RegistrarRulesCommand::MeterRatio(args) => {
-            crate::client::meter_setup::ratio(args, park, registry)?
+        RegistrarRulesCommand::MeterReplace(_) | RegistrarRulesCommand::MeterRatio(_) => {
+            unreachable!("these commands sign their own actions")
         }
         RegistrarRulesCommand::MeterAssign(args) => Action::AssignMeter {
             meter: MeterId(args.meter),
@@ -145,6 +145,10 @@ pub(super) fn needless(action: &Action, park: &Park<'_>, registry: &Registry) ->
         } if registry.fair_from >= Some(park.status.next_gate) => {
             Some(tr!("these rules are already activated"))
         }
+        Action::ActivateRules {
+            rules: RuleSet::Leases,
+            ..
+        } if registry.leases().is_some() => Some(tr!("these rules are already activated")),
         _ => None,
     }
 }

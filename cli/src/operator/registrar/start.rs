@@ -5,18 +5,23 @@ use tr::tr;
 use wattle_client::api::{EventOutcome, Registry};
 use wattle_defaults::park::MONTH_TERMS;
 use wattle_defaults::start::Choices;
+use wattle_formats::billing::MonthCloseTerms;
 use wattle_formats::event::Action;
 use wattle_formats::record::RECORD_EDITION;
 use wattle_market::grid_bill::GridTerms;
-use wattle_market::interval::DeliveryInterval;
+use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_office::plan::prices::Prices;
+use wattle_reports::comparison::real_bills_notice;
 use wattle_words::shown;
 
 use super::args::StartArgs;
+use crate::client::billing_rules::{move_in_reason, move_in_start};
 use crate::client::failure::{Exit, Failure};
 use crate::client::output::Output;
 use crate::client::park::{Park, REGISTRAR_KEY};
 use crate::client::published;
-use crate::client::start_plan::{is_billing, plan};
+use crate::client::review::dated;
+use crate::client::start_plan::{describe, is_billing, plan};
 
 /// One thing that a park should have.
 #[derive(Debug, Serialize)]
@@ -36,9 +41,25 @@ pub(super) fn run(
     registry: &Registry,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let from = park.next_open(None)?;
+    if park.genesis.is_move_in() && (args.no_billing || args.no_month_close) {
+        return Err(Failure::usage(
+            tr!("this park was founded with the billing rules, because it starts in the past"),
+            tr!("found it again with: wattle park init --rules final-runs --rules fairness"),
+        ));
+    }
+    let past = move_in_start(park)?;
+    let from = past.unwrap_or(park.status.next_open());
     let mut steps = Vec::new();
-    let mut planned = plan(registry, &choices(args, registry)?, from, park.offset())?;
+    let (choices, first_terms) = choices(args, park, registry)?;
+    let mut planned = plan(registry, &choices, from, park.offset())?;
+    let first_terms = first_terms.map(|terms| Prices::Monthly(terms).action(from));
+    planned.extend(first_terms.map(|action| (describe(&action), Some(action))));
+    for action in planned.iter_mut().filter_map(|(_, action)| action.as_mut()) {
+        // No order can be placed in the past.
+        if let Action::SetPriceBounds { from, .. } = action {
+            *from = park.status.next_open();
+        }
+    }
     planned.retain(|(_, action)| !(args.no_billing && action.as_ref().is_some_and(is_billing)));
     planned.extend(resale_cap(args, registry, from)?);
     // A new park has no older version to return to, and its approvals need the current edition.
@@ -48,13 +69,16 @@ pub(super) fn run(
     if let Some(edition) = park
         .status
         .edition
-        .filter(|it| is_new && it.node >= RECORD_EDITION)
+        .filter(|it| (is_new || park.genesis.is_move_in()) && it.node >= RECORD_EDITION)
     {
         let action = (edition.park < edition.node).then_some(Action::SetEdition(edition.node));
         planned.push((format!("edition {}", edition.node), action));
     }
     // Whether tenants pay the utility's demand price depends on their leases, so it is no default.
-    if registry.month_terms.is_empty() && args.demand.is_none() && !args.no_month_close {
+    if (registry.month_terms.is_empty() || past.is_some())
+        && args.demand.is_none()
+        && !args.no_month_close
+    {
         let plain = published::current(&registry.tariffs, from).filter(|row| row.prices.is_some());
         let table = plain.filter_map(published::recognize).next();
         if let Some(charges) = table.and_then(published::monthly_charges) {
@@ -81,7 +105,7 @@ pub(super) fn run(
     };
     for (what, action) in planned {
         let from = match action {
-            Some(Action::ActivateRules { from, .. }) => from,
+            Some(Action::ActivateRules { from, .. } | Action::SetPriceBounds { from, .. }) => from,
             _ => from,
         };
         let since = park.interval_text(from);
@@ -106,6 +130,11 @@ pub(super) fn run(
             (Some(_), None) => step.told = format!("{}: would take effect at {since}", step.what),
             (Some(action), Some(key)) => {
                 let is_optional = is_billing(&action) || matches!(action, Action::SetEdition(_));
+                let action = match action {
+                    Action::SetCalendar(_) if past.is_some() => action.backdate(&move_in_reason()),
+                    _ if past.is_some() => dated(action, &move_in_reason(), park),
+                    _ => action,
+                };
                 let recorded = match park.submit(key, action) {
                     // Older nodes reject it before it enters the ledger.
                     Err(Failure::Told(told)) if is_optional && told.exit == Exit::Refused => {
@@ -134,6 +163,12 @@ pub(super) fn run(
             }
         }
         steps.push(step);
+    }
+    if let Some(first) = past {
+        eprintln!(
+            "{}",
+            real_bills_notice(LocalMonth::of(first, park.offset()))
+        );
     }
     if registry.boundary.is_empty() {
         eprintln!("{}", without_main_meter());
@@ -208,19 +243,28 @@ fn resale_cap(
     )))
 }
 
-fn choices(args: &StartArgs, registry: &Registry) -> Result<Choices, Failure> {
+/// Also returns the terms that replace the placeholders in the genesis.
+fn choices(
+    args: &StartArgs,
+    park: &Park<'_>,
+    registry: &Registry,
+) -> Result<(Choices, Option<MonthCloseTerms>), Failure> {
     let current = registry.month_terms.last().map(|row| row.terms);
     let mut terms = current.unwrap_or(MONTH_TERMS);
     terms.prices.demand = args.demand.map_or(terms.prices.demand, |price| price.0);
     terms.prices.fee = args.fee.unwrap_or(terms.prices.fee);
-    if current.is_some_and(|current| current != terms) {
+    let is_changed = current.is_some_and(|current| current != terms);
+    let is_unset =
+        registry.month_terms.len() == 1 && park.genesis.billing().map(|it| it.terms()) == current;
+    if is_changed && !is_unset {
         return Err(Failure::usage(
             tr!("the park already has a different demand charge or fee"),
             tr!("change them with wattle registrar month-close set"),
         ));
     }
-    Ok(Choices {
+    let choices = Choices {
         cap: args.cap,
         month_terms: (!args.no_month_close).then_some(terms),
-    })
+    };
+    Ok((choices, is_changed.then_some(terms)))
 }

@@ -206,7 +206,11 @@ fn points(overview: &Overview, registry: &Registry, park: &Park<'_>) -> String {
         );
         table.row(vec![
             known.point.id.0.to_string(),
-            most(known.point.connection_w),
+            most(
+                registry
+                    .lease(&known.point, overview.next_interval)
+                    .connection_w,
+            ),
             most(known.point.generation_w),
             grid.map_or_else(|| "-".to_owned(), shown::price),
             match (&known.scheduled, known.enrolled) {

@@ -125,12 +125,13 @@ impl Past {
             .month_terms
             .iter()
             .filter(|row| Some(row.from) <= billed && shared.is_none());
+        let lease = registry.lease(&known.point, now);
         let demand = terms
             .max_by_key(|row| row.from)
-            .map(|row| row.terms.prices.demand);
+            .map(|row| lease.prices(row.terms.prices).demand);
         let schedule = registry.price_schedule(&park.genesis);
         let wheeling = horizon(now).map(|at| (at, schedule.terms(at).wheeling));
-        let prices = prices(&schedule, known.point.tariff, &lines, (from, now), &days)?;
+        let prices = prices(&schedule, lease.tariff, &lines, (from, now), &days)?;
         let contracts = client
             .billing(Some(participant))?
             .into_iter()

@@ -69,9 +69,10 @@ pub(crate) struct TradeArgs {
     #[arg(value_name = "ENERGY", value_parser = amount::energy)]
     pub(crate) energy: WattHours,
 
-    /// Limit price in CNY/kWh: the maximum for a purchase, the minimum for a sale
-    #[arg(long, alias = "limit", value_parser = amount::price, allow_hyphen_values = true)]
-    pub(crate) price: Price,
+    /// Limit price in CNY/kWh: the maximum for a purchase, the minimum for a sale. Enter pool for
+    /// each interval's expected pool price
+    #[arg(long, alias = "limit", value_parser = limit, allow_hyphen_values = true)]
+    pub(crate) price: Option<Limit>,
 
     /// Delivery time in park time: 11:00 for one interval, or a range within one day, such as
     /// 11:00-14:00, 'tomorrow 11:00-14:00' or 2026-11-24T11:00-14:00 [default: the next open
@@ -155,4 +156,18 @@ pub(crate) struct CancelAllArgs {
     /// Cancel only orders for the interval that starts at this time
     #[arg(long, value_name = "TIME")]
     pub(crate) interval: Option<Moment>,
+}
+
+/// A limit price.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Limit {
+    Fixed(Price),
+    Pool,
+}
+
+fn limit(text: &str) -> Result<Limit, String> {
+    match text {
+        "pool" => Ok(Limit::Pool),
+        _ => amount::price(text).map(Limit::Fixed),
+    }
 }

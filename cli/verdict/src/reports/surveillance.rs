@@ -69,6 +69,7 @@ impl Page<'_> {
         self.self_dealing();
         self.influences();
         self.short_sellers();
+        self.unbacked_pairs();
         self.night_generation();
         self.stopped()
     }
@@ -129,6 +130,24 @@ impl Page<'_> {
             self.document.text(text);
         }
         self.rest(self.of.far_prices.len(), LINES_SHOWN_MAX)
+    }
+
+    fn unbacked_pairs(&mut self) {
+        if !self.of.unbacked_pairs.is_empty() {
+            self.document
+                .heading(tr!("Repeated trades that the meters do not back"));
+        }
+        for pair in &self.of.unbacked_pairs {
+            self.document.text(tr!(
+                "{0} sold {1} kWh to {2}. In {3} intervals most of it was not delivered or not \
+                 needed, {4} kWh in total.",
+                self.name(pair.seller),
+                shown::kwh(pair.traded_wh),
+                self.name(pair.buyer),
+                pair.intervals,
+                shown::kwh(pair.unbacked_wh)
+            ));
+        }
     }
 
     fn short_sellers(&mut self) {

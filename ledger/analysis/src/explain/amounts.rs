@@ -13,7 +13,8 @@ use wattle_market::order::Side;
 use wattle_market::point::PointId;
 use wattle_market::settlement::supply::{SupplyDelivery, settle_supplied};
 use wattle_market::settlement::{
-    ForwardPosition, MeteredEnergy, ParkTerms, PointInput, PointSettlement, PointTerms, PostingKind,
+    ForwardPosition, MeteredEnergy, ParkTerms, PointInput, PointSettlement, PointTerms, PoolRule,
+    PostingKind, valley_deductions,
 };
 use wattle_market::units::{Money, Price, WattHours};
 use wattle_ordered::Map;
@@ -167,6 +168,7 @@ impl Told<'_> {
             .cloned()
             .chain(supplied)
             .chain(rest)
+            .chain(valley_deduction(self.gathered, settled))
             .collect())
     }
 }
@@ -289,11 +291,38 @@ fn settle_again(
         energy,
     };
     inputs.insert(gathered.of, input);
-    let rule = gathered.state().pool_rule(gathered.interval);
+    let rule = pool_rule(gathered, settled);
     match settle_supplied(rule, &settled.terms, &inputs, &settled.deliveries()) {
         Ok(again) => differences.extend(settled.differences(&again)),
         Err(error) => differences.push(error.to_string()),
     }
+}
+
+fn pool_rule(gathered: &Gathered, settled: &SettledInterval) -> PoolRule {
+    match settled.points.values().all(|leaf| leaf.run == Run::Initial) {
+        true => gathered.state().initial_pool_rule(gathered.interval),
+        false => gathered.state().pool_rule(gathered.interval),
+    }
+}
+
+/// The point's part of the valley deduction. It is a share of a sum, so it has no price.
+fn valley_deduction(gathered: &Gathered, settled: &SettledInterval) -> Option<Amount> {
+    let lines = settled.points.values();
+    let lines: Vec<_> = lines.map(|leaf| (leaf.terms.retail, &leaf.line)).collect();
+    let parts = valley_deductions(
+        pool_rule(gathered, settled),
+        &settled.terms,
+        lines.into_iter(),
+    )?;
+    let mut parts = settled.points.keys().zip(parts);
+    let (_, part) = parts.find(|(point, part)| **point == gathered.of && part.0 > 0)?;
+    Some(Amount {
+        kind: PostingKind::Grid,
+        what: "valley deduction",
+        quantity: WattHours::ZERO,
+        price: Price::ZERO,
+        amount: Money(-part.0),
+    })
 }
 
 fn product(kind: PostingKind, what: &'static str, quantity: i64, price: Price) -> Option<Amount> {
@@ -342,7 +371,7 @@ fn forward(orders: &[OrderUsed]) -> Option<(ForwardPosition, Vec<Amount>)> {
 }
 
 /// The products of contract deliveries. These have their own wheeling price, so they are deducted
-/// from the line's received energy.
+/// from the line's need.
 fn supplied(
     of: PointId,
     deliveries: &[SupplyDelivery],
@@ -361,7 +390,7 @@ fn supplied(
             continue;
         }
         let paid = one.energy.0.checked_neg()?;
-        line.received = line.received.checked_sub(one.energy)?;
+        line.need = line.need.checked_sub(one.energy)?;
         amounts.push(product(
             Forward,
             "bought under a solar contract",
@@ -441,7 +470,7 @@ fn of_line(
         (
             Wheeling,
             "carried to the point within the park",
-            line.received.0.checked_neg()?,
+            line.wheeled().0.checked_neg()?,
             park.wheeling,
         ),
     ];

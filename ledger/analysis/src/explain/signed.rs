@@ -84,7 +84,7 @@ impl Signed {
     /// What the interval's gate would pin now; none if the point is not registered.
     pub(super) fn pinned(&self, state: &State) -> Option<Pinned> {
         let point = state.registry.points().get(&self.of)?;
-        let tariff = point.tariff;
+        let tariff = state.registry.lease_of(point, self.interval).tariff;
         let tariffs = (tariff, DeliveryInterval(0))..=(tariff, self.interval);
         let tariff_entry = self.tariffs.range(tariffs).next_back();
         let park_entry = self.terms.range(..=self.interval).next_back();

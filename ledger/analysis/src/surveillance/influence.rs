@@ -31,6 +31,8 @@ pub(super) struct Gate {
     pub(super) volume: WattHours,
     /// Whether lots decide between equal orders.
     pub(super) is_fair: bool,
+    /// Whether unfilled orders bound the price.
+    pub(super) is_clamped: bool,
     pub(super) orders: Map<OrderId, Closed>,
 }
 
@@ -59,10 +61,13 @@ impl Gate {
             self.quotes(Side::Sell, takes_part),
             self.quotes(Side::Buy, takes_part),
         );
-        let cleared = match self.is_fair {
+        let mut cleared = match self.is_fair {
             true => clear_with_minimums_by_lot(&asks, &bids, |id| self.orders[id].lot),
             false => clear_with_minimums(&asks, &bids),
         };
+        if self.is_clamped {
+            cleared.clamp_price(&asks, &bids);
+        }
         let clearing = cleared.clearing;
         (clearing.price, clearing.volume)
     }
@@ -162,6 +167,7 @@ mod tests {
             price: Some(Price(price)),
             volume: WattHours(1_000),
             is_fair: false,
+            is_clamped: false,
             orders: Map::from(orders),
         }
     }

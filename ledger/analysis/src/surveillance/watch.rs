@@ -5,6 +5,7 @@ use crate::rules_in_force::RulesInForce;
 use crate::surveillance::conduct::Placed;
 use crate::surveillance::grid::{GridPrices, TradedAt};
 use crate::surveillance::influence::{Closed, Gate};
+use crate::surveillance::unbacked::Pairs;
 use crate::surveillance::{
     LATE_MS, REPEATED_MIN, Repeated, SelfDealing, ShortSeller, Surveillance, SurveillanceError,
 };
@@ -62,6 +63,7 @@ pub(super) struct Watch {
     /// Continuous trades, each of two legs.
     pairs: Map<DeliveryInterval, Vec<[Leg; 2]>>,
     sellers: Map<ParticipantId, ShortSeller>,
+    unbacked: Pairs,
 }
 
 impl Watch {
@@ -90,6 +92,7 @@ impl Watch {
             maker: None,
             pairs: Map::new(),
             sellers: Map::new(),
+            unbacked: Pairs::default(),
         }
     }
 
@@ -143,6 +146,7 @@ impl Watch {
             && let Some(participant) = participant.filter(|_| self.period.contains(run.interval))
         {
             self.count_night(participant, &run);
+            self.unbacked.count(participant, &run);
             let seller = self.sellers.entry(participant).or_default();
             seller.participant = participant;
             seller.count(run.line, 1);
@@ -163,6 +167,7 @@ impl Watch {
                     price: *price,
                     volume: *volume,
                     is_fair: self.rules.is_fair(*interval),
+                    is_clamped: self.rules.is_metered(*interval),
                     orders: Map::new(),
                 };
                 self.gates.insert(*interval, gate);
@@ -447,6 +452,7 @@ impl Watch {
             .copied()
             .filter(ShortSeller::is_habitual)
             .collect();
+        self.report.unbacked_pairs = self.unbacked.repeated();
         self.report.night_generation.retain(|_, wh| *wh >= 1_000);
         self.report.traded.finish();
         for day in self.report.days.values_mut() {

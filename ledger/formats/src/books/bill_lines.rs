@@ -18,7 +18,7 @@ pub fn traded_energy(kind: PostingKind, line: &PointSettlement) -> (i128, i128) 
         PostingKind::Pool => (energy.pool_bought, energy.pool_sold),
         PostingKind::Grid => (energy.imported, energy.exported),
         PostingKind::Balancing => (line.unmatched.short.0.into(), line.unmatched.long.0.into()),
-        PostingKind::Wheeling => (energy.received, 0),
+        PostingKind::Wheeling => (line.wheeled().0.into(), 0),
         PostingKind::Replacement => (0, 0),
     }
 }
@@ -27,7 +27,7 @@ pub fn traded_energy(kind: PostingKind, line: &PointSettlement) -> (i128, i128) 
 /// amount that all its settlements have charged under a kind of posting.
 pub fn bill_lines(
     (point, line): (PointId, &PointSettlement),
-    [retail, feed_in]: [Price; 2],
+    (retail, feed_in, export): (Price, Price, Option<Price>),
     deliveries: &[SupplyDelivery],
     paid: impl Fn(PostingKind) -> i128,
 ) -> Vec<LineAmount> {
@@ -56,24 +56,25 @@ pub fn bill_lines(
     }
     let rest = &line.unmatched;
     let [imported, solar, other] = [rest.need, rest.green, rest.other].map(|it| i128::from(it.0));
-    let (cost, revenue) = (
-        imported * i128::from(retail.0),
-        solar * i128::from(feed_in.0),
-    );
+    let value = |energy: i128, price: Price| energy * i128::from(price.0);
+    let cost = value(imported, retail);
+    let revenue = value(solar, feed_in);
+    let remainder = paid(PostingKind::Grid) - cost + revenue;
+    // The valley deduction is posted with grid energy, and only where solar energy is unmatched.
+    let irrelevant = (other == 0 && feed_in.0 > 0).then_some(Price::ZERO);
+    let export = export.or(irrelevant).filter(|_| solar > 0);
+    let deduction = export.map_or(0, |price| remainder + value(other, price));
     all.extend([
         (Kind::GridEnergy, imported, cost),
         (Kind::FeedIn, solar, -revenue),
-        (
-            Kind::Export,
-            other,
-            paid(PostingKind::Grid) - cost + revenue,
-        ),
+        (Kind::Export, other, remainder - deduction),
+        (Kind::ValleyDeduction, 0, deduction),
         directed(Kind::ForwardBought, Kind::ForwardSold, forward),
         directed(Kind::PoolBought, Kind::PoolSold, net(PostingKind::Pool)),
         directed(Kind::Shortfall, Kind::Excess, net(PostingKind::Balancing)),
         (
             Kind::Wheeling,
-            line.received.0.into(),
+            line.wheeled().0.into(),
             paid(PostingKind::Wheeling),
         ),
         (Kind::Other, 0, paid(PostingKind::Replacement)),

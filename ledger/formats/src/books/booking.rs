@@ -102,6 +102,8 @@ pub struct IntervalRun<'a> {
     pub terms: &'a ParkTerms,
     /// The emission factor in force.
     pub factor: &'a CarbonFactor,
+    /// The pool's price, if anything was traded in it.
+    pub pool_price: Option<Price>,
 }
 
 /// The park's sums at a month close.
@@ -170,9 +172,10 @@ impl<'a> Booking<'a> {
                     postings,
                 })
             }
-            Fact::IntervalSettled { interval, terms, factor, .. }
-            | Fact::IntervalAdjusted { interval, terms, factor, .. } => {
-                Booking::Interval(IntervalRun { interval: *interval, terms, factor })
+            Fact::IntervalSettled { interval, terms, factor, pool_price, .. }
+            | Fact::IntervalAdjusted { interval, terms, factor, pool_price, .. } => {
+                let (interval, pool_price) = (*interval, *pool_price);
+                Booking::Interval(IntervalRun { interval, terms, factor, pool_price })
             }
             &Fact::EstimateRepaid { meter, since, last, energy, price, amount } => {
                 Booking::TrueUp(TrueUp { meter, since, last, energy, price, amount })
@@ -266,6 +269,7 @@ impl<'a> Booking<'a> {
             | BillingFact::Reopened { .. }
             | BillingFact::Backdated(_)
             | BillingFact::Prorated { .. }
+            | BillingFact::Leased { .. }
             | BillingFact::Suspended { .. }
             | BillingFact::SupplyChanged(_) => Booking::None,
         }

@@ -46,7 +46,8 @@ impl GridPurchases {
             | Kind::ForwardSold
             | Kind::PoolSold
             | Kind::Excess
-            | Kind::SalesTrueUp => {}
+            | Kind::SalesTrueUp
+            | Kind::ValleyDeduction => {}
         }
     }
 

@@ -8,7 +8,7 @@ mod reconcile;
 mod tests;
 
 use super::{Booking, Cause, MonthClose, Restatement, TrueUp};
-use crate::billing::UtilityBill;
+use crate::billing::{OPENING_BALANCE, UtilityBill};
 use crate::derived::{Dispute, Fact};
 use crate::entry::Entry;
 use crate::event::{Action, SignedEvent};
@@ -84,6 +84,9 @@ impl Books {
                 amount,
                 reference,
             } => self.receivables.pay_out(*participant, *amount, reference),
+            Action::Deposit { reference, .. } | Action::ReversePayment { reference, .. } => {
+                self.receivables.is_opening_next = reference.starts_with(OPENING_BALANCE);
+            }
             Action::Record(record) => {
                 for one in record.overrides() {
                     self.overrides.entry(one.month).or_default().push(one);

@@ -56,7 +56,7 @@ pub enum GridSource {
     MainMeter,
     /// The main meters, prorated between readings on other days.
     MainMeterProrated,
-    /// The utility bill, which stands in for missing main meter readings.
+    /// The utility bill, which is used if main meter readings are missing.
     UtilityBill,
 }
 

@@ -1,6 +1,7 @@
 //! Facts of the billing rules (docs/reference/formats/billing.md).
 
 use crate::bill::{Bill, BilledMeter, Note};
+use crate::lease::Lease;
 use crate::registration::ParticipantId;
 use crate::supply::SupplyContract;
 use bincode::{Decode, Encode};
@@ -80,6 +81,16 @@ pub enum BillingFact {
         point: PointId,
         /// By contract and buyer.
         deliveries: Vec<SupplyDelivery>,
+    },
+    /// Participant: the lease under which a point is billed for a month.
+    #[strum(serialize = "point_leased")]
+    Leased {
+        /// The month.
+        month: LocalMonth,
+        /// The point.
+        point: PointId,
+        /// Its terms.
+        lease: Lease,
     },
 }
 
@@ -163,6 +174,7 @@ impl BillingFact {
             BillingFact::Locked { month, .. }
             | BillingFact::Reopened { month }
             | BillingFact::Prorated { month, .. }
+            | BillingFact::Leased { month, .. }
             | BillingFact::Suspended { month, .. } => Some(*month),
             BillingFact::MeterBilled(meter) => Some(meter.month),
             BillingFact::Billed(bill) => Some(bill.month),

@@ -33,6 +33,7 @@ impl Action {
             | Action::SetMonthClose { from, .. }
             | Action::SetCapacity { from, .. }
             | Action::SetContract { from, .. }
+            | Action::SetLease { from, .. }
             | Action::SetGridTerms { from, .. }
             | Action::SetBillingTerms { from, .. }
             | Action::EndPoint { from, .. }

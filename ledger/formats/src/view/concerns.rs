@@ -121,6 +121,7 @@ impl Holders {
             | Action::SetSpotPrices { .. }
             | Action::SetCapacity { .. }
             | Action::SetContract { .. }
+            | Action::SetLease { .. }
             | Action::SetTrace { .. }
             | Action::SetGridTerms { .. }
             | Action::SetGridLines { .. }

@@ -23,6 +23,10 @@ impl State {
         self.billing.require(LATEST)?;
         self.fairness.check_text(reason)?;
         let action = outer.backdated().ok_or(Rejection::BackdateInvalid)?;
+        // Earlier editions cannot decode a lease, and reject it with this code.
+        let is_known =
+            !matches!(action, Action::SetLease { .. }) || self.registry.leases().from().is_some();
+        ensure(is_known, Rejection::BackdateInvalid)?;
         if let Action::SetCalendar(calendar) = &action {
             return self.set_calendar(calendar, (leaf, Some(reason)), facts);
         }
@@ -69,7 +73,9 @@ impl State {
             Action::InstallMeter { meter, setup, .. } => (meter.point, point_of(setup.parent)),
             Action::RegisterMeter(meter) => (meter.point, None),
             Action::RegisterPoint(point) => (point.id, None),
-            Action::EndPoint { point, .. } | Action::SetContract { point, .. } => (*point, None),
+            Action::EndPoint { point, .. }
+            | Action::SetContract { point, .. }
+            | Action::SetLease { point, .. } => (*point, None),
             _ => return Set::from_iter([None]),
         };
         other.into_iter().chain([point]).map(Some).collect()
@@ -108,6 +114,7 @@ impl State {
             Action::SetMonthClose { from, terms } => self.set_month_terms(*from, terms),
             Action::SetCapacity { from, prices } => self.set_capacity(*from, *prices),
             Action::SetContract { point, from, watts } => self.set_contract(*point, *from, *watts),
+            Action::SetLease { point, from, lease } => self.set_lease(*point, *from, *lease),
             Action::SetGridTerms { from, terms } => self.set_grid_terms(*from, terms.as_ref()),
             Action::SetBillingTerms { from, terms } => self.set_billing_terms(*from, *terms),
             Action::RegisterMeter(meter) => self.register_meter(meter, leaf),

@@ -6,7 +6,7 @@ use crate::journal::{AccountId, JournalEntry};
 use crate::{Facts, State};
 use wattle_formats::bill::{Bill, BillLine, LineKind, Section, Subtotal};
 use wattle_formats::derived::{BillingFact, Fact, MonthSummary};
-use wattle_formats::registration::ParticipantId;
+use wattle_formats::registration::{ParticipantId, Point};
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::{DeliveryInterval, LocalMonth, LocalQuarter};
 use wattle_market::invoice::{round_to_fen, vat_in_fen};
@@ -22,6 +22,14 @@ impl State {
         for point in self.months.charged_points(month) {
             let (occupied, intervals) = self.proration(point, range);
             let entered_w = self.billing.demand(month, point);
+            if let Some(lease) = self.registry.leases().at(point, last) {
+                let fact = BillingFact::Leased {
+                    month,
+                    point,
+                    lease,
+                };
+                facts.push((Some(self.point(point).participant), fact.into()));
+            }
             facts.push((
                 Some(self.point(point).participant),
                 BillingFact::Prorated {
@@ -34,7 +42,7 @@ impl State {
                 .into(),
             ));
         }
-        let losses = self.loss_uplifts(first);
+        let losses = self.loss_uplifts(range);
         for (participant, amount) in &losses {
             self.billing.resold.entry(*participant).paid += amount;
         }
@@ -68,29 +76,43 @@ impl State {
         u32::from(LocalQuarter::of(at.last_of_month(offset), offset).day) * super::DAY as u32
     }
 
-    fn loss_uplifts(&self, first: DeliveryInterval) -> Map<ParticipantId, i128> {
+    /// Each point's grid purchases and each tenant's true-ups, at their rates. A true-up has the
+    /// lowest rate among the tenant's points that had started, because it may be for any of them.
+    fn loss_uplifts(&self, (first, last): Range) -> Map<ParticipantId, i128> {
         let terms = self.registry.billing_terms_at(first);
-        let mut paid: Map<ParticipantId, i128> = Map::new();
-        if terms.loss_bp == 0 || terms.average.is_some() {
-            return paid;
+        let mut uplifts: Map<ParticipantId, i128> = Map::new();
+        if terms.average.is_some() {
+            return uplifts;
         }
+        let rate = |point: &Point| {
+            let own = self.registry.lease_of(point, last).loss_bp;
+            own.unwrap_or(terms.loss_bp)
+        };
+        let mut add = |participant, paid: i128, rate: u32| {
+            if rate > 0 {
+                let sum = uplifts.entry(participant).or_default();
+                *sum = sum.saturating_add(paid.saturating_mul(rate.into()));
+            }
+        };
         for (point, used) in self.months.grid().uses(self.month_of(first)) {
-            *paid.entry(self.point(point).participant).or_default() += used.paid;
+            let point = self.point(point);
+            add(point.participant, used.paid, rate(point));
         }
-        for ((participant, ..), row) in self
-            .billing
-            .lines
-            .iter()
-            .filter(|(key, _)| key.1 == LineKind::TrueUp)
-        {
-            *paid.entry(*participant).or_default() += row.paid;
+        let lines = self.billing.lines.iter();
+        for ((participant, ..), row) in lines.filter(|(key, _)| key.1 == LineKind::TrueUp) {
+            let points = self.registry.points().iter().map(|(_, point)| point);
+            let own =
+                points.filter(|point| point.participant == *participant && point.from <= last);
+            add(
+                *participant,
+                row.paid,
+                own.map(rate).min().unwrap_or(terms.loss_bp),
+            );
         }
-        for amount in paid.values_mut() {
-            *amount = amount
-                .saturating_mul(terms.loss_bp.into())
-                .div_euclid(WHOLE_BP.into());
+        for amount in uplifts.values_mut() {
+            *amount = amount.div_euclid(WHOLE_BP.into());
         }
-        paid
+        uplifts
     }
 
     /// Adds the monthly charges, and whatever else the invoices contain beyond the lines.
@@ -262,6 +284,7 @@ impl State {
         for meter in main_meters.collect::<Vec<_>>() {
             self.forget_readings(&meter, last.minus(RETENTION), LATEST);
         }
+        self.forget_expired_deposits();
         let (billing, tenancy) = (&mut self.billing, self.registry.tenancy());
         remove_where(&mut billing.deficits, |point, deficit| {
             deficit.0 == 0 || !billing.true_up_payers.contains(point)
@@ -269,6 +292,12 @@ impl State {
         remove_where(&mut billing.demands, |(of, _), _| *of == month);
         remove_where(&mut billing.contracts, |_, contract| {
             contract.until() <= last.next() || tenancy.has_ended(contract.offer.plant, last)
+        });
+        remove_where(&mut billing.revisions, |id, _| {
+            !billing.contracts.contains(id)
+        });
+        remove_where(&mut billing.superseded, |(_, until), _| {
+            *until <= last.next()
         });
         clear(&mut billing.true_up_payers);
         clear(&mut billing.lines);
@@ -286,5 +315,5 @@ impl State {
 }
 
 fn line_keys(participant: ParticipantId) -> std::ops::RangeInclusive<super::lines::LineKey> {
-    (participant, LineKind::GridEnergy, None)..=(participant, LineKind::SalesTrueUp, None)
+    (participant, LineKind::GridEnergy, None)..=(participant, LineKind::ValleyDeduction, None)
 }

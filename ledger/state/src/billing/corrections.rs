@@ -35,7 +35,8 @@ impl State {
         let first = occupied.next().ok_or(Rejection::DemandInvalid)?;
         let range = (first, occupied.last().unwrap_or(first));
         ensure(
-            watts <= point.connection_w && !self.is_past_last_run(first),
+            watts <= self.registry.lease_of(point, first).connection_w
+                && !self.is_past_last_run(first),
             Rejection::DemandInvalid,
         )?;
         self.billing.demands.insert((month, id), watts);

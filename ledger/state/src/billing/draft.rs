@@ -116,6 +116,15 @@ impl Rehearsal {
 }
 
 impl State {
+    /// The locked month and its closing time, until its final settlement begins.
+    pub fn next_close(&self) -> Option<(LocalMonth, Timestamp)> {
+        let course = self.runs.course().filter(|it| it.next == it.month)?;
+        Some((
+            self.month_of(course.month),
+            self.billing.lock.get(&())?.closes_at,
+        ))
+    }
+
     /// Drafts all unclosed months. This costs as much as their final settlement.
     pub fn into_draft(self) -> Draft {
         self.into_draft_with(&mut |_, _| {})

@@ -2,14 +2,15 @@
 
 use super::{Billing, wide};
 use crate::State;
+use crate::months::grid::GridUse;
 use wattle_formats::bill::{LineKind, Section};
 use wattle_formats::limits::PRICE_LINES_MAX;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::points::Points;
 use wattle_market::resale::grid_purchases;
-use wattle_market::settlement::Account;
 use wattle_market::settlement::supply::SupplyDelivery;
+use wattle_market::settlement::{Account, valley_deductions};
 use wattle_market::settlement::{ParkTerms, PointInput, PointSettlement, Posting, Settlement};
 use wattle_market::units::Price;
 
@@ -60,8 +61,22 @@ impl State {
         deliveries: &[SupplyDelivery],
     ) {
         let (month, is_spot) = (self.month_of(at), self.registry.spot().at(at).is_some());
+        let rule = self.pool_rule(at);
+        let retail = inputs.values().map(|input| input.terms.retail);
+        let deductions = valley_deductions(rule, park, retail.zip(settled.points.values()));
+        let mut deductions = deductions.into_iter().flatten();
         for ((point, input), line) in inputs.iter().zip(settled.points.values()) {
             let participant = self.point(*point).participant;
+            if let Some(deduction) = deductions.next() {
+                let key = (participant, LineKind::ValleyDeduction, None);
+                self.billing.add_line(key, 0, deduction.0.into());
+            }
+            // Tiers follow the energy that reached a point from the grid, whoever paid for it.
+            let energy = wide(line.need) - wide(line.received);
+            if rule.is_metered() && energy > 0 {
+                self.months
+                    .count_purchase((month, at), *point, GridUse { energy, paid: 0 });
+            }
             for (kind, energy, amount) in items(park, input, line, settled) {
                 let price =
                     (kind == LineKind::GridEnergy && !is_spot).then_some(input.terms.retail);
@@ -74,13 +89,19 @@ impl State {
                 (delivery.plant, LineKind::SupplySold),
                 (delivery.buyer, LineKind::SupplyBought),
             ] {
-                let key = (self.point(point).participant, kind, None);
+                let price = (rule.is_metered() && !is_spot).then_some(delivery.price);
+                let key = (self.point(point).participant, kind, price);
                 self.billing
                     .add_line(key, wide(delivery.energy), -delivery.sold_by(point).1);
             }
         }
         for purchase in grid_purchases(inputs, settled) {
-            self.months.count_purchase((month, at), &purchase);
+            let used = GridUse {
+                energy: wide(purchase.energy) * i128::from(!rule.is_metered()),
+                paid: wide(purchase.energy) * i128::from(purchase.price.0),
+            };
+            self.months
+                .count_purchase((month, at), purchase.point, used);
             let participant = self.point(purchase.point).participant;
             let resold = self.billing.resold.entry(participant);
             resold.energy += wide(purchase.imported);
@@ -140,7 +161,7 @@ fn items(
         priced(LineKind::Excess, rest.long.0, settled.totals.excess_price),
         (
             LineKind::Wheeling,
-            wide(line.received),
+            wide(line.wheeled()),
             line.wheeling.0.into(),
         ),
         (forward, sold.abs(), -cash),

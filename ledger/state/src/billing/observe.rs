@@ -101,7 +101,9 @@ impl State {
                 _ => Some(TariffInForce::Plain(plain?.1.clone())),
             }
         };
-        let used: BTreeSet<TariffId> = occupied.map(|point| point.tariff).collect();
+        let used: BTreeSet<TariffId> = occupied
+            .map(|point| registry.lease_of(point, last).tariff)
+            .collect();
         used.into_iter().filter_map(in_force).collect()
     }
 }

@@ -2,6 +2,7 @@
 
 use super::{LATEST, MonthStatus, Range, ensure};
 use crate::State;
+use crate::registry::leases::applies_within;
 use wattle_formats::billing::UtilityBill;
 use wattle_formats::registration::{MeterKind, Point, TariffId};
 use wattle_formats::rejection::Rejection;
@@ -23,15 +24,16 @@ impl State {
     ) -> Result<(), Rejection> {
         self.billing.require(from)?;
         self.clock().check_gate(from)?;
-        let starts_month = self.is_month_start(from) || self.billing.from() == Some(from);
         ensure(
-            starts_month && terms.is_valid(),
+            self.starts_billing_month(from) && terms.is_valid(),
             Rejection::BillingTermsInvalid,
         )?;
         ensure(
             terms.average.is_none() || !overlaps(from, self.average_periods(), self.spot_periods()),
             Rejection::PricingConflict,
         )?;
+        let changes = self.registry.billing_terms().map(|(at, _)| *at);
+        self.check_no_lease(from, changes, |_| terms.average.is_some())?;
         self.registry.set_billing_terms(from, terms);
         Ok(())
     }
@@ -125,11 +127,26 @@ impl State {
     }
 
     pub(super) fn tariff_periods(&self, range: Range) -> TariffPeriods {
-        self.registry
-            .points()
-            .iter()
-            .filter_map(|(_, point)| Some((point.tariff, self.occupancy(point, range)?)))
-            .collect()
+        let (registry, mut periods) = (&self.registry, TariffPeriods::new());
+        for (id, point) in registry.points().iter() {
+            let Some((mut first, last)) = self.occupancy(point, range) else {
+                continue;
+            };
+            let changes = registry.leases().changes_after(*id, first);
+            for next in changes.take_while(|at| *at <= last).chain([last.next()]) {
+                periods.insert((
+                    registry.lease_of(point, first).tariff,
+                    (first, next.minus(1)),
+                ));
+                first = next;
+            }
+        }
+        periods
+    }
+
+    /// A point's tariff in an interval.
+    pub(crate) fn tariff_of(&self, point: PointId, at: DeliveryInterval) -> TariffId {
+        self.registry.lease_of(self.point(point), at).tariff
     }
 
     /// The park's final prices, and the retail price of each tariff in use.
@@ -161,7 +178,7 @@ impl State {
     ) -> Price {
         match kind {
             MeterKind::Load | MeterKind::Charge | MeterKind::Import => self
-                .final_retail(self.point(point).tariff, at)
+                .final_retail(self.tariff_of(point, at), at)
                 .unwrap_or_default(),
             MeterKind::Generation => self.final_price_list(at, tariffs).0.feed_in,
             MeterKind::Discharge | MeterKind::Export => self.final_price_list(at, tariffs).0.export,
@@ -179,7 +196,8 @@ impl State {
             };
             let terms = self.pins.point(at, *id).or_else(default)?;
             // The tariff of a point that has left must not affect the prices of deviations.
-            let retail = prices.get(&point.tariff).or_else(|| prices.values().next());
+            let tariff = self.registry.lease_of(point, at).tariff;
+            let retail = prices.get(&tariff).or_else(|| prices.values().next());
             Some((
                 *id,
                 PointTerms {
@@ -197,7 +215,7 @@ impl State {
             building: point.building,
             retail: self
                 .registry
-                .retail_at(point.tariff, at)
+                .retail_at(self.registry.lease_of(point, at).tariff, at)
                 .unwrap_or_default(),
             enrolled: self.enrolls_all(at),
             ask_limit: Price::ZERO,
@@ -215,7 +233,7 @@ impl State {
         let (park, retail) = match self.pins.park(at).zip(self.pins.point(at, point)) {
             Some((park, terms)) => self.final_prices(at, point, (park, terms.retail)),
             None => {
-                let retail = self.registry.retail_at(self.point(point).tariff, at);
+                let retail = self.registry.retail_at(self.tariff_of(point, at), at);
                 (self.registry.terms_at(at), retail.unwrap_or_default())
             }
         };
@@ -238,11 +256,5 @@ fn overlaps(
         .map(|(at, _)| at)
         .find(|at| *at > from)
         .unwrap_or(LATEST);
-    let current = other
-        .partition_point(|(at, _)| *at <= from)
-        .saturating_sub(1);
-    other
-        .into_iter()
-        .skip(current)
-        .any(|(at, applies)| applies && at < until)
+    applies_within(other.into_iter(), (from, until))
 }

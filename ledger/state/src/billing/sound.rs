@@ -111,7 +111,8 @@ impl State {
                 is_valid && registry.participants().contains(&note.participant),
             )?;
         }
-        for contract in billing.contracts() {
+        let superseded = billing.superseded.iter().flat_map(|(_, all)| all);
+        for contract in billing.contracts().chain(superseded) {
             let offer = &contract.offer;
             let is_valid = offer.is_valid() && offer.buyers.len() == contract.shares.len();
             check(

@@ -1,7 +1,8 @@
 //! Offers, acceptances and notices of pay-as-produced contracts.
 //!
-//! Every change takes effect at an open gate, so both settlements see the same contracts.
+//! These changes take effect at an open gate. `supply_revision` has those that do not.
 
+use super::supply_revision::Acceptances;
 use super::{Billing, DAY, ensure};
 use crate::{Facts, State};
 use wattle_formats::derived::BillingFact;
@@ -30,7 +31,7 @@ impl Billing {
 
 impl State {
     /// The first open gate, even while the ledger is catching up after an outage.
-    fn first_open_gate(&self) -> DeliveryInterval {
+    pub(super) fn first_open_gate(&self) -> DeliveryInterval {
         let mut at = self.clock().next_gate.max(self.current_interval());
         while at.gate_closure() <= self.clock().time {
             at = at.next();
@@ -46,7 +47,12 @@ impl State {
         facts: &mut Facts,
     ) -> Result<(), Rejection> {
         self.billing.require(offer.from)?;
-        self.clock().check_gate(offer.from)?;
+        let may_revise = self.registry.leases().covers(offer.from);
+        let is_backdated = !self.clock().is_gate_open(offer.from);
+        ensure(may_revise || !is_backdated, Rejection::GateClosed)?;
+        if is_backdated {
+            self.billing.check_unlocked(offer.from)?;
+        }
         ensure(offer.is_valid(), Rejection::SupplyInvalid)?;
         for point in parties(offer) {
             ensure(
@@ -67,17 +73,25 @@ impl State {
             .contracts()
             .filter(|other| other.offer.plant == offer.plant)
             .collect();
-        let is_free = others
-            .iter()
-            .all(|other| other.until() <= offer.from || offer.until <= other.offer.from);
+        let overlaps = others.iter().any(|other| other.overlaps(offer));
         ensure(
-            is_free && others.len() < SUPPLIES_PER_POINT_MAX,
+            (may_revise || !overlaps) && others.len() < SUPPLIES_PER_POINT_MAX,
             Rejection::TooManySupplies,
         )?;
+        let is_revision = overlaps || is_backdated;
+        let notified = Vec::from_iter(self.supply_buyers(offer));
+        if is_revision {
+            let nobody = Acceptances {
+                is_backdated,
+                registrar: false,
+                buyers: Vec::new(),
+            };
+            self.billing.revisions.insert(id, nobody);
+        }
         let contract = SupplyContract {
             id,
             offer: offer.clone(),
-            from: offer.wheeling.is_none().then_some(offer.from),
+            from: (offer.wheeling.is_none() && !is_revision).then_some(offer.from),
             shares: vec![
                 SupplyShare {
                     from: None,
@@ -86,7 +100,7 @@ impl State {
                 offer.buyers.len()
             ],
         };
-        self.store_contract(contract, parties(offer).collect(), facts);
+        self.store_contract(contract, notified, facts);
         Ok(())
     }
 
@@ -103,6 +117,9 @@ impl State {
             .get(&id)
             .ok_or(Rejection::UnknownSupply)?
             .clone();
+        if let Some(accepted) = self.billing.revisions.get(&id).cloned() {
+            return self.accept_revision(buyer, (contract, accepted), facts);
+        }
         let from = self.first_open_gate().max(contract.offer.from);
         let mut affected = Vec::new();
         if buyer.is_none() && contract.from.is_none() && from < contract.until() {
@@ -115,7 +132,7 @@ impl State {
                 && from < share.until
             {
                 ensure(
-                    self.supplier_count(*point, from, share.until) < SUPPLIES_PER_POINT_MAX,
+                    self.supplier_count(*point, (from, share.until), None) < SUPPLIES_PER_POINT_MAX,
                     Rejection::TooManySupplies,
                 )?;
                 share.from = Some(from);
@@ -127,18 +144,16 @@ impl State {
         Ok(())
     }
 
-    /// How many accepted shares of a buyer overlap a term.
-    fn supplier_count(
+    /// How many accepted shares of a buyer overlap a term, without those of a `replaced` plant.
+    pub(super) fn supplier_count(
         &self,
         buyer: PointId,
-        from: DeliveryInterval,
-        until: DeliveryInterval,
+        (from, until): (DeliveryInterval, DeliveryInterval),
+        replaced: Option<PointId>,
     ) -> usize {
         let contracts = self.billing.contracts().filter(|contract| {
-            !self
-                .registry
-                .tenancy()
-                .has_ended(contract.offer.plant, from)
+            let plant = contract.offer.plant;
+            Some(plant) != replaced && !self.registry.tenancy().has_ended(plant, from)
         });
         let shares =
             contracts.flat_map(|contract| contract.offer.buyers.iter().zip(&contract.shares));
@@ -180,8 +195,10 @@ impl State {
             .first_open_gate()
             .plus(u64::from(offer.notice_days) * DAY);
         let mut affected = Vec::new();
+        // A revision needs every party, so any of them withdraws it.
+        let is_revision = self.billing.revisions.remove(&id).is_some();
         for ((buyer, _), share) in offer.buyers.iter().zip(&mut contract.shares) {
-            if point == offer.plant || point == *buyer {
+            if is_revision || point == offer.plant || point == *buyer {
                 let is_binding = share.from.and(contract.from).is_some();
                 share.until = share
                     .until
@@ -194,7 +211,7 @@ impl State {
     }
 
     /// Notifies the seller and the affected buyers. A contract that never starts is dropped.
-    fn store_contract(
+    pub(super) fn store_contract(
         &mut self,
         contract: SupplyContract,
         affected: Vec<PointId>,

@@ -275,7 +275,7 @@ impl Check<'_> {
             let at = gate.max(point?.from).plus(later);
             Some((
                 schedule.uncapped_terms(at).feed_in,
-                schedule.retail(point?.tariff, at)?,
+                schedule.retail(self.state.registry.lease_of(point?, at).tariff, at)?,
             ))
         })
     }

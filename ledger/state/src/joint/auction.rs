@@ -11,6 +11,7 @@ use wattle_market::auction::Quote;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::joint::{
     Bundle, BundleClearing, IntervalOrders, JointClearing, Leg, clear_jointly,
+    clear_jointly_clamped,
 };
 use wattle_market::order::Side;
 use wattle_market::units::{Money, Price, WattHours};
@@ -58,7 +59,10 @@ impl State {
                 limit: bundle.limit,
             })
             .collect();
-        let cleared = clear_jointly(&orders, &taking_part);
+        let cleared = match self.pool_rule(day).is_metered() {
+            true => clear_jointly_clamped(&orders, &taking_part),
+            false => clear_jointly(&orders, &taking_part),
+        };
         let left_out = bundles.len() - taking_part.len();
         facts.push((None, summary(day, &cleared, (bids, offers), left_out)));
         self.close_bundles(day, &bundles, &cleared, facts);

@@ -24,11 +24,19 @@ impl State {
             RuleSet::JointAuction => self.activate_joint(from),
             RuleSet::Fairness => self.activate_fairness(from),
             RuleSet::Billing => self.activate_billing(from),
+            RuleSet::Leases => self.activate_leases(from),
         }
     }
 
     /// Puts in force what the genesis names, as a registrar's event before the first gate would.
     pub(crate) fn activate_founding(&mut self, genesis: &Genesis) {
+        if let Some(billing) = genesis.billing() {
+            self.register_participant(&billing.landlord)
+                .and_then(|()| {
+                    self.set_month_terms(genesis.body().first_interval, &billing.terms())
+                })
+                .expect("a genesis has a valid landlord and valid monthly prices");
+        }
         for rules in genesis.rules() {
             self.activate_rules(*rules, genesis.body().first_interval)
                 .expect("a genesis names only rule sets that a park can begin with");
@@ -75,6 +83,7 @@ impl Ledger {
             RuleSet::JointAuction => state.joint.course().is_some(),
             RuleSet::Fairness => state.fairness.from().is_some(),
             RuleSet::Billing => state.billing.from().is_some(),
+            RuleSet::Leases => state.registry.leases().from().is_some(),
         })
     }
 }

@@ -380,7 +380,7 @@ impl Ledger {
                 reference,
             } => by.treasurer(|| {
                 state.fairness.check_reference(reference)?;
-                state.deposit(*participant, *amount, facts)
+                state.deposit_once((*participant, *amount, reference), leaf, facts)
             }),
             Action::Withdraw {
                 participant,
@@ -396,7 +396,9 @@ impl Ledger {
                 reference,
             } => by.treasurer(|| {
                 state.fairness.check_reference(reference)?;
-                state.reverse_payment(*participant, *amount, facts)
+                state.reverse_payment(*participant, *amount, facts)?;
+                state.forget_deposit((*participant, *amount, reference));
+                Ok(())
             }),
             Action::ConfirmDeposits(ids) => {
                 by.treasurer(|| by_item(ids, |_, id| browsers.confirm(*id)))
@@ -417,6 +419,9 @@ impl Ledger {
             }
             Action::SetContract { point, from, watts } => {
                 by.registrar(|| state.set_contract(*point, *from, *watts))
+            }
+            Action::SetLease { point, from, lease } => {
+                by.registrar(|| state.set_lease(*point, *from, *lease))
             }
             Action::SetGridTerms { from, terms } => {
                 by.registrar(|| state.set_grid_terms(*from, terms.as_ref()))

@@ -94,6 +94,10 @@ impl State {
         if prices.is_some_and(|prices| !prices.is_valid()) {
             return Err(Rejection::CapacityInvalid);
         }
+        let changes = self.months.capacity.prices().map(|(at, _)| *at);
+        self.check_no_lease(from, changes, |lease| {
+            prices.is_some() && lease.demand_price.is_some()
+        })?;
         self.months.capacity.prices.set(from, prices);
         Ok(())
     }
@@ -173,7 +177,11 @@ impl State {
     /// The power that a point has contracted at an interval, or else its connection's.
     pub(super) fn contracted_w(&self, point: PointId, interval: DeliveryInterval) -> u32 {
         let contract = self.months.capacity.contract(point, interval);
-        contract.map_or_else(|| self.point(point).connection_w, |(_, watts)| watts)
+        let rating = self
+            .registry
+            .lease_of(self.point(point), interval)
+            .connection_w;
+        contract.map_or(rating, |(_, watts)| watts)
     }
 
     /// In how many intervals of a range a point took part.

@@ -72,6 +72,13 @@ impl State {
             Ok(close) => {
                 facts.extend(close.facts);
                 self.take_close(month, close.invoices, close.closed);
+                if close.resale.is_some() && self.registry.leases().covers(first) {
+                    for (participant, resold) in self.billing.resold.iter() {
+                        self.months
+                            .grid
+                            .keep_resold((month, *participant), resold.energy);
+                    }
+                }
                 self.months.grid.take_close(month, close.resale);
             }
             // Nothing is posted, and what the close was to be made from stays.
@@ -104,7 +111,7 @@ impl State {
             capacity: capacity.as_ref(),
             grid: grid.as_ref(),
         };
-        let charges = self.charge_points(month, &terms, charges, &mut facts)?;
+        let charges = self.charge_points((month, range.1), &terms, charges, &mut facts)?;
         let resale = self.resale(range.0, grid.as_ref(), &charges)?;
         let mut postings = Vec::new();
         let mut invoices = Map::new();
@@ -186,7 +193,7 @@ impl State {
     /// One leaf for each point that took part, and the sums by participant.
     fn charge_points(
         &self,
-        month: LocalMonth,
+        (month, last): (LocalMonth, DeliveryInterval),
         terms: &MonthCloseTerms,
         charged: Charged<'_>,
         facts: &mut Facts,
@@ -204,10 +211,14 @@ impl State {
                     participant,
                 )
             };
-            let fee = prorated(terms.prices.fee.0.into())?;
+            let prices = self
+                .registry
+                .lease_of(self.point(point), last)
+                .prices(terms.prices);
+            let fee = prorated(prices.fee.0.into())?;
             let charge = match charged.capacity {
                 Some(parts) => parts.get(&point).copied().unwrap_or_default(),
-                None => prorated(terms.prices.demand_charge(demand.need))?,
+                None => prorated(prices.demand_charge(demand.need))?,
             };
             let sum = charges.entry(participant).or_default();
             sum.demand += i128::from(charge.0);

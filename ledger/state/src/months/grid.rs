@@ -19,7 +19,8 @@ use wattle_market::invoice::round_to_fen;
 use wattle_market::point::PointId;
 use wattle_market::points::Points;
 use wattle_market::settlement::{PointInput, PointSettlement};
-use wattle_market::units::{Money, Price, WattHours};
+use wattle_market::share::proportion;
+use wattle_market::units::{Money, WattHours};
 use wattle_ordered::Map;
 
 /// What a point took from the grid in a month, so far. In 128 bits: no month can overflow it.
@@ -60,6 +61,8 @@ pub struct GridCosts {
     uses: Table<(LocalMonth, PointId), GridUse>,
     resales: Table<LocalMonth, Resale>,
     parts: Table<(LocalMonth, ParticipantId), ResalePart>,
+    /// The watt-hours that each participant paid for, under the lease rules.
+    resold: Table<(LocalMonth, ParticipantId), i128>,
 }
 
 parts!(GridCosts {
@@ -67,7 +70,8 @@ parts!(GridCosts {
     lines,
     uses,
     resales,
-    parts
+    parts,
+    resold
 });
 
 impl Default for GridCosts {
@@ -78,6 +82,7 @@ impl Default for GridCosts {
             uses: Table::new(table_number::GRID_USES),
             resales: Table::new(table_number::RESALES),
             parts: Table::new(table_number::RESALE_PARTS),
+            resold: Table::new(table_number::RESOLD_ENERGIES),
         }
     }
 }
@@ -135,10 +140,14 @@ impl GridCosts {
         of_month(&self.uses, month, POINTS)
     }
 
-    pub(super) fn add_use(&mut self, key: (LocalMonth, PointId), energy: i128, price: Price) {
+    pub(super) fn add_use(&mut self, key: (LocalMonth, PointId), used: GridUse) {
         let row = self.uses.entry(key);
-        row.energy += energy;
-        row.paid += energy * i128::from(price.0);
+        row.energy += used.energy;
+        row.paid += used.paid;
+    }
+
+    pub(super) fn keep_resold(&mut self, key: (LocalMonth, ParticipantId), energy: i128) {
+        self.resold.insert(key, energy);
     }
 
     /// What participants got back for a month.
@@ -191,6 +200,7 @@ impl GridCosts {
         let parts = self.parts.range(..(oldest, ParticipantId(0)));
         for key in parts.map(|(key, _)| *key).collect::<Vec<_>>() {
             self.parts.remove(&key);
+            self.resold.remove(&key);
         }
     }
 
@@ -293,9 +303,11 @@ impl State {
             let Some(input) = inputs.get(point).filter(|_| energy != 0) else {
                 continue;
             };
-            self.months
-                .grid
-                .add_use((month, *point), sign * energy, input.terms.retail);
+            let used = GridUse {
+                energy: sign * energy,
+                paid: sign * energy * i128::from(input.terms.retail.0),
+            };
+            self.months.grid.add_use((month, *point), used);
         }
     }
 
@@ -355,13 +367,20 @@ impl State {
         let allowed = resale_allowed(bought, (resale.sold, bill.imported), resale.cap_bp);
         let allowed = allowed.ok_or(Rejection::AccountOverflow)?;
         let parts = of_month(&grid.parts, month, PARTICIPANTS);
-        let weights: Vec<(ParticipantId, WattHours)> = parts
+        let mut weights: Vec<(ParticipantId, WattHours)> = parts
             .map(|(participant, part)| (participant, WattHours(part.paid.0.max(0))))
             .collect();
         let paid: i128 = weights.iter().map(|(_, paid)| i128::from(paid.0)).sum();
         let paid = i64::try_from(paid).map_err(|_| Rejection::AccountOverflow)?;
         let excess = Money((paid - allowed.0).max(0));
-        let shared = wattle_market::share::share(WattHours(excess.0), &weights);
+        // Under the lease rules, only what a tenant paid above the allowed price counts.
+        for (participant, weight) in &mut weights {
+            if let Some(energy) = grid.resold.get(&(month, *participant)) {
+                let own = resale_allowed(bought, (*energy, bill.imported), resale.cap_bp);
+                weight.0 = (weight.0 - own.ok_or(Rejection::AccountOverflow)?.0).max(0);
+            }
+        }
+        let shared = proportion(WattHours(excess.0), &weights);
         let is_in_fen = self.month_status(month).is_some();
         let parts = shared.into_iter().map(|(who, part)| {
             (

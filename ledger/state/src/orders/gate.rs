@@ -58,13 +58,16 @@ impl State {
             of_side.map(|(place, due)| quote(place, due)).collect()
         };
         let (asks, bids) = (quotes(Side::Sell), quotes(Side::Buy));
-        let cleared = match self.is_fair(interval) {
+        let mut cleared = match self.is_fair(interval) {
             true => {
                 let lots = self.lots(interval, orders);
                 clear_with_minimums_by_lot(&asks, &bids, |place| lots[*place])
             }
             false => clear_with_minimums(&asks, &bids),
         };
+        if self.pool_rule(interval).is_metered() {
+            cleared.clamp_price(&asks, &bids);
+        }
         let clearing = cleared.clearing;
         let fact = Fact::IntervalCleared {
             interval,

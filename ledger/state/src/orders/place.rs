@@ -327,7 +327,7 @@ impl State {
         let open = i64::try_from(open).map_err(|_| Rejection::ExceedsCapacity)?;
         let capacity = match side {
             Side::Sell => point.generation_w,
-            Side::Buy => point.connection_w,
+            Side::Buy => self.registry.lease_of(point, interval).connection_w,
         };
         let traded = self.orders.position(interval, point.id).forward;
         exposure::check(&traded, side, WattHours(open), capacity).map_err(|excess| match excess {

@@ -118,6 +118,7 @@ impl State {
             return Err(Rejection::TooManyBoundaryMeters);
         }
         // Nothing below can be refused.
+        self.keep_connection(meter.from);
         let role = wattle_formats::registration::Role::Meter(meter.id);
         self.registry.insert_key(meter.key, role, leaf);
         let rows = &mut self.registry.boundary_mut().rows;

@@ -51,7 +51,7 @@ impl PriceRecords for &Registry {
     fn active_tariffs(&self, at: DeliveryInterval) -> impl Iterator<Item = TariffId> {
         let points = self.points.iter().map(|(_, point)| point);
         let active = points.filter(|point| self.takes_part(point, at));
-        Set::from_iter(active.map(|point| point.tariff)).into_iter()
+        Set::from_iter(active.map(|point| self.lease_of(point, at).tariff)).into_iter()
     }
 
     fn average_pricing(&self, at: DeliveryInterval) -> Option<AveragePricing> {
@@ -60,6 +60,10 @@ impl PriceRecords for &Registry {
 
     fn has_one_connection(&self, at: DeliveryInterval) -> bool {
         self.boundary.has_one_connection(at)
+    }
+
+    fn is_metered(&self, at: DeliveryInterval) -> bool {
+        self.leases.covers(at)
     }
 }
 

@@ -169,11 +169,13 @@ impl State {
             .ok_or(Rejection::UnknownPoint)?;
         self.clock().check_gate(from)?;
         let tenancy = self.registry.tenancy();
+        // Under the lease rules, a handover that was recorded too late can be preceded.
+        let may_precede = is_backdated && self.registry.leases().covers(from);
         if tenancy.has_ended(point, from) {
             return Err(Rejection::PointEnded);
         }
         check_metering(row.metering, meter.kind)?;
-        if tenancy.later(meter.id, from).next().is_some() {
+        if !may_precede && tenancy.later(meter.id, from).next().is_some() {
             return Err(Rejection::LaterAssignment);
         }
         self.registry

@@ -29,7 +29,7 @@ impl Registry {
         if !self.takes_part(point, interval) {
             return None;
         }
-        let retail = self.retail_at(point.tariff, interval)?;
+        let retail = self.retail_at(self.lease_of(point, interval).tariff, interval)?;
         let instruction = self.instructions.get(&point.id).copied();
         Some(terms_of(point, retail, instruction.unwrap_or_default()))
     }
@@ -43,8 +43,10 @@ impl Registry {
         let points = self.points.iter();
         let points = points.filter(|(_, point)| self.takes_part(point, interval));
         let terms = |(id, point): (&PointId, &Point)| {
-            let price = prices.entry(point.tariff);
-            let retail = *price.or_insert_with(|| self.retail_at(point.tariff, interval));
+            let tariff = self.lease_of(point, interval).tariff;
+            let retail = *prices
+                .entry(tariff)
+                .or_insert_with(|| self.retail_at(tariff, interval));
             let instruction = in_step(&mut instructions, *id).unwrap_or_default();
             let terms = terms_of(point, retail?, instruction);
             debug_assert_eq!(self.point_terms(point, interval), Some(terms));

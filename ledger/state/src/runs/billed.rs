@@ -3,6 +3,7 @@
 use super::{Outcome, Priced};
 use crate::certificates::LastRun;
 use crate::{Facts, State};
+use wattle_formats::derived::Run;
 use wattle_market::interval::DeliveryInterval;
 
 impl State {
@@ -33,16 +34,17 @@ impl State {
             return Ok((Outcome::Empty, None));
         }
         let (inputs, substituted) = self.inputs_on(at, terms.into_iter());
-        let (mut settled, deliveries) = self.settle_inputs(at, &park, &inputs)?;
+        let [initial_rules, rules] = [Run::Initial, Run::Final].map(|run| self.run_rules(at, run));
+        let (mut settled, deliveries) = rules.settle(&park, &inputs)?;
         let initial = self.initial_inputs(at);
         let pinned = Priced {
             park: self.pins.park(at).unwrap_or(park),
             inputs: &initial,
         };
         let mut outcome = Outcome::Unchanged;
-        if pinned.park != park || initial != inputs {
+        if pinned.park != park || initial != inputs || initial_rules != rules {
             let earlier =
-                (!initial.is_empty()).then(|| self.settle_inputs(at, &pinned.park, &initial));
+                (!initial.is_empty()).then(|| initial_rules.settle(&pinned.park, &initial));
             let (earlier, delivered) = earlier.transpose()?.unzip();
             let rerun = self.post_rerun(earlier, settled, &inputs)?;
             self.count_postings(at, &rerun.holders, &rerun.differences, rerun.grid_alone());

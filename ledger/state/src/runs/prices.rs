@@ -158,7 +158,7 @@ impl State {
     ) -> (ParkTerms, Price) {
         let signed = self.signed_price(interval);
         signed.map_or((park, retail), |(terms, market)| {
-            let tariff = self.point(point).tariff;
+            let tariff = self.tariff_of(point, interval);
             let retail = terms.retail_of(tariff).price(market);
             (terms.park(market, park.wheeling), retail)
         })

@@ -95,8 +95,9 @@ impl Browsers {
                 new.participant.is_some() && new.terms.limits.is_within(&ceiling.limits)
             }),
             Action::Record(record) => {
-                record.kind == Record::OVERRIDES
-                    && own.terms.limits.permissions.contains(&Permission::Approval)
+                let has = |permission| own.terms.limits.permissions.contains(&permission);
+                (record.kind == Record::OVERRIDES && has(Permission::Approval))
+                    || (record.kind == Record::BAND_NAMES && has(Permission::Tariffs))
             }
             _ => own
                 .terms

@@ -55,7 +55,10 @@ pub(super) fn jumps(state: &State, (first, last): Period) -> Vec<FlagKind> {
         &SURCHARGE,
     );
     if registry.billing_terms_at(first).average.is_none() {
-        for id in points().map(|point| point.tariff).collect::<BTreeSet<_>>() {
+        for id in points()
+            .map(|point| registry.lease_of(point, last).tariff)
+            .collect::<BTreeSet<_>>()
+        {
             check(
                 PriceName::Tariff(id),
                 averages(state, id, (first, last)),

@@ -1,5 +1,9 @@
 //! The payments, legal details and metering data behind a participant's bills.
 
+mod restarts;
+
+pub use restarts::MeterRestart;
+
 use serde::{Deserialize, Serialize};
 use wattle_formats::bill::{Bill, BilledMeter};
 use wattle_formats::billing::Party;
@@ -160,12 +164,17 @@ impl BillDetails {
                 _ => {}
             }
         }
-        billed.map(|(leaf, bill)| BillDetails {
+        let (leaf, bill) = billed?;
+        let mut details = BillDetails {
             leaf,
             bill,
             meters,
             occupancy,
             true_ups,
-        })
+        };
+        // What was recorded after the close must not change the bill.
+        let earlier = facts.iter().filter(|(entry, _)| *entry <= leaf);
+        details.split_meters(&MeterRestart::all(earlier.map(|(_, fact)| fact)));
+        Some(details)
     }
 }

@@ -66,6 +66,10 @@ pub struct Day {
     /// Battery savings, if a battery was active.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub storage: Option<StorageGain>,
+    /// What orders gained against trading the same energy at the pool price, if any were filled.
+    /// Negative for a loss.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub order_gain: Option<Money>,
     /// The part of the usage that true-ups and notes added.
     #[serde(default)]
     pub restated: WattHours,
@@ -213,6 +217,10 @@ impl<'a> std::iter::Sum<&'a Day> for Day {
             sum.credit = Money(sum.credit.0.saturating_add(day.credit.0));
             sum.grid_alone = Money(sum.grid_alone.0.saturating_add(day.grid_alone.0));
             sum.estimated = sum.estimated.saturating_add(day.estimated);
+            if let Some(gain) = day.order_gain {
+                let sum = sum.order_gain.get_or_insert_default();
+                sum.0 = sum.0.saturating_add(gain.0);
+            }
             sum.withheld = sum.withheld.max(day.withheld);
             sum
         })

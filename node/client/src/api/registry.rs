@@ -155,6 +155,12 @@ pub struct RegisteredCapacity {
     pub prices: Vec<RegisteredCapacityPrices>,
     /// Contracted capacities, by effective interval.
     pub contracts: Vec<RegisteredContract>,
+    /// The leases, once their rules are activated. `rules` does not list that rule set.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub leases: Option<super::RegisteredLeases>,
+    /// The stored names of tariff bands, oldest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub band_names: Vec<wattle_formats::record::BandNames>,
 }
 
 /// Grid surcharges for billing months starting at or after an interval.
@@ -196,7 +202,11 @@ impl RegisteredCapacity {
         contracts: Vec<RegisteredContract>,
     ) -> Option<RegisteredCapacity> {
         let is_signed = !(prices.is_empty() && contracts.is_empty());
-        is_signed.then_some(RegisteredCapacity { prices, contracts })
+        is_signed.then_some(RegisteredCapacity {
+            prices,
+            contracts,
+            ..RegisteredCapacity::default()
+        })
     }
 
     /// What a month costs whose first counted interval this is; none: nobody shares a bill.

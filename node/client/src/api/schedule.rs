@@ -62,7 +62,12 @@ impl PriceRecords for Served<'_, '_> {
         let points = self.registry.points.iter();
         let active =
             points.filter(|row| row.point.from <= at && row.until.is_none_or(|end| at < end));
-        std::collections::BTreeSet::from_iter(active.map(|row| row.point.tariff)).into_iter()
+        let tariffs = active.map(|row| self.registry.lease(&row.point, at).tariff);
+        std::collections::BTreeSet::from_iter(tariffs).into_iter()
+    }
+
+    fn is_metered(&self, at: DeliveryInterval) -> bool {
+        self.registry.leases().is_some_and(|it| it.from <= at)
     }
 
     fn has_one_connection(&self, at: DeliveryInterval) -> bool {

@@ -76,6 +76,13 @@ pub struct RunLine {
 }
 
 impl SettledLine {
+    /// Corrects the baseline and received energy, if the earlier market rules settled it.
+    pub fn correct(&mut self, market: &wattle_formats::books::EarlierMarket) {
+        if let Some(run) = self.adjusted.as_mut().or(self.initial.as_mut()) {
+            market.correct(self.interval, &mut run.line);
+        }
+    }
+
     /// The figures in force: those of the last run that found any. None in no answer of a node.
     pub fn last(&self) -> Option<&RunLine> {
         self.adjusted.as_ref().or(self.initial.as_ref())

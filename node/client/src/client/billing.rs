@@ -4,6 +4,7 @@
 
 use serde::de::DeserializeOwned;
 use wattle_formats::books::Reconciliation;
+use wattle_formats::hash::Hash;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::LocalMonth;
 
@@ -63,6 +64,28 @@ impl Client {
                 Some(response) if response.pending => std::thread::sleep(PAUSE),
                 response => return Ok(response.and_then(|response| response.reconciliation)),
             }
+        }
+    }
+
+    /// The inputs of the correction that notes cite with this hash, if the ledger has them.
+    pub fn correction_inputs(&self, evidence: Hash) -> Result<Option<Vec<u8>>, ClientError> {
+        let target = format!("/v1/corrections/{evidence}");
+        match self.get(&target, true, |response| {
+            Ok(std::mem::take(&mut response.body))
+        }) {
+            Err(ClientError::Problem(problem)) if problem.status == 404 => Ok(None),
+            result => result.map(Some),
+        }
+    }
+
+    /// A snapshot of the current state, or of the state in which a month was locked. There is none
+    /// if the node has not kept it.
+    pub fn state(&self, locked: Option<LocalMonth>) -> Result<Option<Vec<u8>>, ClientError> {
+        let query = locked.map_or_else(String::new, |month| format!("?month={month}"));
+        let mut snapshot = Vec::new();
+        match self.download(&format!("/v1/state{query}"), &mut snapshot) {
+            Err(ClientError::Problem(problem)) if problem.status == 404 => Ok(None),
+            result => result.map(|_| Some(snapshot)),
         }
     }
 

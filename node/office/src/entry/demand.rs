@@ -25,7 +25,7 @@ pub fn form(
         ),
         facts: vec![(
             tr!("Connection rating, kW"),
-            shown::kwh(point.connection_w.into()),
+            shown::kwh(park.rating(point, month).into()),
         )],
         inputs: vec![
             Input::hidden("point", point.id.0),

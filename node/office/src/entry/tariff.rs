@@ -6,11 +6,12 @@ use crate::plan::Plan;
 use crate::plan::prices::{Prices, review};
 use tr::tr;
 use wattle_client::api::RegisteredTariff;
+use wattle_formats::record::BandNames;
 use wattle_formats::registration::{Role, TariffId};
 use wattle_market::calendar::DayKind;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::units::Price;
-use wattle_reports::bands;
+use wattle_reports::bands::{self, Bands};
 use wattle_words::{amount, shown};
 
 use super::{Form, Input, InputKind, Review};
@@ -29,7 +30,10 @@ pub fn upcoming(park: Park<'_>) -> (DeliveryInterval, BTreeMap<TariffId, &Regist
     (from, all.into_iter().map(|it| (it.id, it)).collect())
 }
 
-/// The form, with one input for each price that occurs in the month.
+/// A band, if it is known, and its price.
+type Rate = (Price, Option<u8>);
+
+/// The form, with one input for each band and price that occurs in the month.
 pub fn form(
     tariff: &RegisteredTariff,
     from: DeliveryInterval,
@@ -37,17 +41,16 @@ pub fn form(
     park: Park<'_>,
     records: &mut dyn Records,
 ) -> Form {
-    let month = LocalMonth::of(from, park.offset());
-    let (hours, names) = (
-        hours(tariff, month),
-        bands::of(tariff, month).unwrap_or_default(),
+    let (month, names) = (
+        LocalMonth::of(from, park.offset()),
+        Bands::of(tariff, park.registry),
     );
-    let field = |price: &Price| format!("price{}", price.0);
-    let label = |price: &Price| {
-        names
-            .get(price)
-            .map_or_else(|| hours[price].clone(), |band| bands::name(*band))
+    let hours = hours(tariff, names, month);
+    let field = |(price, band): &Rate| match hours.keys().filter(|it| it.0 == *price).count() {
+        1 => format!("price{}", price.0),
+        _ => format!("price{}-{}", price.0, band.unwrap_or_default()),
     };
+    let label = |rate: &Rate| rate.1.map_or_else(|| hours[rate].clone(), bands::name);
     let mut form = Form {
         title: tr!("Next month's prices"),
         subject: tr!(
@@ -61,11 +64,11 @@ pub fn form(
         )),
         ..Form::default()
     };
-    for (price, times) in hours.iter().rev() {
+    for (rate, times) in hours.iter().rev() {
         form.inputs.push(
-            Input::new(&field(price), InputKind::Number, label(price))
-                .value(Some(shown::price(*price)))
-                .hint(names.get(price).map(|_| times.clone())),
+            Input::new(&field(rate), InputKind::Number, label(rate))
+                .value(Some(shown::price(rate.0)))
+                .hint(rate.1.map(|_| times.clone())),
         );
     }
     form.submit(fields, |form| {
@@ -74,11 +77,19 @@ pub fn form(
             let new = form.required(&field(old), amount::price)?;
             plan.show(
                 label(old),
-                format!("{} → {}", shown::price(*old), shown::price(new)),
+                format!("{} → {}", shown::price(old.0), shown::price(new)),
             );
             prices.insert(*old, new);
         }
-        if let Some(action) = repriced(tariff, &prices).map(|it| it.action(from)) {
+        if let Some(prices) = repriced(tariff, (names, month), &prices) {
+            // The names come first, so that the prices never apply without them.
+            if let (Prices::CalendarTariff(id, new), Some(windows)) = (&prices, names.windows())
+                && park.registry.leases().is_some()
+            {
+                plan.actions
+                    .push(BandNames::new(*id, new, windows).action());
+            }
+            let action = prices.action(from);
             plan.doubts.extend(
                 review(&action, park)
                     .into_iter()
@@ -90,16 +101,28 @@ pub fn form(
     })
 }
 
-/// The times of each price, on the first kind of day that has it.
-fn hours(tariff: &RegisteredTariff, month: LocalMonth) -> BTreeMap<Price, String> {
+/// The rate of each of a day's intervals.
+fn rates(
+    tariff: &RegisteredTariff,
+    names: Bands<'_>,
+    month: LocalMonth,
+    kind: DayKind,
+) -> Vec<Rate> {
+    let (prices, bands) = (bands::day(tariff, month, kind), names.day(month, kind));
+    let band = |quarter: usize| bands.as_ref()?.get(quarter).copied();
+    let prices = prices.into_iter().flatten().enumerate();
+    prices
+        .map(|(quarter, price)| (price, band(quarter)))
+        .collect()
+}
+
+/// The times of each rate, on the first kind of day that has it.
+fn hours(tariff: &RegisteredTariff, names: Bands<'_>, month: LocalMonth) -> BTreeMap<Rate, String> {
     let clock = |quarter: usize| format!("{:02}:{:02}", quarter / 4, quarter % 4 * 15);
     let mut all = BTreeMap::new();
     for kind in DayKind::ALL {
         let (mut ranges, mut start) = (BTreeMap::<_, Vec<_>>::new(), 0);
-        for run in bands::day(tariff, month, kind)
-            .unwrap_or_default()
-            .chunk_by(|a, b| a == b)
-        {
+        for run in rates(tariff, names, month, kind).chunk_by(|a, b| a == b) {
             ranges.entry(run[0]).or_default().push(format!(
                 "{}–{}",
                 clock(start),
@@ -107,8 +130,8 @@ fn hours(tariff: &RegisteredTariff, month: LocalMonth) -> BTreeMap<Price, String
             ));
             start += run.len();
         }
-        for (price, ranges) in ranges {
-            all.entry(price)
+        for (rate, ranges) in ranges {
+            all.entry(rate)
                 .or_insert_with(|| match kind == DayKind::ALL[0] {
                     true => ranges.join(", "),
                     false => tr!("Days off: {}", ranges.join(", ")),
@@ -118,21 +141,44 @@ fn hours(tariff: &RegisteredTariff, month: LocalMonth) -> BTreeMap<Price, String
     all
 }
 
-fn repriced(old: &RegisteredTariff, new: &BTreeMap<Price, Price>) -> Option<Prices> {
-    let replace = |price: &mut Price| *price = *new.get(price).unwrap_or(price);
+/// Replaces each rate's price. Other months follow wherever they have the same rate.
+fn repriced(
+    old: &RegisteredTariff,
+    (names, month): (Bands<'_>, LocalMonth),
+    new: &BTreeMap<Rate, Price>,
+) -> Option<Prices> {
+    let replace = |price: &mut Price, band: Option<u8>| {
+        let mut same = new.iter().filter(|(rate, _)| rate.0 == *price);
+        let exact = new.get(&(*price, band));
+        *price = *exact.or(same.next().map(|(_, new)| new)).unwrap_or(price);
+    };
     if let Some(mut prices) = old.by_calendar.clone() {
-        prices
-            .days
-            .iter_mut()
-            .flatten()
-            .for_each(|it| replace(&mut it.price));
+        // A day's schedule can serve several months. This month's names take precedence.
+        let mut named = BTreeMap::new();
+        for month in (month.0..month.0 + 12).map(LocalMonth) {
+            for kind in DayKind::ALL {
+                let day = prices.months[kind as usize][month.0 as usize % 12];
+                named
+                    .entry(usize::from(day))
+                    .or_insert_with(|| names.day(month, kind));
+            }
+        }
+        for (index, day) in prices.days.iter_mut().enumerate() {
+            let bands = named.remove(&index).flatten().unwrap_or_default();
+            for range in day {
+                replace(
+                    &mut range.price,
+                    bands
+                        .get(usize::from(range.until_quarter).saturating_sub(1))
+                        .copied(),
+                );
+            }
+        }
         return Some(Prices::CalendarTariff(old.id, prices));
     }
     let mut prices = old.prices.clone()?;
-    prices
-        .seasons
-        .iter_mut()
-        .flat_map(|it| &mut it.prices)
-        .for_each(|it| replace(&mut it.price));
+    for it in prices.seasons.iter_mut().flat_map(|it| &mut it.prices) {
+        replace(&mut it.price, Some(bands::register_of(it.band)));
+    }
     Some(Prices::Tariff(old.id, prices))
 }

@@ -9,6 +9,7 @@ use wattle_formats::limits::TEXT_BYTES_MAX;
 use wattle_formats::record::{Override, RECORD_EDITION, Record};
 use wattle_formats::registration::is_text;
 use wattle_market::interval::LocalMonth;
+use wattle_reports::comparison::real_bills_notice;
 use wattle_reports::draft::is_reconciled;
 use wattle_reports::reconciliation::ReconciliationReport;
 
@@ -123,8 +124,14 @@ pub fn approve(
     draft: &DraftMonth,
     review: Review<'_>,
     warnings: &[Warning],
+    park: Park<'_>,
 ) -> Result<Plan, Refusal> {
     let mut plan = Plan::default();
+    if park.genesis.is_move_in() && draft.status.first == park.genesis.body().first_interval {
+        plan.notes.push(real_bills_notice(draft.status.month));
+    }
+    plan.doubts
+        .extend(super::lease::unpriced(&draft.status, park));
     let count = draft.flags.iter().filter(|flag| flag.is_warning()).count();
     if count > 0 {
         let text = tr!("unresolved warnings in the draft: {}", count);

@@ -2,7 +2,8 @@
 
 use tr::tr;
 use wattle_formats::event::Action;
-use wattle_formats::registration::MeterId;
+use wattle_formats::metering::Amendment;
+use wattle_formats::registration::{MeterId, Ratio};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::point::PointId;
 use wattle_words::shown;
@@ -26,7 +27,7 @@ pub fn plan(point: PointId, month: LocalMonth, watts: u32, reason: &str, park: P
         );
         plan.show(
             tr!("Connection rating, kW"),
-            shown::kwh(row.point.connection_w.into()),
+            shown::kwh(park.rating(&row.point, month).into()),
         );
     }
     plan.show(
@@ -82,4 +83,58 @@ pub fn of_registers(
         .into_iter()
         .map(entry)
         .collect()
+}
+
+/// An entered demand whose register was multiplied by the wrong ratio, at the right one.
+pub(super) fn rescaled(watts: u32, (wrong, right): (Ratio, Ratio)) -> u32 {
+    let divisor = u128::from(wrong.numerator) * u128::from(right.denominator);
+    let product = u128::from(watts) * u128::from(right.numerator) * u128::from(wrong.denominator);
+    u32::try_from((product + divisor / 2) / divisor.max(1)).unwrap_or(u32::MAX)
+}
+
+/// Plans the entered demands that follow an amendment of a meter's ratio.
+pub fn after_amendment(amendment: &Amendment, park: Park<'_>, records: &dyn Records) -> Plan {
+    let mut plan = Plan::default();
+    let Some(meter) = park.installed(amendment.meter) else {
+        return plan;
+    };
+    let (mut first, wrong) = (amendment.from, meter.ratio(amendment.from));
+    while first <= park.now && wrong != amendment.ratio {
+        let (month, last) = (
+            LocalMonth::of(first, park.offset()),
+            first.last_of_month(park.offset()),
+        );
+        let point = meter.point(last).filter(|_| meter.ratio(last) == wrong);
+        if let Some((point, watts)) = point.and_then(|id| Some((id, records.demand(month, id)?))) {
+            let mut sharing = park.registry.meters.iter().filter(|it| {
+                !it.kind.is_credit()
+                    && park
+                        .installed(it.id)
+                        .is_some_and(|it| it.point(last) == Some(point))
+            });
+            match (sharing.next(), sharing.next()) {
+                (Some(only), None) if only.id == meter.meter => {
+                    let new = rescaled(watts, (wrong, amendment.ratio));
+                    let [old_kw, new_kw] = [watts, new].map(|it| shown::kwh(it.into()));
+                    plan.show(
+                        tr!("Maximum demand in {}, kW", month),
+                        format!("{old_kw} → {new_kw}"),
+                    );
+                    plan.actions
+                        .push(action(point, month, new, &amendment.reason));
+                }
+                _ => plan.notes.push(not_rescaled(point, month)),
+            }
+        }
+        first = last.next();
+    }
+    plan
+}
+
+pub(super) fn not_rescaled(point: PointId, month: LocalMonth) -> String {
+    tr!(
+        "the demand entered for {0} in {1} is unchanged, because the point has several meters",
+        point,
+        month
+    )
 }

@@ -3,7 +3,7 @@
 use tr::tr;
 use wattle_checks::advice::Warning;
 use wattle_checks::order::{self, Now, Refused};
-use wattle_checks::price::{dearest_grid_price, worst_case};
+use wattle_checks::price::{dearest_grid_price, expected_pool_price, grid_price, worst_case};
 use wattle_client::api::OpenOrder;
 use wattle_formats::event::{Action, OrderChange, OrderId, OrderItem, OrderWithMinimum};
 use wattle_formats::registration::ParticipantId;
@@ -60,8 +60,45 @@ pub fn place(
     park: Park<'_>,
 ) -> Plan {
     let mut plan = review(items, &[], trader, park);
+    if let Some(text) = pool_price_text(items, park) {
+        plan.show(tr!("Expected pool price"), text);
+    }
     plan.actions.push(placement(items, execution));
     plan
+}
+
+/// The limit at which an order is expected to do no worse than the pool: the pool price, or the
+/// grid's price in an interval in which the pool cannot trade.
+pub fn suggested_limit(
+    point: PointId,
+    at: DeliveryInterval,
+    side: Side,
+    park: Park<'_>,
+) -> Option<Price> {
+    let prices = (park.registry, park.genesis);
+    expected_pool_price(point, at, prices).or_else(|| {
+        let terms = park.registry.price_schedule(park.genesis).terms(at);
+        Some(match side {
+            Side::Buy => Price((grid_price(point, at, prices)?.0 - terms.wheeling.0).max(0)),
+            Side::Sell => terms.feed_in,
+        })
+    })
+}
+
+/// The range of the pool prices that are expected in the orders' intervals.
+fn pool_price_text(items: &[OrderItem], park: Park<'_>) -> Option<String> {
+    let expected =
+        |it: &OrderItem| expected_pool_price(it.point, it.interval, (park.registry, park.genesis));
+    let prices = || items.iter().filter_map(expected);
+    let (lowest, highest) = prices().min().zip(prices().max())?;
+    Some(match lowest == highest {
+        true => shown::unit_price(lowest),
+        false => tr!(
+            "{0} to {1}",
+            shown::price(lowest),
+            shown::unit_price(highest)
+        ),
+    })
 }
 
 /// Uses the plain action unless an execution condition requires another.

@@ -1,6 +1,7 @@
 //! A payment from a tenant, and the correction or reversal of any payment.
 
 use tr::tr;
+use wattle_formats::billing::OPENING_BALANCE;
 use wattle_formats::event::Action;
 use wattle_formats::limits::TREASURY_AMOUNT_MAX;
 use wattle_formats::registration::ParticipantId;
@@ -56,7 +57,16 @@ impl PaymentRequest {
     }
 
     pub(crate) fn deposit(&self) -> Action {
-        let reference = payment::reference(&self.reference, self.date);
+        let earlier = if self.is_separate {
+            self.earlier_uses.len()
+        } else {
+            0
+        };
+        let (number, dated) = payment::split(&self.reference);
+        let reference = match earlier {
+            0 => payment::reference(&self.reference, self.date),
+            _ => payment::reference(&payment::repeated(number, earlier), self.date.or(dated)),
+        };
         Action::Deposit {
             participant: self.participant,
             amount: self.amount,
@@ -178,6 +188,7 @@ fn compare_with_payments(
     let date = request.date.unwrap_or(park.today());
     let is_similar = |it: &&Payment| {
         it.is_effective()
+            && !it.is_opening()
             && it.amount == request.amount
             && it.date.since(date).abs() <= TYPING_DELAY_DAYS
     };
@@ -272,6 +283,12 @@ pub fn correction(
         .min_by_key(|(_, it)| it.leaf)
         .filter(|(_, it)| it.reverses.is_none())
         .ok_or_else(|| unusable(tr!("entry {} is not a payment", entry)))?;
+    if old.is_opening() {
+        return Err(Refusal::new(
+            tr!("entry {} is an opening balance", entry),
+            tr!("correct it in the tenant list, and repeat wattle registrar import"),
+        ));
+    }
     // Repeating an interrupted correction records only the missing replacement.
     let is_replaced = all().any(|(_, it)| it.is_effective() && it.reference == old.reference);
     if old.reversed && (is_replaced || replacement.is_none()) {
@@ -284,19 +301,8 @@ pub fn correction(
             whose.to_string(),
             format!("{}, {reference}", shown::money(signed.into())),
         );
-        let amount = Money(signed.abs());
-        plan.actions.push(match signed {
-            ..0 => Action::ReversePayment {
-                participant,
-                amount,
-                reference,
-            },
-            _ => Action::Deposit {
-                participant,
-                amount,
-                reference,
-            },
-        });
+        plan.actions
+            .push(signed_payment(participant, signed, reference));
     };
     if !old.reversed {
         add(owner, -old.amount.0, payment::reversal(old.leaf, old.date));
@@ -310,7 +316,16 @@ pub fn correction(
                 tr!("give a positive amount, or use wattle billing payment reverse"),
             ));
         }
-        let reference = payment::reference(&old.reference, new.date.or(Some(old.date)));
+        // A separate transfer may have the same number, and then the same amount and date too.
+        let same = all().filter(|(_, it)| it.reference == old.reference && it.amount.0 > 0);
+        let (count, is_shared) = same.fold((0, false), |(count, is_shared), (_, it)| {
+            (
+                count + 1,
+                is_shared || (it.is_effective() && it.leaf != old.leaf),
+            )
+        });
+        let number = payment::repeated(&old.reference, if is_shared { count } else { 0 });
+        let reference = payment::reference(&number, new.date.or(Some(old.date)));
         add(
             new.participant.unwrap_or(owner),
             size * old.amount.0.signum(),
@@ -318,4 +333,42 @@ pub fn correction(
         );
     }
     Ok(plan)
+}
+
+/// The treasurer's action that brings an account's opening balance to `balance`, unless it is there
+/// already. A debt is negative.
+pub fn opening_balance(
+    (participant, balance): (ParticipantId, Money),
+    account: Option<&Customer>,
+    park: Park<'_>,
+) -> Option<Action> {
+    let payments = account.into_iter().flat_map(Customer::payments);
+    let entered: Vec<i64> = payments
+        .filter(|it| it.is_opening())
+        .map(|it| it.amount.0)
+        .collect();
+    let change = entered
+        .iter()
+        .fold(balance.0, |rest, it| rest.saturating_sub(*it));
+    let date = Date::of(park.genesis.body().first_interval.start(), park.offset());
+    let number = payment::repeated(OPENING_BALANCE, entered.len());
+    let reference = payment::reference(&number, Some(date.min(park.today())));
+    (change != 0).then(|| signed_payment(participant, change, reference))
+}
+
+/// A deposit, or for a negative amount its opposite.
+fn signed_payment(participant: ParticipantId, signed: i64, reference: String) -> Action {
+    let amount = Money(signed.saturating_abs());
+    match signed {
+        ..0 => Action::ReversePayment {
+            participant,
+            amount,
+            reference,
+        },
+        _ => Action::Deposit {
+            participant,
+            amount,
+            reference,
+        },
+    }
 }

@@ -76,16 +76,8 @@ pub fn plan(
     let (meter, at) = (request.meter, request.time.minus(1));
     // The ledger explains an unknown meter, or a key that may not read it.
     let history = History::load(meter, at, records);
-    let (old, mut plan) = (
-        history.as_ref().and_then(|it| it.recorded(at)),
-        Plan::default(),
-    );
-    plan.preview.extend(
-        history
-            .as_ref()
-            .map(|_| (tr!("Meter"), directory::label(meter, at, park))),
-    );
-    plan.show(tr!("Time of the reading"), park.time(request.time));
+    let old = history.as_ref().and_then(|it| it.recorded(at));
+    let mut plan = preview(request, history.as_ref(), park);
     let Some(register) = request.register else {
         let old = old.ok_or_else(|| tr!("No reading is recorded at this time."))?;
         plan.show(tr!("Reading to remove"), shown::energy(old.register));
@@ -93,20 +85,6 @@ pub fn plan(
         return Ok(plan);
     };
     let read = request.read(register);
-    plan.show(tr!("New reading"), shown::energy(register));
-    for (band, register) in request.bands.iter().enumerate() {
-        if let Some(register) = *register {
-            plan.show(bands::name(band as u8), shown::energy(register));
-        }
-    }
-    let mismatch = park
-        .installed(meter)
-        .and_then(|it| check_bands(it, &read).err());
-    plan.doubts
-        .extend(mismatch.map(|it| Doubt::probable(DoubtCode::BandMismatch, it.what)));
-    if let Some(history) = &history {
-        compare(&read, history, &mut plan);
-    }
     let adds_bands = old
         == Some(BillingRead {
             bands: None,
@@ -128,6 +106,43 @@ pub fn plan(
     }
     add_demand(request, park, records, &mut plan)?;
     Ok(plan)
+}
+
+/// The preview and doubts of a reading that a correction will enter.
+pub fn review(request: &ReadingRequest, park: Park<'_>, records: &dyn Records) -> Plan {
+    let at = request.time.minus(1);
+    let history = History::load(request.meter, at, records);
+    let mut plan = preview(request, history.as_ref(), park);
+    let old = history.and_then(|it| it.recorded(at));
+    plan.preview
+        .extend(old.map(|it| (tr!("Replaces"), shown::energy(it.register))));
+    plan
+}
+
+fn preview(request: &ReadingRequest, history: Option<&History>, park: Park<'_>) -> Plan {
+    let (meter, at, mut plan) = (request.meter, request.time.minus(1), Plan::default());
+    plan.preview
+        .extend(history.map(|_| (tr!("Meter"), directory::label(meter, at, park))));
+    plan.show(tr!("Time of the reading"), park.time(request.time));
+    let Some(register) = request.register else {
+        return plan;
+    };
+    let read = request.read(register);
+    plan.show(tr!("New reading"), shown::energy(register));
+    for (band, register) in request.bands.iter().enumerate() {
+        if let Some(register) = *register {
+            plan.show(bands::name(band as u8), shown::energy(register));
+        }
+    }
+    let mismatch = park
+        .installed(meter)
+        .and_then(|it| check_bands(it, &read).err());
+    plan.doubts
+        .extend(mismatch.map(|it| Doubt::probable(DoubtCode::BandMismatch, it.what)));
+    if let Some(history) = history {
+        compare(&read, history, &mut plan);
+    }
+    plan
 }
 
 /// The meter's own action for a new reading. The billing rules mark one that a person read.

@@ -12,7 +12,7 @@ use super::{Cause, Problem};
 use crate::Period;
 
 /// The values of one series.
-#[derive(Debug, Clone, Default, serde::Serialize, serde::Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct Converted {
     /// Interval registers.
     pub registers: Vec<Reading>,

@@ -73,7 +73,7 @@ impl Demand {
         ) {
             _ if !is_needed => Status::Unneeded,
             None => Status::Shared,
-            Some(row) if self.watts > row.point.connection_w => Status::AboveRating,
+            Some(row) if self.watts > park.rating(&row.point, self.month) => Status::AboveRating,
             Some(row) => return Some(&row.point),
         };
         None

@@ -26,10 +26,7 @@ pub struct DayPage<'a> {
 pub fn day(page: &DayPage<'_>) -> Content {
     let lines = page.statement.lines.iter().cloned();
     let settled: Vec<_> = lines
-        .map(|line| Settled {
-            line,
-            deliveries: Vec::new(),
-        })
+        .map(|line| Settled::new(line, Vec::new(), None))
         .collect();
     let period = Period::of(Span::Day, page.first, page.utc_offset_minutes);
     let usage = Usage::new(period, &Totals::by_interval(&settled));

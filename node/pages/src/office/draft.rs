@@ -104,7 +104,7 @@ fn decision(draft: &DraftMonth, review: Review<'_>, fields: &Fields, park: Park<
         .with("month", month)
         .with("reviewed", current);
     let mut overridden = approval::warnings(draft, review, park);
-    let planned = approval::approve(draft, review, &[]).unwrap_or_default();
+    let planned = approval::approve(draft, review, &[], park).unwrap_or_default();
     for warning in &mut overridden {
         warning.reason = fields
             .get(&warning.key)
@@ -112,7 +112,7 @@ fn decision(draft: &DraftMonth, review: Review<'_>, fields: &Fields, park: Park<
             .to_owned();
     }
     let (plan, count) = (
-        approval::approve(draft, review, &overridden),
+        approval::approve(draft, review, &overridden, park),
         warnings::count(draft),
     );
     let is_confirmed = fields.get("step") == Some("sign")
@@ -145,6 +145,7 @@ fn decision(draft: &DraftMonth, review: Review<'_>, fields: &Fields, park: Park<
                     @if let Err(refusal) = unsigned { (sign::problem(&sentence(&refusal.what))) }
                     (hidden(&reviewed.with("step", "sign")))
                     p.soft { (effect) }
+                    @for note in &planned.notes { p.soft { (note) } }
                     (questions(&overridden, &planned.doubts, count))
                     button { (label) }
                     (sign::status())
@@ -168,6 +169,9 @@ fn questions(overridden: &[Warning], doubts: &[Doubt], count: usize) -> Markup {
             @if doubt.code == DoubtCode::FailedChecks {
                 input type="checkbox" name="failures" value="1" required;
                 (tr!("Approve although the month does not reconcile"))
+            } @else if doubt.code == DoubtCode::AverageNotPriced {
+                input type="checkbox" name="provisional" value="1" required;
+                (sentence(&doubt.text))
             } @else {
                 input type="checkbox" name="warnings" value=(count) required;
                 (tr!("Approve despite the warnings"))

@@ -82,6 +82,14 @@ pub(super) fn figures(day: &ParkDay) -> Markup {
     ];
     html! {
         div.stats { @for card in cards { (card) } }
+        @if savings.value.is_some_and(|value| value > 0) {
+            p.soft.disclosure {
+                (tr!(
+                    "What tenants save, the landlord would have earned by reselling their solar \
+                     energy. Behind one connection, trading does not change the utility bill."
+                ))
+            }
+        }
         @if solar.value == Some(0) && day.intervals.values().any(|it| it.is_estimate) {
             p.soft.disclosure {
                 (tr!("Generation without readings counts as zero until the month is closed."))

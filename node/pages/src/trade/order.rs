@@ -3,6 +3,7 @@
 use maud::{Markup, html};
 use tr::tr;
 use wattle_checks::order;
+use wattle_checks::price::expected_pool_price;
 use wattle_client::api::RegisteredPoint;
 use wattle_formats::event::OrderItem;
 use wattle_formats::limits::ORDER_HORIZON_INTERVALS;
@@ -39,13 +40,16 @@ pub(super) fn card(account: &Account, point: &RegisteredPoint, fields: &Fields) 
             wheeling
         )
     });
-    form(
-        account.participant,
-        point,
-        (first, offset),
-        fields,
-        &hint.unwrap_or_default(),
-    )
+    let pool = expected_pool_price(point.point.id, first, (&account.registry, &account.genesis));
+    let advice = pool.map(|price| {
+        tr!(
+            "Without an order, the pool is expected to trade at {}, which is a good limit. An \
+             order gives you a firm price and priority.",
+            shown::average(price)
+        )
+    });
+    let hint = Vec::from_iter(hint.into_iter().chain(advice)).join(" ");
+    form(account.participant, point, (first, offset), fields, &hint)
 }
 
 pub(crate) fn form(
@@ -175,6 +179,7 @@ pub(super) fn checked(
     Ok(html! {
         (summary(items, quote.collateral, account.offset()))
         (comparison(&quote, items[0].side, account.offset()))
+        @for (label, value) in &plan.preview { dl.facts { dt { (label) } dd { (value) } } }
         @if let Some(warning) = doubt.map(|it| &it.text).or(plan.notes.first()) {
             div data-doubt=[doubt.map(|it| it.code.name())] { (price_warning(warning)) }
         }

@@ -22,6 +22,7 @@ impl Journal {
                     Cell::text(voucher.participant),
                     Cell::text(&line.party),
                     Cell::text(&voucher.document),
+                    Cell::text(&voucher.voucher_type),
                 ]
             })
         });
@@ -38,6 +39,7 @@ impl Journal {
                 tr!("Customer ID"),
                 tr!("Customer"),
                 tr!("Document"),
+                tr!("Voucher type"),
             ],
             rows: rows.collect(),
         }

@@ -46,12 +46,19 @@ pub fn note_document(customer: &Customer, entry: &Entry, issued: &IssuedNote) ->
     ];
     figures.extend((entry.amount > 0).then(|| (tr!("Due date"), entry.due.to_string())));
     document.push(Block::Figures(figures));
-    document.table(parties(&customer.party, &customer.landlord));
+    let (buyer, seller) = customer.parties_at(entry.leaf);
+    document.table(parties(&buyer, &seller));
     document.text(entry.label());
     let items: Vec<Item> = note.lines.iter().map(Item::of_note).collect();
     document.table(charges(&items, tr!("Total")));
     document.notes([legend()]);
+    document.push(seal());
     document
+}
+
+/// The place for the company seal, which only the printed document has.
+fn seal() -> Block {
+    Block::Html(html! { div.sign.seal { span { (tr!("Supplier's seal")) } } })
 }
 
 fn legend() -> String {
@@ -119,6 +126,9 @@ impl Bill {
         }
         document.push(Block::Figures(crate::daily::costs(&self.usage())));
         document.notes(self.remarks());
+        if self.draft.is_none() {
+            document.push(seal());
+        }
         document
     }
 
@@ -296,7 +306,7 @@ fn parties(buyer: &Party, seller: &Party) -> Table {
     table
 }
 
-fn charges(items: &[Item], total: String) -> Table {
+pub(crate) fn charges(items: &[Item], total: String) -> Table {
     let mut table = Table::of([
         tr!("Charges"),
         tr!(">Quantity"),

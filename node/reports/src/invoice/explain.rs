@@ -145,9 +145,14 @@ impl Item {
             Kind::Losses => tr!("A percentage of your grid energy cost, for distribution losses."),
             Kind::CapRefund => tr!(
                 "The park collected more than the resale cap allows. The excess is refunded \
-                 in proportion to what each tenant paid for the utility's electricity."
+                 in proportion to what each tenant paid above the allowed price, or before the \
+                 lease rules to all that each paid."
             ),
             Kind::Fee => tr!("A fixed monthly fee for each metering point."),
+            Kind::ValleyDeduction => tr!(
+                "Solar energy that stayed in the park while the retail price was below the \
+                 feed-in price earns only the retail price."
+            ),
             Kind::Other | Kind::LateFee | Kind::WriteOff => {
                 tr!("Intervals whose final settlement is on hold, at their initial amounts.")
             }
@@ -275,7 +280,9 @@ impl Bill {
                 .capacity
                 .as_ref()
                 .and_then(|it| it.contract(own.id, last));
-            Some(i128::from(contract.unwrap_or(own.connection_w)))
+            Some(i128::from(
+                contract.unwrap_or(registry.lease(own, last).connection_w),
+            ))
         };
         let formula = match (item.kind, self.basis(item)) {
             (LineKind::Demand, _) => item
@@ -289,10 +296,8 @@ impl Bill {
                 .and_then(|it| it.grid)
                 .map(|it| item.charge((it.energy.0.into(), item.amount)).formula()),
             (LineKind::Fee, _) => {
-                let terms = registry.month_terms.iter().rfind(|row| row.from <= first);
-                point
-                    .and(terms)
-                    .map(|row| prorated(tr!("1 month × {}", shown::amount(row.terms.prices.fee))))
+                let prices = point.and_then(|it| registry.month_prices(it.point, (first, last)));
+                prices.map(|prices| prorated(tr!("1 month × {}", shown::amount(prices.fee))))
             }
             (LineKind::Losses | LineKind::CapRefund, Basis::Lines(kinds)) => {
                 percentage(item.amount, self.sum_of(kinds))

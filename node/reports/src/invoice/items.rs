@@ -4,17 +4,21 @@ use std::collections::BTreeSet;
 
 use serde::Serialize;
 use tr::tr;
-use wattle_client::api::{BillDetails, Invoice, PointCharge, Registry};
+use wattle_client::api::{BillDetails, Invoice, PointCharge, RegisteredTariff, Registry};
 use wattle_formats::bill::{LineKind, NoteLine, Section};
 use wattle_formats::registration::ParticipantId;
+use wattle_market::calendar::DayKind;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::invoice::vat_in_fen;
 use wattle_market::point::PointId;
 use wattle_market::units::{Money, Price};
 
 use crate::account::fen;
-use crate::bands;
+use crate::bands::{self, Bands};
 use crate::labels::line_name;
+use crate::payment::Date;
+
+type Period = (DeliveryInterval, DeliveryInterval);
 
 /// One line of a bill or note.
 #[derive(Debug, Clone, Serialize)]
@@ -25,6 +29,9 @@ pub struct Item {
     pub point: Option<PointId>,
     /// The time-of-use band, from 0 (sharp peak) to 4 (deep valley).
     pub band: Option<u8>,
+    /// The first and last day of a price that applied for only a part of the month.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub dates: Option<(Date, Date)>,
     /// Watt-hours.
     pub energy: i128,
     /// The billed demand in watts.
@@ -61,6 +68,7 @@ impl Item {
             kind,
             point: None,
             band: None,
+            dates: None,
             energy,
             demand_w: None,
             prorated: None,
@@ -98,10 +106,14 @@ impl Item {
     /// The description in the current language.
     pub fn label(&self) -> String {
         let name = line_name(self.kind);
-        match (self.band, self.point) {
+        let label = match (self.band, self.point) {
             (Some(band), _) => tr!("{name}, {0}", bands::name(band), name),
             (_, Some(point)) => tr!("{name}, point {0}", point.0, name),
             _ => name,
+        };
+        match self.dates {
+            Some((first, last)) => tr!("{0} ({1} to {2})", label, first, last),
+            None => label,
         }
     }
 }
@@ -109,7 +121,12 @@ impl Item {
 pub(super) fn category(kind: LineKind) -> &'static str {
     use LineKind as Kind;
     match kind {
-        Kind::GridEnergy | Kind::TrueUp | Kind::FeedIn | Kind::Export | Kind::SalesTrueUp => "grid",
+        Kind::GridEnergy
+        | Kind::TrueUp
+        | Kind::FeedIn
+        | Kind::Export
+        | Kind::SalesTrueUp
+        | Kind::ValleyDeduction => "grid",
         Kind::SupplyBought | Kind::SupplySold => "contract",
         Kind::ForwardBought | Kind::ForwardSold => "forward",
         Kind::PoolBought | Kind::PoolSold => "pool",
@@ -132,7 +149,7 @@ pub(super) fn of(
     invoice: &Invoice,
     lines: impl FnOnce(Vec<Item>) -> Option<Vec<Item>>,
     (registry, participant): (&Registry, ParticipantId),
-    (first, last): (DeliveryInterval, DeliveryInterval),
+    (first, last, offset): (DeliveryInterval, DeliveryInterval, i16),
 ) -> Option<Vec<Item>> {
     let is_shared = registry
         .capacity
@@ -149,7 +166,6 @@ pub(super) fn of(
         .flat_map(|point| monthly(point, demand, invoice.vat_basis_points))
         .collect();
     let mut items = lines(monthly)?;
-    let terms = registry.month_terms.iter().rfind(|row| row.from <= first);
     for item in &mut items {
         match (item.kind, item.price) {
             (LineKind::Demand, _) => {
@@ -160,10 +176,21 @@ pub(super) fn of(
                 let share =
                     shares.find(|it| Some(it.point) == item.point && it.occupied < it.intervals);
                 item.prorated = share.map(|it| (it.occupied, it.intervals));
-                item.price = terms.map(|row| Price(row.terms.prices.demand));
+                let mut points = item
+                    .point
+                    .into_iter()
+                    .chain(invoice.points.iter().map(|it| it.point));
+                let prices = points
+                    .next()
+                    .and_then(|point| registry.month_prices(point, (first, last)));
+                item.price = prices.map(|prices| Price(prices.demand));
             }
             (LineKind::GridEnergy, Some(price)) => {
-                item.band = band(price, (registry, participant), (invoice.month, first, last));
+                let month = (invoice.month, first, last);
+                item.band = band(price, (registry, participant), month);
+                let date = |at: DeliveryInterval| Date::of(at.start(), offset);
+                item.dates = price_period(price, (registry, participant), month)
+                    .map(|(first, last)| (date(first), date(last)));
             }
             _ => {}
         }
@@ -178,21 +205,61 @@ pub(crate) fn band(
     (registry, participant): (&Registry, ParticipantId),
     (month, first, last): (LocalMonth, DeliveryInterval, DeliveryInterval),
 ) -> Option<u8> {
-    let used = registry.tariffs.iter().filter(|row| {
-        let mut points = registry.points.iter().map(|it| &it.point);
-        let mut later = registry
-            .tariffs
-            .iter()
-            .filter(|it| it.id == row.id && it.from > row.from);
-        row.from <= last
-            && later.all(|it| it.from > first)
-            && points.any(|point| (point.participant, point.tariff) == (participant, row.id))
-    });
+    let used = versions((registry, participant), (first, last));
     let all = used
-        .filter_map(|row| bands::of(row, month))
+        .filter_map(|(row, _)| Bands::of(row, registry).by_price(month))
         .filter(|bands| bands.len() > 1);
     let mut found: BTreeSet<u8> = all.filter_map(|bands| bands.get(&price).copied()).collect();
     found.pop_first().filter(|_| found.is_empty())
+}
+
+/// The part of a month in which a price applied, unless that is the whole month.
+fn price_period(
+    price: Price,
+    customer: (&Registry, ParticipantId),
+    (month, first, last): (LocalMonth, DeliveryInterval, DeliveryInterval),
+) -> Option<Period> {
+    let has_price = |row| {
+        let days = DayKind::ALL
+            .into_iter()
+            .filter_map(|kind| bands::day(row, month, kind));
+        days.flatten().any(|other| other == price)
+    };
+    let periods = versions(customer, (first, last)).filter(|(row, _)| has_price(row));
+    let period = periods
+        .map(|(_, period)| period)
+        .reduce(|a, b| (a.0.min(b.0), a.1.max(b.1)))?;
+    let points = customer
+        .0
+        .points
+        .iter()
+        .filter(|it| it.point.participant == customer.1);
+    let start = points.map(|it| it.point.from).min()?.max(first);
+    (period.0 > start || period.1 < last).then_some(period)
+}
+
+/// The versions of a customer's tariffs in a month, each with its part of the month.
+fn versions(
+    (registry, participant): (&Registry, ParticipantId),
+    (first, last): Period,
+) -> impl Iterator<Item = (&RegisteredTariff, Period)> {
+    let points = registry.points.iter().map(|it| &it.point);
+    let points = points.filter(|point| point.participant == participant);
+    let own: BTreeSet<_> = points
+        .map(|point| registry.lease(point, last).tariff)
+        .collect();
+    let rows = registry
+        .tariffs
+        .iter()
+        .filter(move |row| own.contains(&row.id));
+    rows.filter_map(move |row| {
+        let later = registry
+            .tariffs
+            .iter()
+            .filter(|it| it.id == row.id && it.from > row.from);
+        let end = later.map(|it| it.from.minus(1)).fold(last, Ord::min);
+        (row.from.max(first) <= end).then_some((row, (row.from.max(first), end)))
+    })
 }
 
 /// The ledger's own lines, with monthly charges split by point.

@@ -7,6 +7,7 @@ use wattle_client::api::{
 };
 use wattle_formats::event::Action;
 use wattle_formats::genesis::Genesis;
+use wattle_formats::record::Audience;
 use wattle_formats::registration::{RuleSet, TariffId};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::tariff::{CalendarTariff, Tariff};
@@ -16,7 +17,7 @@ pub(super) fn founded(genesis: &Genesis, log: Extent) -> Registry {
     let body = genesis.body();
     let first =
         |(id, prices): &(TariffId, Tariff)| tariff((*id, DeliveryInterval(0)), Some(prices), None);
-    Registry {
+    let mut registry = Registry {
         park: genesis.park(),
         display_name: None,
         participants: Vec::new(),
@@ -41,7 +42,11 @@ pub(super) fn founded(genesis: &Genesis, log: Extent) -> Registry {
         halted: false,
         billing: None,
         log,
+    };
+    for action in genesis.founding_actions() {
+        apply(&mut registry, &action);
     }
+    registry
 }
 
 pub(super) fn apply(registry: &mut Registry, action: &Action) {
@@ -112,6 +117,20 @@ pub(super) fn apply(registry: &mut Registry, action: &Action) {
                 meters: Vec::new(),
                 terms: Vec::new(),
             });
+        }
+        &Action::ActivateRules {
+            rules: RuleSet::Leases,
+            from,
+        } => _ = registry.start_leases(from),
+        &Action::SetLease { point, from, lease } => {
+            if let Some(leases) = registry.capacity.as_mut().and_then(|it| it.leases.as_mut()) {
+                put(&mut leases.versions, (point, from, lease), |it| {
+                    (it.0, it.1)
+                });
+            }
+        }
+        Action::Record(record) if record.audience == Audience::Everyone => {
+            registry.add_record(record)
         }
         _ => {}
     }

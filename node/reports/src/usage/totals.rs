@@ -10,7 +10,9 @@ use wattle_formats::derived::Fact;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
+use wattle_market::settlement::ParkTerms;
 use wattle_market::settlement::supply::SupplyDelivery;
+use wattle_market::units::Money;
 use wattle_market::units::{Price, WattHours};
 
 use crate::daily::Measure;
@@ -20,7 +22,7 @@ use crate::daily::Measure;
 pub struct Charge {
     /// The kind of line.
     pub kind: LineKind,
-    /// The retail price of grid energy, which has one line per price.
+    /// The price of grid energy or contract solar, which have one line per price.
     pub price: Option<Price>,
     /// Watt-hours.
     pub energy: i128,
@@ -82,17 +84,39 @@ pub struct Settled {
     pub line: SettledLine,
     /// Its deliveries under solar contracts.
     pub deliveries: Vec<SupplyDelivery>,
+    /// The park's prices and the pool's price.
+    prices: Option<(ParkTerms, Option<Price>)>,
 }
 
 impl Settled {
+    /// A line with its deliveries. Without the park's prices, a valley deduction counts as a part
+    /// of other exports.
+    pub fn new(
+        line: SettledLine,
+        deliveries: Vec<SupplyDelivery>,
+        terms: Option<ParkTerms>,
+    ) -> Settled {
+        Settled {
+            line,
+            deliveries,
+            prices: terms.map(|terms| (terms, None)),
+        }
+    }
+
     /// Collects one participant's settlements, by interval and point, from facts in ledger order.
     pub fn all(facts: impl IntoIterator<Item = (u64, Fact)>) -> Vec<Settled> {
         let mut statement =
             Statement::empty(ParticipantId(0), DeliveryInterval(0), DeliveryInterval(0));
-        let mut supplied = BTreeMap::new();
+        let (mut supplied, mut prices) = (BTreeMap::new(), BTreeMap::new());
         for (leaf, fact) in facts {
-            if let Booking::Deliveries(interval, point, deliveries) = Booking::of(&fact) {
-                supplied.insert((interval, point), deliveries.to_vec());
+            match Booking::of(&fact) {
+                Booking::Deliveries(interval, point, deliveries) => {
+                    supplied.insert((interval, point), deliveries.to_vec());
+                }
+                Booking::Interval(run) => {
+                    _ = prices.insert(run.interval, (*run.terms, run.pool_price))
+                }
+                _ => {}
             }
             statement.take(leaf, fact, |_| Standing::Only);
         }
@@ -100,6 +124,7 @@ impl Settled {
             deliveries: supplied
                 .remove(&(line.interval, line.point))
                 .unwrap_or_default(),
+            prices: prices.get(&line.interval).copied(),
             line,
         };
         statement.lines.into_iter().map(settled).collect()
@@ -114,15 +139,51 @@ impl Settled {
             let postings = settled.postings().filter(|it| it.kind == kind);
             postings.map(|it| -i128::from(it.amount.0)).sum()
         };
-        let prices = [settled.retail, settled.feed_in.unwrap_or_default()];
-        let charge = |(kind, energy, amount)| Charge {
+        let export = self.prices.map(|(terms, _)| terms.export);
+        let prices = (settled.retail, settled.feed_in.unwrap_or_default(), export);
+        let charge = |(kind, energy, amount): (LineKind, i128, i128)| Charge {
             kind,
-            price: (kind == LineKind::GridEnergy).then_some(settled.retail),
+            price: match kind {
+                LineKind::GridEnergy => Some(settled.retail),
+                // Each delivery is a charge of its own, so this is its exact price.
+                LineKind::SupplyBought | LineKind::SupplySold => {
+                    amount.abs().checked_div(energy).map(|it| Price(narrow(it)))
+                }
+                _ => None,
+            },
             energy,
             amount,
         };
         let lines = bill_lines((settled.point, &run.line), prices, &self.deliveries, paid);
         lines.into_iter().map(charge).collect()
+    }
+
+    /// What its orders gained against trading the same metered energy at the pool price. That
+    /// leaves out the value of their priority, which depends on the neighbors' energy.
+    fn order_gain(&self, charges: &[Charge]) -> Option<Money> {
+        use LineKind as Kind;
+        let is_order = |it: &Charge| matches!(it.kind, Kind::ForwardBought | Kind::ForwardSold);
+        let (terms, pool_price) = self.prices.filter(|_| charges.iter().any(is_order))?;
+        let (line, retail) = (&self.line.last()?.line, self.line.retail);
+        let is_traded = |it: &&Charge| {
+            let is_pooled = matches!(it.kind, Kind::PoolBought | Kind::PoolSold | Kind::Wheeling);
+            is_order(it) || is_pooled || matches!(it.kind, Kind::Shortfall | Kind::Excess)
+        };
+        let mut paid: i128 = charges.iter().filter(is_traded).map(|it| it.amount).sum();
+        let energy = Energy::of(line);
+        let (mut sold, mut bought) = (energy.sold - energy.exported, energy.received);
+        let value = |energy: i128, price: Price| energy * i128::from(price.0);
+        for delivery in &self.deliveries {
+            let (delivered, _) = delivery.sold_by(self.line.point);
+            (sold, bought) = (sold - delivered.max(0), bought + delivered.min(0));
+            paid += value(delivered.min(0), delivery.wheeling);
+        }
+        let unmetered = i128::from(line.wheeled().0) - energy.received;
+        let pooled = match pool_price.or(terms.pool_price(retail)) {
+            Some(price) => value(bought - sold, price) + value(bought, terms.wheeling),
+            None => value(bought, retail) - value(sold, terms.feed_in),
+        };
+        Some(Money(narrow(pooled + value(unmetered, retail) - paid)))
     }
 
     fn totals(&self) -> Option<Totals> {
@@ -144,6 +205,7 @@ impl Settled {
             charges: self.charges(),
             ..Totals::default()
         };
+        totals.day.order_gain = self.order_gain(&totals.charges);
         totals.add_flows(&Energy::of(line));
         Some(totals)
     }

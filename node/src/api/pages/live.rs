@@ -160,7 +160,8 @@ async fn gathered(
 fn usual_tariff(state: &LedgerState) -> Option<TariffId> {
     let mut counts: Map<TariffId, usize> = Map::new();
     for (_, point) in state.registry.points().iter() {
-        *counts.entry(point.tariff).or_insert(0) += 1;
+        let lease = state.registry.lease_of(point, state.clock().next_gate);
+        *counts.entry(lease.tariff).or_insert(0) += 1;
     }
     let most = counts.iter().max_by_key(|(_, count)| **count);
     most.map(|(tariff, _)| *tariff)

@@ -92,8 +92,10 @@ pub(super) async fn ahead(
     let asked = api.ask(move |view| {
         let points = points(view, participant);
         let registry = &view.ledger().state().registry;
-        let tariff = points.first().map(|known| known.point.tariff);
-        let price = |later| registry.retail_at(tariff?, first.plus(later));
+        let price = |later| {
+            let at = first.plus(later);
+            registry.retail_at(registry.lease_of(&points.first()?.point, at).tariff, at)
+        };
         let grid: Vec<Option<Price>> = (0..DeliveryInterval::PER_DAY).map(price).collect();
         (points, grid, view.index.cleared(before, first.minus(1)))
     });

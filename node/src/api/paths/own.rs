@@ -2,8 +2,8 @@
 
 use super::super::operation::{Content, Operation};
 use super::super::{
-    billing, browser_keys, bundles, certificate, days, draft, green, months, notice, pages,
-    private, readings, references, statement,
+    billing, browser_keys, bundles, certificate, corrections, days, draft, green, months, notice,
+    pages, private, readings, references, statement,
 };
 use super::{Route, route};
 use crate::api::reconciliation;
@@ -248,6 +248,30 @@ pub(super) fn offices() -> Vec<Route> {
             .query::<LocalMonth>("month", "The billing month.")
             .may::<u64>("min_entries", "As for `/v1/draft`.")
             .json::<ReconciliationResponse>(),
+        ),
+        route(
+            "/v1/corrections/{hash}",
+            get(corrections::inputs),
+            Operation::get(
+                "Get the inputs of a correction",
+                "The JSON document that its records hold.",
+            )
+            .signed("The key does not have an administrative role.")
+            .path::<Hash>("hash", "The evidence hash that its notes cite.")
+            .answers(200, Content::Bytes, "The inputs.")
+            .refuses(404, "The ledger has no complete correction with this hash."),
+        ),
+        route(
+            "/v1/state",
+            get(corrections::state),
+            Operation::get(
+                "Get a snapshot of the ledger's state",
+                "The current state, or that in which one of the last 13 months was locked.",
+            )
+            .signed("The key does not have an administrative role.")
+            .may::<LocalMonth>("month", "The locked or closed month.")
+            .answers(200, Content::Bytes, "The snapshot.")
+            .refuses(404, "This node has not kept that month's state."),
         ),
         route(
             "/v1/browser-keys",

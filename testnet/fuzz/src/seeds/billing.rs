@@ -7,8 +7,10 @@ use wattle_formats::bill::{LineKind, Note, NoteLine};
 use wattle_formats::billing::MonthCloseTerms;
 use wattle_formats::event::Action;
 use wattle_formats::hash::Hash;
+use wattle_formats::lease::Lease;
 use wattle_formats::metering::{Amendment, BillingRead, IntervalEnergy, MeterSetup, Revision};
 use wattle_formats::registration::{Meter, MeterId, MeterKind, ParticipantId, Ratio, RuleSet};
+use wattle_formats::registration::{Metering, Point, TariffId};
 use wattle_formats::supply::SupplyOffer;
 use wattle_market::interval::LocalMonth;
 use wattle_market::invoice::MonthPrices;
@@ -34,8 +36,12 @@ pub(super) fn life() -> Vec<Step> {
         RuleSet::Fairness,
         RuleSet::MonthClose,
         RuleSet::Billing,
+        RuleSet::Leases,
     ] {
         life.push((0, 1, Action::ActivateRules { rules, from }));
+    }
+    for lease in [None, Some(lease())] {
+        life.push((0, 1, Action::SetLease { point, from, lease }));
     }
     let (ratio, register, reason) = (
         Ratio {
@@ -204,4 +210,19 @@ fn closing() -> Vec<Step> {
         (0, 1, Action::CountersignNotes(vec![0])),
         (0, 1, Action::CancelNote { event: 0 }),
     ]
+}
+
+fn lease() -> Lease {
+    let mut lease = Lease::of(&Point {
+        id: PointId(2),
+        participant: ParticipantId(2),
+        building: wattle_market::point::BuildingId(1),
+        tariff: TariffId(1),
+        generation_w: 0,
+        connection_w: 200_000,
+        metering: Metering::LoadMeter,
+        from: at(0),
+    });
+    (lease.fee, lease.loss_bp) = (Some(Money::YUAN), Some(400));
+    lease
 }

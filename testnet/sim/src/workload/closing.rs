@@ -6,6 +6,7 @@ use wattle_defaults::park::{TARIFF, UTC_OFFSET_MINUTES};
 use wattle_formats::bill::{LineKind, Note, NoteLine};
 use wattle_formats::event::Action;
 use wattle_formats::hash::Hash;
+use wattle_formats::lease::Lease;
 use wattle_formats::supply::SupplyOffer;
 use wattle_market::point::PointId;
 use wattle_market::resale::{AveragePricing, BillingTerms};
@@ -14,7 +15,13 @@ use wattle_market::tariff::Tariff;
 use wattle_market::units::{Money, Price};
 use wattle_state::billing::MonthStatus;
 
-pub(super) const REGISTRAR: &[Generator] = &[(3, terms), (3, backdate), (60, countersign)];
+pub(super) const REGISTRAR: &[Generator] = &[
+    (3, terms),
+    (3, backdate),
+    (5, lease),
+    (6, endorse),
+    (60, countersign),
+];
 pub(super) const TREASURER: &[Generator] = &[(40, approve), (40, reopen), (25, note), (8, cancel)];
 pub(super) const TENANT: &[Generator] = &[(4, offer), (12, accept), (1, end)];
 
@@ -96,6 +103,33 @@ fn backdate(cx: &mut Context) -> Option<Action> {
     Some(action.backdate(&reference()))
 }
 
+fn lease(cx: &mut Context) -> Option<Action> {
+    let start = cx.state.registry.leases().from()?;
+    let point = cx.state.registry.points().get(&PointId(cx.participant.0))?;
+    let mut lease = Lease::of(point);
+    lease.demand_price = cx.stream.chance(500).then_some(20_000_000);
+    lease.fee = cx.stream.chance(500).then_some(Money::YUAN);
+    lease.loss_bp = cx.stream.chance(500).then_some(300);
+    let (point, lease) = (point.id, cx.stream.chance(800).then_some(lease));
+    Some(match cx.stream.chance(700) {
+        true => {
+            let from = cx.state.billing.first_unlocked().max(start);
+            Action::SetLease { point, from, lease }.backdate(&reference())
+        }
+        false => {
+            let from = cx.soon().last_of_month(UTC_OFFSET_MINUTES).next();
+            Action::SetLease { point, from, lease }
+        }
+    })
+}
+
+/// The registrar's acceptance of a contract that starts in the past.
+fn endorse(cx: &mut Context) -> Option<Action> {
+    let pending = cx.state.billing.contracts().filter(|it| it.from.is_none());
+    let contract = cx.choose(pending)?.id;
+    Some(Action::AcceptSupply { contract })
+}
+
 fn note(cx: &mut Context) -> Option<Action> {
     cx.state.billing.from()?;
     let (&month, _) = cx.choose(cx.state.months.all_closed())?;
@@ -125,12 +159,11 @@ fn cancel(cx: &mut Context) -> Option<Action> {
 }
 
 fn offer(cx: &mut Context) -> Option<Action> {
-    let (billing, plant, from) = (&cx.state.billing, PointId(cx.participant.0), cx.soon());
-    if !billing.covers(from)
-        || billing
-            .contracts()
-            .any(|contract| contract.offer.plant == plant)
-    {
+    let (billing, plant) = (&cx.state.billing, PointId(cx.participant.0));
+    let revises = cx.state.registry.leases().covers(cx.now.minus(3)) && cx.stream.chance(500);
+    let from = if revises { cx.now.minus(3) } else { cx.soon() };
+    let own = billing.contracts().filter(|it| it.offer.plant == plant);
+    if !billing.covers(from) || own.count() > usize::from(revises) {
         return None;
     }
     let buyers = (1..=PARTICIPANTS)

@@ -57,6 +57,18 @@ impl Step {
                 false => from.last_of_month(UTC_OFFSET_MINUTES).next(),
             };
         }
+        // So do the lease rules with billing.
+        if let Action::ActivateRules {
+            rules: RuleSet::Leases,
+            from,
+        } = &mut action
+            && let Some(billed) = cx.state.billing.from()
+        {
+            *from = match billed > cx.now.next() {
+                true => billed,
+                false => from.last_of_month(UTC_OFFSET_MINUTES).next(),
+            };
+        }
         Some(action)
     }
 }

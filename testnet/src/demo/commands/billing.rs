@@ -25,6 +25,7 @@ const SCRIPTS: &[(&str, &str)] = scripts!(
     "driver.py",
     "estimates.py",
     "leases.py",
+    "move_in.py",
     "node.py",
     "office.py",
     "small_parks.py",

@@ -498,6 +498,7 @@ impl Stage {
             ("rules", "fairness") => activate(RuleSet::Fairness),
             ("rules", "month-close") => activate(RuleSet::MonthClose),
             ("rules", "billing") => activate(RuleSet::Billing),
+            ("rules", "leases") => activate(RuleSet::Leases),
             (_, other) => return Err(format!("unknown {verb} {other:?}").into()),
         };
         self.as_registrar(action, words)

@@ -7,7 +7,7 @@ use wattle_words::shown;
 
 use super::{Audit, Tenant};
 use crate::harness::profile::park_time;
-use crate::harness::report::render::{Column, kwh, savings, summed, traded};
+use crate::harness::report::render::{Column, kwh, savings, savings_table, summed, traded};
 use crate::table::{Table, decimal, kilowatt_hours, per_cent};
 
 impl Audit {
@@ -35,7 +35,9 @@ impl Audit {
             ("Grid in", |tenant| tenant.imported_wh.0),
             ("Grid out", |tenant| tenant.exported_wh.0),
         ];
-        self.table(columns, |wh| kilowatt_hours(WattHours(wh)))
+        summed(["Tenant"], columns, self.rows(), |wh| {
+            kilowatt_hours(WattHours(wh))
+        })
     }
 
     fn money_table(&self) -> Table {
@@ -46,12 +48,11 @@ impl Audit {
                 tenant.grid_alone_ncny.0 - tenant.paid_ncny.0
             }),
         ];
-        self.table(columns, |nano| shown::yuan(nano.into()))
+        savings_table(["Tenant"], columns, self.rows())
     }
 
-    fn table(&self, columns: &[Column<Tenant>], show: fn(i64) -> String) -> Table {
-        let rows = self.tenants.iter().map(|row| ([row.name.clone()], row));
-        summed(["Tenant"], columns, rows, show)
+    fn rows(&self) -> impl Iterator<Item = ([String; 1], &Tenant)> {
+        self.tenants.iter().map(|row| ([row.name.clone()], row))
     }
 
     fn totals(&self) -> String {

@@ -49,12 +49,7 @@ impl Report {
             ("Grid alone", |point| point.grid_alone.0),
             ("Saved", |point| point.saved().0),
         ];
-        summed(
-            ["Tenant", "Building"],
-            columns,
-            self.named(profile),
-            |nano| shown::yuan(nano.into()),
-        )
+        savings_table(["Tenant", "Building"], columns, self.named(profile))
     }
 
     /// The park's totals, a line each.
@@ -158,6 +153,34 @@ pub(crate) fn summed<'a, R: 'a, const N: usize>(
     rows: impl Iterator<Item = ([String; N], &'a R)>,
     show: fn(i64) -> String,
 ) -> Table {
+    with_totals((labels, "Park"), columns, rows, show).0
+}
+
+/// A table of money whose last column is the saving. Behind one connection, trading leaves the
+/// utility bill as it is, so the landlord loses what the tenants save.
+pub(crate) fn savings_table<'a, R: 'a, const N: usize>(
+    labels: [&str; N],
+    columns: &[Column<R>],
+    rows: impl Iterator<Item = ([String; N], &'a R)>,
+) -> Table {
+    let show = |nano: i64| shown::yuan(nano.into());
+    let (mut table, totals) = with_totals((labels, "All tenants"), columns, rows, show);
+    let saved = totals.last().copied().unwrap_or(0);
+    for (name, amount) in [("Landlord", -saved), ("Utility bill", 0)] {
+        let mut cells = vec![name.to_owned()];
+        cells.resize(N + columns.len() - 1, String::new());
+        cells.push(show(amount));
+        table.row(cells);
+    }
+    table
+}
+
+fn with_totals<'a, R: 'a, const N: usize>(
+    (labels, total): ([&str; N], &str),
+    columns: &[Column<R>],
+    rows: impl Iterator<Item = ([String; N], &'a R)>,
+    show: fn(i64) -> String,
+) -> (Table, Vec<i64>) {
     let mut headings = labels.map(|label| (label, Align::Left)).to_vec();
     headings.extend(columns.iter().map(|(name, _)| (*name, Align::Right)));
     let (mut table, mut totals) = (Table::new(&headings), vec![0; columns.len()]);
@@ -169,12 +192,12 @@ pub(crate) fn summed<'a, R: 'a, const N: usize>(
         }
         table.row(cells);
     }
-    let mut cells = vec!["Park".to_owned()];
+    let mut cells = vec![total.to_owned()];
     cells.resize(N, String::new());
-    cells.extend(totals.into_iter().map(show));
+    cells.extend(totals.iter().copied().map(show));
     table.rule();
     table.row(cells);
-    table
+    (table, totals)
 }
 
 pub(crate) fn kwh(energy: WattHours) -> String {

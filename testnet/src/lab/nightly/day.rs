@@ -240,6 +240,12 @@ impl Day {
         let mut people = People::found(self)?;
         people.register(self)?;
         people.wish(&self.wishes)?;
+        let orders = &people.park.ledger().state().orders;
+        let with_minimum = (0..INTERVALS).map(|step| FIRST.plus(step)).flat_map(|at| {
+            let ids = orders.of_interval(at).map(|(id, _)| *id);
+            ids.filter(move |id| orders.minimum(at, id) > WattHours::ZERO)
+        });
+        let with_minimum: Vec<OrderId> = with_minimum.collect();
         if knowledge == Knowledge::AtOnce {
             people.park.advance_to(END.start());
         }
@@ -254,7 +260,7 @@ impl Day {
         people
             .park
             .finalize(FIRST, &people.keyring.key(&Signer::Treasurer));
-        Lived::of(people.park, self.is_continuous)
+        Lived::of(people.park, self.is_continuous, &with_minimum)
     }
 
     fn read(&self, people: &mut People, step: usize, knowledge: Knowledge) -> Result<(), String> {
@@ -388,7 +394,7 @@ impl People {
                 let is_billing = matches!(
                     action,
                     Action::ActivateRules {
-                        rules: RuleSet::Billing,
+                        rules: RuleSet::Billing | RuleSet::Leases,
                         ..
                     }
                 );

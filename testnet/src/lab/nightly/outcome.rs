@@ -6,6 +6,7 @@ use wattle_analysis::explain::explain;
 use wattle_analysis::surveillance::surveillance;
 use wattle_analysis::what_if::{Change, Period, what_if};
 use wattle_formats::derived::Fact;
+use wattle_formats::event::OrderId;
 use wattle_formats::log::Policy;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::auction::Quote;
@@ -70,6 +71,7 @@ pub struct Lived {
 struct Gate {
     price: Option<Price>,
     volume: WattHours,
+    is_clamped: bool,
     asks: Vec<Quote<u32>>,
     bids: Vec<Quote<u32>>,
 }
@@ -177,7 +179,11 @@ impl Standing {
 
 impl Lived {
     /// Gathers what came of it.
-    pub(super) fn of(mut park: SoloPark, is_continuous: bool) -> Result<Self, String> {
+    pub(super) fn of(
+        mut park: SoloPark,
+        is_continuous: bool,
+        with_minimum: &[OrderId],
+    ) -> Result<Self, String> {
         let recording = park.recording();
         let policy = Policy::parse(&recording.genesis().policy().to_string());
         let mut lived = Self {
@@ -201,7 +207,7 @@ impl Lived {
         let balances = accounts.map(|(id, account)| (*id, account.balance.0));
         lived.standing.balances = balances.collect();
         if !is_continuous {
-            lived.gates = gates(park.facts());
+            lived.gates = gates(&park, with_minimum);
             lived.auctions = lived.gates.len() as u64;
         }
         Ok(lived)
@@ -253,7 +259,10 @@ impl Lived {
         self.money()?;
         self.certificates()?;
         for gate in &self.gates {
-            let reference = slow(&gate.asks, &gate.bids);
+            let mut reference = slow(&gate.asks, &gate.bids);
+            if gate.is_clamped {
+                reference.clamp(&gate.asks, &gate.bids);
+            }
             if (reference.price, reference.volume) != (gate.price, gate.volume) {
                 return Err(format!(
                     "a gate differs from the reference: {gate:?} {reference:?}"
@@ -398,9 +407,9 @@ impl Lived {
 
 /// The call auctions none of whose orders was left out for a minimum, from their leaves. An order
 /// that was filled has reached its minimum, so the auction is the one without it.
-fn gates(facts: &[Told]) -> Vec<Gate> {
+fn gates(park: &SoloPark, with_minimum: &[OrderId]) -> Vec<Gate> {
     let mut gates: Map<DeliveryInterval, (bool, Gate)> = Map::new();
-    for told in facts {
+    for told in park.facts() {
         match &told.fact {
             Fact::IntervalCleared {
                 interval,
@@ -411,6 +420,7 @@ fn gates(facts: &[Told]) -> Vec<Gate> {
                 let gate = Gate {
                     price: *price,
                     volume: *volume,
+                    is_clamped: park.ledger().state().pool_rule(*interval).is_metered(),
                     asks: Vec::new(),
                     bids: Vec::new(),
                 };
@@ -421,6 +431,9 @@ fn gates(facts: &[Told]) -> Vec<Gate> {
                     *is_plain = false;
                 }
             }
+            // An order that has a minimum and no fill does not bound the price.
+            Fact::OrderClosed { order, filled, .. }
+                if *filled == WattHours::ZERO && with_minimum.contains(order) => {}
             Fact::OrderClosed { item, .. } => {
                 if let Some((_, gate)) = gates.get_mut(&item.interval) {
                     let side = match item.side {

@@ -68,6 +68,20 @@ fn fill(volume: i64, quotes: &[Quote<u32>], limits: &[i64]) -> Map<u32, i64> {
     filled
 }
 
+impl Slow {
+    /// Keeps the price between the orders that are left, by the text of section 33.
+    pub(super) fn clamp(&mut self, asks: &[Quote<u32>], bids: &[Quote<u32>]) {
+        let left = |quotes: &[Quote<u32>], fills: &Map<u32, i64>| -> Vec<Price> {
+            let is_left = |it: &&Quote<u32>| *fills.get(&it.key).unwrap_or(&0) < it.quantity.0;
+            quotes.iter().filter(is_left).map(|it| it.limit).collect()
+        };
+        self.price = self.price.map(|price| {
+            let lowered = left(asks, &self.asks).into_iter().fold(price, Price::min);
+            left(bids, &self.bids).into_iter().fold(lowered, Price::max)
+        });
+    }
+}
+
 /// Clears by the text of rules.md, section 6.
 pub(super) fn slow(asks: &[Quote<u32>], bids: &[Quote<u32>]) -> Slow {
     let mut limits: Vec<i64> = asks.iter().chain(bids).map(|quote| quote.limit.0).collect();

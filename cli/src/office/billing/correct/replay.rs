@@ -1,4 +1,4 @@
-//! Replays the ledger as it streams from a node, stopping at each month's final inputs.
+//! Finds each closed month's state at its lock: in a node's cache, or by replaying the log.
 
 use tr::tr;
 use wattle_client::Client;
@@ -10,29 +10,51 @@ use wattle_formats::genesis::Genesis;
 use wattle_formats::hex;
 use wattle_formats::log::tiles::{TileKind, files_of, parse_bundle};
 use wattle_market::interval::{LocalMonth, Timestamp};
+use wattle_office::plan::correction::Pricing;
 use wattle_state::billing::MonthStatus;
 use wattle_state::ledger::{Ledger, SignatureCheck};
 
 use crate::client::failure::{Exit, Failure};
 use crate::client::verified::progress;
 
-/// Receives each closed month with the ledger as it was when the month's inputs became final.
-type OnMonth<'a> = &'a mut dyn FnMut(LocalMonth, Ledger) -> Result<(), Failure>;
-
-/// Returns the current ledger. Like a draft, the result relies on the office's own node.
-pub(super) fn run(
+/// Gives `pricing` its months, and returns the current ledger. Like a draft, the result relies on
+/// the office's own node.
+pub(super) fn online(
     client: &Client,
     genesis: &Genesis,
-    on_month: OnMonth<'_>,
+    pricing: &mut Pricing,
 ) -> Result<Ledger, Failure> {
-    let log = client.entries(0, 1)?.log;
-    let ledger = Ledger::with_signatures(genesis, SignatureCheck::AlreadyVerified);
-    let mut replay = Replay {
-        ledger,
-        batch: Vec::new(),
-        locked: None,
-        on_month,
+    let restore = |month| -> Result<Option<Ledger>, Failure> {
+        let restore =
+            |bytes: Vec<u8>| Ledger::restore_of(genesis, &bytes, SignatureCheck::AlreadyVerified);
+        Ok(client.state(month)?.and_then(|bytes| restore(bytes).ok()))
     };
+    let mut months = pricing.months();
+    while let Some(&month) = months.first() {
+        let Some(locked) = restore(Some(month))? else {
+            return replay(client, Replay::new(genesis, months, pricing));
+        };
+        pricing.add_month(months.remove(0), locked)?;
+    }
+    restore(None)?.map_or_else(|| replay(client, Replay::new(genesis, months, pricing)), Ok)
+}
+
+/// The same with the entries of an export.
+pub(super) fn offline(
+    entries: impl Iterator<Item = Result<Entry, Failure>>,
+    genesis: &Genesis,
+    pricing: &mut Pricing,
+) -> Result<Ledger, Failure> {
+    let mut replay = Replay::new(genesis, pricing.months(), pricing);
+    for entry in entries {
+        replay.take(entry?)?;
+    }
+    replay.apply_batch()?;
+    Ok(replay.ledger)
+}
+
+fn replay(client: &Client, mut replay: Replay<'_>) -> Result<Ledger, Failure> {
+    let log = client.entries(0, 1)?.log;
     let mut report = progress("replayed");
     for path in files_of(log.sealed).filter(|path| path.kind() == TileKind::Entries) {
         let bundle = client.tile(&path)?;
@@ -64,10 +86,22 @@ struct Replay<'a> {
     batch: Vec<Entry>,
     /// The month that closes next, its closing time and its ledger.
     locked: Option<(LocalMonth, Timestamp, Ledger)>,
-    on_month: OnMonth<'a>,
+    /// The months that are wanted.
+    months: Vec<LocalMonth>,
+    pricing: &'a mut Pricing,
 }
 
-impl Replay<'_> {
+impl<'a> Replay<'a> {
+    fn new(genesis: &Genesis, months: Vec<LocalMonth>, pricing: &'a mut Pricing) -> Replay<'a> {
+        Replay {
+            ledger: Ledger::with_signatures(genesis, SignatureCheck::AlreadyVerified),
+            batch: Vec::new(),
+            locked: None,
+            months,
+            pricing,
+        }
+    }
+
     fn take(&mut self, entry: Entry) -> Result<(), Failure> {
         match &entry {
             Entry::Genesis(_) | Entry::Derived { .. } => return Ok(()),
@@ -98,7 +132,7 @@ impl Replay<'_> {
             .locked
             .take_if(|(month, ..)| months.closed(*month).is_some())
         {
-            Some((month, _, ledger)) => (self.on_month)(month, ledger),
+            Some((month, _, ledger)) => Ok(self.pricing.add_month(month, ledger)?),
             None => Ok(()),
         }
     }
@@ -115,6 +149,7 @@ impl Replay<'_> {
         };
         let month = LocalMonth::of(course.month, state.registry.utc_offset_minutes());
         let closes = match state.month_status(month) {
+            _ if !self.months.contains(&month) => return self.locked = None,
             Some(MonthStatus::Locked { closes_at, .. }) => closes_at,
             None if next_batch >= state.final_due(course.month) => state.final_due(course.month),
             _ => return self.locked = None,

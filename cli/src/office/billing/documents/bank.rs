@@ -3,6 +3,7 @@
 use tr::tr;
 use wattle_files::limits::LIST_BYTES_MAX;
 use wattle_formats::keys::SigningKey;
+use wattle_formats::rejection::Rejection;
 use wattle_office::bank::{self, Assigned, Row, Status};
 use wattle_office::plan::payment::reversal;
 use wattle_reports::payment;
@@ -93,6 +94,11 @@ fn record(
     let recorded = books
         .park
         .submit(key, row.deposit().expect("the row is new"))?;
+    let refusal = recorded.outcome.first_refusal().map(|(_, item)| item.code);
+    if refusal == Some(Rejection::DepositRepeated.code()) {
+        row.status = Status::Duplicate;
+        return Ok(recorded.staged_text());
+    }
     recorded.check()?;
     let leaf = recorded.outcome.leaf + 1;
     (row.status, row.entry) = (Status::Recorded, Some(leaf));

@@ -23,7 +23,7 @@ use super::remedy::remedy;
 use super::{demand, meters};
 use crate::client::failure::{Exit, Failure};
 use crate::client::output::Output;
-use crate::client::park::{Park, meter_key};
+use crate::client::park::Park;
 use crate::client::records::{self, with_records};
 use crate::client::stage::outcome_stage;
 use crate::client::verified::progress;
@@ -143,7 +143,7 @@ fn record(
         .into_iter()
         .zip(&file.series)
     {
-        let key = park.key(&meter_key(meter))?;
+        let key = park.reading_key(meter)?;
         all.push((
             Import::new(meter, series, &profile.options, park.office(&registry))?,
             key,
@@ -153,7 +153,7 @@ fn record(
     for (import, key) in &all {
         let (known, pending) = (
             reported(import, key, park).map_err(go_on)?,
-            waiting(park, key)?,
+            waiting(park, import.meter, key)?,
         );
         let preview = with_records((park, &registry), key, |records| {
             planner::review(
@@ -258,7 +258,10 @@ impl Report {
         if !self.dry_run {
             park.send_waiting(key)?;
         }
-        let plan = import.plan(&reported(import, key, park)?, &waiting(park, key)?)?;
+        let plan = import.plan(
+            &reported(import, key, park)?,
+            &waiting(park, import.meter, key)?,
+        )?;
         meter_file::show(&plan.notes);
         for problem in plan.problems {
             self.problem(Exit::Failure, problem.what, remedy(problem.cause));
@@ -276,7 +279,7 @@ impl Report {
             return Ok(imported);
         }
         for (action, list) in plan.events {
-            let recorded = park.submit(key, action)?;
+            let recorded = park.submit_readings((import.meter, key), action)?;
             let items = recorded.outcome.items.iter();
             let accepted = items.filter(|item| item.is_accepted()).count();
             imported.recorded += accepted;

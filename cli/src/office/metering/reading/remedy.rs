@@ -72,10 +72,9 @@ pub(super) fn remedy(cause: Cause) -> String {
              repeat the import: wattle metering read --meter {meter} --at '{at}' \
              --register …"
         ),
-        Cause::OutsideOpenMonths => tr!(
-            "check the dates, or correct a closed month: wattle billing correct \
-             readings"
-        ),
+        Cause::OutsideOpenMonths => {
+            tr!("check the dates, or correct a closed month: wattle correct readings")
+        }
         Cause::OutsideWindow => tr!(
             "use readings from the last 40 days and after the meter's start date, \
              shown by: wattle park list meters"

@@ -70,7 +70,7 @@ pub(super) fn participants(registry: &Registry) -> Table {
     table
 }
 
-pub(super) fn points(registry: &Registry, offset: i16) -> Table {
+pub(super) fn points(registry: &Registry, gate: DeliveryInterval, offset: i16) -> Table {
     let names = Names::of(registry);
     let mut table = Table::new(&[
         &tr!(">point"),
@@ -83,13 +83,14 @@ pub(super) fn points(registry: &Registry, offset: i16) -> Table {
     ]);
     for known in &registry.points {
         let point = &known.point;
+        let lease = registry.lease(point, gate.max(point.from));
         table.row(vec![
             point.id.0.to_string(),
             names.text(point.participant),
             point.building.0.to_string(),
-            point.tariff.to_string(),
+            lease.tariff.to_string(),
             power(point.generation_w),
-            power(point.connection_w),
+            power(lease.connection_w),
             match known.until {
                 Some(until) => format!("ends {}", local(until, offset)),
                 None => local(point.from, offset),
@@ -439,7 +440,7 @@ mod tests {
         let (park, mut all) = large();
         for table in [
             participants(&park),
-            points(&park, 480),
+            points(&park, DeliveryInterval(0), 480),
             meters(&park, 480),
             keys(&all[..100], &park),
             pool(&park),

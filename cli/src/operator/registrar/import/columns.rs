@@ -10,18 +10,20 @@ use wattle_formats::billing::Party;
 use wattle_formats::keys::PublicKey;
 use wattle_formats::metering::{BANDS, BandWindow, LoadProfile};
 use wattle_formats::registration::{Metering, Ratio, is_name, is_text};
-use wattle_market::units::WattHours;
+use wattle_market::units::{Money, WattHours};
+use wattle_office::plan::lease::LeaseChange;
 use wattle_words::amount;
 
 use super::at;
 use crate::client::failure::Failure;
+use crate::client::lease_terms::LeaseTerms;
 use crate::client::meter_setup::args::{self, MeterKindArg, ReadingMode};
 use crate::client::time_argument::Moment;
 use crate::client::values;
 use crate::operator::registrar::args::MeteringArg;
 
 /// The columns of a tenant list.
-pub(super) const FIELDS: [Field; 29] = [
+pub(super) const FIELDS: [Field; 36] = [
     text(
         "participant",
         "tenant|租户|租户名称|参与方|户名|用户名称|企业名称",
@@ -49,6 +51,13 @@ pub(super) const FIELDS: [Field; 29] = [
     text("bank", "开户行|开户银行"),
     text("bank account", "银行账号|账号"),
     numeric("payment days", "账期|付款期限"),
+    numeric("opening balance", "期初余额|期初预存|预存余额"),
+    numeric("opening debt", "期初欠费|期初欠款|历史欠费"),
+    numeric("fixed price", "固定电价|一口价|包干电价"),
+    numeric("average uplift", "均价上浮|平均电价上浮"),
+    numeric("demand price", "需量电价|基本电价"),
+    numeric("fee", "固定费用|月服务费|服务费"),
+    numeric("loss uplift", "线损上浮|线损率|损耗率"),
     numeric("sharp", "尖|尖峰"),
     numeric("peak", "峰|高峰"),
     numeric("flat", "平|平段"),
@@ -112,6 +121,9 @@ pub(super) struct Line {
     pub(super) bands: Option<[WattHours; BANDS]>,
     pub(super) from: Option<Moment>,
     pub(super) party: Party,
+    /// The balance at the park's first interval. A debt is negative.
+    pub(super) opening_balance: Option<Money>,
+    pub(super) lease: LeaseChange,
 }
 
 impl Line {
@@ -130,6 +142,16 @@ impl Line {
                     ("generation", merge(&mut first.generation, line.generation)),
                     ("connection", merge(&mut first.connection, line.connection)),
                     ("metering", merge(&mut first.metering, line.metering)),
+                    ("price", merge(&mut first.lease.pricing, line.lease.pricing)),
+                    (
+                        "demand price",
+                        merge(&mut first.lease.demand_price, line.lease.demand_price),
+                    ),
+                    ("fee", merge(&mut first.lease.fee, line.lease.fee)),
+                    (
+                        "loss uplift",
+                        merge(&mut first.lease.loss_bp, line.lease.loss_bp),
+                    ),
                 ];
                 if let Some((name, _)) = merged.iter().find(|(_, agrees)| !agrees) {
                     let what = format!(
@@ -158,7 +180,25 @@ impl Line {
                 bands.get_or_insert_default()[band] = value;
             }
         }
+        let terms = LeaseTerms {
+            fixed_price: read(row, "fixed price", amount::price)?,
+            average_uplift: read(row, "average uplift", percent)?,
+            demand: read(row, "demand price", values::demand)?,
+            fee: read(row, "fee", values::money_cell)?,
+            loss_uplift: read(row, "loss uplift", percent)?,
+            ..LeaseTerms::default()
+        };
+        if terms.fixed_price.is_some() && terms.average_uplift.is_some() {
+            let what = tr!("a lease cannot have both a fixed price and an average price");
+            return Err(at(row.line, (what, tr!("correct the cell"))));
+        }
+        let debt = read(row, "opening debt", values::money_cell)?.map(|debt| Money(-debt.0));
+        let balances = read(row, "opening balance", values::money_cell)?
+            .into_iter()
+            .chain(debt);
         Ok(Line {
+            opening_balance: balances.reduce(|a, b| Money(a.0.saturating_add(b.0))),
+            lease: terms.change(),
             line: row.line,
             participant: row.cells[0].clone(),
             key: read(row, "key", key)?,
@@ -192,6 +232,18 @@ impl Line {
             },
         })
     }
+}
+
+/// A workbook stores 4% as 0.04. A number with neither that form nor a sign is ambiguous.
+fn percent(text: &str) -> Result<u32, String> {
+    let fraction = text
+        .parse::<f64>()
+        .ok()
+        .filter(|it| (0.0..0.2).contains(it));
+    fraction.map_or_else(
+        || amount::percent(text),
+        |it| Ok((it * 10_000.0).round() as u32),
+    )
 }
 
 /// A number of days. Zero marks a prepaid account.
@@ -281,7 +333,7 @@ fn read<T>(
 ) -> Result<Option<T>, Failure> {
     let field = FIELDS.iter().position(|field| field.name == name);
     let text = &row.cells[field.expect("a listed field")];
-    (!matches!(&text[..], "" | "-" | "/" | "—" | "无"))
+    (!values::is_blank(text))
         .then(|| parse(text))
         .transpose()
         .map_err(|error| {

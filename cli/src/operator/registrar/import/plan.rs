@@ -15,9 +15,11 @@ use wattle_formats::registration::{
 };
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::{BuildingId, PointId};
+use wattle_market::units::Money;
+use wattle_office::plan::lease::LeaseChange;
 
 use super::columns::{Key, Line};
-use super::on_line;
+
 use crate::client::failure::Failure;
 use crate::client::time_argument::ParkClock;
 use crate::client::{park, participant};
@@ -61,7 +63,11 @@ pub(super) struct Work {
     pub(super) known: usize,
     /// The legal details in the list, each with its first line.
     pub(super) details: BTreeMap<ParticipantId, (u64, Party)>,
-    /// Opening time-of-use registers, which the meters' own keys sign.
+    /// The opening balances in the list, each with its first line.
+    pub(super) balances: BTreeMap<ParticipantId, (u64, Money)>,
+    /// The leases in the list, each with its point and first line.
+    pub(super) leases: BTreeMap<PointId, (u64, Point, LeaseChange)>,
+    /// Opening time-of-use registers.
     pub(super) opening: Vec<(MeterId, BillingRead)>,
     pub(super) warnings: Vec<String>,
 }
@@ -106,7 +112,7 @@ pub(super) fn plan<'a>(
     };
     for line in lines {
         plan.add(line)
-            .map_err(|failure| on_line(line.line, failure))?;
+            .map_err(|failure| failure.on_line(line.line))?;
     }
     plan.install_meters()?;
     Ok(Work {
@@ -135,6 +141,19 @@ impl<'a> Plan<'a> {
         }
         let participant = self.participant(line)?;
         self.details(line, participant)?;
+        if let Some(balance) = line.opening_balance {
+            let (first, listed) = *self
+                .work
+                .balances
+                .entry(participant)
+                .or_insert((line.line, balance));
+            if listed != balance {
+                return Err(Failure::usage(
+                    tr!("the opening balance differs from that in line {}", first),
+                    tr!("enter each tenant's total once, and leave the other cells empty"),
+                ));
+            }
+        }
         let role = Role::Tenant(participant);
         let key = match line.key {
             Some(Key::Given(key)) => Some(key),
@@ -167,9 +186,16 @@ impl<'a> Plan<'a> {
             }
             Some(building) => {
                 let point = self.point(line, participant, building)?;
+                if line.lease != LeaseChange::default() {
+                    let lease = (line.line, point.clone(), line.lease);
+                    self.work.leases.entry(point.id).or_insert(lease);
+                }
                 self.meter(line, Some(point))
             }
-            None if line.meter.is_some() || line.connection.or(line.generation).is_some() => {
+            None if line.meter.is_some()
+                || line.connection.or(line.generation).is_some()
+                || line.lease != LeaseChange::default() =>
+            {
                 Err(Failure::usage(
                     tr!("the building is missing"),
                     tr!("enter the building number, or clear the ratings and meter"),
@@ -340,7 +366,12 @@ impl<'a> Plan<'a> {
                     ("generation", line.generation, point.generation_w),
                     ("connection", line.connection, point.connection_w),
                 ] {
-                    if let Some(stated) = stated.filter(|stated| *stated != registered) {
+                    let leased = self
+                        .registry
+                        .lease(point, DeliveryInterval(u64::MAX))
+                        .connection_w;
+                    let is_leased = |stated| name == "connection" && stated == leased;
+                    if let Some(stated) = stated.filter(|it| *it != registered && !is_leased(*it)) {
                         return Err(Failure::usage(
                             format!(
                                 "{name} is {stated} W, but {} is registered with {registered} W",

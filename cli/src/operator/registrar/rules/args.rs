@@ -10,6 +10,7 @@ use wattle_market::units::{Money, Price, WattHours};
 use wattle_words::amount::{self, percent};
 
 use crate::client::meter_setup::args::MeterRatioArgs;
+use crate::client::meter_setup::args::band_register;
 use crate::client::review::ReviewArgs;
 use crate::client::rule_sets::RulesArg;
 use crate::client::time_argument::{Moment, Month};
@@ -318,13 +319,25 @@ pub(crate) struct MeterReplaceArgs {
     #[arg(long, value_name = "ENERGY", value_parser = amount::energy, default_value = "0Wh")]
     pub(crate) start: WattHours,
 
-    /// New transformer ratio, such as 400/5
-    #[arg(long, value_name = "N/M", value_parser = ratio, default_value = "1/1")]
-    pub(crate) ratio: Ratio,
+    /// A final time-of-use register of the old meter, such as valley=812.4kWh (repeatable)
+    #[arg(long, value_name = "BAND=ENERGY", value_parser = band_register)]
+    pub(crate) last_band: Vec<(usize, WattHours)>,
 
-    /// New meter's public key, 64 hexadecimal digits
+    /// An initial time-of-use register of the new meter (repeatable)
+    #[arg(long, value_name = "BAND=ENERGY", value_parser = band_register)]
+    pub(crate) start_band: Vec<(usize, WattHours)>,
+
+    /// New transformer ratio, such as 400/5; required unless the old one is 1
+    #[arg(long, value_name = "N/M", value_parser = ratio)]
+    pub(crate) ratio: Option<Ratio>,
+
+    /// New meter's public key, 64 hexadecimal digits; a hand-read meter needs none
     #[arg(long = "meter-key", value_name = "KEY")]
-    pub(crate) meter_key: PublicKey,
+    pub(crate) meter_key: Option<PublicKey>,
+
+    /// Proceed despite warnings
+    #[arg(long)]
+    pub(crate) yes: bool,
 }
 
 /// `wattle registrar meter-assign`.

@@ -31,7 +31,7 @@ impl NotedEnergy {
                 Kind::FeedIn | Kind::Export | Kind::SalesTrueUp => self.exported += energy,
                 Kind::SupplySold | Kind::ForwardSold | Kind::PoolSold => self.delivered += energy,
                 Kind::Shortfall => self.delivered -= energy,
-                Kind::Wheeling => {}
+                Kind::Wheeling | Kind::ValleyDeduction => {}
                 // These are no part of the energy cost.
                 Kind::Other
                 | Kind::Demand

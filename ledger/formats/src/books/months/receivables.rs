@@ -15,6 +15,8 @@ pub(super) struct Receivables {
     pub(super) debts: BTreeMap<ParticipantId, i128>,
     /// Since the last close.
     pub(super) current: CashPeriod,
+    /// Whether the next movement of funds is an opening balance, which only its event tells.
+    pub(super) is_opening_next: bool,
 }
 
 /// Everything but bills that changed the debts between two closes.
@@ -32,6 +34,8 @@ pub(super) struct CashFlows {
     /// Notes, refunds, shared defaults and transfers of the residue.
     pub(super) notes: i128,
     pub(super) payouts: i128,
+    /// Opening balances, which are neither revenue nor cash.
+    pub(super) brought_in: i128,
     /// Deposits less reversals and payouts.
     pub(super) net_receipts: i128,
 }
@@ -41,7 +45,7 @@ impl Receivables {
         Receivables {
             opening: debts.clone(),
             debts,
-            current: CashPeriod::default(),
+            ..Receivables::default()
         }
     }
 
@@ -70,7 +74,10 @@ impl Receivables {
     }
 
     pub(super) fn receive(&mut self, participant: ParticipantId, amount: Money) {
-        self.flows(participant).net_receipts += i128::from(amount.0);
+        match std::mem::take(&mut self.is_opening_next) {
+            true => self.flows(participant).brought_in -= i128::from(amount.0),
+            false => self.flows(participant).net_receipts += i128::from(amount.0),
+        }
         self.bill(participant, -i128::from(amount.0));
     }
 

@@ -1,30 +1,46 @@
-//! A corrected input, and the action that would have fixed it while a month was open.
+//! A corrected input, and how long the wrong value lasted.
 
-use crate::readings::Converted;
 use serde::{Deserialize, Serialize};
 use tr::tr;
-use wattle_checks::energy_balance::Period;
-use wattle_formats::event::Action;
-use wattle_formats::metering::{Amendment, Revision};
-use wattle_formats::registration::{MeterId, ParticipantId, Ratio, TariffId};
+use wattle_formats::metering::BillingRead;
+use wattle_formats::registration::{MeterId, Participant, ParticipantId, Ratio, TariffId};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_market::point::PointId;
 use wattle_market::tariff::{CalendarTariff, Tariff};
 use wattle_ordered::Set;
 use wattle_state::State;
 
+use crate::Period;
 use crate::plan::Refusal;
+use crate::plan::lease::{LeaseChange, LeasePricing};
+use crate::readings::Converted;
 
-/// A corrected input of closed months. Its JSON is the content of an evidence file.
-#[derive(Debug, Serialize, Deserialize)]
+/// A corrected input. Its JSON is recorded in the ledger, and its notes cite the hash of that.
+#[derive(Debug, Clone, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Correction {
     pub(super) from: DeliveryInterval,
     pub(super) through: Option<LocalMonth>,
     pub(super) input: Input,
+    /// Whether entered demands stay as they are when a ratio changes.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub keeps_demand: bool,
+    #[serde(skip)]
+    error: Error,
+}
+
+/// What the months so far have shown about the wrong value.
+#[derive(Debug, Clone, Default)]
+enum Error {
+    #[default]
+    NotReached,
+    /// The value at the start, after all earlier corrections.
+    Lasting(Option<Box<Input>>),
+    Ended,
 }
 
 /// The right value. A correction lasts as long as the wrong value did.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum Input {
@@ -34,26 +50,86 @@ pub enum Input {
         meter: MeterId,
         /// The right ratio.
         ratio: Ratio,
-        /// The ratio that was billed at first, which the replay finds.
-        #[serde(skip)]
-        wrong: Option<Ratio>,
     },
     /// A tariff that is the same on every day.
     Tariff(TariffId, Tariff),
     /// A tariff by kind of day.
     CalendarTariff(TariffId, CalendarTariff),
-    /// The demand price.
+    /// The park's demand price.
     DemandPrice {
         /// The right price, in micro-yuan per kW.
         price: i64,
-        /// The price that was billed at first, which the replay finds.
-        #[serde(skip)]
-        wrong: Option<i64>,
     },
     /// A meter's values.
     Readings(MeterId, Converted),
     /// Every recalculation uses the current utility bill, so this changes no other input.
     UtilityBill(LocalMonth),
+    /// Some terms of a point's lease.
+    Lease(PointId, LeaseChange),
+    /// The meter that a meter is deducted from, if any.
+    Parent(MeterId, Option<MeterId>),
+    /// The end of a point's tenancy, and the tenant who took over its meters.
+    MoveOut(PointId, Option<Participant>),
+}
+
+impl Input {
+    /// One reading of a meter.
+    pub fn reading(meter: MeterId, read: BillingRead) -> Input {
+        let reads = vec![read];
+        Input::Readings(
+            meter,
+            Converted {
+                reads,
+                ..Converted::default()
+            },
+        )
+    }
+
+    /// The same input with the value that a state has, if it is one that lasts until it is changed.
+    pub(super) fn current(&self, state: &State, at: DeliveryInterval) -> Option<Input> {
+        let registry = &state.registry;
+        Some(match *self {
+            Input::Ratio { meter, .. } => Input::Ratio {
+                meter,
+                ratio: ratio_at(state, meter, at)?,
+            },
+            Input::Tariff(id, _) | Input::CalendarTariff(id, _) => {
+                let earlier = tariff_versions(state, id).filter(|(from, _)| *from <= at);
+                earlier.max_by_key(|(from, _)| *from)?.1
+            }
+            Input::DemandPrice { .. } => Input::DemandPrice {
+                price: state.months.terms_at(at)?.prices.demand,
+            },
+            Input::Parent(meter, _) => {
+                let at = at.max(registry.device(meter)?.from);
+                Input::Parent(
+                    meter,
+                    state.billing.setup(meter, at).and_then(|it| it.parent),
+                )
+            }
+            Input::Lease(id, change) => {
+                let point = registry.points().get(&id)?;
+                let lease = registry.lease_of(point, at.max(point.from));
+                let prices = lease.prices(state.months.terms_at(at)?.prices);
+                let loss_bp = lease
+                    .loss_bp
+                    .unwrap_or(registry.billing_terms_at(at).loss_bp);
+                let pricing = match fixed_price(state, lease.tariff, at) {
+                    Some(price) if lease.tariff != point.tariff => LeasePricing::Fixed(price),
+                    _ => LeasePricing::Tariff(lease.tariff),
+                };
+                let terms = LeaseChange {
+                    pricing: change.pricing.and(Some(pricing)),
+                    connection_w: change.connection_w.and(Some(lease.connection_w)),
+                    demand_price: change.demand_price.and(Some(prices.demand)),
+                    fee: change.fee.and(Some(prices.fee)),
+                    loss_bp: change.loss_bp.and(Some(loss_bp)),
+                };
+                Input::Lease(id, terms)
+            }
+            Input::Readings(..) | Input::UtilityBill(_) | Input::MoveOut(..) => return None,
+        })
+    }
 }
 
 impl Correction {
@@ -63,6 +139,8 @@ impl Correction {
             from,
             through,
             input,
+            keeps_demand: false,
+            error: Error::NotReached,
         }
     }
 
@@ -75,6 +153,11 @@ impl Correction {
         self.from <= last && through.is_none_or(|through| month <= through)
     }
 
+    /// Its first interval.
+    pub fn from(&self) -> DeliveryInterval {
+        self.from
+    }
+
     /// Whether it corrects this meter only up to the end of this month.
     pub(super) fn ends_with(&self, id: MeterId, month: LocalMonth) -> bool {
         self.through == Some(month)
@@ -82,95 +165,51 @@ impl Correction {
                 if meter == id)
     }
 
-    /// Remembers the wrong value, given each month's state in order.
-    pub(super) fn observe(&mut self, state: &State, last: DeliveryInterval) {
-        match &mut self.input {
-            _ if self.from > last => {}
-            Input::Ratio {
-                meter,
-                wrong: wrong @ None,
-                ..
-            } => *wrong = ratio_at(state, *meter, self.from),
-            Input::DemandPrice {
-                wrong: wrong @ None,
-                ..
-            } => *wrong = demand_at(state, self.from),
-            _ => {}
+    /// Whether the month that starts with `first` has the error. It must be given the months in
+    /// order, each with the `earlier` corrections applied.
+    pub(super) fn reaches(
+        &mut self,
+        state: &State,
+        first: DeliveryInterval,
+        earlier: &[Correction],
+    ) -> bool {
+        let offset = state.registry.utc_offset_minutes();
+        if !self.concerns(LocalMonth::of(first, offset), first.last_of_month(offset)) {
+            return false;
+        }
+        let start = first.max(self.from);
+        let value = self.input.current(state, start).map(Box::new);
+        if let Input::Tariff(id, _) | Input::CalendarTariff(id, _) = self.input {
+            // A correction that went on into a later month has left a version of its own there.
+            let is_correction = |prices: &Input| {
+                self.input == *prices || earlier.iter().any(|other| other.input == *prices)
+            };
+            let mut later =
+                tariff_versions(state, id).filter(|it| self.from < it.0 && it.0 <= start);
+            if later.any(|(_, prices)| !is_correction(&prices)) {
+                self.error = Error::Ended;
+            }
+        }
+        match &self.error {
+            Error::Ended => false,
+            // The meter or point may start later than the correction.
+            Error::NotReached | Error::Lasting(None) => {
+                self.error = Error::Lasting(value);
+                true
+            }
+            Error::Lasting(wrong) if *wrong == value => true,
+            Error::Lasting(_) => {
+                if value.as_deref() != Some(&self.input) {
+                    self.error = Error::Ended;
+                }
+                false
+            }
         }
     }
 
-    /// Whether the month that starts with `first` has the error in the uncorrected `state`.
-    pub(super) fn applies(
-        &self,
-        state: &State,
-        month: LocalMonth,
-        first: DeliveryInterval,
-    ) -> bool {
-        let (registry, start) = (&state.registry, first.max(self.from));
-        let persists = match &self.input {
-            Input::Ratio { meter, wrong, .. } => {
-                wrong.is_some() && *wrong == ratio_at(state, *meter, start)
-            }
-            Input::DemandPrice { wrong, .. } => *wrong == demand_at(state, start),
-            Input::Tariff(id, _) | Input::CalendarTariff(id, _) => {
-                let plain = registry.tariffs().iter().map(|(key, _)| key);
-                let mut versions =
-                    plain.chain(registry.calendars().tariffs().iter().map(|(key, _)| key));
-                !versions.any(|(tariff, from)| tariff == id && self.from < *from && *from <= start)
-            }
-            Input::Readings(..) | Input::UtilityBill(_) => true,
-        };
-        persists && self.concerns(month, first.last_of_month(registry.utc_offset_minutes()))
-    }
-
-    /// The registrar's actions for the month that starts with `first`.
-    pub(super) fn actions(
-        &self,
-        state: &State,
-        first: DeliveryInterval,
-        reason: &str,
-    ) -> Result<Vec<Action>, Refusal> {
-        let from = first.max(self.from);
-        let action = match &self.input {
-            Input::Ratio { meter, ratio, .. } => {
-                return amendment(state, (*meter, *ratio), from, reason);
-            }
-            _ if !state.rules_at(from).is_billing() => return Err(under_old_rules()),
-            Input::Readings(meter, values) => {
-                return Ok(Vec::from_iter(revision(
-                    state,
-                    (*meter, values),
-                    first,
-                    reason,
-                )));
-            }
-            Input::UtilityBill(_) => None,
-            Input::Tariff(tariff, prices) => Some(Action::SetTariff {
-                tariff: *tariff,
-                from,
-                prices: prices.clone(),
-            }),
-            Input::CalendarTariff(tariff, prices) => Some(Action::SetCalendarTariff {
-                tariff: *tariff,
-                from,
-                prices: prices.clone(),
-            }),
-            Input::DemandPrice { price, .. } => {
-                let terms = state
-                    .months
-                    .terms_at(from)
-                    .copied()
-                    .filter(|terms| terms.prices.demand != *price);
-                terms.map(|mut terms| {
-                    terms.prices.demand = *price;
-                    Action::SetMonthClose { from, terms }
-                })
-            }
-        };
-        Ok(action
-            .iter()
-            .map(|action| action.backdate(reason))
-            .collect())
+    /// Whether a value that was entered later has ended the error.
+    pub(super) fn is_superseded(&self) -> bool {
+        matches!(self.error, Error::Ended)
     }
 
     /// A register that the month closed without is settled by a true-up. A note would repeat it.
@@ -198,11 +237,12 @@ impl Correction {
     }
 
     /// Who pays the full difference: the occupants of the meter and its parent, or everyone who
-    /// was billed at the wrong price.
+    /// was billed on the wrong terms.
     pub(super) fn liable(&self, state: &State, (first, last): Period) -> Set<ParticipantId> {
         let registry = &state.registry;
         let mut metered = Set::new();
-        if let Input::Ratio { meter, .. } | Input::Readings(meter, _) = &self.input
+        if let Input::Ratio { meter, .. } | Input::Readings(meter, _) | Input::Parent(meter, _) =
+            &self.input
             && let Some(meter) = registry.meters().get(meter)
         {
             // The month's true-up can belong to an earlier occupant.
@@ -215,128 +255,55 @@ impl Correction {
             .points()
             .iter()
             .filter(|(id, point)| match &self.input {
-                Input::Ratio { .. } | Input::Readings(..) => metered.contains(*id),
-                Input::Tariff(tariff, _) | Input::CalendarTariff(tariff, _) => {
-                    point.tariff == *tariff
+                Input::Ratio { .. } | Input::Readings(..) | Input::Parent(..) => {
+                    metered.contains(*id)
                 }
-                Input::DemandPrice { .. } => true,
+                Input::Tariff(tariff, _) | Input::CalendarTariff(tariff, _) => {
+                    registry.lease_of(point, last).tariff == *tariff
+                }
+                Input::DemandPrice { .. } => registry.lease_of(point, last).demand_price.is_none(),
                 Input::UtilityBill(_) => false,
+                Input::Lease(own, _) => own == *id,
+                Input::MoveOut(own, next) => {
+                    own == *id || next.as_ref().is_some_and(|it| it.id == point.participant)
+                }
             });
         points.map(|(_, point)| point.participant).collect()
     }
 }
 
-pub(super) fn under_old_rules() -> Refusal {
-    Refusal::new(
-        tr!("this correction cannot be calculated for a month before the billing rules"),
-        tr!("start it later, and settle that month with wattle billing note issue"),
-    )
-}
-
-fn ratio_at(state: &State, meter: MeterId, at: DeliveryInterval) -> Option<Ratio> {
+pub(super) fn ratio_at(state: &State, meter: MeterId, at: DeliveryInterval) -> Option<Ratio> {
     let start = state.registry.device(meter)?.from;
     Some(state.readings.breaks().of(meter).at(at.max(start)).ratio)
 }
 
-fn demand_at(state: &State, at: DeliveryInterval) -> Option<i64> {
-    Some(state.months.terms_at(at)?.prices.demand)
+fn tariff_versions(state: &State, id: TariffId) -> impl Iterator<Item = (DeliveryInterval, Input)> {
+    let plain = state
+        .registry
+        .tariffs()
+        .iter()
+        .filter(move |(key, _)| key.0 == id);
+    let by_day = state
+        .registry
+        .calendars()
+        .tariffs()
+        .iter()
+        .filter(move |(key, _)| key.0 == id);
+    plain
+        .map(move |(key, prices)| (key.1, Input::Tariff(id, prices.clone())))
+        .chain(by_day.map(move |(key, prices)| (key.1, Input::CalendarTariff(id, prices.clone()))))
 }
 
-fn amendment(
+fn fixed_price(
     state: &State,
-    (meter, ratio): (MeterId, Ratio),
-    from: DeliveryInterval,
-    reason: &str,
-) -> Result<Vec<Action>, Refusal> {
-    let old = ratio_at(state, meter, from);
-    let Some(device) = state.registry.device(meter).filter(|_| old != Some(ratio)) else {
-        return Ok(Vec::new());
-    };
-    let from = from.max(device.from);
-    if !state.rules_at(from).is_billing() {
-        let register = state
-            .readings
-            .register(meter, from.minus(1))
-            .ok_or_else(under_old_rules)?;
-        return Ok(vec![Action::SetRatio {
-            meter,
-            from,
-            register,
-            ratio,
-        }]);
+    id: TariffId,
+    at: DeliveryInterval,
+) -> Option<wattle_market::units::Price> {
+    let earlier = tariff_versions(state, id).filter(|(from, _)| *from <= at);
+    match earlier.max_by_key(|(from, _)| *from)?.1 {
+        Input::Tariff(_, prices) => prices
+            .price_min()
+            .filter(|it| Some(*it) == prices.price_max()),
+        _ => None,
     }
-    // An amendment discards later setups, so each is entered again.
-    let later = state
-        .billing
-        .setups(meter)
-        .map(|(at, _)| at)
-        .filter(|at| *at > from);
-    let amendments = [from].into_iter().chain(later).map(|from| Amendment {
-        meter,
-        from,
-        ratio: ratio_at(state, meter, from)
-            .filter(|other| Some(*other) != old)
-            .unwrap_or(ratio),
-        rated_w: device.rated_w,
-        setup: state
-            .billing
-            .setup(meter, from)
-            .cloned()
-            .unwrap_or_default(),
-        reason: reason.to_owned(),
-    });
-    Ok(amendments.map(Box::new).map(Action::AmendMeter).collect())
-}
-
-/// Replaces the values from the month's opening register on, as far as they were in the past.
-fn revision(
-    state: &State,
-    (meter, values): (MeterId, &Converted),
-    start: DeliveryInterval,
-    reason: &str,
-) -> Option<Action> {
-    let open = start..DeliveryInterval::containing(state.clock().time);
-    let opening = state
-        .readings
-        .earlier(meter, start)
-        .next()
-        .map(|(at, _)| at);
-    let mut values = values.clone();
-    values
-        .registers
-        .retain(|item| open.contains(&item.interval) || Some(item.interval) == opening);
-    values
-        .reads
-        .retain(|item| open.contains(&item.interval) || Some(item.interval) == opening);
-    values.energies.retain(|item| open.contains(&item.interval));
-    let range @ (first, last) = (values.intervals().min()?, values.intervals().max()?);
-    let reads: Vec<_> = state.billing_reads(meter, range).collect();
-    let energies: Vec<_> = state
-        .billing
-        .energies(meter, range)
-        .filter(|item| item.interval >= start)
-        .collect();
-    let is_recorded = values
-        .totals()
-        .all(|(at, total)| state.readings.register(meter, at) == Some(total))
-        && values
-            .reads
-            .iter()
-            .all(|read| read.bands.is_none() || reads.contains(read))
-        && (values.energies.is_empty() || values.energies == energies);
-    // As in `metering revise`, a load curve and the billing reads around it are independent.
-    let (reads, energies) = match values.energies.is_empty() {
-        true => (values.reads, energies),
-        false => (reads, values.energies),
-    };
-    let (registers, reason) = (values.registers, reason.to_owned());
-    (!is_recorded).then_some(Action::ReviseReadings(Revision {
-        meter,
-        first,
-        last,
-        registers,
-        reads,
-        energies,
-        reason,
-    }))
 }

@@ -7,7 +7,7 @@ use wattle_formats::derived::Fact;
 use wattle_formats::event::Action;
 use wattle_formats::hash::Hash;
 use wattle_formats::registration::{MeterId, ParticipantId, Role};
-use wattle_formats::rejection::Rejection;
+
 use wattle_market::grid_bill::GridLines;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::invoice::round_to_fen;
@@ -17,7 +17,8 @@ use wattle_state::State;
 use wattle_state::billing::{Draft, Rehearsal};
 use wattle_state::ledger::Ledger;
 
-use super::input::{Correction, under_old_rules};
+use super::actions::{rejected, under_old_rules};
+use super::input::Correction;
 use crate::plan::Refusal;
 
 /// The reason of actions that are only rehearsed.
@@ -27,9 +28,13 @@ const REHEARSAL: &str = "recalculation";
 #[derive(Debug)]
 pub struct Pricing {
     /// Oldest first, ending with the new one.
-    corrections: Vec<Correction>,
+    pub(super) corrections: Vec<Correction>,
+    /// The number of corrections that are applied only because later ones build on them.
+    settled: usize,
     months: Vec<ClosedMonth>,
     bill_lines: Vec<(LocalMonth, GridLines)>,
+    /// The months that were recalculated.
+    recalculated: Set<LocalMonth>,
     differences: Map<(LocalMonth, ParticipantId), Difference>,
     pub(super) warnings: Vec<String>,
 }
@@ -78,6 +83,8 @@ impl Pricing {
         bill_lines: Vec<(LocalMonth, GridLines)>,
     ) -> Pricing {
         Pricing {
+            settled: corrections.len().saturating_sub(1),
+            recalculated: Set::new(),
             corrections,
             months,
             bill_lines,
@@ -86,31 +93,50 @@ impl Pricing {
         }
     }
 
-    pub(super) fn newest(&self) -> &Correction {
-        self.corrections
-            .last()
-            .expect("the list ends with the new correction")
+    /// Also recalculates the months that only earlier corrections reach.
+    #[must_use]
+    pub fn of_all(self) -> Pricing {
+        Pricing { settled: 0, ..self }
+    }
+
+    /// The closed months that `add_month` needs, in order.
+    pub fn months(&self) -> Vec<LocalMonth> {
+        let is_needed = |it: &&ClosedMonth| {
+            self.corrections
+                .iter()
+                .any(|own| own.concerns(it.month, it.last))
+        };
+        let is_subject = |it: &&ClosedMonth| {
+            self.corrections[self.settled..]
+                .iter()
+                .any(|own| own.concerns(it.month, it.last))
+        };
+        let last = self.months.iter().rfind(is_subject).map(|it| it.month);
+        let needed = self.months.iter().filter(is_needed).map(|it| it.month);
+        needed.filter(|month| Some(*month) <= last).collect()
+    }
+
+    /// The months that were recalculated.
+    pub fn recalculated(&self) -> impl Iterator<Item = LocalMonth> {
+        self.recalculated.iter().copied()
     }
 
     /// Drafts a month twice from the ledger in which it was locked: as it was, and corrected.
     pub fn add_month(&mut self, month: LocalMonth, locked: Ledger) -> Result<(), Refusal> {
         let state = locked.state();
-        let first = state
-            .runs
-            .course()
-            .map(|course| course.month)
-            .unwrap_or_default();
-        let last = first.last_of_month(state.registry.utc_offset_minutes());
-        self.corrections
-            .iter_mut()
-            .for_each(|correction| correction.observe(state, last));
-        let closed = self.months.iter().find(|closed| closed.month == month);
-        let Some(closed) =
-            closed.filter(|closed| self.newest().applies(state, month, closed.first))
+        let Some(closed) = self
+            .months
+            .iter()
+            .find(|closed| closed.month == month)
+            .cloned()
         else {
             return Ok(());
         };
-        let (rehearsal, liable) = self.rehearse(closed, &locked)?;
+        let last = closed.last;
+        let Some((rehearsal, liable)) = self.rehearse(&closed, &locked)? else {
+            return Ok(());
+        };
+        self.recalculated.insert(month);
         let vat_bp = closed.terms.prices.vat_basis_points;
         let corrected = rehearsal.draft_through(month);
         let billed = Rehearsal::new(locked.clone()).draft_through(month);
@@ -176,12 +202,13 @@ impl Pricing {
         Ok(())
     }
 
-    /// Applies all corrections and the current utility bill. Also returns who is liable.
+    /// Applies all corrections and the current utility bill, unless the month does not have the
+    /// error. Also returns who is liable.
     fn rehearse(
-        &self,
+        &mut self,
         closed: &ClosedMonth,
         locked: &Ledger,
-    ) -> Result<(Rehearsal, Set<ParticipantId>), Refusal> {
+    ) -> Result<Option<(Rehearsal, Set<ParticipantId>)>, Refusal> {
         let (
             state,
             ClosedMonth {
@@ -189,23 +216,27 @@ impl Pricing {
             },
         ) = (locked.state(), closed);
         let (mut rehearsal, mut liable) = (Rehearsal::new(locked.clone()), Set::new());
-        let rejected = |rejection: Rejection| {
-            let next = tr!(
-                "check the corrected values for {}, or settle it with wattle billing note issue",
-                month
-            );
-            Refusal::from(rejection).with_remedy(next)
-        };
-        for correction in self
-            .corrections
-            .iter()
-            .filter(|own| own.applies(state, *month, *first))
-        {
+        let (rejected, mut is_reached) = (|rejection| rejected(rejection, *month), false);
+        for index in 0..self.corrections.len() {
+            let (earlier, rest) = self.corrections.split_at_mut(index);
+            let correction = &mut rest[0];
+            if !correction.reaches(rehearsal.state(), *first, earlier) {
+                continue;
+            }
             correction.check_closing_read(state, *last)?;
-            liable.extend(correction.liable(state, (*first, *last)));
-            for action in correction.actions(rehearsal.state(), *first, REHEARSAL)? {
+            liable.extend(correction.liable(rehearsal.state(), (*first, *last)));
+            let plan = correction.plan(rehearsal.state(), *first, REHEARSAL)?;
+            for action in plan.actions {
                 rehearsal.apply(Role::Registrar, action).map_err(rejected)?;
             }
+            liable.extend(correction.liable(rehearsal.state(), (*first, *last)));
+            if index >= self.settled {
+                is_reached = true;
+                self.warnings.extend(plan.notes);
+            }
+        }
+        if !is_reached {
+            return Ok(None);
         }
         if state.rules_at(*last).is_billing() {
             for action in self.utility_bill(closed, state) {
@@ -215,7 +246,7 @@ impl Pricing {
         if rehearsal.state().average_price(*last) != state.average_price(*last) {
             liable.extend(state.registry.participants().iter().map(|(id, _)| *id));
         }
-        Ok((rehearsal, liable))
+        Ok(Some((rehearsal, liable)))
     }
 
     /// Replaces the utility bill that the month was locked with by the one recorded now.

@@ -10,14 +10,13 @@ use wattle_formats::registration::{
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::units::WattHours;
-use wattle_reports::bands;
+use wattle_reports::bands::Bands;
 
 use super::{Plan, Step};
 use crate::client::failure::Failure;
 use crate::client::meter_setup::args::ReadingMode;
 use crate::client::park;
 use crate::operator::registrar::import::columns::{Key, Line, Windows};
-use crate::operator::registrar::import::on_line;
 
 const LATEST: DeliveryInterval = DeliveryInterval(u64::MAX);
 
@@ -296,7 +295,7 @@ impl<'a> Plan<'a> {
                     .filter(|row| row.id == tariff && row.from <= from);
                 versions
                     .max_by_key(|row| row.from)
-                    .and_then(bands::windows)
+                    .and_then(|row| Bands::of(row, self.registry).windows())
                     .filter(|all| !all.is_empty())
                     .ok_or_else(|| {
                         Failure::usage(
@@ -449,7 +448,7 @@ impl<'a> Plan<'a> {
                 };
                 let parent = self
                     .parent(line)
-                    .map_err(|failure| on_line(line.line, failure))?;
+                    .map_err(|failure| failure.on_line(line.line))?;
                 let (is_ready, parent) = (
                     parent.is_none_or(|it| it.pending.is_none()),
                     parent.map(|it| it.id),
@@ -481,13 +480,8 @@ impl<'a> Plan<'a> {
             }
             let Some(line) = waiting else { return Ok(()) };
             if self.work.planned.len() == before {
-                return Err(on_line(
-                    line,
-                    Failure::usage(
-                        tr!("the parent meters form a loop"),
-                        tr!("correct the cell"),
-                    ),
-                ));
+                let what = tr!("the parent meters form a loop");
+                return Err(Failure::usage(what, tr!("correct the cell")).on_line(line));
             }
         }
     }

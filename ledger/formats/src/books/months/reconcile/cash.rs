@@ -24,7 +24,7 @@ impl ClosedMonth<'_> {
 
     pub(super) fn receivables(&self) -> Vec<Receivable> {
         let (books, mut opening) = (self.all.books, self.all.books.receivables.opening.clone());
-        let change = |it: &CashFlows| it.notes - it.net_receipts;
+        let change = |it: &CashFlows| it.brought_in + it.notes - it.net_receipts;
         for (month, close) in books.closes.range(..self.month) {
             let accounts = self.all.accounts.get(month).into_iter().flatten();
             let bills = accounts.map(|(id, it)| (*id, it.billed.unwrap_or(0)));
@@ -51,7 +51,7 @@ impl ClosedMonth<'_> {
             let money = |value| Money(narrow(value));
             Receivable {
                 participant: *participant,
-                opening: money(opening),
+                opening: money(opening + flows.brought_in),
                 bills: money(bill),
                 notes: money(flows.notes),
                 payouts: money(flows.payouts),

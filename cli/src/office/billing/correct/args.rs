@@ -1,0 +1,161 @@
+//! Arguments of `wattle correct`.
+
+use std::path::PathBuf;
+
+use clap::{ArgGroup, Args as ClapArgs, Subcommand};
+use wattle_formats::registration::Ratio;
+use wattle_market::interval::LocalMonth;
+use wattle_market::units::{Price, WattHours};
+use wattle_words::amount;
+
+use crate::client::export::ExportArgs;
+use crate::client::lease_terms::LeaseTerms;
+use crate::client::meter_setup::args::band_register;
+use crate::client::tariff_file::TariffPrices;
+use crate::client::time_argument::Moment;
+use crate::client::values::demand;
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum CorrectCommand {
+    /// Correct a transformer ratio
+    Ratio {
+        /// Meter ID
+        #[arg(long)]
+        meter: u32,
+        /// Transformer ratio, such as 400/5 or 80
+        #[arg(long, value_parser = crate::client::values::ratio)]
+        ratio: Ratio,
+        /// Start of the first corrected interval
+        #[arg(long, value_name = "TIME")]
+        from: Moment,
+        /// Keep entered maximum demands, because they were not multiplied by the wrong ratio
+        #[arg(long)]
+        keep_demand: bool,
+        #[command(flatten)]
+        options: CorrectArgs,
+    },
+    /// Correct one reading
+    Reading {
+        /// Meter ID
+        #[arg(long)]
+        meter: u32,
+        /// Time of the reading
+        #[arg(long, value_name = "TIME")]
+        at: Moment,
+        /// The total register, such as 1234.5kWh
+        #[arg(long, value_name = "ENERGY", value_parser = amount::energy)]
+        register: WattHours,
+        /// A time-of-use register, such as valley=812.4kWh (repeatable)
+        #[arg(long, value_name = "BAND=ENERGY", value_parser = band_register)]
+        band: Vec<(usize, WattHours)>,
+        #[command(flatten)]
+        options: CorrectArgs,
+    },
+    /// Correct some terms of a lease, up to their next change
+    Lease {
+        /// Metering point ID
+        #[arg(long)]
+        point: u32,
+        /// First corrected month
+        #[arg(long, value_parser = wattle_words::moment::month)]
+        month: LocalMonth,
+        #[command(flatten)]
+        terms: LeaseTerms,
+        #[command(flatten)]
+        options: CorrectArgs,
+    },
+    /// Correct which meter a sub-meter is deducted from
+    #[command(group = ArgGroup::new("link").required(true))]
+    SubMeter {
+        /// Meter ID
+        #[arg(long)]
+        meter: u32,
+        /// The upstream meter from which this sub-meter is deducted
+        #[arg(long, value_name = "ID", group = "link")]
+        parent: Option<u32>,
+        /// Stop treating the meter as a sub-meter
+        #[arg(long, group = "link")]
+        no_parent: bool,
+        /// Start of the first corrected interval
+        #[arg(long, value_name = "TIME")]
+        from: Moment,
+        #[command(flatten)]
+        options: CorrectArgs,
+    },
+    /// Correct a move-out that was recorded too late, or not at all
+    MoveOut {
+        /// Metering point ID
+        #[arg(long)]
+        point: u32,
+        /// The time at which the tenant moved out
+        #[arg(long, value_name = "TIME", conflicts_with = "through")]
+        at: Moment,
+        /// The registered participant who has used the point's meters since then
+        #[arg(long, value_name = "NAME|ID")]
+        successor: Option<String>,
+        #[command(flatten)]
+        options: CorrectArgs,
+    },
+    /// Correct a tariff, up to its next version
+    Tariff {
+        #[command(flatten)]
+        prices: TariffPrices,
+        /// Start of the first corrected interval
+        #[arg(long, value_name = "TIME")]
+        from: Moment,
+        #[command(flatten)]
+        options: CorrectArgs,
+    },
+    /// Correct the demand price, up to its next change
+    DemandPrice {
+        /// Demand charge, in CNY per kW of each point's 15-minute peak import
+        #[arg(long, value_name = "PRICE", value_parser = demand)]
+        demand: Price,
+        /// First corrected month
+        #[arg(long, value_parser = wattle_words::moment::month)]
+        month: LocalMonth,
+        #[command(flatten)]
+        options: CorrectArgs,
+    },
+    /// Correct one meter's readings from a file
+    Readings {
+        /// CSV file or workbook
+        file: PathBuf,
+        /// Meter ID
+        #[arg(long)]
+        meter: u32,
+        /// How to interpret the file, as for `reading import` (repeatable)
+        #[arg(long = "as", value_name = "WORD")]
+        words: Vec<String>,
+        #[command(flatten)]
+        options: CorrectArgs,
+    },
+    /// Apply the average price of a utility bill that was recorded after the close
+    UtilityBill {
+        /// Closed month, such as 2026-07
+        #[arg(long, value_parser = wattle_words::moment::month)]
+        month: LocalMonth,
+        #[command(flatten)]
+        options: CorrectArgs,
+    },
+    /// Repeat the calculation of all corrections in an export, and compare it with their notes
+    ///
+    /// Runs offline. Exits with 5 if the notes differ from the calculation.
+    Check(ExportArgs),
+}
+
+#[derive(Debug, ClapArgs)]
+pub(crate) struct CorrectArgs {
+    /// Last corrected month [default: as long as the wrong value applied]
+    #[arg(long, value_name = "MONTH", value_parser = wattle_words::moment::month)]
+    pub(crate) through: Option<LocalMonth>,
+    /// The reason, which tenants and the regulator see
+    #[arg(long)]
+    pub(crate) reason: String,
+    /// Proceed despite warnings
+    #[arg(long)]
+    pub(crate) yes: bool,
+    /// Show the change without signing it
+    #[arg(long)]
+    pub(crate) dry_run: bool,
+}

@@ -1,0 +1,208 @@
+//! Turns the command line into a correction, and checks its values as their first entry was.
+
+use tr::tr;
+use wattle_client::Client;
+use wattle_formats::metering::BillingRead;
+use wattle_formats::registration::MeterId;
+use wattle_formats::rejection::Rejection;
+use wattle_market::point::PointId;
+use wattle_office::plan::Plan;
+use wattle_office::plan::correction::{Correction, Input};
+use wattle_office::plan::lease::{LeasePlanner, LeasePricing};
+use wattle_office::plan::prices::Prices;
+use wattle_office::plan::reading::{self, ReadingRequest};
+
+use super::super::Context;
+use super::args::{CorrectArgs, CorrectCommand};
+use crate::client::billing_rules::{self, installed, period, rules};
+use crate::client::failure::Failure;
+use crate::client::meter_setup::args::all_bands;
+use crate::client::output::Output;
+use crate::client::records::with_client;
+use crate::client::tariff_file::tariff_prices;
+use crate::client::{participant, review};
+
+pub(super) fn parse<'a>(
+    command: &'a CorrectCommand,
+    client: &Client,
+    (park, registry): Context<'_>,
+    output: &mut Output<'_>,
+) -> Result<(Correction, &'a CorrectArgs), Failure> {
+    let billing = rules(registry)?;
+    let start = |month| period(month, park).map(|(first, last)| first.max(billing.from.min(last)));
+    let mut show = |prices: Prices, from, args: &CorrectArgs| {
+        let (action, yes) = (prices.action(from), args.yes || args.dry_run);
+        let reviewed = wattle_office::plan::prices::review(&action, park.office(registry));
+        let shown = reviewed.map(|(mut change, doubts)| {
+            // The next version may be that of an earlier correction, which this one does replace.
+            change.until = None;
+            review::show_prices((change, doubts), &action, (park, registry), yes, output)
+        });
+        shown.transpose()
+    };
+    let point = |id: u32| {
+        let mut points = registry.points.iter().map(|row| &row.point);
+        points
+            .find(|it| it.id == PointId(id))
+            .ok_or(Rejection::UnknownPoint)
+    };
+    let mut plan = Plan::default();
+    let (from, input, args) = match command {
+        CorrectCommand::Check(_) => unreachable!("a check corrects nothing"),
+        CorrectCommand::Reading {
+            meter,
+            at,
+            register,
+            band,
+            options,
+        } => {
+            let (meter, time) = (
+                installed(billing, *meter)?.meter,
+                at.interval(park.clock())?,
+            );
+            let mut request = ReadingRequest::new(meter, time, Some(*register));
+            band.iter()
+                .for_each(|(band, register)| request.bands[*band] = Some(*register));
+            plan = with_client((park, registry), client, |records| {
+                reading::review(&request, park.office(registry), records)
+            })?;
+            let read = BillingRead {
+                interval: time.minus(1),
+                register: *register,
+                bands: all_bands(band),
+            };
+            (
+                read.interval.max(billing.from),
+                Input::reading(meter, read),
+                options,
+            )
+        }
+        CorrectCommand::Lease {
+            point: id,
+            month,
+            terms,
+            options,
+        } => {
+            let (point, change) = (point(*id)?, terms.change());
+            if let Some(LeasePricing::Average(_)) = change.pricing {
+                return Err(Failure::usage(
+                    tr!("a correction cannot calculate average prices"),
+                    tr!(
+                        "correct each closed month with --fixed-price and --through, and open \
+                         months with wattle registrar lease set"
+                    ),
+                ));
+            }
+            let from = start(*month)?.max(point.from);
+            LeasePlanner::new(park.office(registry))?.add(
+                (point, from),
+                Some(&change),
+                &mut plan,
+            )?;
+            plan.notes.clear();
+            (from, Input::Lease(point.id, change), options)
+        }
+        CorrectCommand::SubMeter {
+            meter,
+            parent,
+            from,
+            options,
+            ..
+        } => {
+            let parent = parent.map(|id| installed(billing, id)).transpose()?;
+            let input = Input::Parent(installed(billing, *meter)?.meter, parent.map(|it| it.meter));
+            (from.first(park.clock())?, input, options)
+        }
+        CorrectCommand::MoveOut {
+            point: id,
+            at,
+            successor,
+            options,
+        } => {
+            let next = successor
+                .as_ref()
+                .map(|name| participant::find(registry, name))
+                .transpose()?;
+            let next = registry.participants.iter().find(|it| Some(it.id) == next);
+            (
+                at.first(park.clock())?,
+                Input::MoveOut(point(*id)?.id, next.cloned()),
+                options,
+            )
+        }
+        CorrectCommand::Ratio {
+            meter,
+            ratio,
+            from,
+            options,
+            ..
+        } => {
+            let meter = installed(billing, *meter)?.meter;
+            (
+                from.first(park.clock())?,
+                Input::Ratio {
+                    meter,
+                    ratio: *ratio,
+                },
+                options,
+            )
+        }
+        CorrectCommand::Tariff {
+            prices,
+            from,
+            options,
+        } => {
+            let from = from.first(park.clock())?;
+            let (_, prices) = tariff_prices(prices, from, park, registry)?;
+            show(prices.clone(), from, options)?;
+            let input = match prices {
+                Prices::Tariff(tariff, prices) => Input::Tariff(tariff, prices),
+                Prices::CalendarTariff(tariff, prices) => Input::CalendarTariff(tariff, prices),
+                _ => unreachable!("a tariff has one of these forms"),
+            };
+            (from, input, options)
+        }
+        CorrectCommand::DemandPrice {
+            demand,
+            month,
+            options,
+        } => {
+            let from = start(*month)?;
+            let row = registry.month_terms.iter().rfind(|row| row.from <= from);
+            let mut terms = row.ok_or(Rejection::MonthNotClosed)?.terms;
+            terms.prices.demand = demand.0;
+            show(Prices::Monthly(terms), from, options)?;
+            (from, Input::DemandPrice { price: demand.0 }, options)
+        }
+        CorrectCommand::Readings {
+            file,
+            meter,
+            words,
+            options,
+        } => {
+            let values =
+                billing_rules::load(client, (file, words), installed(billing, *meter)?, park)?;
+            let first = values.intervals().min().ok_or(Rejection::ListEmpty)?;
+            // The opening register belongs to the interval before the billing rules.
+            let from = if first.next() == billing.from {
+                billing.from
+            } else {
+                first
+            };
+            (from, Input::Readings(MeterId(*meter), values), options)
+        }
+        CorrectCommand::UtilityBill { month, options } => {
+            (start(*month)?, Input::UtilityBill(*month), options)
+        }
+    };
+    review::plan(&plan, park, args.yes || args.dry_run, output)?;
+    let mut correction = Correction::new(from, args.through, input);
+    correction.keeps_demand = matches!(
+        command,
+        CorrectCommand::Ratio {
+            keep_demand: true,
+            ..
+        }
+    );
+    Ok((correction, args))
+}

@@ -1,0 +1,78 @@
+//! `wattle registrar meter-replace`.
+
+use tr::tr;
+use wattle_client::api::Registry;
+use wattle_formats::event::Action;
+use wattle_formats::keys::{PublicKey, SigningKey};
+use wattle_formats::registration::{MeterId, Ratio};
+use wattle_office::plan::meter_change::{self, MeterChange};
+use wattle_verdict::corrections::ratio_text;
+
+use super::rules::args::MeterReplaceArgs;
+use crate::client::failure::{Exit, Failure};
+use crate::client::meter_setup::args::all_bands;
+use crate::client::output::Output;
+use crate::client::park::{Park, REGISTRAR_KEY};
+use crate::client::records::with_records;
+use crate::client::{question, review, values};
+
+pub(super) fn run(
+    args: &MeterReplaceArgs,
+    context @ (park, registry): (&Park<'_>, &Registry),
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let (meter, office) = (MeterId(args.meter), park.office(registry));
+    let interval = args.interval.interval(park.clock())?;
+    let is_hand_read = office
+        .installed(meter)
+        .is_some_and(|it| it.setup(interval).periodic);
+    let new_key = match args.meter_key {
+        Some(key) => key,
+        None if is_hand_read => unused_key()?,
+        None => {
+            return Err(Failure::usage(
+                tr!("a meter that reports by itself needs a new key"),
+                tr!("specify {}", "--meter-key"),
+            ));
+        }
+    };
+    let registers = (
+        (args.last, all_bands(&args.last_band)),
+        (args.start, all_bands(&args.start_band)),
+    );
+    let mut change = MeterChange::new((meter, interval), registers, new_key);
+    let key = park.key(REGISTRAR_KEY)?;
+    let plan = with_records(context, &key, |records| {
+        change.ratio = args
+            .ratio
+            .or_else(|| ask_ratio(change.old_ratio(records), park));
+        meter_change::plan(&change, office, records)
+    })??;
+    review::plan(&plan, park, args.yes, output)?;
+    for action in plan.actions {
+        let is_replacement = matches!(action, Action::ReplaceMeter { .. });
+        let recorded = park.submit(&key, action)?;
+        match is_replacement {
+            true => review::print(&recorded, context, output)?,
+            false => recorded.check()?,
+        }
+    }
+    Ok(())
+}
+
+fn ask_ratio(old: Ratio, park: &Park<'_>) -> Option<Ratio> {
+    let prompt = tr!(
+        "The old ratio is {}. The new meter's ratio:",
+        ratio_text(old)
+    );
+    let answer = (old != Ratio::ONE).then(|| question::answer(park.settings, &prompt))??;
+    values::ratio(&answer).ok()
+}
+
+/// A key that nobody holds, for a meter whose readings the registrar enters.
+fn unused_key() -> Result<PublicKey, Failure> {
+    let mut seed = [0; 32];
+    getrandom::fill(&mut seed)
+        .map_err(|error| Failure::new(Exit::Failure, error.to_string(), tr!("try again")))?;
+    Ok(SigningKey::from_seed(&seed).public())
+}

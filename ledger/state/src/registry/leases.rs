@@ -1,0 +1,202 @@
+//! The points' own terms, and the start of the rules that allow them (rules.md, section 34).
+
+use super::Registry;
+use crate::rows::table::Table;
+use crate::rows::{RowError, parts, require};
+use crate::{State, ensure, table_number};
+use wattle_formats::lease::Lease;
+use wattle_formats::registration::Point;
+use wattle_formats::rejection::Rejection;
+use wattle_market::interval::DeliveryInterval;
+use wattle_market::point::PointId;
+use wattle_market::settlement::PoolRule;
+
+const LATEST: DeliveryInterval = DeliveryInterval(u64::MAX);
+
+/// All tables are empty until the lease rules are activated.
+#[derive(Debug, Clone)]
+pub struct Leases {
+    from: Table<(), DeliveryInterval>,
+    terms: Table<(PointId, DeliveryInterval), Option<Lease>>,
+    /// For each backdated main meter: the next initial settlement at that time, and the first
+    /// interval that had a main meter until then. It decides the valley deduction.
+    late_connections: Table<DeliveryInterval, Option<DeliveryInterval>>,
+}
+
+parts!(Leases {
+    from,
+    terms,
+    late_connections
+});
+
+impl Default for Leases {
+    fn default() -> Leases {
+        Leases {
+            from: Table::new(table_number::LEASE_RULES),
+            terms: Table::new(table_number::LEASES),
+            late_connections: Table::new(table_number::LATE_CONNECTIONS),
+        }
+    }
+}
+
+impl Leases {
+    /// The first interval under the lease rules.
+    pub fn from(&self) -> Option<DeliveryInterval> {
+        self.from.get(&()).copied()
+    }
+
+    /// Whether an interval is under the lease rules.
+    pub fn covers(&self, at: DeliveryInterval) -> bool {
+        self.from().is_some_and(|from| from <= at)
+    }
+
+    /// All versions, by point and first interval. `None` ends a lease.
+    pub fn iter(&self) -> impl Iterator<Item = (PointId, DeliveryInterval, Option<Lease>)> {
+        let rows = self.terms.iter();
+        rows.map(|((point, from), lease)| (*point, *from, *lease))
+    }
+
+    /// A point's lease in an interval, if it has one.
+    pub fn at(&self, point: PointId, at: DeliveryInterval) -> Option<Lease> {
+        let mut rows = self.terms.range((point, DeliveryInterval(0))..=(point, at));
+        *rows.next_back()?.1
+    }
+
+    /// A point's versions that start after an interval.
+    pub(crate) fn changes_after(
+        &self,
+        point: PointId,
+        at: DeliveryInterval,
+    ) -> impl Iterator<Item = DeliveryInterval> {
+        let rows = self.terms.range((point, at)..=(point, LATEST));
+        rows.map(|((_, from), _)| *from)
+            .filter(move |from| *from > at)
+    }
+
+    pub(super) fn check(&self, registry: &Registry) -> Result<(), RowError> {
+        let holds = self.iter().all(|(point, _, lease)| {
+            registry.points.contains(&point) && lease.is_none_or(|lease| lease.is_valid())
+        });
+        let what = "refers to an unregistered point or has a value out of range";
+        require(table_number::LEASES, holds, what)
+    }
+}
+
+impl Registry {
+    /// The leases.
+    pub fn leases(&self) -> &Leases {
+        &self.leases
+    }
+
+    /// A point's tariff, rating and own prices in an interval.
+    pub fn lease_of(&self, point: &Point, at: DeliveryInterval) -> Lease {
+        self.leases.at(point.id, at).unwrap_or(Lease::of(point))
+    }
+}
+
+impl State {
+    pub(crate) fn activate_leases(&mut self, from: DeliveryInterval) -> Result<(), Rejection> {
+        ensure(
+            self.registry.leases.from().is_none(),
+            Rejection::RulesActive,
+        )?;
+        self.clock().check_gate(from)?;
+        self.billing.require(from)?;
+        ensure(self.starts_billing_month(from), Rejection::BillingStart)?;
+        self.registry.leases.from.insert((), from);
+        Ok(())
+    }
+
+    /// The pool rule of an interval's initial settlement, which knew no backdated main meter.
+    pub fn initial_pool_rule(&self, at: DeliveryInterval) -> PoolRule {
+        let rule = self.pool_rule(at);
+        let mut later = self.registry.leases.late_connections.range(at.next()..);
+        match later.next().filter(|_| rule.is_metered()) {
+            Some((_, first)) => PoolRule::Metered {
+                has_one_connection: first.is_some_and(|first| first <= at),
+            },
+            None => rule,
+        }
+    }
+
+    /// Keeps what earlier settlements knew, before a main meter is registered from an interval.
+    pub(super) fn keep_connection(&mut self, from: DeliveryInterval) {
+        let (next, registry) = (self.clock().next_settlement, &mut self.registry);
+        let leases = &mut registry.leases;
+        if from < next && leases.covers(next.minus(1)) && !leases.late_connections.contains(&next) {
+            let first = registry.boundary.iter().map(|meter| meter.from).min();
+            leases.late_connections.insert(next, first);
+        }
+    }
+
+    pub(crate) fn set_lease(
+        &mut self,
+        id: PointId,
+        from: DeliveryInterval,
+        lease: Option<Lease>,
+    ) -> Result<(), Rejection> {
+        let registry = &self.registry;
+        ensure(registry.leases.covers(from), Rejection::LeasesInactive)?;
+        let point = registry.points.get(&id).ok_or(Rejection::UnknownPoint)?;
+        self.clock().check_gate(from)?;
+        let is_aligned =
+            from == point.from || (from > point.from && self.starts_billing_month(from));
+        ensure(
+            is_aligned && lease.is_none_or(|lease| lease.is_valid()),
+            Rejection::LeaseInvalid,
+        )?;
+        ensure(!registry.tenancy.has_ended(id, from), Rejection::PointEnded)?;
+        if let Some(lease) = lease {
+            ensure(
+                registry.retail_at(lease.tariff, from).is_some(),
+                Rejection::UnknownTariff,
+            )?;
+            let period = (from, self.lease_end(id, from));
+            let average = registry.billing_terms();
+            let average = average.map(|(at, terms)| (*at, terms.average.is_some()));
+            let capacity = self.months.capacity().prices();
+            let capacity = capacity.map(|(at, prices)| (*at, prices.is_some()));
+            let conflicts = applies_within(average, period)
+                || (lease.demand_price.is_some() && applies_within(capacity, period));
+            ensure(!conflicts, Rejection::LeaseConflict)?;
+        }
+        self.registry.prices.clear();
+        self.registry.leases.terms.insert((id, from), lease);
+        Ok(())
+    }
+
+    /// Rejects park-wide terms that would overlap a lease for which `conflicts` holds. They last
+    /// from `from` until the first later interval in `changes`.
+    pub(crate) fn check_no_lease(
+        &self,
+        from: DeliveryInterval,
+        mut changes: impl Iterator<Item = DeliveryInterval>,
+        conflicts: impl Fn(&Lease) -> bool,
+    ) -> Result<(), Rejection> {
+        let until = changes.find(|at| *at > from).unwrap_or(LATEST);
+        let overlaps = self.registry.leases.iter().any(|(point, start, lease)| {
+            lease.as_ref().is_some_and(&conflicts)
+                && start.max(from) < self.lease_end(point, start).min(until)
+        });
+        ensure(!overlaps, Rejection::LeaseConflict)
+    }
+
+    /// The point's next version after `from`, or its end if that is earlier.
+    fn lease_end(&self, point: PointId, from: DeliveryInterval) -> DeliveryInterval {
+        let next = self.registry.leases.changes_after(point, from).next();
+        let ends = next.into_iter().chain(self.registry.tenancy.end(point));
+        ends.min().unwrap_or(LATEST)
+    }
+}
+
+/// Whether a mode, given by its changes in order, applies from `from` to just before `until`.
+pub(crate) fn applies_within(
+    changes: impl Iterator<Item = (DeliveryInterval, bool)>,
+    (from, until): (DeliveryInterval, DeliveryInterval),
+) -> bool {
+    let mut applies = false;
+    for (at, is_on) in changes.take_while(|(at, _)| *at < until) {
+        applies = is_on || (applies && at > from);
+    }
+    applies
+}

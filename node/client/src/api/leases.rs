@@ -1,0 +1,93 @@
+//! Leases, and the records that explain tariffs.
+
+use serde::{Deserialize, Serialize};
+use wattle_formats::lease::Lease;
+use wattle_formats::record::{AveragePrice, BandNames, Record};
+use wattle_formats::registration::{Point, RuleSet, TariffId};
+use wattle_market::interval::DeliveryInterval;
+use wattle_market::invoice::MonthPrices;
+use wattle_market::point::PointId;
+
+use super::Registry;
+
+/// The leases of a park that has activated their rules.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct RegisteredLeases {
+    /// The first interval under the lease rules.
+    pub from: DeliveryInterval,
+    /// Each point's versions with their first intervals, in order. Null ends a lease.
+    pub versions: Vec<(PointId, DeliveryInterval, Option<Lease>)>,
+    /// The formulas of average-price tariffs and each month's calculation, oldest first.
+    pub average_prices: Vec<AveragePrice>,
+}
+
+impl RegisteredLeases {
+    /// The latest formula of a tariff, if it follows the utility's average price.
+    pub fn average(&self, tariff: TariffId) -> Option<AveragePrice> {
+        self.average_prices
+            .iter()
+            .rfind(|it| it.tariff == tariff)
+            .copied()
+    }
+}
+
+impl Registry {
+    /// The leases, once their rules are activated.
+    pub fn leases(&self) -> Option<&RegisteredLeases> {
+        self.capacity.as_ref()?.leases.as_ref()
+    }
+
+    /// All activated rule sets. `rules` omits the lease rules, which released clients cannot parse.
+    pub fn activated(&self) -> Option<Vec<RuleSet>> {
+        let leases = self.leases().map(|_| RuleSet::Leases);
+        Some(self.rules.clone()?.into_iter().chain(leases).collect())
+    }
+
+    /// A point's tariff, rating and own prices in an interval.
+    pub fn lease(&self, point: &Point, at: DeliveryInterval) -> Lease {
+        let versions = self.leases().map_or(&[][..], |it| &it.versions);
+        let later = versions.partition_point(|(id, from, _)| (*id, *from) <= (point.id, at));
+        let own = versions[..later].last().filter(|(id, ..)| *id == point.id);
+        own.and_then(|(.., lease)| *lease)
+            .unwrap_or(Lease::of(point))
+    }
+
+    /// A point's demand price, fee and VAT rate in the month with this first and last interval.
+    pub fn month_prices(
+        &self,
+        point: PointId,
+        (first, last): (DeliveryInterval, DeliveryInterval),
+    ) -> Option<MonthPrices> {
+        let park = self.month_terms.iter().rfind(|row| row.from <= first)?;
+        let point = self.points.iter().find(|row| row.point.id == point)?;
+        Some(self.lease(&point.point, last).prices(park.terms.prices))
+    }
+
+    /// The stored names of tariff bands, oldest first.
+    pub fn band_names(&self) -> &[BandNames] {
+        self.capacity.as_ref().map_or(&[], |it| &it.band_names)
+    }
+
+    /// Starts the lease rules, for whoever builds a registry.
+    pub fn start_leases(&mut self, from: DeliveryInterval) -> &mut RegisteredLeases {
+        let leases = self
+            .capacity
+            .get_or_insert_default()
+            .leases
+            .get_or_insert_default();
+        leases.from = from;
+        leases
+    }
+
+    /// Adds what a record says about a tariff, for whoever builds a registry.
+    pub fn add_record(&mut self, record: &Record) {
+        if let Some(names) = record.band_names() {
+            self.capacity.get_or_insert_default().band_names.push(names);
+        }
+        if let Some(leases) = self.capacity.as_mut().and_then(|it| it.leases.as_mut()) {
+            leases.average_prices.extend(record.average_price());
+        }
+    }
+}

@@ -1,0 +1,152 @@
+//! The replacement of a meter.
+
+use tr::tr;
+use wattle_files::ratio_text;
+use wattle_formats::event::Action;
+use wattle_formats::keys::PublicKey;
+use wattle_formats::metering::{BANDS, BillingRead};
+use wattle_formats::registration::{MeterId, Ratio};
+use wattle_market::interval::DeliveryInterval;
+use wattle_market::units::WattHours;
+use wattle_words::shown;
+
+use super::history::History;
+use super::{Doubt, DoubtCode, Plan, Refusal};
+use crate::readings::check_bands;
+use crate::{Park, Records, directory};
+
+/// What one of the two meters displayed: its total, and any time-of-use registers.
+pub type Registers = (WattHours, Option<[WattHours; BANDS]>);
+
+/// A new device in a meter's place.
+#[derive(Debug, Clone, Copy)]
+#[non_exhaustive]
+pub struct MeterChange {
+    /// The meter, whose ID stays.
+    pub meter: MeterId,
+    /// The interval in which the device was changed.
+    pub interval: DeliveryInterval,
+    /// The old device's final registers.
+    pub last: Registers,
+    /// The new device's initial registers.
+    pub start: Registers,
+    /// The new device's key.
+    pub key: PublicKey,
+    /// The new ratio, which can be omitted only if the old one is 1.
+    pub ratio: Option<Ratio>,
+}
+
+impl MeterChange {
+    /// A change that does not state its ratio.
+    pub fn new(
+        (meter, interval): (MeterId, DeliveryInterval),
+        (last, start): (Registers, Registers),
+        key: PublicKey,
+    ) -> MeterChange {
+        MeterChange {
+            meter,
+            interval,
+            last,
+            start,
+            key,
+            ratio: None,
+        }
+    }
+
+    /// The old device's ratio. The ledger explains an unknown meter.
+    pub fn old_ratio(&self, records: &dyn Records) -> Ratio {
+        let at = self.interval.minus(1);
+        History::load(self.meter, at, records).map_or(Ratio::ONE, |it| it.ratio(self.interval))
+    }
+}
+
+/// Plans the old device's reading, the replacement, and the new device's reading 15 minutes later.
+pub fn plan(change: &MeterChange, park: Park<'_>, records: &dyn Records) -> Result<Plan, Refusal> {
+    let MeterChange {
+        meter,
+        interval,
+        last,
+        start,
+        key,
+        ..
+    } = *change;
+    let old = change.old_ratio(records);
+    let ratio = change
+        .ratio
+        .or((old.numerator == old.denominator).then_some(Ratio::ONE));
+    let ratio = ratio.ok_or_else(|| {
+        Refusal::new(
+            tr!(
+                "the old meter's ratio is {}, and the new one's is not given",
+                ratio_text(old)
+            ),
+            tr!("add --ratio, even if it has not changed"),
+        )
+    })?;
+    let mut plan = Plan::default();
+    plan.show(tr!("Meter"), directory::label(meter, interval, park));
+    for (label, (total, _), ratio) in [
+        (tr!("Old meter"), last, old),
+        (tr!("New meter"), start, ratio),
+    ] {
+        plan.show(
+            label,
+            format!("{} × {}", shown::energy(total), ratio_text(ratio)),
+        );
+    }
+    plan.actions.push(Action::ReplaceMeter {
+        meter,
+        interval,
+        last: last.0,
+        start: start.0,
+        ratio,
+        key,
+    });
+    let installed = park.installed(meter).filter(|it| {
+        let setup = it.setup(interval);
+        setup.periodic && !setup.windows.is_empty()
+    });
+    let Some(installed) = installed else {
+        if last.1.or(start.1).is_some() {
+            plan.notes.push(tr!(
+                "This meter is not billed by time-of-use registers, so they are not recorded."
+            ));
+        }
+        return Ok(plan);
+    };
+    if interval >= park.now && start.1.is_some() {
+        return Err(Refusal::new(
+            tr!("the new meter's registers can be recorded only after this interval"),
+            tr!("repeat the command after {}", park.time(interval.next())),
+        ));
+    }
+    // A new meter that shows zero shows it in every band.
+    let unused = (start.0 == WattHours::ZERO && interval < park.now).then(Default::default);
+    let reads = [
+        (0, interval.minus(1), last),
+        (usize::MAX, interval, (start.0, start.1.or(unused))),
+    ];
+    for (place, interval, (register, bands)) in reads {
+        let read = BillingRead {
+            interval,
+            register,
+            bands,
+        };
+        if bands.is_some() {
+            let mismatch = check_bands(installed, &read).err();
+            plan.doubts
+                .extend(mismatch.map(|it| Doubt::probable(DoubtCode::BandMismatch, it.what)));
+            let action = super::reading::opening(read).entered_for(meter);
+            plan.actions.insert(place.min(plan.actions.len()), action);
+        }
+    }
+    if plan.actions.len() < 3 {
+        let text = tr!(
+            "Without both meters' time-of-use registers (--last-band and --start-band), the split \
+             between prices is estimated."
+        );
+        plan.doubts
+            .push(Doubt::probable(DoubtCode::BandsMissing, text));
+    }
+    Ok(plan)
+}
