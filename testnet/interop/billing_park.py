@@ -131,7 +131,7 @@ class BillingPark(Park):
     def live(self) -> None:
         self.set_up()
         acts: list[Any] = [billing_acts.backdate, billing_acts.accounts, billing_acts.contracts]
-        acts += [billing_acts.trades, BillingPark.report, BillingPark.approve, BillingPark.act]
+        acts += [billing_acts.trades, type(self).report, type(self).approve, type(self).act]
         remaining = 30
         while remaining:
             remaining -= self.counts["MonthBalanced"] >= 2
@@ -148,7 +148,7 @@ class BillingPark(Park):
     def unexercised(self) -> Any:
         """The billing actions that were never accepted and the billing facts never derived."""
         wanted = [("action", number) for number in range(f.AMEND_METER, f.RECORD_PARTY + 1)]
-        wanted += [("billing", number) for number in range(len(f.BILLING_FACTS.variants))]
+        wanted += [("billing", number) for number in range(f.LEASED)]
         return [it for it in (*wanted, "EstimateRepaid") if not self.counts[it]]
 
 

@@ -129,6 +129,7 @@ class Park:
             ((TARIFF, self.tariff()), (TARIFF + 1, self.tariff())),
             self.factor(),
             rules,
+            None,
         )
 
     def founding_rules(self):

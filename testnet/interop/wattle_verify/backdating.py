@@ -16,6 +16,7 @@ NAMES = {
     f.SET_MONTH_CLOSE: "set_month_close",
     f.SET_CAPACITY: "set_capacity",
     f.SET_CONTRACT: "set_contract",
+    f.SET_LEASE: "set_lease",
     f.SET_GRID_TERMS: "set_grid_terms",
     f.SET_BILLING_TERMS: "set_billing_terms",
     f.REGISTER_POINT: "register_point",
@@ -76,7 +77,7 @@ class Backdating(LedgerPart):
             point, start = fields
             start = min(start, self.state.get(f.T_ENDS, point) or start)
             return start, {point}, self.meters_from(point, start)
-        if number == f.SET_CONTRACT:
+        if number in (f.SET_CONTRACT, f.SET_LEASE):
             return fields[1], {fields[0]}, []
         return fields[number in (f.SET_TARIFF, f.SET_CALENDAR_TARIFF)], {None}, []
 
@@ -88,7 +89,7 @@ class Backdating(LedgerPart):
             number, fields = decode(f.ACTION, encoded)
         except Malformed:
             raise Refused(320) from None
-        require(number in NAMES, 320)
+        require(number in NAMES and (number != f.SET_LEASE or self.is_leased()), 320)
         perform, self.backdating_reason = getattr(self, NAMES[number]), reason
         try:
             if number == f.SET_CALENDAR:

@@ -238,7 +238,8 @@ class Billing(LedgerPart):
             for at in recent(max(self.first_unfixed(), point.start), self.interval_now())
             if month_number(at, self.genesis.utc_offset) == month and not self.ended(number, at)
         ]
-        require(active and watts <= point.connection and self.last_run_ahead(active[0]), 317)
+        require(active and watts <= self.leased(point, active[0]).connection, 317)
+        require(self.last_run_ahead(active[0]), 317)
         self.state.put(f.T_ENTERED_DEMANDS, (month, number), watts)
         return self.notices({number}, (active[0], active[-1]), (2, watts), index, reason)
 

@@ -122,7 +122,7 @@ class BillingMonth(LedgerPart):
     def grid_price(self, kind: int, point: int, at: int) -> Any:
         if self.is_billed(at):
             park, prices = self.final_prices(at)
-            retail = prices[self.state.get(f.T_POINTS, point).tariff]
+            retail = prices[self.leased(self.state.get(f.T_POINTS, point), at).tariff]
         else:
             park, retail = self.terms_at(at), self.retail(self.state.get(f.T_POINTS, point), at)
         return park.feed_in if kind == f.GENERATION else park.export if kind in CREDITS else retail

@@ -22,6 +22,7 @@ class Line:
     DEMAND, CAPACITY, STEPS, POWER_FACTOR, OVERRUN, LOSSES, CAP_REFUND, OTHER = range(7, 15)
     FEE, LATE_FEE, WRITE_OFF = range(15, 18)
     FEED_IN, EXPORT, SUPPLY_SOLD, FORWARD_SOLD, POOL_SOLD, EXCESS, SALES_TRUE_UP = range(18, 25)
+    VALLEY_DEDUCTION = 25
 
 
 class Bills(LedgerPart):
@@ -54,17 +55,27 @@ class Bills(LedgerPart):
                 (Line.EXPORT, rest.other, -terms.export),
             ):
                 self.add_line(owner, kind, energy, energy * price)
-            self.add_line(owner, Line.WHEELING, line.received, line.wheeling)
+            self.add_line(owner, Line.WHEELING, line.need - rest.need, line.wheeling)
+            self.add_line(owner, Line.VALLEY_DEDUCTION, 0, result.deductions[place])
+            if self.is_leased(at) and line.need > line.received:
+                self.count_grid(at, one.point, line.need - line.received, 0)
             is_sale = (one.sold, one.cash) > (one.bought, 0)
             kind = Line.FORWARD_SOLD if is_sale else Line.FORWARD_BOUGHT
             self.add_line(owner, kind, abs(one.sold - one.bought), -one.cash)
         for _, plant, buyer, energy, price, _ in result.deliveries:
-            self.add_line(self.owner(plant), Line.SUPPLY_SOLD, energy, -energy * price)
-            self.add_line(self.owner(buyer), Line.SUPPLY_BOUGHT, energy, energy * price)
+            shown = price if self.is_leased(at) and not self.spot_at(at) else None
+            self.add_line(self.owner(plant), Line.SUPPLY_SOLD, energy, -energy * price, shown)
+            self.add_line(self.owner(buyer), Line.SUPPLY_BOUGHT, energy, energy * price, shown)
         self.count_purchases(at, run)
 
+    def count_grid(self, at: int, point: int, energy: int, paid: int) -> None:
+        key = (self.month_of(at), point)
+        self.state.add(f.T_GRID_USES, key, energy, paid)
+        if self.state.get(f.T_GREATEST, *key) is None:
+            self.state.put(f.T_GREATEST, key, f.GREATEST(0, at))
+
     def count_purchases(self, at: int, run: Any) -> None:
-        lines, month = run.result.lines, self.month_of(at)
+        lines = run.result.lines
         rests = {place: line.unmatched for place, line in enumerate(lines)}
         replaced = pos(sum(rest.short - rest.long for rest in rests.values()))
         shorts = share(replaced, {place: rest.short for place, rest in rests.items()})
@@ -75,9 +86,7 @@ class Bills(LedgerPart):
             one, counted = run.inputs[place], imported[is_short, place]
             price = run.result.extremes[0] if is_short else one.terms.retail
             if energy:
-                self.state.add(f.T_GRID_USES, (month, one.point), energy, energy * price)
-                if self.state.get(f.T_GREATEST, month, one.point) is None:
-                    self.state.put(f.T_GREATEST, (month, one.point), f.GREATEST(0, at))
+                self.count_grid(at, one.point, 0 if self.is_leased(at) else energy, energy * price)
                 self.state.add(f.T_RESOLD, (run.owners[place],), counted, counted * price)
 
     def close_billed(self, month: int, last: int) -> Any:
@@ -85,8 +94,10 @@ class Bills(LedgerPart):
         for _, point in sorted(key for key in state.rows[f.T_GREATEST] if key[0] == month):
             intervals = len(self.occupancy(point, last)), self.month_length(last)
             fields = (month, point, *intervals, state.get(f.T_ENTERED_DEMANDS, month, point))
+            if lease := self.lease(point, last):
+                facts.append(billing_fact(self.owner(point), f.LEASED, month, point, lease))
             facts.append(billing_fact(self.owner(point), f.PRORATED, *fields))
-        uplifts = self.loss_uplifts(month, self.billing_terms(first))
+        uplifts = self.loss_uplifts(month, last, self.billing_terms(first))
         try:
             facts += self.close_counted(month, first, last)
             invoices = self.itemize(facts, uplifts)
@@ -97,17 +108,20 @@ class Bills(LedgerPart):
         self.drop_month(month, last)
         return facts
 
-    def loss_uplifts(self, month: int, terms: Any) -> Any:
-        if terms.average or not terms.loss_rate:
+    def loss_uplifts(self, month: int, last: int, terms: Any) -> Any:
+        if terms.average:
             return {}
-        paid: Counter[int] = Counter()
+        points = self.state.rows[f.T_POINTS].values()
+        rates = {it.id: self.lease_term(it.id, last, "loss_rate", terms.loss_rate) for it in points}
+        weighted: Counter[int] = Counter()
         for (of, point), row in self.state.rows[f.T_GRID_USES].items():
-            if of == month:
-                paid[self.owner(point)] += row.paid
+            if of == month and rates[point]:
+                weighted[self.owner(point)] += row.paid * rates[point]
         for (owner, kind, _), row in self.state.rows[f.T_LINES].items():
-            if kind == Line.TRUE_UP:
-                paid[owner] += row.paid
-        uplifts = {owner: amount * terms.loss_rate // WHOLE for owner, amount in paid.items()}
+            own = (rates[it.id] for it in points if it.participant == owner and it.start <= last)
+            if kind == Line.TRUE_UP and (rate := min(own, default=terms.loss_rate)):
+                weighted[owner] += row.paid * rate
+        uplifts = {owner: amount // WHOLE for owner, amount in weighted.items()}
         for owner, amount in uplifts.items():
             self.state.add(f.T_RESOLD, (owner,), 0, amount)
         return uplifts
@@ -160,7 +174,7 @@ class Bills(LedgerPart):
             for kinds, rate in (
                 (range(Line.FEE), None),
                 (range(Line.FEE, Line.FEED_IN), terms.fee_vat),
-                (range(Line.FEED_IN, Line.SALES_TRUE_UP + 1), None),
+                (range(Line.FEED_IN, Line.VALLEY_DEDUCTION + 1), None),
             ):
                 gross = sum(line[3] for line in lines if line[0] in kinds)
                 rate = invoice.vat_rate if rate is None else rate
@@ -198,6 +212,8 @@ class Bills(LedgerPart):
             is_over = all(until <= last + 1 for _, until in contract.shares)
             if is_over or self.ended(contract.offer.plant, last):
                 state.remove(f.T_SUPPLIES, key)
+        self.forget_revisions(last)
+        self.forget_expired_deposits()
         for table in (f.T_DEADLINES, f.T_OPEN_BILLS, f.T_INCOME, f.T_ENTERED_DEMANDS):
             state.clear(table, month)
         energy = (f.T_FIXED, f.T_DEDUCTED, f.T_OWN_USE, f.T_AWAITING)

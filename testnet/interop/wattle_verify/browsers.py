@@ -42,7 +42,8 @@ def registered_role(holder: Any) -> Any:
 def covers(terms: Any, author: bytes, action: Any) -> Any:
     listed = any(action[0] in ALLOWED[it] for it in terms.limits.permissions)
     if action[0] == f.RECORD:
-        return APPROVAL in terms.limits.permissions and action[1].kind == 0
+        tariffs = any(f.SET_TARIFF in ALLOWED[it] for it in terms.limits.permissions)
+        return {0: APPROVAL in terms.limits.permissions, 1: tariffs}.get(action[1].kind, False)
     return listed or action == (f.REVOKE_DELEGATE, author)
 
 

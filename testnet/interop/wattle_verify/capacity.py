@@ -28,6 +28,7 @@ class Capacity:
             require(prices.connected > 0 and 0 <= prices.capacity <= MAX_CAPACITY_PRICE, 146)
             require(0 <= prices.grid_fee <= MAX_PRICE and prices.load_factor <= WHOLE, 146)
             require(fits(monthly_bill(prices)), 146)
+            self.check_no_lease(f.T_CAPACITY, start, lambda lease: lease.demand_price is not None)
         self.state.put(f.T_CAPACITY, (start,), prices)
 
     def set_contract(self, event, record, index, fields):
@@ -66,7 +67,7 @@ class Capacity:
             end = self.state.get(f.T_ENDS, number)
             until = last + 1 if end is None else min(end, last + 1)
             intervals = pos(until - max(first, point.start))
-            watts = self.state.in_force(f.T_CONTRACTS, number, last) or point.connection
+            watts = self.state.in_force(f.T_CONTRACTS, number, last) or self.leased(point, last).connection
             beyond = pos(4 * self.state.get(f.T_GREATEST, month, number).need - 105 * watts // 100)
             weights[number] = intervals * (watts + 3 * beyond)
             left -= intervals * watts

@@ -12,8 +12,8 @@ PARTICIPANT_ID = POINT_ID = METER_ID = U32
 BUILDING_ID = TARIFF_ID = U16
 
 # Section 4, genesis.
-FINAL_RUNS, PRICE_INDEX, CERTIFICATES, MONTH_CLOSE, JOINT_AUCTION, FAIRNESS, BILLING = range(7)  # RuleSet
-RULE_SET = Choice(7, grows="RuleSet")
+FINAL_RUNS, PRICE_INDEX, CERTIFICATES, MONTH_CLOSE, JOINT_AUCTION, FAIRNESS, BILLING, LEASES = range(8)
+RULE_SET = Choice(8, grows="RuleSet")
 BAND = Choice(4)
 RANGE = Struct("Range", ("start", U8), ("end", U8), ("band", BAND))
 BAND_PRICE = Struct("BandPrice", ("band", BAND), ("price", PRICE))
@@ -58,14 +58,15 @@ NODE = Struct(
 
 
 class _Genesis(Struct):
-    """The fields of version 0; in version 1 the rule sets follow them."""
+    """The fields of version 0; the rule sets follow from version 1, and billing in version 2."""
 
     def read(self, cursor):
-        fields = [codec.read(cursor) for codec in self.codecs[:-1]]
-        return self.type(*fields, self.codecs[-1].read(cursor) if fields[0] == 1 else ())
+        fields = [codec.read(cursor) for codec in self.codecs[:-2]]
+        rules = self.codecs[-2].read(cursor) if fields[0] in (1, 2) else ()
+        return self.type(*fields, rules, self.codecs[-1].read(cursor) if fields[0] == 2 else None)
 
     def write(self, value):
-        return super().write(value) if value.version == 1 else super().write(value[:-1])
+        return super().write(value[: {1: -1, 2: None}.get(value.version, -2)])
 
 
 GENESIS = _Genesis(
@@ -82,6 +83,7 @@ GENESIS = _Genesis(
     ("tariffs", List(Tuple(TARIFF_ID, TARIFF))),
     ("factor", FACTOR),
     ("rules", List(RULE_SET)),
+    ("billing", Tuple(Tuple(PARTICIPANT_ID, STRING), Tuple(I64, MONEY, U32))),
 )
 
 # Section 17, steps of the membership.
@@ -297,7 +299,8 @@ RESTART = Struct(
     CONFIRM_DEPOSITS,
     SET_IDENTIFIERS,
     RECORD,
-) = range(93)
+    SET_LEASE,
+) = range(94)
 PROFILE = Struct("LoadProfile", ("name", STRING), ("workday", Array(24, U8)), ("rest_day", Array(24, U8)))
 SETUP = Struct(
     "MeterSetup",
@@ -314,7 +317,15 @@ AVERAGE_PRICING = Struct("AveragePricing", ("provisional", PRICE), ("uplift", U3
 BILLING_TERMS = Struct(
     "BillingTerms", ("loss_rate", U32), ("fee_vat", Option(U32)), ("average", Option(AVERAGE_PRICING))
 )
-LINE_KIND = Choice(25, grows="LineKind")
+LEASE = Struct(
+    "Lease",
+    ("tariff", TARIFF_ID),
+    ("connection", U32),
+    ("demand_price", Option(I64)),
+    ("fee", Option(MONEY)),
+    ("loss_rate", Option(U32)),
+)
+LINE_KIND = Choice(26, grows="LineKind")
 NOTE = Struct(
     "Note",
     ("participant", PARTICIPANT_ID),
@@ -458,6 +469,7 @@ ACTION = Enum(
     List(Tuple(U64, PARTICIPANT_ID, MONEY)),
     Tuple(METER_ID, Choice(2), IDENTIFIER_PERIODS, STRING),
     Struct("Record", ("audience", Enum(None, PARTICIPANT_ID, None)), ("kind", U16), ("content", BYTES)),
+    Tuple(POINT_ID, INTERVAL, Option(LEASE)),
     grows="Action",
 )
 

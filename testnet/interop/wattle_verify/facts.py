@@ -14,6 +14,7 @@ from .events import (
     INTERVAL,
     KEY,
     LEG,
+    LEASE,
     LINE_KIND,
     LINK,
     METER_ID,
@@ -337,7 +338,7 @@ DELIVERY = Struct(
     ("wheeling", PRICE),
 )
 LOCKED, REOPENED, BACKDATED, METER_BILLED, PRORATED, BILL_ISSUED, CLOSED = range(7)  # BillingFact
-NOTE_ISSUED, DISPUTED, SUSPENDED, SUPPLY_CHANGED, SUPPLIED = range(7, 12)
+NOTE_ISSUED, DISPUTED, SUSPENDED, SUPPLY_CHANGED, SUPPLIED, LEASED = range(7, 13)
 BILL_LINES = List(Tuple(LINE_KIND, Option(PRICE), WH, MONEY))
 BILLING_FACTS = Enum(
     Tuple(MONTH, BOOL, TIME),
@@ -355,6 +356,7 @@ BILLING_FACTS = Enum(
     Tuple(MONTH, MONEY),
     SUPPLY_CONTRACT,
     Tuple(INTERVAL, POINT_ID, List(DELIVERY)),
+    Tuple(MONTH, POINT_ID, LEASE),
     grows="BillingFact",
 )
 FACT = Enum(

@@ -24,7 +24,7 @@ class Fairness:
     def limited(self, interval, terms, retail):
         """The park's prices, limited by the lowest retail price."""
         least = min(retail)
-        if self.one_connection(interval):
+        if self.one_connection(interval) and not self.is_leased(interval):
             terms = terms._replace(feed_in=min(terms.feed_in, least))
         return terms._replace(export=min(terms.export, least))
 

@@ -80,7 +80,7 @@ class Grid:
         beyond = {}
         for point in points:
             watts = self.state.in_force(f.T_CONTRACTS, point, last)
-            watts = watts or self.state.get(f.T_POINTS, point).connection
+            watts = watts or self.leased(self.state.get(f.T_POINTS, point), last).connection
             beyond[point] = pos(4 * self.state.get(f.T_GREATEST, month, point).need - 105 * watts // 100)
         factor = share_line(lines.power_factor, {point: uses[point].energy for point in points})
         overrun = share_line(lines.overrun, beyond)
@@ -97,7 +97,10 @@ class Grid:
             self.state.put(f.T_RESALES, (month,), resale)
             for owner, amount in paid.items():
                 self.state.put(f.T_RESALE_PARTS, (month, owner), f.RESALE_PART(amount, 0))
-        for table in (f.T_GRID_LINES, f.T_RESALES, f.T_RESALE_PARTS):
+            if self.is_leased() and self.month_of(self.state.get(f.T_LEASE_RULES)) <= month:
+                for (owner,), row in self.state.rows[f.T_RESOLD].items():
+                    self.state.put(f.T_RESOLD_ENERGIES, (month, owner), row.energy)
+        for table in (f.T_GRID_LINES, f.T_RESALES, f.T_RESALE_PARTS, f.T_RESOLD_ENERGIES):
             for key in [key for key in self.state.rows[table] if key[0] < month - 12]:
                 self.state.remove(table, key)
 
@@ -106,12 +109,18 @@ class Grid:
         resale = self.state.get(f.T_RESALES, month)
         if resale is None or bill.imported == 0:
             return None
-        product = (bill.amount + self.grid_lines(month).exports) * resale.sold * (WHOLE + resale.cap)
-        require(abs(product) < WIDE, 402)
-        allowed = pos(product // (bill.imported * WHOLE))
+
+        def allowed_for(energy):
+            product = (bill.amount + self.grid_lines(month).exports) * energy * (WHOLE + resale.cap)
+            require(abs(product) < WIDE and fits(pos(product // (bill.imported * WHOLE))), 402)
+            return pos(product // (bill.imported * WHOLE))
+
+        allowed = allowed_for(resale.sold)
         weights = {who: pos(part.paid) for who, part in self.resale_parts(month)}
         paid = sum(weights.values())
-        require(fits(allowed) and fits(paid), 402)
+        require(fits(paid), 402)
+        for who, weight in weights.items():
+            weights[who] = pos(weight - allowed_for(self.state.get(f.T_RESOLD_ENERGIES, month, who) or 0))
         excess = pos(paid - allowed)
         parts = market.share(excess, weights)
         if self.is_billing_month(month):

@@ -21,7 +21,7 @@ MAX_BUNDLES = 64
 DAY = 96
 
 # An interval that takes part: quotes of both sides by order id, and the neutral price.
-Book = namedtuple("Book", "asks bids neutral")
+Book = namedtuple("Book", "asks bids neutral is_clamped")
 # What a round finds of an interval. The two values are what a leg's watt-hour is worth, sold and bought.
 Cleared = namedtuple(
     "Cleared", "price volume sold bought short_sales short_purchases sale_value purchase_value"
@@ -72,6 +72,8 @@ def clear_interval(book, sold, bought):
         elif a is None:
             a = min(book.neutral, b)
         price = a + (b - a) // 2
+    if book.is_clamped:
+        price = market.clamped(price, *([it[0] for it in side if it[1]] for side in (asks, bids)))
     at = book.neutral if price is None else price
     return Cleared(
         price,
@@ -214,7 +216,7 @@ class Joint:
                     (asks if item.side == f.SELL else bids)[one] = (item.limit, item.quantity)
             feed_in, bounds = self.terms_at(interval).feed_in, self.bounds_at(interval)
             neutral = feed_in + (self.dearest_at(interval) - feed_in) // 2
-            books[interval] = Book(asks, bids, clamp(neutral, bounds.floor, bounds.cap))
+            books[interval] = Book(asks, bids, clamp(neutral, bounds.floor, bounds.cap), self.is_leased(interval))
         return books
 
     def hold_joint(self):

@@ -22,6 +22,7 @@ from .foreign import Foreign
 from .grid import Grid
 from .identifiers import Identifiers
 from .joint import Joint, joint_due
+from .leases import Leases
 from .members import Members
 from .metering import Contradiction, Metering
 from .months import Months
@@ -54,6 +55,7 @@ from .runs import Runs
 from .spot import Spot
 from .state import State
 from .supply import Supply
+from .supply_revisions import SupplyRevisions
 from .trading import Trading
 
 NEVER = 2**64
@@ -157,6 +159,7 @@ ACTIONS = {
     f.CONFIRM_DEPOSITS: ((f.TREASURER,), None),
     f.SET_IDENTIFIERS: ((f.REGISTRAR,), "set_identifiers"),
     f.RECORD: ((f.REGISTRAR, f.TREASURER), "record_statement"),
+    f.SET_LEASE: ((f.REGISTRAR,), "set_lease"),
 }
 
 
@@ -178,6 +181,8 @@ class Ledger(
     Bills,
     Notes,
     Supply,
+    SupplyRevisions,
+    Leases,
     Runs,
     Spot,
     Certificates,
@@ -216,6 +221,10 @@ class Ledger(
             put(f.T_TARIFFS, (tariff, genesis.first), prices)
         put(f.T_TERMS, (genesis.first,), genesis.terms)
         put(f.T_FACTORS, (genesis.first,), genesis.factor)
+        if genesis.billing:
+            landlord, prices = genesis.billing
+            self.register_participant(None, None, 0, f.PARTICIPANT(*landlord))
+            put(f.T_MONTH_TERMS, (genesis.first,), f.MONTH_TERMS(*prices, landlord[0]))
         for rules in genesis.rules:
             self.activate_rules(None, None, 0, (rules, genesis.first))
 
@@ -321,6 +330,7 @@ class Ledger(
 
     def retail(self, point, interval):
         """The point's retail price at an interval, or None; an estimate where it follows the market's."""
+        point = self.leased(point, interval)
         price = self.published(point, interval)
         if price is not None and (average := self.billing_terms(interval).average):
             return average.provisional

@@ -59,6 +59,11 @@ def auction(asks, bids):
     return worst_ask + (worst_bid - worst_ask) // 2, volume, sold, bought
 
 
+def clamped(price, asks, bids):
+    """Section 33: a price between the limits of the bids and offers that were left open."""
+    return price if price is None else max([min([price, *asks]), *bids])
+
+
 def fill(volume, quotes, reverse):
     """Fills `volume` best limit first; gives the fills above zero and the last limit that was filled."""
     fills, last = {}, None
@@ -82,7 +87,8 @@ class Held(Exception):
 
 
 Result = namedtuple(
-    "Result", "lines point_postings park_postings price volume bundles pairs invariants extremes deliveries"
+    "Result",
+    "lines point_postings park_postings price volume bundles pairs invariants extremes deliveries deductions",
 )
 
 TRANCHES = f.QUANTITIES.type._fields
@@ -101,13 +107,18 @@ def check_inputs(inputs):
                 )
 
 
-def settle(inputs, terms, fair=False):
-    """Section 8, steps 1 to 8, for the pinned points (ascending) and the park's pinned terms; with section 23's pool if fair."""
+def settle(inputs, terms, fair=False, metered=False, deducts=False):
+    """Section 8, steps 1 to 8, for the pinned points (ascending) and the park's pinned terms.
+
+    A fair interval has section 23's pool, and a metered one the rules of section 33."""
     check_inputs(inputs)
     retail = [one.terms.retail for one in inputs]
     high, low = max([terms.feed_in] + retail), min([terms.export] + retail)
     drafts = [energy_and_contract(one) for one in inputs]
-    price, volume = (_fair_pool if fair else _pool)(inputs, drafts, terms, high, low)
+    if fair:
+        price, volume = _fair_pool(inputs, drafts, terms, high, low, metered)
+    else:
+        price, volume = _pool(inputs, drafts, terms, high, low)
     for one, line in zip(inputs, drafts):
         line["unmatched"] = {t: line["tranches"][t] - line["pool"][t] for t in TRANCHES}
         line["received"] = line["need"] - line["unmatched"]["need"]
@@ -115,7 +126,12 @@ def settle(inputs, terms, fair=False):
         line["forward_intake"] = min(line["need"], pos(-line["contracted"]))
         line["pool_intake"] = line["received"] - line["forward_intake"]
         line["actual"] = one.actual
+    deductions = _valley_deductions(inputs, drafts, terms) if deducts else [0] * len(inputs)
+    for line, deduction in zip(drafts, deductions):
+        line["deduction"] = deduction
     point_postings, park_postings = _postings(inputs, drafts, terms, high, low, price)
+    if metered:
+        _remove_unmetered(drafts)
     for one, line, postings in zip(inputs, drafts, point_postings):
         line["credit"] = sum(amount for _, amount in postings)
         line["grid_alone"] = (
@@ -123,12 +139,36 @@ def settle(inputs, terms, fair=False):
             + terms.export * (line["surplus"] - line["g"])
             - one.terms.retail * line["need"]
         )
-    bundles, pairs = _certificates(inputs, drafts)
+    bundles, pairs = _certificates(inputs, drafts, metered)
     lines = [_finish(line) for line in drafts]
     extremes = high, low
-    result = Result(lines, point_postings, park_postings, price, volume, bundles, pairs, [], extremes, ())
+    result = Result(lines, point_postings, park_postings, price, volume, bundles, pairs, [], extremes, (), deductions)
     result.invariants.extend(broken_invariants(inputs, result, terms, high, low))
     return result
+
+
+def _valley_deductions(inputs, drafts, terms):
+    """Section 33: what each point pays for solar energy that replaced cheaper grid energy."""
+    solar = {place: line["unmatched"]["green"] for place, line in enumerate(drafts)}
+    stays, total = pos(sum(solar.values()) - pos(sum(line["net"] for line in drafts))), 0
+    for retail, need in sorted((one.terms.retail, line["unmatched"]["need"]) for one, line in zip(inputs, drafts)):
+        total += min(stays, need) * pos(terms.feed_in - retail)
+        stays = pos(stays - need)
+    if not fits(total):
+        raise Held(_does_not_fit("Grid"))
+    return list(share(total, solar).values())
+
+
+def _remove_unmetered(drafts):
+    """Section 33: what the grid supplied in place of undelivered sales is not from the park."""
+    _, _, longs, shorts = flows(drafts)
+    missing = pos(shorts - longs)
+    unbacked = sum(line["pool_intake"] - line["pool"]["green"] - line["pool"]["other"] for line in drafts)
+    from_pool = min(missing, pos(unbacked))
+    for name, total in (("pool_intake", from_pool), ("forward_intake", missing - from_pool)):
+        for place, part in share(total, {place: line[name] for place, line in enumerate(drafts)}).items():
+            drafts[place][name] -= part
+            drafts[place]["received"] -= part
 
 
 def _finish(line):
@@ -203,7 +243,7 @@ def _pool(inputs, drafts, terms, high, low):
     return price, volume
 
 
-def _fair_pool(inputs, drafts, terms, high, low):
+def _fair_pool(inputs, drafts, terms, high, low, metered):
     """Section 23, the pool of a fair interval: known prices are shared, limits only say who takes part."""
     given, taken, limits = {}, {}, {}
     for one, line in zip(inputs, drafts):
@@ -213,18 +253,23 @@ def _fair_pool(inputs, drafts, terms, high, low):
             (given if place < 3 else taken)[one.point, place] = (value, t[TRANCHES[place]])
         most = inf if one.terms.bid is None else one.terms.bid
         limits[one.point] = one.terms.enrolled, one.terms.ask or -inf, (most - terms.wheeling, most)
-    price = auction(given, taken)[0]
+    if metered:
+        solar, surplus = (sum(line[name] for line in drafts) for name in ("g", "surplus"))
+        needs = {one.point: (one.terms.retail - terms.wheeling, it["need"]) for one, it in zip(inputs, drafts)}
+        price = auction({0: (terms.feed_in, solar), 1: (terms.export, surplus - solar)}, needs)[0]
+    else:
+        price = auction(given, taken)[0]
     if price is None:
         return None, 0
     sellers, buyers = {}, {}
     for (point, place), (value, quantity) in given.items():
         enrolled, ask, _ = limits[point]
         if enrolled and quantity and max(value, ask) <= price:
-            sellers[point, place] = (value, quantity)
+            sellers[point, place] = (inf if metered and place == 2 else value, quantity)
     for (point, place), (value, quantity) in taken.items():
         enrolled, _, most = limits[point]
         if enrolled and quantity and min(value, most[place - 3]) >= price:
-            buyers[point, place] = (value, quantity)
+            buyers[point, place] = (-inf if metered and place == 4 else value, quantity)
     volume = min(sum(quantity for _, quantity in side.values()) for side in (sellers, buyers))
     _pooled(inputs, drafts, fill(volume, sellers, reverse=False)[0], fill(volume, buyers, reverse=True)[0])
     return (price if volume else None), volume
@@ -266,6 +311,7 @@ def _postings(inputs, drafts, terms, high, low, price):
     for place, (one, line) in enumerate(zip(inputs, drafts)):
         u = line["unmatched"]
         amount = terms.feed_in * u["green"] + terms.export * u["other"] - one.terms.retail * u["need"]
+        amount -= line["deduction"]
         post_point(place, f.GRID, amount)
         total += amount
     post_park(f.TO_GRID, "Grid", f.GRID, -total)
@@ -297,14 +343,14 @@ def flows(drafts):
     """Step 5: in, out, DL and DS."""
     unmatched = [line["unmatched"] for line in drafts]
     return (
-        sum(line["received"] for line in drafts),
+        sum(line["need"] - u["need"] for line, u in zip(drafts, unmatched)),
         sum(line["surplus"] - u["green"] - u["other"] for line, u in zip(drafts, unmatched)),
         sum(u["long"] for u in unmatched),
         sum(u["short"] for u in unmatched),
     )
 
 
-def _certificates(inputs, drafts):
+def _certificates(inputs, drafts, metered):
     """Step 8: fills the drafts' certificate fields; gives bundles by point and the sorted list of deliveries."""
     actual = {one.point: line for one, line in zip(inputs, drafts) if one.actual}
     buildings = {one.point: one.terms.building for one in inputs}
@@ -313,6 +359,8 @@ def _certificates(inputs, drafts):
     delivered = {point: line["g"] - line["unmatched"]["green"] for point, line in actual.items()}
     forward = {point: line["forward_intake"] for point, line in actual.items()}
     pool = {point: line["pool_intake"] for point, line in actual.items()}
+    if metered:
+        forward, pool = dict.fromkeys(actual, 0), {point: line["received"] for point, line in actual.items()}
     total = min(sum(delivered.values()), sum(forward.values()) + sum(pool.values()))
     by_forward = min(total, sum(forward.values()))
     sent = share(total, delivered)
@@ -395,7 +443,8 @@ def broken_invariants(inputs, result, terms, high, low):
     require("journal", not any(sums.values()), "a kind of posting does not sum to zero")
     expected = (high - low) * min(longs, shorts) + terms.wheeling * pos(shorts - longs)
     require("journal", balancing == expected and balancing >= 0, "balancing changes by another amount")
-    for one, line in zip(inputs, lines):
+    for one, line, deduction in zip(inputs, lines, result.deductions):
+        line["credit"] += deduction
         retail, t = one.terms.retail, line["tranches"]
         if one.sold == 0 and one.bought == 0:
             bare = line["credit"] == line["grid_alone"] if not one.terms.enrolled else True
@@ -409,7 +458,7 @@ def broken_invariants(inputs, result, terms, high, low):
             + low * t["long"]
             - retail * t["need"]
             - high * t["short"]
-            - terms.wheeling * line["forward_intake"]
+            - terms.wheeling * (line["need"] - t["need"])
         )
         require("settlement", line["credit"] >= floor, "a point is worse off than its contract")
         within = line["cancelled"] <= line["received"] and (

@@ -45,6 +45,7 @@ class Months:
         require(meter.rated > 0, 121)
         require(meter.kind in (f.IMPORT, f.EXPORT), 165)
         require(len(self.state.rows[f.T_BOUNDARY]) < MAX_BOUNDARY, 166)
+        self.keep_connection(meter.start)
         self.state.put(f.T_BOUNDARY, (meter.id,), meter)
         self.state.put(f.T_READINGS, (meter.id, meter.start - 1), meter.register)
         self.put_key(meter.key, (f.METER_ROLE, meter.id), index)
@@ -169,7 +170,8 @@ class Months:
         for _, point in points:
             row = self.state.get(f.T_GREATEST, month, point)
             owner = self.state.get(f.T_POINTS, point).participant
-            demand, fee = 4 * row.need * terms.demand_price, terms.fee
+            demand = 4 * row.need * self.lease_term(point, last, "demand_price", terms.demand_price)
+            fee = self.lease_term(point, last, "fee", terms.fee)
             if self.is_billed(last):
                 occupied, length = len(self.occupancy(point, last)), self.month_length(last)
                 demand, fee = demand * occupied // length, fee * occupied // length

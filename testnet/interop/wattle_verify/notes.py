@@ -81,6 +81,7 @@ class Notes(LedgerPart):
         self.check_participant(participant)
         require(0 < amount <= MAX_AMOUNT, 400)
         self.debit(participant, amount, (f.A_CASH, None))
+        self.forget_deposit(participant, amount, reference)
         return [(participant, (f.FUNDS_MOVED, -amount))]
 
     def record_party(self, event: Any, record: Any, index: int, fields: Any) -> Any:

@@ -147,7 +147,10 @@ class Registry:
 
     def deposit(self, event, record, index, fields):
         self.check_reference(fields.reference)
-        return self.move_funds(fields.participant, fields.amount, fields.amount)
+        self.check_new_deposit(*fields)
+        facts = self.move_funds(fields.participant, fields.amount, fields.amount)
+        self.remember_deposit(index, *fields)
+        return facts
 
     def withdraw(self, event, record, index, fields):
         self.check_reference(fields.reference)
@@ -201,6 +204,9 @@ class Registry:
 
     def activate_rules(self, event, record, index, fields):
         rules, start = fields
+        if rules == f.LEASES:
+            self.activate_leases(start)
+            return
         require(not self.is_billed() or rules in (f.PRICE_INDEX, f.CERTIFICATES, f.JOINT_AUCTION), 125)
         require(self.gate_open(start), 117)
         if rules == f.BILLING:
@@ -284,7 +290,8 @@ class Registry:
         require(self.gate_open(start), 117)
         require(not self.ended(target, start), 219)
         require(kind_fits(meter.kind, point), 124)
-        require(self.state.at_or_after(f.T_ASSIGNMENTS, number, start + 1) is None, 135)
+        later = self.state.at_or_after(f.T_ASSIGNMENTS, number, start + 1)
+        require(later is None or (self.is_backdating and self.is_leased(start)), 135)
         self.check_room(meter, target, start)
         left = self.measured_point(meter, start)
         if meter.kind in (f.LOAD, f.IMPORT, f.EXPORT):

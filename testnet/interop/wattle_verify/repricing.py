@@ -21,11 +21,12 @@ class Repricing(LedgerPart):
         start, terms = fields
         require(self.is_billed(start), 310)
         require(self.gate_open(start), 117)
-        require(start in (self.month_first(start - 1), self.state.get(f.T_BILLING).start), 321)
+        require(self.starts_billing_month(start), 321)
         provisional, uplift, ceiling = terms.average or (0, 0, 0)
         require(max(terms.loss_rate, terms.fee_vat or 0, uplift) <= WHOLE, 321)
         require(0 <= provisional <= ceiling <= MAX_PRICE, 321)
         self.check_pricing(f.T_BILLING_TERMS, start, terms)
+        self.check_no_lease(f.T_BILLING_TERMS, start, lambda _: terms.average is not None)
         self.state.put(f.T_BILLING_TERMS, (start,), terms)
         self.dearest.clear()
 
@@ -61,7 +62,7 @@ class Repricing(LedgerPart):
     def final_prices(self, at: int) -> Any:
         """The park's prices, and the retail price of each tariff that an active point uses."""
         points = self.state.rows[f.T_POINTS].values()
-        tariffs = {point.tariff: point for point in points if self.is_active(point.id, at)}
+        tariffs = {self.leased(it, at).tariff: it for it in points if self.is_active(it.id, at)}
         park, spot = self.terms_at(at), self.spot_at(at)
         if spot and (market := self.market_price(at)) is not None:
             market = clamp(market, spot.floor, spot.cap)
@@ -86,5 +87,6 @@ class Repricing(LedgerPart):
             if number in pinned or self.is_active(number, at):
                 terms = pinned.get(number) or self.default_terms(point, at)
                 fallback = prices[min(prices)] if prices else terms.retail
-                points[number] = terms._replace(retail=prices.get(point.tariff, fallback))
+                retail = prices.get(self.leased(point, at).tariff, fallback)
+                points[number] = terms._replace(retail=retail)
         return park, points

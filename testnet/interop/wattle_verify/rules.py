@@ -230,7 +230,7 @@ def calendar_price(tariff, interval, utc_offset, kind):
 
 def genesis_faults(genesis):
     """Why a genesis is not one (formats.md, section 4); nothing if it is one."""
-    if genesis.version > 1:
+    if genesis.version > 2:
         yield "its version is %d" % genesis.version
     if not 1 <= len(genesis.name) <= 40 or set(genesis.name) - set("abcdefghijklmnopqrstuvwxyz0123456789-"):
         yield "the park's name is not 1 to 40 of a-z, 0-9 and -"
@@ -248,13 +248,23 @@ def genesis_faults(genesis):
         yield "a tariff is invalid"
     if not terms_valid(genesis.terms) or not factor_valid(genesis.factor):
         yield "the terms or the factor are invalid"
-    if genesis.rules and not founding_rules_valid(genesis.rules, genesis.first):
+    if genesis.billing:
+        (_, name), (demand_price, fee, vat_rate) = genesis.billing
+        if not (name_valid(name) and 0 <= demand_price <= 10**9 and 0 <= fee <= 10**15 and vat_rate <= 10**4):
+            yield "the landlord's name or the monthly prices are invalid"
+    if (genesis.rules or genesis.billing) and not founding_rules_valid(
+        genesis.rules, genesis.first, genesis.billing is not None
+    ):
         yield "a park cannot begin with these rule sets"
 
 
-def founding_rules_valid(rules, first):
+def founding_rules_valid(rules, first, has_billing=False):
     """Whether a park can begin with these rule sets (section 4)."""
-    final_runs, month_close, joint_auction, fairness = 0, 3, 4, 5
-    if list(rules) != sorted(set(rules)) or month_close in rules or joint_auction in rules:
+    final_runs, month_close, joint_auction, fairness, billing, leases = 0, 3, 4, 5, 6, 7
+    if list(rules) != sorted(set(rules)) or joint_auction in rules:
+        return False
+    if any((one in rules) != has_billing for one in (month_close, billing, leases)):
+        return False
+    if has_billing and fairness not in rules:
         return False
     return gate_closure(first) > 0 and (fairness not in rules or final_runs in rules)

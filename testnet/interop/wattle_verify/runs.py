@@ -83,7 +83,7 @@ class Runs:
         terms = self.state.get(f.T_PARK_PINS, interval)
         inputs, substituted, owners = self.gather(interval)
         try:
-            result = self.settle_inputs(interval, inputs, terms)
+            result = self.settle_inputs(interval, inputs, terms, is_initial=True)
             self.post(posting_differences(inputs, None, result))
         except market.Held as held:
             return [(None, (f.SETTLEMENT_HELD, (interval, str(held))))], None
@@ -233,7 +233,7 @@ class Runs:
             owners.append(self.owner(number))
         if not inputs:
             return None
-        return Run(inputs, owners, self.settle_inputs(interval, inputs, terms))
+        return Run(inputs, owners, self.settle_inputs(interval, inputs, terms, is_initial=True))
 
     def adjust(self, interval, terms, points, stored):
         """Settles an interval with pins again; gives the facts, whether differences were posted, and the run if not held."""
@@ -242,7 +242,7 @@ class Runs:
         facts, after = [], None
         adjusted = [row and row.energy for row in rows] != [energy_row(one) for one in inputs]
         pinned = self.state.get(f.T_PARK_PINS, interval), self.pinned_points(interval)
-        adjusted = adjusted or (terms, points) != pinned
+        adjusted = adjusted or (terms, points) != pinned or self.have_rules_changed(interval)
         if adjusted:
             try:
                 before = stored and aligned(stored, inputs)

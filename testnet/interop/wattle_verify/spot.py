@@ -74,7 +74,9 @@ class Spot:
         spot = self.spot_at(interval)
         points = self.state.rows[f.T_POINTS].values()
         tariffs = {
-            one.tariff for one in points if one.start <= interval and not self.ended(one.id, interval)
+            self.leased(one, interval).tariff
+            for one in points
+            if one.start <= interval and not self.ended(one.id, interval)
         }
         paid = [self.retail_by_market(interval, tariff, spot.cap) for tariff in tariffs]
         return max([spot_price(spot.feed_in, spot.cap)] + paid), spot_price(spot.export, spot.floor)
@@ -157,7 +159,7 @@ class Spot:
         market = self.market_price(interval)
         if market is None or self.spot_at(interval) is None:
             return park, terms
-        tariff = self.state.get(f.T_POINTS, point).tariff
+        tariff = self.leased(self.state.get(f.T_POINTS, point), interval).tariff
         retail = self.retail_by_market(interval, tariff, market)
         return self.follow(interval, park, market), terms._replace(retail=retail)
 

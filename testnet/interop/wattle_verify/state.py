@@ -34,6 +34,8 @@ ORDERED = (
     f.T_DEDUCTED,
     f.T_OWN_USE,
     f.T_BILLING_TERMS,
+    f.T_LEASES,
+    f.T_LATE_CONNECTIONS,
 )
 
 

@@ -32,13 +32,25 @@ def shares_of(contract: Any) -> Any:
     return {point: contract.shares[i] for i, (point, _) in enumerate(contract.offer.buyers)}
 
 
+def term_of(contract: Any) -> Any:
+    return contract.offer.start, max(until for _, until in contract.shares)
+
+
+def supplied_at(contract: Any, at: int) -> Any:
+    """The buyers that a contract supplies in an interval."""
+    shares = shares_of(contract).items()
+    return [point for point, (start, until) in shares if start is not None and start <= at < until]
+
+
 def overlap(first: Any, second: Any) -> Any:
     return max(first[0], second[0]) < min(first[1], second[1])
 
 
-def deliveries_of(at: int, contracts: Any, points: Any, terms: Any) -> Any:
+def deliveries_of(at: int, contracts: Any, points: Any, terms: Any, is_metered: bool) -> Any:
     lines = {number: market.energy_and_contract(one) for number, one in points.items()}
     left = {number: pos(it["need"] - pos(-it["contracted"])) for number, it in lines.items()}
+    if is_metered:
+        left = {number: it["need"] for number, it in lines.items()}
     deliveries = []
     for contract in contracts:
         offer, needs, prices = contract.offer, {}, {}
@@ -110,14 +122,31 @@ class Supply(LedgerPart):
     def contracts(self) -> Any:
         return sorted(self.state.rows[f.T_SUPPLIES].values())
 
-    def settle_inputs(self, at: int, inputs: Any, terms: Any) -> Any:
-        contracts = [it for it in self.contracts() if it.start is not None and it.start <= at]
-        points = {one.point: one for one in inputs}
-        deliveries = contracts and deliveries_of(at, contracts, points, terms)
+    def run_rules(self, at: int, is_initial: bool) -> Any:
+        """The contracts that deliver in a run, and whether the valley deduction applies."""
+        contracts = self.initial_contracts(at) if is_initial else self.contracts()
+        is_connected = self.was_connected(at) if is_initial else self.one_connection(at)
+        running = [
+            it for it in contracts if it.start is not None and it.start <= at < term_of(it)[1]
+        ]
+        return running, self.is_leased(at) and is_connected
+
+    def have_rules_changed(self, at: int) -> Any:
+        initial, final = (
+            ([(it.id, supplied_at(it, at)) for it in contracts], deducts)
+            for contracts, deducts in (self.run_rules(at, True), self.run_rules(at, False))
+        )
+        return initial != final
+
+    def settle_inputs(self, at: int, inputs: Any, terms: Any, is_initial: bool = False) -> Any:
+        contracts, deducts = self.run_rules(at, is_initial)
+        points, is_metered = {one.point: one for one in inputs}, self.is_leased(at)
+        deliveries = contracts and deliveries_of(at, contracts, points, terms, is_metered)
         if not deliveries:
-            return market.settle(inputs, terms, self.is_fair(at))
+            return market.settle(inputs, terms, self.is_fair(at), is_metered, deducts)
         market.check_inputs(inputs)
-        result = market.settle([remainder(one, deliveries) for one in inputs], terms, True)
+        rest = [remainder(one, deliveries) for one in inputs]
+        result = market.settle(rest, terms, True, is_metered, deducts)
         return with_deliveries(result, points, terms, deliveries)
 
     def supplied_facts(self, at: int, before: Any, after: Any) -> Any:
@@ -131,17 +160,20 @@ class Supply(LedgerPart):
     def first_open_gate(self) -> Any:
         return max(self.next_gate, (self.time + GATE_LEAD) // QUARTER + 1)
 
-    def change_contract(self, contract: Any, changed: Any) -> Any:
+    def change_contract(self, contract: Any, changed: Any, notified: Any = ()) -> Any:
         contract = contract._replace(shares=tuple((shares_of(contract) | changed).values()))
         self.state.put(f.T_SUPPLIES, (contract.id,), contract)
         if all(until <= contract.offer.start for _, until in contract.shares):
             self.state.drop(f.T_SUPPLIES, contract.id)
-        owners = {self.owner(point) for point in (contract.offer.plant, *changed)}
+        owners = {self.owner(point) for point in (contract.offer.plant, *changed, *notified)}
         return [billing_fact(owner, f.SUPPLY_CHANGED, *contract) for owner in sorted(owners)]
 
     def offer_supply(self, event: Any, record: Any, index: int, offer: Any) -> Any:
         require(self.is_billed(offer.start), 310)
-        require(self.gate_open(offer.start), 117)
+        may_revise, is_backdated = self.is_leased(offer.start), not self.gate_open(offer.start)
+        require(may_revise or not is_backdated, 117)
+        if is_backdated:
+            self.check_open(offer.start)
         require(offer_valid(offer), 323)
         for point in (offer.plant, *dict(offer.buyers)):
             require(self.state.get(f.T_POINTS, point) is not None, 108)
@@ -149,17 +181,21 @@ class Supply(LedgerPart):
         require(self.owner(offer.plant) == record.role[1], 203)
         others = [it for it in self.contracts() if it.offer.plant == offer.plant]
         require(len(others) < MAX_CONTRACTS, 324)
-        for other in others:
-            term = other.offer.start, max(until for _, until in other.shares)
-            require(not overlap(term, (offer.start, offer.until)), 324)
-        start = offer.start if offer.wheeling is None else None
+        overlaps = any(overlap(term_of(other), (offer.start, offer.until)) for other in others)
+        require(may_revise or not overlaps, 324)
+        start, notified = offer.start if offer.wheeling is None else None, self.supply_buyers(offer)
+        if overlaps or is_backdated:
+            start = None
+            self.state.put(f.T_REVISIONS, (index,), (is_backdated, False, ()))
         shares = ((None, offer.until),) * len(offer.buyers)
         contract = f.SUPPLY_CONTRACT(index, offer, start, shares)
-        return self.change_contract(contract, shares_of(contract))
+        return self.change_contract(contract, {}, notified)
 
     def accept_supply(self, event: Any, record: Any, index: int, number: int) -> Any:
         contract = self.state.get(f.T_SUPPLIES, number)
         require(contract is not None, 325)
+        if self.state.get(f.T_REVISIONS, number):
+            return self.accept_revision(record.role, contract)
         start = max(self.first_open_gate(), contract.offer.start)
         if record.role[0] == f.REGISTRAR:
             require(contract.start is None and any(start < it[1] for it in contract.shares), 325)
@@ -170,11 +206,16 @@ class Supply(LedgerPart):
             if self.owner(point) == record.role[1] and accepted is None and start < until
         }
         require(changed, 325)
-        others = [shares_of(it) for it in self.contracts() if not self.ended(it.offer.plant, start)]
         for point, term in changed.items():
-            terms = [it[point] for it in others if point in it and it[point][0] is not None]
-            require(sum(overlap(term, other) for other in terms) < MAX_CONTRACTS, 324)
+            require(self.supplier_count(point, term) < MAX_CONTRACTS, 324)
         return self.change_contract(contract, changed)
+
+    def supplier_count(self, point: int, term: Any, replaced: Any = None) -> Any:
+        """How many accepted shares of a buyer overlap a term, except a replaced plant's."""
+        running = [it for it in self.contracts() if not self.ended(it.offer.plant, term[0])]
+        others = [shares_of(it) for it in running if it.offer.plant != replaced]
+        terms = [it[point] for it in others if point in it and it[point][0] is not None]
+        return sum(overlap(term, other) for other in terms)
 
     def end_supply(self, event: Any, record: Any, index: int, fields: Any) -> Any:
         contract, named = self.state.get(f.T_SUPPLIES, fields[0]), fields[1]
@@ -187,4 +228,7 @@ class Supply(LedgerPart):
                 changed[point] = start, min(until, notice) if is_binding else offer.start
         require(changed, 325)
         require(record.role[1] in (self.owner(named), self.owner(offer.plant)), 203)
+        if self.state.get(f.T_REVISIONS, contract.id):
+            self.state.drop(f.T_REVISIONS, contract.id)
+            changed = {point: (it[0], offer.start) for point, it in shares_of(contract).items()}
         return self.change_contract(contract, changed)

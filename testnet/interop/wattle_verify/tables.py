@@ -20,6 +20,7 @@ from .events import (
     KEY,
     LEG,
     LIMITS,
+    LEASE,
     LINE_KIND,
     MARKET_MODE,
     METER,
@@ -124,6 +125,8 @@ T_BILLING, T_SETUPS, T_READS, T_ENERGIES, T_REVISED = range(92, 97)
 T_RATES, T_ENTERED_DEMANDS, T_FIXED, T_BILLED, T_RESOLD, T_DEFICITS = range(97, 103)
 T_LOCK, T_CLOSING, T_DEADLINES, T_OPEN_BILLS, T_DEDUCTED, T_OWN_USE, T_AWAITING = range(103, 110)
 T_LINES, T_INCOME, T_NOTES, T_SUPPLIES, T_BILLING_TERMS, T_UNMOVED, T_CLAIMABLE = range(110, 117)
+T_LEASE_RULES, T_LEASES, T_RESOLD_ENERGIES, T_RECENT_DEPOSITS = range(117, 121)
+T_REVISIONS, T_SUPERSEDED, T_LATE_CONNECTIONS = range(121, 124)
 PROGRESS = Struct(
     "Progress", ("start", INTERVAL), ("open", INTERVAL), ("running", U64), ("counted", TIME), ("notes", U64)
 )
@@ -406,6 +409,13 @@ TABLES = {
     T_BILLING_TERMS: (Tuple(INTERVAL), BILLING_TERMS),
     T_UNMOVED: (Tuple(INTERVAL, POINT_ID), Tuple(PARTICIPANT_ID, U32)),
     T_CLAIMABLE: (Tuple(INTERVAL, POINT_ID), U32),
+    T_LEASE_RULES: (Tuple(), INTERVAL),
+    T_LEASES: (Tuple(POINT_ID, INTERVAL), Option(LEASE)),
+    T_RESOLD_ENERGIES: (Tuple(MONTH, PARTICIPANT_ID), I128),
+    T_RECENT_DEPOSITS: (Tuple(PARTICIPANT_ID, U64), Tuple(MONEY, HASH, INTERVAL)),
+    T_REVISIONS: (Tuple(U64), Tuple(BOOL, BOOL, List(POINT_ID))),
+    T_SUPERSEDED: (Tuple(POINT_ID, INTERVAL), List(SUPPLY_CONTRACT)),
+    T_LATE_CONNECTIONS: (Tuple(INTERVAL), Option(INTERVAL)),
 }
 
 # Tables whose rows go into the trie in groups: the codec of the group's key, and how many rows a group has room for.

@@ -118,7 +118,7 @@ class Trading:
         for row, leg in self.legs_at(order.interval):
             if row.point == point.id and leg.side == order.side:
                 opened += leg.quantity
-        capacity = point.generation if sale else point.connection
+        capacity = point.generation if sale else self.leased(point, order.interval).connection
         require(pos(same - other) + opened <= capacity // 4, 206)
         require(same + opened <= MAX_POSITION, 230)
 
@@ -395,6 +395,16 @@ class Trading:
         if self.is_fair(interval):
             lots = {one: self.lot(interval, rows[one].participant) for one in minimums}
         price, volume, fills, missed = auction_with_minimums(sides[f.SELL], sides[f.BUY], minimums, lots)
+        if self.is_leased(interval):
+            left = (
+                [
+                    limit
+                    for one, (limit, quantity) in sides[side].items()
+                    if fills.get(one, 0) < quantity and (fills.get(one, 0) or one not in minimums)
+                ]
+                for side in (f.SELL, f.BUY)
+            )
+            price = market.clamped(price, *left)
         counts = [sum(row.item.side == side for row in rows.values()) for side in (f.BUY, f.SELL)]
         facts = [(None, (f.INTERVAL_CLEARED, (interval, price, volume, *counts)))]
         if price is not None:

@@ -37,6 +37,7 @@ PUBLIC = (
     f.SET_SPOT_PRICES,
     f.SET_CAPACITY,
     f.SET_CONTRACT,
+    f.SET_LEASE,
     f.SET_TRACE,
     f.SET_GRID_TERMS,
     f.SET_GRID_LINES,
