@@ -108,6 +108,32 @@ def check_exact(office: Office, month: str, documents: Any) -> None:
     check_balances(office, month, correct)
 
 
+def by_kind(*bills: Bill) -> Bill:
+    """Sums bills and notes. A note does not distinguish time-of-use prices."""
+    lines = [(line[0], it.energies[line], it.amounts[line]) for it in bills for line in it.amounts]
+    return as_bill([{"kind": kind, "energy": wh, "amount": amount} for kind, wh, amount in lines])
+
+
+def check_notes(
+    office: Office, month: str, bills: dict[str, Bill], notes: list[Any], liable: list[str]
+) -> None:
+    """Each bill plus its notes is the correct bill, except that neighbors are not debited."""
+    for name, correct in office.park.bills(month).items():
+        own = (it for it in notes if (it["participant"], it["month"]) == (office.ids[name], month))
+        note, label = as_bill([line for it in own for line in it["lines"]]), f"{month} {name}"
+        billed, expected = by_kind(bills[name], note), by_kind(correct)
+        due = expected.amounts.total()
+        if name in liable:
+            assert billed.energies == expected.energies, label
+            for line in {*billed.amounts, *expected.amounts}:
+                count = sum(kind == line[0] for kind, _ in correct.amounts)
+                assert abs(billed.amounts[line] - expected.amounts[line]) <= count * FEN, label
+        else:
+            assert note.amounts.total() <= 0, f"{label} is debited for a neighbor's meter"
+            due = min(due, bills[name].amounts.total())
+        near(label, billed.amounts.total(), due, lines=len(correct.amounts))
+
+
 def write_correct(office: Office, months: tuple[str, ...]) -> None:
     """Saves each tenant's true net import and correct bill lines, for the browser tests."""
     park, rows = office.park, []

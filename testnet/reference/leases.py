@@ -23,6 +23,12 @@ class Lease:
     term: range = ALWAYS
     is_solar: bool = False
     is_hand_read: bool = False
+    # Its own terms.
+    fixed_price: int | None = None
+    average_uplift_percent: int | None = None  # on the utility's energy charge
+    demand_price: int = DEMAND_PRICE
+    fee: int = FEE
+    loss_percent: int = 0
 
 
 class Trade(NamedTuple):
@@ -42,11 +48,11 @@ class Bill:
     resold: int = 0  # energy that the utility supplied
     paid: int = 0  # its cost, with the demand charge
 
-    def add(self, kind: str, energy: int, price: int, is_band: bool = False) -> None:
+    def add(self, kind: str, energy: int, price: int, is_band: bool = False, sign: int = 1) -> None:
         if energy:
             line = (kind, price if is_band else None)
             self.energies[line] += energy
-            self.amounts[line] += energy * price
+            self.amounts[line] += sign * energy * price
 
 
 def divide(total: int, weights: dict[str, int]) -> Counter[str]:
@@ -99,12 +105,17 @@ class Park:
             [0, *(lease.net_import[at] for at in self.months[month] if at in lease.term)]
         )
 
+    def energy_charge(self, month: str) -> int:
+        """The utility's charge for energy. The park gets 12% off."""
+        prices = [price + 80_000 for price in self.spot] if self.spot else RETAIL
+        charge = sum(max(0, self.main_meter[at]) * prices[at] for at in self.months[month])
+        return charge * 88 // 100 // FEN * FEN
+
     def utility_bill(self, month: str) -> tuple[int, int, int, int]:
-        """Imported and exported energy, charges and export credit. The park gets 12% off."""
+        """Imported and exported energy, charges and export credit."""
         imports = {at: max(0, self.main_meter[at]) for at in self.months[month]}
         exported = sum(max(0, -self.main_meter[at]) for at in imports)
-        prices = [price + 80_000 for price in self.spot] if self.spot else RETAIL
-        charges = sum(energy * prices[at] for at, energy in imports.items()) * 88 // 100
+        charges = self.energy_charge(month)
         charges += 4 * max(imports.values()) * DEMAND_PRICE * len(imports) // len(MONTHS[month])
         return (
             sum(imports.values()),
@@ -117,36 +128,59 @@ class Park:
         bills: dict[str, Bill] = defaultdict(Bill)
         imported, _, charges, _ = self.utility_bill(month)
         uplift, period = self.average_uplift_percent, self.months[month]
+        own = {name: it.fixed_price for name, it in self.leases.items()}
+        for name, lease in self.leases.items():
+            if (percent := lease.average_uplift_percent) is not None:
+                own[name] = self.energy_charge(month) * (100 + percent) // (100 * imported)
         for at in period:
             retail = RETAIL[at] if uplift is None else charges * (100 + uplift) // (100 * imported)
-            prices = retail, min(FEED_IN, retail), min(EXPORT, retail)
+            feed_in, export = FEED_IN, EXPORT
             if self.spot:
-                prices = self.spot[at] + 80_000, self.spot[at] - 10_000, self.spot[at] - 20_000
-            self.settle(bills, at, *prices)
+                retail, feed_in, export = (self.spot[at] + it for it in (80_000, -10_000, -20_000))
+            prices = {name: price or retail for name, price in own.items()}
+            self.settle(bills, at, prices, feed_in, min(export, *prices.values()))
         if uplift is not None:
             return bills
         for name, lease in self.leases.items():
-            occupied, length = sum(at in lease.term for at in period), len(MONTHS[month])
-            demand = self.demand_w(name, month) * DEMAND_PRICE * occupied // length
-            bills[name].amounts["demand", None] = demand
-            bills[name].amounts["fee", None] = FEE * occupied // length
-            bills[name].paid += demand
-        if self.cap_percent is not None:
-            resold = sum(bill.resold for bill in bills.values())
-            allowed = charges * resold * (100 + self.cap_percent) // (100 * imported)
-            paid = {name: bill.paid for name, bill in bills.items()}
-            assert sum(paid.values()) > allowed, "the case needs a binding cap"
-            for name, refund in divide(sum(paid.values()) - allowed, paid).items():
+            bill, length = bills[name], len(MONTHS[month])
+            occupied = sum(at in lease.term for at in period)
+            demand = self.demand_w(name, month) * lease.demand_price * occupied // length
+            from_grid = sum(it for (kind, _), it in bill.amounts.items() if kind == "grid_energy")
+            losses = from_grid * lease.loss_percent // 100
+            bill.amounts.update({("demand", None): demand, ("losses", None): losses})
+            bill.amounts["fee", None] = lease.fee * occupied // length
+            bill.paid += demand + losses
+        if (cap := self.cap_percent) is not None:
+
+            def excess(*group: Bill) -> int:
+                allowed = charges * sum(it.resold for it in group) * (100 + cap) // (100 * imported)
+                return max(0, sum(it.paid for it in group) - allowed)
+
+            assert excess(*bills.values()), "the case needs a binding cap"
+            overpaid = {name: excess(bill) for name, bill in bills.items()}
+            for name, refund in divide(excess(*bills.values()), overpaid).items():
                 bills[name].amounts["cap_refund", None] = -refund
         return bills
 
-    def deliveries(self, net: dict[str, int], bought: Counter[str]) -> Counter[str]:
-        needs = {name: max(0, net[name] - max(0, bought[name])) for name in self.contract}
+    def deliver(
+        self, bills: dict[str, Bill], net: dict[str, int], retail: dict[str, int], feed_in: int
+    ) -> None:
+        """Bills the solar contract, and takes its energy out of `net`."""
+        pays = {name: feed_in <= retail[name] - WHEELING for name in self.contract}
+        needs = {name: max(0, net[name]) * pays[name] for name in self.contract}
         parts = divide(-net["investor"], needs if self.shares_by_use else self.contract)
-        return Counter({name: min(parts[name], need) for name, need in needs.items()})
+        for buyer, need in needs.items():
+            energy = min(parts[buyer], need)
+            price = max(feed_in, min(retail[buyer] * 85 // 100, retail[buyer] - WHEELING))
+            net[buyer], net["investor"] = net[buyer] - energy, net["investor"] + energy
+            bills["investor"].add("supply_sold", energy, price, not self.spot, sign=-1)
+            bills["investor"].issued += energy
+            bills[buyer].add("supply_bought", energy, price, not self.spot)
+            bills[buyer].add("wheeling", energy, WHEELING)
+            bills[buyer].retired += energy
 
     def settle(
-        self, bills: dict[str, Bill], at: int, retail: int, feed_in: int, export: int
+        self, bills: dict[str, Bill], at: int, retail: dict[str, int], feed_in: int, export: int
     ) -> None:
         """One quarter-hour: the solar contract, forward trades, the pool and then the grid."""
         net = self.net(at)
@@ -156,73 +190,100 @@ class Park:
                 bought.update({buyer: energy, seller: -energy})
                 bills[buyer].add("forward_bought", energy, price)
                 bills[seller].add("forward_sold", energy, -price)
-        if self.contract and feed_in <= retail - WHEELING:
-            price = max(feed_in, min(retail * 85 // 100, retail - WHEELING))
-            for buyer, energy in self.deliveries(net, bought).items():
-                net[buyer], net["investor"] = net[buyer] - energy, net["investor"] + energy
-                bills["investor"].add("supply_sold", energy, -price)
-                bills["investor"].issued += energy
-                bills[buyer].add("supply_bought", energy, price)
-                bills[buyer].add("wheeling", energy, WHEELING)
-                bills[buyer].retired += energy
+        if self.contract:
+            self.deliver(bills, net, retail, feed_in)
 
         # What each tenant still has to buy or sell, by the line on which the grid would bill it.
         rest: dict[str, Counter[str]] = defaultdict(Counter)
+        offers, bids = [], []
         for name, energy in net.items():
             need, output = max(0, energy), max(0, -energy)
             purchased, sold = max(0, bought[name]), max(0, -bought[name])
+            is_solar = self.leases[name].is_solar
             rest["grid_energy"][name] = max(0, need - purchased)
             rest["excess"][name] = max(0, purchased - need)
             rest["shortfall"][name] = max(0, sold - output)
-            rest["feed_in" if self.leases[name].is_solar else "export"][name] = max(
-                0, output - sold
-            )
-        supply = {"export": export, "excess": export, "feed_in": feed_in}
-        if self.has_pool:
-            pool(bills, rest, supply, {"shortfall": retail, "grid_energy": retail - WHEELING})
-        received = {name: max(0, net[name]) - rest["grid_energy"][name] for name in net}
+            rest["feed_in" if is_solar else "export"][name] = max(0, output - sold)
+            offers.append((feed_in if is_solar else export, output))
+            bids.append((retail[name] - WHEELING, need))
+        supply = {"export": export, "feed_in": feed_in, "excess": export}
+        ordered = {name: max(0, net[name]) - rest["grid_energy"][name] for name in net}
+        metered = rest["export"].total() + rest["feed_in"].total()
+        if self.has_pool and (pool_price := crossing(offers, bids)) is not None:
+            pool(bills, rest, supply, retail, pool_price)
+        metered -= rest["export"].total() + rest["feed_in"].total()
+        pooled = {
+            name: max(0, net[name]) - rest["grid_energy"][name] - ordered[name] for name in net
+        }
+        shortfall_price = max(feed_in, *retail.values())
         for name in net:
-            bills[name].add("grid_energy", rest["grid_energy"][name], retail, not self.spot)
-            bills[name].add("shortfall", rest["shortfall"][name], retail)
-            bills[name].add("wheeling", received[name], WHEELING)
+            bills[name].add("grid_energy", rest["grid_energy"][name], retail[name], not self.spot)
+            bills[name].add("shortfall", rest["shortfall"][name], shortfall_price)
+            bills[name].add("wheeling", ordered[name] + pooled[name], WHEELING)
             for kind, price in supply.items():
                 bills[name].add(kind, rest[kind][name], -price)
+
+        # Solar energy that was fed in but never left the park saves only the retail price.
+        stays, loss = max(0, rest["feed_in"].total() + min(0, sum(net.values()))), 0
+        for name in sorted(net, key=retail.__getitem__):
+            used = min(stays, rest["grid_energy"][name])
+            stays, loss = stays - used, loss + used * max(0, feed_in - retail[name])
+        for name, amount in divide(loss, rest["feed_in"]).items():
+            bills[name].amounts["valley_deduction", None] += amount
 
         # The resale cap covers only what came through the park's connection.
         replaced = max(0, rest["shortfall"].total() - rest["excess"].total())
         purchases = rest["grid_energy"] + divide(replaced, rest["shortfall"])
         for name, energy in divide(max(0, sum(net.values())), purchases).items():
             bills[name].resold += energy
-            bills[name].paid += energy * retail
+            bills[name].paid += energy * retail[name]
 
-        # Metered solar energy that stays in the park certifies forward purchases first.
-        green, metered = 0, [name for name in net if not self.leases[name].is_hand_read]
-        for name in (name for name in metered if self.leases[name].is_solar):
+        # Metered solar energy that stays in the park certifies what the park really supplied.
+        unbacked = min(replaced, max(0, sum(pooled.values()) - metered))
+        from_grid = divide(unbacked, pooled) + divide(replaced - unbacked, ordered)
+        green, actual = 0, [name for name in net if not self.leases[name].is_hand_read]
+        for name in (name for name in actual if self.leases[name].is_solar):
             bills[name].issued -= net[name]
             green -= net[name] + rest["feed_in"][name]
-        forward = {name: min(received[name], max(0, bought[name])) for name in metered}
-        for intake in (forward, {name: received[name] - forward[name] for name in metered}):
-            for name, energy in divide(min(green, sum(intake.values())), intake).items():
-                bills[name].retired += energy
-                green -= energy
+        received = {name: ordered[name] + pooled[name] - from_grid[name] for name in actual}
+        for name, energy in divide(min(green, sum(received.values())), received).items():
+            bills[name].retired += energy
+
+
+def crossing(offers: list[tuple[int, int]], bids: list[tuple[int, int]]) -> int | None:
+    """Midway between what the last seller and buyer in merit order would get from the grid."""
+    sellers = sorted([value, energy] for value, energy in offers if energy)
+    buyers = sorted(([value, energy] for value, energy in bids if energy), reverse=True)
+    price = None
+    while sellers and buyers and sellers[0][0] <= buyers[0][0]:
+        price, energy = (sellers[0][0] + buyers[0][0]) // 2, min(sellers[0][1], buyers[0][1])
+        for side in (sellers, buyers):
+            side[0][1] -= energy
+            if not side[0][1]:
+                side.pop(0)
+    return price
 
 
 def pool(
     bills: dict[str, Bill],
     rest: dict[str, Counter[str]],
     supply: dict[str, int],
-    demand: dict[str, int],
+    retail: dict[str, int],
+    price: int,
 ) -> None:
-    """Matches in merit order, midway between what the last seller and buyer get from the grid."""
-    left = {kind: rest[kind].total() for kind in (*supply, *demand)}
-    price = 0
-    for sale, ask in supply.items():
-        for purchase, bid in demand.items():
-            if ask <= bid and (energy := min(left[sale], left[purchase])):
-                left[sale], left[purchase] = left[sale] - energy, left[purchase] - energy
-                price = (ask + bid) // 2
-    for kind in left:
-        line, sign = ("pool_sold", -1) if kind in supply else ("pool_bought", 1)
-        for name, energy in divide(rest[kind].total() - left[kind], rest[kind]).items():
-            rest[kind][name] -= energy
-            bills[name].add(line, energy, sign * price)
+    """Trades at one price. Metered energy comes first on both sides, the keenest of it first."""
+    sellers = [(kind, dict(rest[kind])) for kind, value in supply.items() if value <= price]
+    needs = rest["grid_energy"]
+    buyers = [
+        ("grid_energy", {name: needs[name] for name in needs if retail[name] == level})
+        for level in sorted(set(retail.values()), reverse=True)
+        if level - WHEELING >= price
+    ]
+    buyers.append(("shortfall", dict(rest["shortfall"])))
+    volume = min(sum(sum(group.values()) for _, group in side) for side in (sellers, buyers))
+    for line, sign, side in (("pool_sold", -1, sellers), ("pool_bought", 1, buyers)):
+        left = volume
+        for kind, group in side:
+            for name, energy in divide(min(left, sum(group.values())), group).items():
+                left, rest[kind][name] = left - energy, rest[kind][name] - energy
+                bills[name].add(line, energy, sign * price)

@@ -17,15 +17,19 @@ HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
 class Node(Driver):
-    def __init__(self, home: Path, first: int) -> None:
+    def __init__(self, home: Path, first: int, now: int | None = None) -> None:
+        """A park whose clock starts after its first interval moves in with its past."""
         super().__init__(home)
-        self.api, self.commands, self.now = self.address("api"), 0, first - 8
+        self.api, self.commands, self.now = self.address("api"), 0, now or first - 8
         self.create(first)
 
     def create(self, first: int) -> None:
         listen = f"--api-listen {self.api} --p2p-listen {self.address('p2p')}"
         self.run(f"node init --id 1 --building 1 {listen}", data="node")
-        self.run(f"park init --node node/node.json --first-interval {stamp(first)} --no-passphrase")
+        # Without one of these flags, the rules would depend on this computer's date.
+        rules = "--move-in" if self.now > first else "--rules final-runs --rules fairness"
+        start = f"--first-interval {stamp(first)} {rules}"
+        self.run(f"park init --node node/node.json {start} --no-passphrase")
         for name in ("genesis", "network.key"):
             shutil.copy(self.home / "desk" / name, self.home / "node")
         self.append("node/node.toml", f"\n[raft]\ntick_ms = 10\n\n{self.clock()}")

@@ -39,8 +39,11 @@ def yuan(amount: int) -> str:
 class Office(Node):
     """Creating an office sets up its park. Meters are keyed by asset number."""
 
-    def __init__(self, home: Path, park: Park, meters: dict[str, Meter], start: str = "") -> None:
-        super().__init__(home, park.period.start)
+    def __init__(
+        self, home: Path, park: Park, meters: dict[str, Meter], start: str = "", now: int = 0
+    ) -> None:
+        super().__init__(home, park.period.start, now)
+        late = "--reason 'moving in'" * bool(now)
         ends = tuple(period.stop for period in park.months.values())
         self.park, self.meters = park, dict(meters)
         for kind, energy in (("import", park.main_meter), ("export", negative(park.main_meter))):
@@ -49,13 +52,13 @@ class Office(Node):
         self.since, self.read_until = f"--from {stamp(park.period.start)}", park.period.start
         self.start(self.now)
         self.run(f"registrar start {start or f'--demand {DEMAND_PRICE / 1e6}'} --fee {yuan(FEE)}")
-        self.set_tariff(next(iter(park.months)))
+        self.set_tariff(next(iter(park.months)), late)
         calendar = ["[2027]", 'source = "test"', 'holidays = ["01-01..01-03", "02-05..02-13"]']
         self.write("calendar.toml", [*calendar, 'worked = ["01-31", "02-14"]'])
-        self.run("registrar calendar 2027 --file calendar.toml")
+        self.run(f"registrar calendar 2027 --file calendar.toml {late}")
         self.run(f"registrar import {self.tenant_sheet('--no-billing' in start)} {self.since}")
         if park.cap_percent is not None:
-            self.run(f"registrar grid set --resale-cap {park.cap_percent}% {self.since}")
+            self.run(f"registrar grid set --resale-cap {park.cap_percent}% {self.since} {late}")
         if (uplift := park.average_uplift_percent) is not None:
             self.run(f"billing terms --average-uplift {uplift}% --ceiling 1.20 {self.since}")
         self.setup_commands = self.commands
@@ -116,7 +119,7 @@ class Office(Node):
         for month in list(self.park.months)[1:]:
             self.set_tariff(month, flags)
 
-    def sign_contract(self) -> None:
+    def sign_contract(self) -> int:
         buyers = " ".join(
             f"--buyer {self.ids[name]}" + ("" if self.park.shares_by_use else f"={key}")
             for name, key in self.park.contract.items()
@@ -125,6 +128,7 @@ class Office(Node):
         offer = self.run(f"billing contract offer {terms}")
         for name in self.park.contract:
             self.run(f"billing contract accept {offer['leaf']} --yes {self.key(name)}")
+        return int(offer["leaf"])
 
     def trade(self, trade: Trade) -> None:
         order = f"--interval {stamp(trade.period.start)} --intervals {len(trade.period)} --yes"

@@ -4,8 +4,8 @@ import math
 from pathlib import Path
 
 import truth
-from checks import as_bill, check_documents, check_exact, check_lines, near
-from leases import FEN, YUAN, Bill, Lease, Park, Trade
+from checks import by_kind, check_documents, check_exact, check_lines, check_notes, near
+from leases import YUAN, Lease, Park, Trade
 from office import DAY, Meter, Office
 from truth import DECEMBER, JANUARY, MONTHS, TIMES, at, negative, stamp
 
@@ -79,12 +79,6 @@ def negative_prices(home: Path) -> None:
     close_exactly(office)
 
 
-def by_kind(*bills: Bill) -> Bill:
-    """Sums bills and notes. A note does not distinguish time-of-use prices."""
-    lines = [(line[0], it.energies[line], it.amounts[line]) for it in bills for line in it.amounts]
-    return as_bill([{"kind": kind, "energy": wh, "amount": amount} for kind, wh, amount in lines])
-
-
 def late_ratio(variant: str, home: Path) -> None:
     """The cold store's ratio of 400/5 turns out to be 600/5 after three months have closed."""
     park, meters = solar_park(range(at(3, 1)))
@@ -105,26 +99,11 @@ def late_ratio(variant: str, home: Path) -> None:
         office.import_readings(period.stop)
         office.record_utility_bill(month)
         bills[month] = check_documents(office, month, office.close(month, ("losses",)))
-    correction = f"billing correct ratio --meter 3 --ratio 600/5 {office.since} --reason nameplate"
+    correction = f"correct ratio --meter 3 --ratio 600/5 {office.since} --reason nameplate"
     notes = office.run(f"{correction} --yes")["notes"]
     assert not office.run(f"{correction} --yes")["notes"], "repeating it must issue nothing"
     for month in park.months:
-        for name, correct in park.bills(month).items():
-            own = (
-                it for it in notes if (it["participant"], it["month"]) == (office.ids[name], month)
-            )
-            note, label = as_bill([line for it in own for line in it["lines"]]), f"{month} {name}"
-            billed, expected = by_kind(bills[month][name], note), by_kind(correct)
-            due = expected.amounts.total()
-            if name in owners:
-                assert billed.energies == expected.energies, label
-                for line in {*billed.amounts, *expected.amounts}:
-                    count = sum(kind == line[0] for kind, _ in correct.amounts)
-                    assert abs(billed.amounts[line] - expected.amounts[line]) <= count * FEN, label
-            else:
-                assert note.amounts.total() <= 0, f"{label} is debited for a neighbor's meter"
-                due = min(due, bills[month][name].amounts.total())
-            near(label, billed.amounts.total(), due, lines=len(correct.amounts))
+        check_notes(office, month, bills[month], notes, owners)
     posted = office.verify()["billing"]
     assert len(posted["notes"]) == len(notes)
     assert int(posted["debited"]) - int(posted["credited"]) == sum(it["total"] for it in notes)
