@@ -100,6 +100,8 @@ def move_in(home: Path) -> None:
     warnings = ("losses", "demand_estimated")
     documents = office.close(DECEMBER, warnings)
     bills = check_documents(office, DECEMBER, documents)
+    page = (home / DECEMBER / "bill-202612-0002.html").read_text(encoding="utf-8")
+    assert page.count("Point 2 changed retroactively") == 1, "equal remarks must be merged"
     due = {bill["participant"]: bill["account"]["amount_due"] for bill in documents["bills"]}
     for name, opening in (("mill", 30_000), ("shop", -5_000)):
         expected = bills[name].amounts.total() + opening * YUAN

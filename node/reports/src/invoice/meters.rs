@@ -248,11 +248,23 @@ impl Bill {
             };
             (change, &it.reason, it.event)
         });
-        let all = metering.chain(backdated);
-        all.map(|(change, reason, event)| {
-            tr!("{0}: {1} (entry {2})", change, translated(reason), event)
-        })
-        .collect()
+        // Moving in backdates many terms for one reason, and they share a remark.
+        let mut remarks: Vec<((String, &String), Vec<String>)> = Vec::new();
+        for (change, reason, event) in metering.chain(backdated) {
+            let key = (change, reason);
+            match remarks.iter_mut().find(|(known, _)| *known == key) {
+                Some((_, entries)) => entries.push(event.to_string()),
+                None => remarks.push((key, vec![event.to_string()])),
+            }
+        }
+        let text = |((change, reason), entries): ((String, &String), Vec<String>)| {
+            let entries = entries.join(", ");
+            match reason.is_empty() {
+                true => format!("{change} {}", tr!("(entry {})", entries)),
+                false => tr!("{0}: {1} (entry {2})", change, translated(reason), entries),
+            }
+        };
+        remarks.into_iter().map(text).collect()
     }
 }
 
