@@ -56,18 +56,37 @@ impl<K: Ord> MinimumClearing<K> {
         let Some(price) = self.clearing.price else {
             return;
         };
-        let open_limit = |order: &MinimumQuote<K>, fills: &[(K, WattHours)]| {
-            let fill = filled(&order.quote.key, fills);
-            (fill < order.quote.quantity && (fill.0 > 0 || order.minimum.0 <= 0))
-                .then_some(order.quote.limit)
-        };
         let clearing = &self.clearing;
-        let offers = asks.iter().filter(|order| order.quote.limit < price);
-        let offers = offers.filter_map(|order| open_limit(order, &clearing.asks));
-        let bids = bids.iter().filter(|order| order.quote.limit > price);
-        let bids = bids.filter_map(|order| open_limit(order, &clearing.bids));
+        let offers = open_limits(asks, |limit| limit < price, &clearing.asks, clearing.volume);
+        let bids = open_limits(bids, |limit| limit > price, &clearing.bids, clearing.volume);
         self.clearing.price = Some(bids.fold(offers.fold(price, Price::min), Price::max));
     }
+}
+
+/// The limits of one side's orders that are better than the price, but not completely filled.
+fn open_limits<K: Ord>(
+    orders: &[MinimumQuote<K>],
+    is_better: impl Fn(Price) -> bool,
+    fills: &[(K, WattHours)],
+    volume: WattHours,
+) -> impl Iterator<Item = Price> {
+    // Better orders are filled first, so none is left if the volume covers them all.
+    let quantity =
+        |it: &Quote<K>| i128::from(it.quantity.0.max(0) * i64::from(is_better(it.limit)));
+    let is_covered = orders.iter().map(|it| quantity(&it.quote)).sum::<i128>() <= volume.0.into();
+    let orders = if is_covered { &[] } else { orders };
+    let orders = orders.iter().filter(move |it| is_better(it.quote.limit));
+    // Orders usually come in the order of their keys, as fills do, which saves most searches.
+    let mut next = 0;
+    orders.filter_map(move |MinimumQuote { quote, minimum }| {
+        let place = match fills.get(next) {
+            Some((key, _)) if *key == quote.key => Ok(next),
+            _ => fills.binary_search_by(|(key, _)| key.cmp(&quote.key)),
+        };
+        next = place.map_or(next, |place| place + 1);
+        let fill = place.map_or(WattHours::ZERO, |place| fills[place].1);
+        (fill < quote.quantity && (fill.0 > 0 || minimum.0 <= 0)).then_some(quote.limit)
+    })
 }
 
 /// Clears `asks` against `bids` until no filled order is below its minimum.
