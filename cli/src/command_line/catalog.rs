@@ -39,9 +39,8 @@ const OPERATOR: &str = "\
     recovery key, recovery replace, recovery plan, recovery finish";
 const REGULATOR: &str = "\
     log export, verify, log verifier, log compare, log cut, log tables, log next-policy, \
-    correct check, \
-    evidence verify, carbon report, carbon green, certificate match, surveillance, \
-    what-if, region sync, region status, region publish";
+    correct check, evidence verify, carbon report, carbon green, certificate match, \
+    surveillance, what-if, region sync, region status, region publish";
 
 /// Each role with its commands, in the order in which it needs them.
 pub(super) fn roles() -> [(String, Vec<&'static str>); 4] {
@@ -71,10 +70,7 @@ fn write_commands(
     all: bool,
     writer: &mut dyn Write,
 ) -> io::Result<()> {
-    let mut rest: Vec<_> = commands
-        .iter()
-        .filter(|(_, it)| !it.is_subcommand_required_set())
-        .collect();
+    let mut rest: Vec<_> = commands.iter().collect();
     for (role, paths) in roles() {
         writeln!(writer, "{role}")?;
         for path in paths {
@@ -92,6 +88,7 @@ fn write_commands(
         );
     }
     writeln!(writer, "{}", tr!("Specialist and superseded commands:"))?;
+    rest.retain(|(_, it)| !it.is_subcommand_required_set());
     for (path, command) in rest {
         writeln!(
             writer,
