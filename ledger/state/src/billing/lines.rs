@@ -71,7 +71,7 @@ impl State {
                 let key = (participant, LineKind::ValleyDeduction, None);
                 self.billing.add_line(key, 0, deduction.0.into());
             }
-            // Tiers follow the energy that reached a point from the grid, whoever paid for it.
+            // Tiers follow a point's physical grid import, regardless of who paid for it.
             let energy = wide(line.need) - wide(line.received);
             if rule.is_metered() && energy > 0 {
                 self.months

@@ -70,7 +70,7 @@ impl Registry {
         self.capacity.as_ref().map_or(&[], |it| &it.band_names)
     }
 
-    /// Starts the lease rules, for whoever builds a registry.
+    /// Records the activation of the lease rules while a registry is being built.
     pub fn start_leases(&mut self, from: DeliveryInterval) -> &mut RegisteredLeases {
         let leases = self
             .capacity
@@ -81,7 +81,7 @@ impl Registry {
         leases
     }
 
-    /// Adds what a record says about a tariff, for whoever builds a registry.
+    /// Adds the tariff details of a record while a registry is being built.
     pub fn add_record(&mut self, record: &Record) {
         if let Some(names) = record.band_names() {
             self.capacity.get_or_insert_default().band_names.push(names);

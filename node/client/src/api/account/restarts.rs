@@ -15,7 +15,7 @@ use super::BillDetails;
 pub struct MeterRestart {
     meter: MeterId,
     at: DeliveryInterval,
-    /// The old register's final value and the new one's first.
+    /// The final reading of the old register and the initial reading of the new register.
     registers: (WattHours, WattHours),
     /// The ratio until then, if it is known.
     ratio: Option<Ratio>,
