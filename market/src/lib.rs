@@ -23,6 +23,7 @@
 //! - [`invoice`]: what a month adds to it; [`capacity`]: who bears what the connection costs;
 //!   [`grid_bill`]: other lines of the utility's bill; [`waterfall`]: who bears what cannot be paid
 //! - [`substitute`]: what stands in for a missing reading
+//! - [`samples`]: the register at a boundary, from totals read at any time
 //! - [`view`]: a month as billed or restated
 //! - [`limits`]: the bounds, and why nothing within them overflows
 //!
@@ -63,6 +64,7 @@ pub mod order;
 pub mod point;
 pub mod points;
 pub mod resale;
+pub mod samples;
 pub mod schedule;
 pub mod settlement;
 pub mod share;
