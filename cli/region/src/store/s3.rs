@@ -5,12 +5,19 @@ use crate::Error;
 use crate::limits::ATTEMPTS_MAX;
 use rusty_s3::{Bucket, Credentials, S3Action, UrlStyle};
 use serde::{Deserialize, de::DeserializeOwned};
+use std::hash::{BuildHasher as _, RandomState};
 use std::time::Duration;
 use tr::tr;
 use wattle_client::Trust;
 
 /// How long one transfer may take, and its signature stays valid.
 const TRANSFER_TIMEOUT: Duration = Duration::from_secs(900);
+/// How Alibaba OSS, Huawei OBS and Tencent COS reject a bucket name in the path.
+const HOST_STYLE_CODES: [&str; 3] = [
+    "SecondLevelDomainForbidden",
+    "VirtualHostDomainRequired",
+    "PathStyleDomainForbidden",
+];
 
 #[derive(Debug)]
 pub(super) struct S3 {
@@ -91,22 +98,29 @@ impl S3 {
         })
     }
 
-    /// Some servers ignore `If-Match`, which would let two jobs overwrite each other's manifests.
+    /// Without conditional writes, two jobs could overwrite each other's manifests. The probe uses
+    /// an existing object, because older MinIO servers ignore `If-Match` for a missing one.
     pub(super) fn check_conditions(&self) -> Result<(), Error> {
-        const KEY: &str = "conditional-write-test";
-        match self.put(
-            KEY,
-            b"test",
-            Some(("if-match", "\"00000000000000000000000000000000\"")),
-        ) {
-            Err(Error::Conflict) => Ok(()),
-            Err(error) => Err(error),
-            Ok(_) => {
-                self.delete(KEY)?;
-                Err(Error::Input(tr!(
-                    "the S3 server ignores conditional writes; use one that supports If-Match, or a directory"
-                )))
-            }
+        let unique = RandomState::new().hash_one(std::process::id());
+        let key = format!("conditional-write-test-{unique:016x}");
+        let version = self.put(&key, b"test", None)?;
+        let succeeds = |condition| match self.put(&key, b"test", Some(condition)) {
+            Err(Error::Conflict) => Ok(false),
+            other => other.map(|_| true),
+        };
+        let conditions = [
+            ("if-match", "\"00000000000000000000000000000000\""),
+            ("if-none-match", "*"),
+            ("if-match", version.0.as_str()),
+        ];
+        let results: Result<Vec<bool>, Error> = conditions.into_iter().map(succeeds).collect();
+        self.delete(&key)?;
+        match results?[..] {
+            [false, false, true] => Ok(()),
+            [_, _, true] => Err(unsupported(&tr!("ignores conditional writes"))),
+            _ => Err(unsupported(&tr!(
+                "rejects a conditional write with the right ETag"
+            ))),
         }
     }
 
@@ -153,6 +167,9 @@ impl S3 {
             && (matches!(response.status, 409 | 412) || response.is_missing_key())
         {
             return Err(Error::Conflict);
+        }
+        if condition.is_some() && matches!(response.status, 400 | 501) {
+            return Err(unsupported(&tr!("does not implement conditional writes")));
         }
         Ok(self.success(key, response)?.version)
     }
@@ -235,6 +252,9 @@ impl S3 {
     fn success(&self, key: &str, response: Response) -> Result<Response, Error> {
         match response.status {
             200..300 => Ok(response),
+            _ if HOST_STYLE_CODES.contains(&&*response.code()) => {
+                Err(unsupported(&tr!("does not accept path-style addresses")))
+            }
             status => Err(Error::access(
                 self.place(key),
                 format!("HTTP {status} {}", response.code()),
@@ -245,6 +265,14 @@ impl S3 {
     fn place(&self, key: &str) -> String {
         format!("{}{}{key}", self.bucket.base_url(), self.prefix)
     }
+}
+
+fn unsupported(cause: &str) -> Error {
+    Error::Input(tr!(
+        "the S3 server {}; Alibaba OSS, Huawei OBS, Tencent COS and some Ceph versions lack the \
+         conditional writes that the store needs, so use a directory or MinIO there",
+        cause
+    ))
 }
 
 fn content_type(key: &str) -> &'static str {
