@@ -81,10 +81,15 @@ async def serve_modbus() -> None:
     await ModbusTcpServer(device, address=("127.0.0.1", MODBUS)).serve_forever()
 
 
-def publish() -> None:
+def connect() -> Any:
     broker = wait(lambda: socket.create_connection(("127.0.0.1", MQTT)))
     broker.sendall(b"\x10\x0d\0\4MQTT\4\2\xff\xff\0\1p")
-    with suppress(OSError):
+    return broker
+
+
+def publish() -> None:
+    broker = connect()
+with suppress(OSError):
         while True:
             body = b"\0\4hall" + str(shown[3] or "unavailable").encode()
             broker.sendall(bytes([0x31, len(body)]) + body)
@@ -141,8 +146,6 @@ def commission(devices: list[str]) -> None:
         added = wattle(f"meter add {device} --meter import={number} {CONFIG}")
         line = re.findall("wattle (metering install .*)", added)[0]
         wattle(line.replace("POINT", str(number)).replace("POWER", "1MW") + f" --from {FIRST}")
-    wattle(f"metering amend --meter 2 --from {FIRST} --window peak=08:00-22:00 --reason setup")
-    Path("tls.crt").unlink()
     set_time(-500)
     spawn(PROGRAMS / "wattle-gateway", "run", *CONFIG.split())
 
@@ -169,15 +172,21 @@ def cross_boundary(meter: Any, quarter: int) -> None:
     wait(lambda: [m["missed"] for m in status("meters")] == [quarter > n for n in shown])
 
 
-def main() -> None:
+def enter_directory() -> None:
     os.chdir(sys.argv[2])
     os.environ.update(WATTLE_URL=f"http://127.0.0.1:{API}", WATTLE_LOG="error", LANG="C")
     for reserved in SOCKETS:
         reserved.close()
+
+
+def main() -> None:
+    enter_directory()
     meter = start_devices()
     modbus = f"tcp://127.0.0.1:{MODBUS}/1 --profile generic-float"
     mqtt = f"mqtts://127.0.0.1:{MQTTS}/hall?ca_file=tls.crt --profile home-assistant"
     commission([modbus, f"dlt645+tcp://127.0.0.1:{meter.server.port}/123456789012", mqtt])
+    wattle(f"metering amend --meter 2 --from {FIRST} --window peak=08:00-22:00 --reason setup")
+    Path("tls.crt").unlink()
     cross_boundary(meter, 0)
     for line in wait(lambda: wattle(f"meter opening {CONFIG}")).splitlines():
         wattle(line.removeprefix("wattle "))

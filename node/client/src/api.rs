@@ -60,7 +60,7 @@ pub use months::{
     Charge, ChargeKind, ClosedMonth, GridCharge, InDefault, Invoice, Invoices, Months,
     MonthsReport, PointCharge, ReconciliationResponse, Resale,
 };
-pub use notice::{MeterNotice, MeterNotices, NOTICE_BYTES_MAX};
+pub use notice::{HELD_NOTICE, MeterNotice, MeterNotices, NOTICE_BYTES_MAX};
 pub use problem::{Problem, TLS_ONLY};
 pub use profile::{Efficiency, LoadProfile, MeasuredInterval};
 pub use reading::{MeterReading, MeterRegisters, RegisterSegment};

@@ -138,6 +138,8 @@ pub(crate) struct Options {
     pub(crate) password_file: Option<String>,
     /// What the only total of an MQTT profile counts.
     pub(crate) counts: Option<Direction>,
+    /// The serial number of the meter, where several share a topic.
+    pub(crate) serial: Option<String>,
     /// Whether the MQTT connection uses TLS.
     pub(crate) tls: bool,
     /// The only CAs that may certify the broker.
@@ -343,11 +345,13 @@ fn parse_options(text: &str) -> Result<Options, String> {
             "user" => options.user = Some(value.to_owned()),
             "password_file" => options.password_file = Some(value.to_owned()),
             "ca_file" => options.ca_file = Some(value.to_owned()),
+            "serial" => options.serial = Some(value.to_owned()),
             "counts" => options.counts = Some(value.parse().map_err(|()| odd())?),
             _ => {
                 return Err(format!(
                     "unknown option {name:?}; use baud, parity, stop, timeout_ms, pause_ms, \
-                     settle_ms, tries or zone (for MQTT: user, password_file, ca_file or counts)"
+                     settle_ms, tries or zone (for MQTT: user, password_file, ca_file, counts or \
+                     serial)"
                 ));
             }
         }

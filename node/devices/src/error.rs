@@ -101,7 +101,7 @@ pub enum DeviceError {
     /// Nothing is published of the device.
     #[error(
         "{at}: no current energy reading was received; check the topic, and that the publisher \
-         and its sensor are online and report at least every 30 seconds"
+         and its sensor are online, and any serial number in the address"
     )]
     Unheard {
         /// Where it should be.

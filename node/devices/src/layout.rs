@@ -214,7 +214,11 @@ impl Layout {
 
     fn points(&self) -> impl Iterator<Item = &Point> {
         let battery = self.battery.iter().flat_map(BatteryAt::points);
-        let values = self.register.values().chain(battery);
+        let fallbacks = self
+            .register
+            .values()
+            .filter_map(|it| it.fallback.as_deref());
+        let values = self.register.values().chain(fallbacks).chain(battery);
         values
             .chain(&self.power)
             .chain(&self.grid)

@@ -34,6 +34,7 @@ mod address;
 mod battery;
 mod device;
 pub mod dlt645;
+mod echo;
 mod error;
 mod layout;
 mod line;
@@ -43,6 +44,7 @@ mod number;
 mod pace;
 mod point;
 mod profile;
+mod record;
 mod scan;
 #[cfg(any(test, feature = "simulated"))]
 pub mod simulated;

@@ -8,6 +8,7 @@ use tokio_modbus::prelude::{ExceptionCode, Request, Response, Slave, SlaveContex
 use tokio_modbus::{Error, ProtocolError};
 
 use crate::address::{Place, Speech};
+use crate::echo::Filtered;
 use crate::error::DeviceError;
 use crate::layout::Span;
 use crate::line::{self, Manners};
@@ -233,6 +234,7 @@ async fn connect(place: &Place, manners: Manners) -> Result<Context, Failure> {
         .await
         .map_err(|error| Failure::Broken(line::open_error(place, &error)))?;
     tokio::time::sleep(manners.settle).await;
+    let stream = Filtered::new(stream, place.speech == Speech::ModbusTcp);
     Ok(match place.speech {
         Speech::ModbusTcp => tcp::attach(stream),
         _ => rtu::attach(stream),

@@ -2,7 +2,7 @@
 
 mod connection;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::time::{Duration, Instant};
 
 use rumqttc::Publish;
@@ -13,6 +13,7 @@ use wattle_market::units::WattHours;
 
 use crate::address::Place;
 use crate::error::DeviceError;
+use crate::record::{self, Record};
 use crate::snapshot::{Arrival, Direction, Register, Snapshot};
 use crate::topics::{Topics, ValueAt};
 use connection::Broker;
@@ -20,6 +21,9 @@ use connection::Broker;
 /// How long the first read waits for a message.
 const FIRST_MESSAGE: Duration = Duration::from_secs(60);
 const RECONNECT_DELAY: Duration = Duration::from_secs(5);
+/// Timestamped reports that may wait to be read, as when a gateway sends its backlog.
+const BACKLOG_MAX: usize = 1_024;
+const ZONE_S: i64 = 8 * 3_600;
 const POWER_AGE_MAX: Duration = Duration::from_secs(300);
 
 /// A subscription to one meter, which reconnects until it is dropped.
@@ -28,6 +32,8 @@ pub(crate) struct Listener {
     topics: Topics,
     first_wait: Option<Duration>,
     state: watch::Receiver<State>,
+    /// When the last timestamped report that was read arrived, and its position in its message.
+    consumed: Option<(Instant, usize)>,
     task: JoinHandle<()>,
 }
 
@@ -45,40 +51,80 @@ struct State {
     /// The publisher's status, unknown until it arrives.
     is_online: Option<bool>,
     error: Option<DeviceError>,
+    /// The serial number in the first record.
+    serial: Option<String>,
+    /// Another serial number on the same topic, if the address selects none.
+    neighbor: Option<String>,
+    /// The state after each timestamped record, so that a burst loses none.
+    reports: VecDeque<((Instant, usize), Snapshot)>,
+}
+
+/// What a subscription looks for.
+struct Source {
+    topics: Topics,
+    base: String,
+    serial: Option<String>,
+    zone_s: i64,
+}
+
+impl Source {
+    fn new(place: &Place, topics: Topics) -> Source {
+        Source {
+            topics,
+            base: place.topic.clone().unwrap_or_default(),
+            serial: place.options.serial.clone(),
+            zone_s: place.options.zone_s.unwrap_or(ZONE_S),
+        }
+    }
 }
 
 impl Listener {
     /// Starts connecting in the background.
     pub(crate) fn new(place: &Place, topics: Topics) -> Result<Listener, DeviceError> {
         let broker = Broker::new(place)?;
-        let base = place.topic.clone().unwrap_or_default();
         let (sender, state) = watch::channel(State::default());
         Ok(Listener {
             at: place.at.clone(),
             topics: topics.clone(),
             first_wait: Some(place.options.timeout.unwrap_or(FIRST_MESSAGE)),
             state,
-            task: tokio::spawn(listen(broker, base, topics, sender)),
+            consumed: None,
+            task: tokio::spawn(listen(broker, Source::new(place, topics), sender)),
         })
     }
 
     pub(crate) async fn changed(&mut self) {
-        if self.state.changed().await.is_err() {
+        let is_waiting = self.state.borrow().report_after(self.consumed).is_some();
+        if !is_waiting && self.state.changed().await.is_err() {
             std::future::pending().await
         }
     }
 
-    /// The values that are currently valid.
+    /// The oldest timestamped report that was not read yet, or else the values that are valid now.
     pub(crate) async fn read(&mut self) -> Result<Snapshot, DeviceError> {
         if let Some(limit) = self.first_wait.take() {
             let is_known = |state: &State| {
                 state.error.is_some()
+                    || state.neighbor.is_some()
                     || state.is_online == Some(false)
                     || state.snapshot(&self.topics).is_some()
             };
             drop(timeout(limit, self.state.wait_for(is_known)).await);
         }
         let state = self.state.borrow_and_update();
+        if let (Some(first), Some(other)) = (&state.serial, &state.neighbor) {
+            let reason = format!(
+                "meters {first:?} and {other:?} share this topic; add ?serial=NUMBER to select one"
+            );
+            return Err(DeviceError::Address {
+                at: self.at.clone(),
+                reason,
+            });
+        }
+        if let Some((arrival, report)) = state.report_after(self.consumed) {
+            self.consumed = Some(*arrival);
+            return Ok(report.clone());
+        }
         let unheard = || DeviceError::Unheard {
             at: self.at.clone(),
         };
@@ -88,9 +134,10 @@ impl Listener {
     }
 }
 
-async fn listen(broker: Broker, base: String, topics: Topics, sender: watch::Sender<State>) {
+async fn listen(broker: Broker, source: Source, sender: watch::Sender<State>) {
+    let Source { topics, base, .. } = &source;
     let values = topics.total.values().chain(&topics.power);
-    let mut filters: Vec<String> = values.map(|value| value.topic(&base)).collect();
+    let mut filters: Vec<String> = values.map(|value| value.topic(base)).collect();
     filters.sort();
     filters.dedup();
     if let Some(online) = &topics.online {
@@ -98,7 +145,7 @@ async fn listen(broker: Broker, base: String, topics: Topics, sender: watch::Sen
     }
     loop {
         let receive = |message: &Publish| {
-            sender.send_modify(|state| state.receive(&topics, &base, message));
+            sender.send_modify(|state| state.receive(&source, message));
         };
         let Err(error) = broker.subscribe(&filters, receive).await;
         sender.send_replace(State {
@@ -110,7 +157,17 @@ async fn listen(broker: Broker, base: String, topics: Topics, sender: watch::Sen
 }
 
 impl State {
-    fn receive(&mut self, topics: &Topics, base: &str, message: &Publish) {
+    fn report_after(
+        &self,
+        consumed: Option<(Instant, usize)>,
+    ) -> Option<&((Instant, usize), Snapshot)> {
+        self.reports
+            .iter()
+            .find(|(arrival, _)| Some(*arrival) > consumed)
+    }
+
+    fn receive(&mut self, source: &Source, message: &Publish) {
+        let topics = &source.topics;
         self.error = None;
         if let Some(online) = &topics.online
             && message.topic == online.topic
@@ -128,24 +185,51 @@ impl State {
         if message.retain && !topics.on_change {
             return;
         }
-        let now = Instant::now();
+        let (now, json) = (Instant::now(), record::parse(&message.payload));
+        for (index, record) in record::records(&json, topics, source.zone_s)
+            .iter()
+            .enumerate()
+        {
+            if source.serial.is_some() && record.serial != source.serial {
+                continue;
+            }
+            let serial = record.serial.as_ref();
+            if let Some(serial) =
+                serial.filter(|it| self.serial.get_or_insert_with(|| (*it).clone()) != *it)
+            {
+                self.neighbor = Some(serial.clone());
+                continue;
+            }
+            self.take(source, (message, record), now);
+            if let Some(report) = self.snapshot(topics).filter(|_| record.time_ms.is_some()) {
+                self.reports.push_back(((now, index), report));
+                self.reports
+                    .drain(..self.reports.len().saturating_sub(BACKLOG_MAX));
+            }
+        }
+    }
+
+    fn take(&mut self, source: &Source, (message, record): (&Publish, &Record<'_>), now: Instant) {
+        let Source { topics, base, .. } = source;
         let concerns =
-            |at: &ValueAt| message.topic == at.topic(base) && !at.is_omitted(&message.payload);
+            |at: &ValueAt| message.topic == at.topic(base) && !at.is_omitted(record.values);
+        let value = |at: &ValueAt| at.value(record.values).filter(|_| record.is_valid);
         for (direction, at) in topics.total.iter().filter(|(_, at)| concerns(at)) {
             // Anything but a number, such as `unavailable`, invalidates the previous value.
             let previous = self.totals.remove(direction);
-            if let Some(total) = at.value(&message.payload).filter(|total| *total >= 0) {
+            if let Some(total) = value(at).filter(|total| *total >= 0) {
                 let since = previous.and_then(|(_, arrival)| arrival.available_since);
                 let arrival = Arrival {
                     at: now,
                     is_retained: message.retain,
                     available_since: topics.on_change.then_some(since.unwrap_or(now)),
+                    measured_ms: record.time_ms,
                 };
                 self.totals.insert(*direction, (total, arrival));
             }
         }
         if let Some(at) = topics.power.as_ref().filter(|at| concerns(at)) {
-            self.power = at.value(&message.payload).map(|watts| (watts, now));
+            self.power = value(at).map(|watts| (watts, now));
         }
     }
 
@@ -157,6 +241,7 @@ impl State {
             power_w: power.map(|(watts, _)| watts),
             ..Snapshot::default()
         };
+        snapshot.identity.serial = self.serial.clone().unwrap_or_default();
         for (direction, (total, arrival)) in &self.totals {
             // Without a status, only a live message shows that the publisher is running.
             if !self.is_online.unwrap_or(!arrival.is_retained) {
@@ -185,11 +270,11 @@ mod tests {
             .place()
             .unwrap();
         let topics = Topics::named(&place, Some("evcc")).unwrap();
-        let mut state = State::default();
+        let (mut state, source) = (State::default(), Source::new(&place, topics.clone()));
         for (topic, payload, retain) in messages {
             let mut message = Publish::new(*topic, rumqttc::QoS::AtMostOnce, *payload);
             message.retain = *retain;
-            state.receive(&topics, "pv", &message);
+            state.receive(&source, &message);
         }
         state.snapshot(&topics)
     }
@@ -212,6 +297,37 @@ mod tests {
         for payload in ["", "unavailable", "unknown", "NaN", "-1"] {
             assert_eq!(total(&[online, live, ("pv/energy", payload, false)]), None);
         }
+    }
+
+    #[test]
+    fn a_burst_keeps_each_report_of_the_selected_meter() {
+        let receive = |options: &str| {
+            let place = DeviceAddress::new(&format!("mqtt://broker/gw{options}"))
+                .place()
+                .unwrap();
+            let source = Source::new(&place, Topics::named(&place, Some("acrel-points")).unwrap());
+            let record = |serial, second: i64| {
+                let points =
+                    serde_json::json!([{"id": 28, "val": second}, {"id": 0, "val": serial}]);
+                serde_json::json!({"tp": 1_800_000_000 + second, "point": points})
+            };
+            let payload =
+                serde_json::json!({"data": [record("A", 9), record("B", 7), record("A", 5)]});
+            let mut state = State::default();
+            state.receive(
+                &source,
+                &Publish::new("gw", rumqttc::QoS::AtMostOnce, payload.to_string()),
+            );
+            state
+        };
+        let selected = receive("?serial=A");
+        let totals: Vec<_> = selected
+            .reports
+            .iter()
+            .map(|it| it.1.registers[0].energy.0)
+            .collect();
+        assert_eq!((totals, selected.neighbor), (vec![5_000, 9_000], None));
+        assert_eq!(receive("").neighbor.as_deref(), Some("B"));
     }
 
     #[test]

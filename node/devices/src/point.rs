@@ -63,6 +63,8 @@ pub(crate) struct Point {
     /// Where a generation register measures.
     #[serde(default)]
     pub(crate) basis: Basis,
+    /// Where other models keep this total. It counts if this one is absent or zero.
+    pub(crate) fallback: Option<Box<Point>>,
 }
 
 /// What another register must say.
@@ -129,8 +131,29 @@ impl Point {
         Ok(self.measure(image, base)?.map(|(value, _, _)| value))
     }
 
-    /// The register that this value is.
+    /// The register that this value is, or else its fallback.
     pub(crate) fn register(
+        &self,
+        direction: Direction,
+        image: &Image,
+        base: u16,
+    ) -> Result<Option<Register>, String> {
+        let counts = |register: &Register| register.energy.0 > 0;
+        let own = self.own_register(direction, image, base)?;
+        let Some(fallback) = self
+            .fallback
+            .as_ref()
+            .filter(|_| !own.as_ref().is_some_and(counts))
+        else {
+            return Ok(own);
+        };
+        Ok(fallback
+            .own_register(direction, image, base)?
+            .filter(counts)
+            .or(own))
+    }
+
+    fn own_register(
         &self,
         direction: Direction,
         image: &Image,

@@ -155,6 +155,8 @@ pub struct Arrival {
     pub is_retained: bool,
     /// For a source that publishes only changes, since when it has been continuously available.
     pub available_since: Option<Instant>,
+    /// When the device measured it, in Unix milliseconds by its own clock.
+    pub measured_ms: Option<i64>,
 }
 
 /// Time-of-use and demand registers at the start of a day, before the transformer ratio.

@@ -4,14 +4,19 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use serde::Deserialize;
+use serde_json::Value;
 
 use crate::address::Place;
 use crate::error::DeviceError;
 use crate::point::Unit;
+use crate::record::find;
 use crate::snapshot::Direction;
 
 /// The files that come with this library.
-pub(crate) const EMBEDDED: [(&str, &str); 4] = [
+pub(crate) const EMBEDDED: [(&str, &str); 7] = [
+    ("acrel-flat", include_str!("../topics/acrel-flat.toml")),
+    ("acrel-nested", include_str!("../topics/acrel-nested.toml")),
+    ("acrel-points", include_str!("../topics/acrel-points.toml")),
     ("evcc", include_str!("../topics/evcc.toml")),
     (
         "home-assistant",
@@ -39,6 +44,22 @@ pub(crate) struct Topics {
     #[serde(default)]
     pub(crate) total: BTreeMap<Direction, ValueAt>,
     pub(crate) power: Option<ValueAt>,
+    /// The path of a list or object that holds one record for each meter or time.
+    pub(crate) each: Option<String>,
+    /// The path of the meter's serial number in a record, or `$key` for the record's own name.
+    pub(crate) serial: Option<String>,
+    /// The path of the time of measurement, in the record or else in the message.
+    pub(crate) time: Option<String>,
+    /// What a record says if the gateway has reached the meter.
+    pub(crate) valid: Option<Valid>,
+}
+
+/// A value that a valid record has.
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Valid {
+    pub(crate) path: String,
+    pub(crate) says: String,
 }
 
 /// Where a program says whether it runs.
@@ -57,8 +78,8 @@ pub(crate) struct ValueAt {
     /// What follows on the topic of the address.
     #[serde(default)]
     topic: String,
-    /// The names that lead to it in a JSON object, with dots between them. Without them the message
-    /// is the number.
+    /// The steps that lead to it in a JSON record, with dots between them: a name, a position in a
+    /// list, or `id=28` for the item with that field. Without them the message is the number.
     #[serde(default)]
     path: String,
     #[serde(default)]
@@ -150,33 +171,25 @@ impl ValueAt {
         }
     }
 
-    /// Whether this is a JSON message about other values on the same topic.
-    pub(crate) fn is_omitted(&self, message: &[u8]) -> bool {
-        let name = self.path.split('.').next().unwrap_or_default();
-        let object = serde_json::from_slice::<serde_json::Map<_, _>>(message);
-        !name.is_empty() && object.is_ok_and(|object| !object.contains_key(name))
+    /// Whether this is a JSON record about other values on the same topic.
+    pub(crate) fn is_omitted(&self, record: &Value) -> bool {
+        let parent = self
+            .path
+            .rsplit_once('.')
+            .map_or(&*self.path, |(parent, _)| parent);
+        !parent.is_empty() && record.is_object() && find(record, parent).is_none()
     }
 
-    /// The value in whole watts or watt-hours. None if the message has none.
-    pub(crate) fn value(&self, message: &[u8]) -> Option<i64> {
-        let number = match self.path.is_empty() {
-            true => std::str::from_utf8(message).ok()?.trim().parse().ok()?,
-            false => {
-                let object: serde_json::Value = serde_json::from_slice(message).ok()?;
-                let mut names = self.path.split('.');
-                let value = names.try_fold(&object, |value, name| value.get(name))?;
-                match value {
-                    serde_json::Value::String(text) => text.trim().parse().ok()?,
-                    // Tasmota can report one value per phase.
-                    serde_json::Value::Array(phases) if !phases.is_empty() => phases
-                        .iter()
-                        .map(serde_json::Value::as_f64)
-                        .sum::<Option<f64>>()?,
-                    value => value.as_f64()?,
-                }
+    /// The value in whole watts or watt-hours. None if the record has none.
+    pub(crate) fn value(&self, record: &Value) -> Option<i64> {
+        let number: f64 = match find(record, &self.path)? {
+            Value::String(text) => text.trim().parse().ok()?,
+            // Tasmota can report one value per phase.
+            Value::Array(phases) if !phases.is_empty() => {
+                phases.iter().map(Value::as_f64).sum::<Option<f64>>()?
             }
+            value => value.as_f64()?,
         };
-        let number: f64 = number;
         let scaled = (number * self.unit.size() as f64).round();
         let sign = if self.reversed { -1 } else { 1 };
         // Above 2^53 a float no longer tells single watt-hours apart; no number is not below it.
@@ -187,6 +200,10 @@ impl ValueAt {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn value(at: &ValueAt, payload: &[u8]) -> Option<i64> {
+        at.value(&crate::record::parse(payload))
+    }
 
     #[test]
     fn every_description_can_be_read_and_says_where_it_is_from() {
@@ -203,21 +220,21 @@ mod tests {
         let tasmota = Topics::find("tasmota").unwrap();
         let total = &tasmota.total[&Direction::Import];
         let message = br#"{"Time":"x","ENERGY":{"Total":1234.567,"Power":42}}"#;
-        assert_eq!(total.value(message), Some(1_234_567));
-        assert_eq!(tasmota.power.unwrap().value(message), Some(42));
-        assert_eq!(total.value(br#"{"ENERGY":{"Total":"2.5"}}"#), Some(2_500));
+        assert_eq!(value(total, message), Some(1_234_567));
+        assert_eq!(value(&tasmota.power.unwrap(), message), Some(42));
+        assert_eq!(value(total, br#"{"ENERGY":{"Total":"2.5"}}"#), Some(2_500));
         assert_eq!(
-            total.value(br#"{"ENERGY":{"Total":[1,2.5,3]}}"#),
+            value(total, br#"{"ENERGY":{"Total":[1,2.5,3]}}"#),
             Some(6_500)
         );
-        assert_eq!(total.value(br#"{"ENERGY":{"Total":[1,null,3]}}"#), None);
+        assert_eq!(value(total, br#"{"ENERGY":{"Total":[1,null,3]}}"#), None);
         for odd in [&b"{"[..], b"{}", b"\xff", br#"{"ENERGY":{"Total":1e300}}"#] {
-            assert_eq!(total.value(odd), None);
+            assert_eq!(value(total, odd), None);
         }
         let sensor = Topics::find("home-assistant").unwrap();
         let total = &sensor.total[&Direction::Import];
-        assert_eq!(total.value(b" 12.34\n"), Some(12_340));
-        assert_eq!(total.value(b"unavailable"), None);
-        assert_eq!(total.value(b"NaN"), None);
+        assert_eq!(value(total, b" 12.34\n"), Some(12_340));
+        assert_eq!(value(total, b"unavailable"), None);
+        assert_eq!(value(total, b"NaN"), None);
     }
 }

@@ -4,6 +4,7 @@ use crate::config::Config;
 use crate::files::Store;
 use crate::meter::MeterError;
 use crate::printed::{Printed, name};
+use crate::stall::own_power;
 use anyhow::{Context as _, bail, ensure};
 use clap::Args;
 use std::fmt::Write as _;
@@ -76,6 +77,16 @@ pub(crate) async fn run(args: &AddArgs) -> anyhow::Result<()> {
     print!("{printed}");
     for (direction, _) in &args.meters {
         check_total(&snapshot, *direction, args.allow_hybrid_generation)?;
+        let is_zero = snapshot
+            .register(*direction)
+            .is_some_and(|it| it.energy.0 == 0);
+        if is_zero && own_power(&snapshot, *direction, 1).is_some_and(|watts| watts > 0) {
+            eprintln!(
+                "warning: the {} counter is zero although power flows; compare it with the display, \
+                 because a counter that does not move is never billed",
+                name(*direction)
+            );
+        }
     }
     let store = Store::new(Path::new(""), &args.config, &existing.data_dir);
     let profile = device.address().profile.as_deref();

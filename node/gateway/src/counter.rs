@@ -6,7 +6,8 @@
 //!
 //! 1. the total that the device froze at that time;
 //! 2. a total that was the same before and after it;
-//! 3. the first total read within 30 seconds after it.
+//! 3. the first total read within 30 seconds after it;
+//! 4. for a meter that reports by itself, the interpolation between the samples on both sides.
 //!
 //! Any other boundary is a gap, which a stored value may fill later.
 
@@ -17,6 +18,7 @@ pub(crate) mod tests;
 use serde::{Deserialize, Serialize};
 use wattle_formats::event::Reading;
 use wattle_market::interval::{DeliveryInterval, Timestamp};
+use wattle_market::samples;
 use wattle_market::units::WattHours;
 
 /// How long after the end of an interval a total may still stand for it.
@@ -65,6 +67,15 @@ pub struct Counter {
     /// Oldest first.
     #[serde(default)]
     gaps: Vec<Gap>,
+    /// Whether the device cannot be asked at a boundary, so that its samples are interpolated.
+    #[serde(skip)]
+    pub(crate) interpolates: bool,
+    /// The boundaries that were interpolated since the gateway started.
+    #[serde(skip)]
+    pub(crate) interpolated: u64,
+    /// When the total last left its course for good, until the meter has noted that.
+    #[serde(skip)]
+    pub(crate) broken_at: Option<Timestamp>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -84,6 +95,9 @@ struct Total {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 struct Suspect {
     since: Timestamp,
+    /// The time of its latest sample.
+    #[serde(default)]
+    at: Timestamp,
     shown: WattHours,
     advances: u32,
     is_high: bool,
@@ -285,7 +299,20 @@ impl Counter {
         let Some(newest) = self.newest() else {
             return Ok(baseline);
         };
+        // A young counter that has restarted soon passes its old total.
+        let has_restarted = run.is_some_and(|run| {
+            let latest = Total {
+                at: run.at,
+                shown: run.shown,
+                ..baseline
+            };
+            !run.is_high && run.advances >= ADVANCES_MIN && follow(latest, seen, limits).is_ok()
+        });
         let doubt = match follow(newest, seen, limits) {
+            Ok(_) if has_restarted => Doubt::Fell {
+                from: newest.shown,
+                to: seen.total,
+            },
             // A jump does not become plausible merely because time passes.
             Ok(_) if run.is_some_and(|run| run.is_high) => Doubt::Rose {
                 from: newest.shown,
@@ -299,7 +326,7 @@ impl Counter {
         let is_behind = !is_high || self.pending.iter().any(|old| old.wrapped > 0);
         if self
             .last
-            .is_none_or(|last| is_behind && follow(last, seen, limits).is_ok())
+            .is_none_or(|last| !has_restarted && is_behind && follow(last, seen, limits).is_ok())
         {
             // Either this sample or the unconfirmed ones are wrong, so neither is used.
             while self
@@ -315,13 +342,15 @@ impl Counter {
         if advances < ADVANCES_MIN || seen.at < since.plus_millis(DOUBT_MS) {
             self.suspect = Some(Suspect {
                 since,
+                at: seen.at,
                 shown: seen.total,
                 advances,
                 is_high,
             });
             return Err(doubt);
         }
-        // The meter was reset. Its registers wait until they fit the ledger.
+        // The counter has restarted or jumped. Its registers wait for the office's decision.
+        self.broken_at = Some(since);
         self.last = None;
         self.pending.clear();
         if seen.total < newest.shown {
@@ -343,7 +372,9 @@ impl Counter {
             0
         };
         for interval in (self.next.max(newest.minus(depth)).0..=newest.0).map(DeliveryInterval) {
+            let measured = self.measured(interval.end(), before, total);
             if let Some(shown) = self.select(interval.end(), before, total) {
+                self.interpolated += u64::from(measured.is_none());
                 low = self.register(shown);
                 readings.push(Reading {
                     interval,
@@ -371,6 +402,13 @@ impl Counter {
 
     /// The total at a boundary, given the samples on both sides.
     fn select(&self, end: Timestamp, before: Option<Total>, after: Total) -> Option<WattHours> {
+        self.measured(end, before, after).or_else(|| {
+            let before = before.filter(|_| self.interpolates)?;
+            samples::interpolate((before.at, before.shown), (after.at, after.shown), end)
+        })
+    }
+
+    fn measured(&self, end: Timestamp, before: Option<Total>, after: Total) -> Option<WattHours> {
         let before = before
             .filter(|before| before.at <= end)
             .map(|before| before.shown);

@@ -14,6 +14,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
+use wattle_client::api::HELD_NOTICE;
 use wattle_client::api::{ItemOutcome, Registry, Status};
 use wattle_client::clock::ClockSettings;
 use wattle_client::outbox::OutboxError;
@@ -74,10 +75,10 @@ pub enum DeskError {
     Unregistered(MeterId),
     /// A reading is held because the ledger would reject it.
     #[error(
-        "reading {} does not fit the recorded readings and the meter's rating, so it is held; ask \
-         the registrar to record a reset (wattle registrar meter-reset) or to correct the earlier \
-         reading or the rating",
-        .0.register
+                "reading {} does not continue the recorded readings, so it is {HELD_NOTICE}; record a reset \
+         (wattle registrar meter-reset), or confirm the display (wattle metering read), or correct \
+         the earlier reading or the rating",
+.0.register
     )]
     Held(Reading),
     /// The park has recorded the event and refuses a register in it.

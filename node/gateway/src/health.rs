@@ -83,6 +83,8 @@ pub struct MeterStatus {
     pub due: usize,
     /// Boundaries missed since the gateway started, including those that were backfilled later.
     pub missed: u64,
+    /// Boundaries whose register was interpolated between two reports since the gateway started.
+    pub interpolated: u64,
     /// The first and last interval of each recent run without closing registers.
     pub gaps: Vec<(DeliveryInterval, DeliveryInterval)>,
 }
@@ -131,6 +133,7 @@ impl Health {
                 next: meter.next(),
                 due: meter.due().len(),
                 missed: meter.missed,
+                interpolated: meter.kept.counter.interpolated,
                 gaps: meter
                     .kept
                     .counter

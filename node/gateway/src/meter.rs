@@ -17,6 +17,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
+use wattle_client::api::HELD_NOTICE;
 use wattle_client::durable;
 use wattle_devices::{Basis, BillingRegisters};
 use wattle_formats::event::Reading;
@@ -61,6 +62,13 @@ pub(crate) struct Kept {
     /// Whether the profile now reads a different counter than the ledger has.
     #[serde(default)]
     needs_reset: bool,
+    /// The first interval after a restart, jump or swap of the counter that the office has not
+    /// decided on.
+    #[serde(default)]
+    pub(crate) held_from: Option<DeliveryInterval>,
+    /// The total at which the counter stopped while its power flowed.
+    #[serde(default)]
+    stalled_at: Option<WattHours>,
     #[serde(default)]
     pub(crate) opening: Opening,
     #[serde(default)]
@@ -139,6 +147,18 @@ pub enum MeterError {
          registrar meter-replace"
     )]
     Doubt(#[from] Doubt),
+    /// The counter does not follow the device's power.
+    #[error(
+        "the energy counter has stopped although the device reports power; check its link to the \
+         meter and its profile, or set check_power = false"
+    )]
+    Stalled,
+    /// The counter advances while the power flows the other way.
+    #[error(
+        "import and export appear to be swapped, so readings are {HELD_NOTICE}; check the wiring, \
+         or correct the sign with power_multiplier"
+    )]
+    Swapped,
     /// The generation register is not solar generation.
     #[error(
         "this inverter's generation register includes battery flows and cannot be billed as solar; \
@@ -200,6 +220,8 @@ impl Meter {
             registration: None,
             basis: None,
             needs_reset: false,
+            held_from: None,
+            stalled_at: None,
             opening: Opening::Unknown,
             reads: BTreeMap::new(),
         };
@@ -320,6 +342,9 @@ impl Meter {
         let awaited = self.kept.counter.awaiting();
         let taken = self.kept.counter.sample(seen, limits);
         self.is_dirty |= self.kept.counter.awaiting() != awaited;
+        if let Some(since) = self.kept.counter.broken_at.take() {
+            self.hold(since);
+        }
         if let Ok(readings) = &taken {
             if self.kept.serial.is_empty() && !serial.is_empty() {
                 serial.clone_into(&mut self.kept.serial);
@@ -331,6 +356,25 @@ impl Meter {
         Ok(taken?.len())
     }
 
+    /// Holds every reading from this time on. Those of an earlier hold are on a course that the
+    /// counter has now left too.
+    pub(crate) fn hold(&mut self, since: Timestamp) {
+        let from = *self
+            .kept
+            .held_from
+            .get_or_insert(DeliveryInterval::containing(since).minus(1));
+        self.discard(|reading| reading.interval > from && reading.interval.end() <= since);
+        self.is_dirty = true;
+    }
+
+    /// Whether a total is one at which the counter has stopped. It stays so, even if the power
+    /// falls to zero or the gateway restarts, until the counter moves.
+    pub(crate) fn is_stalled(&mut self, total: WattHours, has_stopped: bool) -> bool {
+        let stalled_at = (has_stopped || self.kept.stalled_at == Some(total)).then_some(total);
+        self.is_dirty |= std::mem::replace(&mut self.kept.stalled_at, stalled_at) != stalled_at;
+        stalled_at.is_some()
+    }
+
     /// Fills a gap with a total that the device stored.
     pub(crate) fn backfill(&mut self, interval: DeliveryInterval, total: WattHours) {
         if let Some(reading) = self.kept.counter.fill(interval, total) {
@@ -339,6 +383,24 @@ impl Meter {
     }
 
     pub(crate) fn add_read(&mut self, interval: DeliveryInterval, values: BillingRegisters) {
+        let earlier = self.kept.reads.get(&interval.0).map(|read| &read.values);
+        let values = match earlier {
+            Some(earlier)
+                if values
+                    .demand_w
+                    .is_none_or(|it| Some(it) == earlier.demand_w)
+                    && earlier.bands.is_some() =>
+            {
+                return;
+            }
+            Some(earlier) => {
+                let mut merged = values;
+                merged.bands = merged.bands.or(earlier.bands);
+                merged.demand_w = merged.demand_w.or(earlier.demand_w);
+                merged
+            }
+            None => values,
+        };
         if values.bands.is_some() || values.demand_w.is_some() {
             let read = DailyRead {
                 values,

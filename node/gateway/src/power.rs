@@ -1,4 +1,4 @@
-//! Checks a device's power and its energy counters against each other.
+//! Checks a device's grid power against its energy counters, before a battery relies on it.
 
 use wattle_devices::{Direction, Snapshot};
 use wattle_market::interval::{DeliveryInterval, Timestamp};
@@ -10,10 +10,6 @@ const VERIFIED_WINDOW_MS: u64 = 60_000;
 const WINDOW_MAX_MS: u64 = DeliveryInterval::LENGTH_MS;
 /// Counter steps that make a comparison meaningful.
 const STEPS_MIN: f64 = 8.0;
-/// Counters are stalled if they miss this much energy, over at least [`STALL_MS`].
-const STALL_WH: f64 = 2_000.0;
-const STALL_MS: u64 = 600_000;
-
 /// Power at the grid connection, on the primary side.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum GridPower {
@@ -115,50 +111,6 @@ impl PowerCheck {
     }
 }
 
-/// Detects cached values: no counter moves although the device reports power.
-#[derive(Debug, Default)]
-pub(crate) struct StallCheck {
-    totals: Vec<(Direction, i64)>,
-    /// Since when power has been reported without a change, and the least of it.
-    since: Option<(Timestamp, u64)>,
-    is_stalled: bool,
-}
-
-impl StallCheck {
-    pub(crate) fn is_stalled(&mut self, now: Timestamp, shown: &Snapshot) -> bool {
-        let totals: Vec<_> = shown
-            .registers
-            .iter()
-            .map(|one| (one.direction, one.energy.0))
-            .collect();
-        if totals.iter().any(|total| !self.totals.contains(total)) {
-            *self = StallCheck {
-                totals,
-                ..StallCheck::default()
-            };
-        }
-        let Some(watts) = shown.power_w else {
-            return self.is_stalled;
-        };
-        let counter = match watts {
-            0 => None,
-            1.. => shown.register(Direction::Import),
-            _ => shown
-                .register(Direction::Generation)
-                .or(shown.register(Direction::Export)),
-        };
-        let (since, least) = self.since.unwrap_or((now, u64::MAX));
-        let least = least.min(watts.unsigned_abs());
-        self.since = counter.map(|_| (since, least));
-        let elapsed = now.0.saturating_sub(since.0);
-        self.is_stalled = counter.is_some_and(|counter| {
-            let limit = STALL_WH.max(3.0 * counter.resolution_wh as f64);
-            elapsed >= STALL_MS && least as f64 * elapsed as f64 / HOUR_MS > limit
-        });
-        self.is_stalled
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -199,19 +151,6 @@ mod tests {
                     [GridPower::Unknown, GridPower::Contradicted]
                 );
             }
-        }
-    }
-
-    #[test]
-    fn a_constant_total_is_stale_only_while_power_flows() {
-        for (watts, is_stalled) in [(40_000, true), (0, false), (-40_000, false)] {
-            let mut check = StallCheck::default();
-            assert!(!check.is_stalled(Timestamp(0), &shown(5, watts)));
-            assert_eq!(
-                check.is_stalled(Timestamp(600_000), &shown(5, watts)),
-                is_stalled
-            );
-            assert!(!check.is_stalled(Timestamp(660_000), &shown(6, watts)));
         }
     }
 }

@@ -12,15 +12,17 @@ use crate::clock::{Moment, ParkClock};
 use crate::config::DeviceConfig;
 use crate::counter::{LATE_MAX_MS, Seen, ended};
 use crate::meter::{Meter, MeterError, lock};
-use crate::power::{GridPower, PowerCheck, StallCheck};
+use crate::power::{GridPower, PowerCheck};
+use crate::stall::{StallCheck, Verdict, own_power};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::mpsc::Sender;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 use wattle_client::clock::ClockSettings;
-use wattle_devices::{DeviceAddress, Direction, Profiles, Register, Snapshot};
+use wattle_devices::{DeviceAddress, DeviceError, Direction, Profiles, Register, Snapshot};
 use wattle_market::interval::{DeliveryInterval, Timestamp};
+use wattle_market::samples::is_daylight;
 use wattle_market::units::WattHours;
 
 /// How far a device's clock may be off before its own times mean nothing.
@@ -61,6 +63,8 @@ pub(crate) struct Observed {
     stall: StallCheck,
     /// Whether the device's clock was read and is accurate.
     has_good_clock: bool,
+    /// The seconds by which the device's clock is ahead.
+    clock_off_s: i64,
     /// Whether the latest response came from a device with another serial number.
     is_foreign: bool,
     /// Totals for which no sample is expected, such as a sleeping inverter's.
@@ -92,11 +96,6 @@ enum Oddity {
     NoTotal(Direction),
     #[error("the device clock is off by {0} s, so its stored readings are ignored; set the clock")]
     ClockOff(i64),
-    #[error(
-        "the energy counter has stopped although the device reports power; check its link to the \
-         meter, or set check_power = false"
-    )]
-    Stalled,
     #[error(
         "grid power contradicts the energy counter, so battery control is suspended; correct the \
          profile or power_multiplier"
@@ -131,6 +130,7 @@ impl Reader {
         if let Some(clock) = snapshot.clock {
             let [early, late] = [asked.min(now.at), now.at].map(unix_seconds);
             let off = clock.saturating_sub(clock.clamp(early, late));
+            self.observed.clock_off_s = off;
             self.observed.has_good_clock = off.saturating_abs() <= CLOCK_OFF_MAX_S;
             let problem = (!self.observed.has_good_clock).then_some(Oddity::ClockOff(off));
             self.board
@@ -139,11 +139,14 @@ impl Reader {
         self.observed.excused.clear();
         for (direction, meter) in self.meters.clone() {
             let subject = Subject::Register(lock(&meter).id());
-            // A sleeping inverter reports no totals.
-            let may_sleep = !matches!(direction, Direction::Import | Direction::Export);
+            let is_working = own_power(snapshot, direction, 1).is_some_and(|watts| watts > 0);
             match snapshot.register(direction) {
                 Some(register) => self.take_total(&meter, register, snapshot, now).await,
-                None if may_sleep && snapshot.registers.is_empty() => {
+                None if !is_working
+                    && snapshot.registers.is_empty()
+                    && may_sleep(direction, &meter, now.at) =>
+                {
+                    self.board.set(subject, now.at, None::<Oddity>);
                     self.observed.excused.insert(direction);
                 }
                 None => self
@@ -161,16 +164,37 @@ impl Reader {
         now: &Moment,
     ) {
         let id = lock(meter).id();
-        if self.config.check_power && self.observed.stall.is_stalled(now.at, snapshot) {
-            return self
-                .board
-                .set(Subject::Register(id), now.at, Some(Oddity::Stalled));
-        }
+        let sign = self
+            .config
+            .power_multiplier
+            .map_or(1, |factor| factor.get().signum().into());
+        self.observed.stall.observe(now.at, snapshot, sign);
+        let verdict = self
+            .config
+            .check_power
+            .then(|| self.observed.stall.verdict(register));
         let seen = seen(register, now.at, self.observed.has_good_clock);
         let (basis, step) = (register.basis, register.resolution_wh);
+        let is_periodic = register
+            .arrival
+            .is_some_and(|it| it.available_since.is_none());
         let (serial, moment) = (snapshot.identity.serial.clone(), now.clone());
         let result = update(meter, move |meter| {
             meter.check_basis(basis)?;
+            meter.kept.counter.interpolates = is_periodic;
+            let problem = match verdict {
+                Some(Verdict::Swapped(since)) => {
+                    meter.hold(since);
+                    Some(MeterError::Swapped)
+                }
+                Some(verdict) if meter.is_stalled(seen.total, verdict == Verdict::Stalled) => {
+                    Some(MeterError::Stalled)
+                }
+                _ => None,
+            };
+            if let Some(problem) = problem {
+                return meter.save().and(Err(problem));
+            }
             match meter.check_clock(&moment) {
                 true => meter.sample(&seen, &serial, step),
                 false => Ok(0),
@@ -193,6 +217,31 @@ impl Reader {
         }
         self.board.set(Subject::Hybrid(id), now.at, hybrid);
         self.board.set(Subject::Register(id), now.at, problem);
+    }
+
+    /// Reports a failed read, unless the device is an inverter that has switched off for the night.
+    fn report_read(&mut self, error: Option<DeviceError>) {
+        let now = self.time.now();
+        let is_silent = matches!(
+            error,
+            Some(
+                DeviceError::Silent { .. }
+                    | DeviceError::Unreachable { .. }
+                    | DeviceError::Closed { .. }
+            )
+        );
+        let is_asleep = is_silent
+            && self.config.battery.is_none()
+            && !self.meters.is_empty()
+            && self
+                .meters
+                .iter()
+                .all(|(direction, meter)| may_sleep(*direction, meter, now));
+        if error.is_some() {
+            let directions = self.meters.iter().map(|(direction, _)| *direction);
+            self.observed.excused = directions.filter(|_| is_asleep).collect();
+        }
+        self.report(error.filter(|_| !is_asleep));
     }
 
     fn ring(&self) {
@@ -265,7 +314,7 @@ impl Reader {
             if excused.contains(direction) {
                 *exempt = interval;
             }
-            let is_missing = *exempt != interval && !counter.covers(interval);
+            let is_missing = *exempt < interval && !counter.covers(interval);
             if is_missing && missed.insert(*direction, interval) != Some(interval) {
                 meter.missed += 1;
             }
@@ -276,6 +325,14 @@ impl Reader {
             );
         }
     }
+}
+
+/// Whether a missing total is that of a sleeping inverter, by the rule that the nodes' alerts use.
+fn may_sleep(direction: Direction, meter: &Mutex<Meter>, now: Timestamp) -> bool {
+    let now = DeliveryInterval::containing(now);
+    let registration = lock(meter).kept.registration;
+    !matches!(direction, Direction::Import | Direction::Export)
+        && registration.is_none_or(|known| !is_daylight(now, known.utc_offset_minutes))
 }
 
 /// Changes a meter off the runtime's threads, because that may write its file.

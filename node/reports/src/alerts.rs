@@ -102,6 +102,8 @@ pub struct OfflineMeter {
     pub since: DeliveryInterval,
     /// Whether it is read monthly, and has missed a read.
     pub is_hand_read: bool,
+    /// Whether its gateway withholds the readings until the office decides.
+    pub is_held: bool,
 }
 
 /// What was corrected.
@@ -278,7 +280,7 @@ impl Recipient {
     /// A non-reporting meter, once it has been silent for long enough.
     pub fn offline(&self, meter: OfflineMeter, now: DeliveryInterval) -> Option<Alert> {
         let id = format!("meter-offline/{}@{}", meter.meter.0, meter.since.0);
-        let is_offline = meter.since.plus(OFFLINE_INTERVALS) <= now;
+        let is_offline = meter.is_held || meter.since.plus(OFFLINE_INTERVALS) <= now;
         is_offline.then(|| self.alert(id, None, Event::MeterOffline(meter)))
     }
 

@@ -9,13 +9,14 @@ use std::cmp::Reverse;
 use std::sync::Arc;
 
 use tokio::sync::{Mutex, OnceCell};
-use wattle_client::api::Registry;
+use wattle_client::api::{HELD_NOTICE, Registry};
 use wattle_formats::hash::Hash;
-use wattle_formats::registration::ParticipantId;
+use wattle_formats::registration::{MeterId, MeterKind, ParticipantId};
 use wattle_market::interval::{DeliveryInterval, Timestamp};
+use wattle_market::samples::is_daylight;
 use wattle_ordered::Map;
 use wattle_reports::account::Customer;
-use wattle_reports::alerts::{Alert, OfflineMeter, RECENT_DAYS, Recipient};
+use wattle_reports::alerts::{Alert, OFFLINE_INTERVALS, OfflineMeter, RECENT_DAYS, Recipient};
 use wattle_reports::payment::Date;
 use wattle_state::State;
 
@@ -25,6 +26,7 @@ use super::months::invoices_of;
 use super::private::facts;
 use super::registry::registry_of;
 use super::{Api, draft, usage};
+use crate::event_loop;
 
 /// Each account's documents, and under `None` the park's.
 #[derive(Default)]
@@ -54,11 +56,15 @@ pub(super) async fn of_office(api: &Api) -> Result<Vec<Alert>, Failure> {
 
 /// All offline meters, longest silence first.
 pub(super) async fn offline_meters(api: &Api) -> Result<Vec<Alert>, Failure> {
-    api.ask(|view| offline(view.ledger().state())).await
+    let notices = api.notices.all(event_loop::now(&api.clock)).into_iter();
+    let held = notices.filter(|notice| notice.text.contains(HELD_NOTICE));
+    let held: Vec<MeterId> = held.map(|notice| notice.meter).collect();
+    api.ask(move |view| offline(view.ledger().state(), &held))
+        .await
 }
 
 /// Uses ledger time, because no reading can be recorded while the ledger is stalled.
-fn offline(state: &State) -> Vec<Alert> {
+fn offline(state: &State, held: &[MeterId]) -> Vec<Alert> {
     let (registry, time) = (&state.registry, state.clock().time);
     let now = DeliveryInterval::containing(time);
     let mut silent: Vec<_> = state.silent(time).collect();
@@ -67,6 +73,21 @@ fn offline(state: &State) -> Vec<Alert> {
         let meter = registry.meters().get(&it.meter);
         let point =
             meter.and_then(|it| registry.points().get(&registry.tenancy().point_of(it, now)));
+        let (is_hand_read, is_held) = (
+            state.billing.is_periodic(it.meter, now),
+            held.contains(&it.meter),
+        );
+        // An inverter may switch off at night, so only its silence in daylight counts.
+        let silence = (it.since.0..now.0).map(DeliveryInterval);
+        let mut daylight = silence.filter(|at| is_daylight(*at, registry.utc_offset_minutes()));
+        let is_solar = meter.is_some_and(|it| it.kind == MeterKind::Generation);
+        if is_solar
+            && !is_hand_read
+            && !is_held
+            && daylight.nth(OFFLINE_INTERVALS as usize - 1).is_none()
+        {
+            return None;
+        }
         let meter = OfflineMeter {
             meter: it.meter,
             serial: state
@@ -74,7 +95,8 @@ fn offline(state: &State) -> Vec<Alert> {
                 .setup(it.meter, now)
                 .and_then(|setup| setup.asset.clone()),
             since: it.since,
-            is_hand_read: state.billing.is_periodic(it.meter, now),
+            is_hand_read,
+            is_held,
         };
         recipient(state, point.map(|point| point.participant)).offline(meter, now)
     });

@@ -7,6 +7,8 @@ use wattle_market::interval::Timestamp;
 
 /// A notice has at most so many bytes.
 pub const NOTICE_BYTES_MAX: usize = 500;
+/// A notice contains these words while the gateway withholds the readings of a working meter.
+pub const HELD_NOTICE: &str = "held until the office decides";
 
 /// A meter fault reported by a gateway.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]

@@ -79,7 +79,11 @@ impl Meter {
         }
         let demand = self.stored(DEMAND + item, &[]).await?;
         // The unit is 0.1 W, and the time of the maximum follows.
+        let time = demand.get(3..).and_then(|time| self.minute(time));
         let demand = demand.get(..3).and_then(|bytes| data::digits(bytes).ok());
+        // A meter with a slow clock still holds the month before.
+        let month = month_start(at - 1, self.zone_s)..=at;
+        let demand = demand.filter(|_| time.is_some_and(|time| month.contains(&time)));
         let demand = demand.filter(|demand| is_calendar && *demand > 0);
         Ok(BillingRegisters::of(
             &rates,
@@ -125,12 +129,13 @@ impl Meter {
     }
 
     async fn freeze_time(&mut self, item: u32) -> Result<Option<i64>, DeviceError> {
-        Ok(match self.stored(item, &[]).await?[..] {
-            [minute, hour, day, month, year, ..] => {
-                data::time([0, minute, hour, day, month, year], self.zone_s).ok()
-            }
-            _ => None,
-        })
+        let time = self.stored(item, &[]).await?;
+        Ok(self.minute(&time))
+    }
+
+    fn minute(&self, bytes: &[u8]) -> Option<i64> {
+        let [minute, hour, day, month, year] = *bytes.first_chunk()?;
+        data::time([0, minute, hour, day, month, year], self.zone_s).ok()
     }
 
     /// A stored item, which is empty if the meter does not have it. A rejection may concern only
@@ -150,6 +155,13 @@ impl Meter {
         }
         Ok(Vec::new())
     }
+}
+
+/// The start of the device's month that contains a Unix time.
+fn month_start(at: i64, zone_s: i64) -> i64 {
+    let local = jiff::Timestamp::from_second(at + zone_s).unwrap_or_default();
+    let day = jiff::tz::Offset::UTC.to_datetime(local).day();
+    at - (at + zone_s).rem_euclid(86_400) - i64::from(day - 1) * 86_400
 }
 
 /// Consecutive energies in watt-hours, up to the first invalid one.

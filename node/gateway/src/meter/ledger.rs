@@ -124,6 +124,13 @@ impl View {
         if kept.needs_reset && before.is_some_and(|before| before.interval >= known.from) {
             return None;
         }
+        // Time makes any total plausible. Only a reset or an entered reading ends a hold.
+        if let Some(from) = kept.held_from.filter(|from| own.interval > *from)
+            && before.is_some_and(|before| before.interval <= from)
+            && self.latest() <= from
+        {
+            return None;
+        }
         let Some(start) = self.segments.get(segment).map(|segment| segment.start) else {
             return Some(own);
         };
@@ -193,6 +200,7 @@ impl Meter {
                 self.kept.counter.align(own.register, reading.register);
                 self.kept.due[index].reading = reading;
                 self.kept.needs_reset = false;
+                self.kept.held_from.take_if(|from| interval > *from);
                 view.registers.insert(interval, reading.register);
                 batch.readings.push(reading);
             } else if interval < ledger.latest() && !awaits_opening {

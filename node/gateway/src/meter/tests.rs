@@ -171,6 +171,34 @@ fn readings_after_a_reset_wait_for_the_registrar() {
 }
 
 #[test]
+fn time_does_not_make_a_restarted_or_jumped_counter_plausible() {
+    // The first passes the old register within the hour, and the second fits the rating by then.
+    for start in [0, 60_000] {
+        let mut bench = Bench::new(5_000);
+        bench.run(0..20, |minute| 5_000 + minute);
+        bench.run(20..240, |minute| start + 500 * (minute - 19));
+        assert_eq!(bench.signed(), [(15, 5_015)]);
+        bench.reset(START.plus(1), 5_020, start);
+        bench.run(240..242, |minute| start + 500 * (minute - 19));
+        assert_eq!(
+            bench.signed()[1..3],
+            [(45, start + 13_000), (60, start + 20_500)]
+        );
+        assert_eq!(bench.meter.kept.held_from, None);
+    }
+}
+
+#[test]
+fn a_stopped_counter_stays_stopped_across_a_restart() {
+    let mut bench = Bench::new(5_000);
+    assert!(bench.meter.is_stalled(WattHours(5_000), true));
+    bench.meter.save().unwrap();
+    let mut meter = open(bench.folder.path(), 1);
+    assert!(meter.is_stalled(WattHours(5_000), false));
+    assert!(!meter.is_stalled(WattHours(5_001), false));
+}
+
+#[test]
 fn a_stale_opening_register_is_reported_and_loses_no_reading() {
     // 84 kW on a 100 kW meter, registered with the total of 14 minutes before its start.
     let mut bench = Bench::new(0);

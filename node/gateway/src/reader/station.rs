@@ -4,7 +4,7 @@ use super::{Reader, unix_seconds, update};
 use crate::clock::Agreement;
 use crate::counter::{LATE_MAX_MS, ended};
 use crate::meter::lock;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 use wattle_devices::{Device, DeviceError, Pace};
 use wattle_market::interval::{DeliveryInterval, Timestamp};
@@ -25,6 +25,8 @@ const SHORT_GUARD_MS: u64 = 5_000;
 const LONG_GUARD_MS: u64 = 45_000;
 /// For this long after midnight, current billing registers substitute for stored ones.
 const RECENT_S: i64 = 300;
+/// A meter with a slow clock settles late, so a month's registers are read again for this long.
+const SETTLING_S: i64 = 3_600;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Task {
@@ -56,7 +58,8 @@ pub(super) struct Station {
     /// The current boundary and the attempts made for it.
     attempts: (DeliveryInterval, u32),
     confirmed: Option<Timestamp>,
-    billed: BTreeSet<(usize, i64)>,
+    /// For each meter and day, the interval in which its billing registers were last read.
+    billed: BTreeMap<(usize, i64), DeliveryInterval>,
     /// For each meter, the first and last boundary that backfill has tried.
     searched: BTreeMap<usize, (DeliveryInterval, DeliveryInterval)>,
 }
@@ -74,7 +77,7 @@ impl Station {
             detailed: None,
             attempts: (DeliveryInterval(0), 0),
             confirmed: None,
-            billed: BTreeSet::new(),
+            billed: BTreeMap::new(),
             searched: BTreeMap::new(),
         }
     }
@@ -204,11 +207,14 @@ impl Station {
     fn stored(&self, device: &Device, index: usize, now: Timestamp) -> Option<Task> {
         let meter = lock(&self.reader.meters[index].1);
         // Waiting for the window to close lets a meter with a slightly slow clock finish its day.
-        let days = device.billing_times(unix_seconds(now.minus_millis(LATE_MAX_MS)));
-        let day = days.into_iter().find(|at| {
-            !self.billed.contains(&(index, *at))
-                && !meter.kept.reads.contains_key(&ending_at(*at).0)
-        });
+        let own_time = self.device_time(now.minus_millis(LATE_MAX_MS));
+        let days = device.billing_times(own_time);
+        let day = days
+            .into_iter()
+            .find(|at| match self.billed.get(&(index, *at)) {
+                Some(read) => *at == days[1] && own_time - at < SETTLING_S && *read < ended(now),
+                None => !meter.kept.reads.contains_key(&ending_at(*at).0),
+            });
         if let Some(at) = day.filter(|_| self.reader.time.moment().agreement == Agreement::Agrees) {
             return Some(Task::Billing(index, at));
         }
@@ -220,6 +226,17 @@ impl Station {
         };
         let is_stored = device.has_history() && self.reader.observed.has_good_clock;
         is_stored.then_some(Task::Backfill(index, gap))
+    }
+
+    /// Unix seconds, by the device's clock if that is slow.
+    fn device_time(&self, now: Timestamp) -> i64 {
+        let off = self.reader.observed.clock_off_s;
+        unix_seconds(now)
+            + if (-SETTLING_S..0).contains(&off) {
+                off
+            } else {
+                0
+            }
     }
 
     fn pace(&self, task: Task) -> Pace {
@@ -258,13 +275,14 @@ impl Station {
                 // Another model may have taken its place.
                 self.device = None;
             }
-            self.reader.report(result.err());
+            self.reader.report_read(result.err());
         }
     }
 
     async fn attempt(&mut self, task: Task, pace: Pace) -> Result<(), DeviceError> {
         let is_full = task == Task::Details
             || task == Task::Poll && (!self.is_shared || self.is_controlled());
+        let own_time = self.device_time(self.reader.time.now());
         let reader = &mut self.reader;
         let device = match &mut self.device {
             Some(device) => {
@@ -283,11 +301,11 @@ impl Station {
             }
             (Task::Billing(index, at), _) => {
                 let (direction, meter) = &reader.meters[index];
-                let is_recent = unix_seconds(asked.at) - at <= RECENT_S;
+                let is_recent = own_time - at <= RECENT_S;
                 let values = device?.billing_registers(*direction, at, is_recent).await?;
                 self.billed
-                    .retain(|(_, day)| day.abs_diff(at) < 32 * 86_400);
-                self.billed.insert((index, at));
+                    .retain(|(_, day), _| day.abs_diff(at) < 32 * 86_400);
+                self.billed.insert((index, at), ended(asked.at));
                 lock(meter).add_read(ending_at(at), values);
                 reader.ring();
             }

@@ -3,7 +3,8 @@
 //! Silence from a source that publishes only changes means either no consumption or a failure. Its
 //! last value therefore counts only with evidence: zero power, or the next message.
 
-use super::Reader;
+use super::{CLOCK_OFF_MAX_S, Oddity, Reader};
+use crate::board::Subject;
 use crate::clock::Moment;
 use crate::counter::{LATE_MAX_MS, ended};
 use crate::meter::lock;
@@ -11,6 +12,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::time::{sleep, timeout};
 use wattle_devices::{Device, Direction, Pace, Register, Snapshot};
+use wattle_market::interval::Timestamp;
 
 /// How often the source is checked between messages.
 const TICK_MS: u64 = 5_000;
@@ -21,6 +23,10 @@ const UPDATE_MAX_MS: u64 = 330_000;
 const IDLE_STEP_WH: i64 = 100;
 /// A message that could not be processed within this time is no longer a sample.
 const BACKLOG_MAX: Duration = Duration::from_secs(5);
+/// A report is this late at most, unless its device's clock was seen to be right before.
+const DELAY_MAX_MS: u64 = 300_000;
+/// A boundary waits this long for the next message of a meter that reports every 15 minutes.
+const REPORT_MAX_MS: u64 = 960_000;
 
 /// The latest message for each total, and when it arrived.
 type Latest = BTreeMap<Direction, (Register, Moment)>;
@@ -58,7 +64,9 @@ pub(super) async fn run(mut reader: Reader) {
         } else {
             0
         };
-        if now >= ended(now).end().plus_millis(grace) {
+        if grace == 0 && !latest.is_empty() {
+            reader.audit(now.minus_millis(REPORT_MAX_MS));
+        } else if now >= ended(now).end().plus_millis(grace) {
             reader.audit(now);
         }
         let _idle = timeout(tick, device.changed()).await;
@@ -77,6 +85,19 @@ async fn receive(reader: &mut Reader, latest: &mut Latest, snapshot: Snapshot) {
         let is_new = latest
             .get(&direction)
             .is_none_or(|(old, _)| old.arrival != register.arrival);
+        if let Some(measured) = arrival
+            .measured_ms
+            .filter(|_| arrival.available_since.is_none())
+        {
+            let previous = latest.get(&direction).map(|(old, then)| (old, then.at));
+            if is_new && let Some(at) = measured_at(reader, (register, measured), previous, now.at)
+            {
+                let then = Moment { at, ..now.clone() };
+                reader.take_total(&meter, register, &snapshot, &then).await;
+                latest.insert(direction, (register.clone(), then));
+            }
+            continue;
+        }
         let previous = is_new.then(|| latest.insert(direction, (register.clone(), now.clone())));
         if is_new && !arrival.is_retained && arrival.at.elapsed() <= BACKLOG_MAX {
             if let Some((old, then)) = previous.flatten()
@@ -102,6 +123,36 @@ async fn receive(reader: &mut Reader, latest: &mut Latest, snapshot: Snapshot) {
         }
     }
     reader.show(snapshot, now.at);
+}
+
+/// The time of a timestamped total: the device's own, or its arrival if that clock is wrong. `None`
+/// for a report that is repeated or older than the latest.
+fn measured_at(
+    reader: &mut Reader,
+    (register, measured_ms): (&Register, i64),
+    previous: Option<(&Register, Timestamp)>,
+    now: Timestamp,
+) -> Option<Timestamp> {
+    let own = Timestamp(measured_ms.max(0).cast_unsigned());
+    let earlier = previous.filter(|(_, then)| own <= *then);
+    let is_old = |(old, _): (&Register, Timestamp)| {
+        let sent = old.arrival.and_then(|it| it.measured_ms);
+        register.energy <= old.energy && Some(measured_ms) <= sent
+    };
+    if earlier.is_some_and(is_old) {
+        return None;
+    }
+    let is_ahead = own > now.plus_millis(CLOCK_OFF_MAX_S.cast_unsigned() * 1_000);
+    let is_prompt = now <= own.plus_millis(DELAY_MAX_MS);
+    // After an outage, a gateway sends its backlog with the original times.
+    let is_right = !is_ahead && earlier.is_none() && (is_prompt || reader.observed.has_good_clock);
+    reader.observed.has_good_clock = is_right;
+    let off = (own.0.cast_signed() - now.0.cast_signed()) / 1_000;
+    let subject = Subject::Clock(reader.config.at.clone());
+    reader
+        .board
+        .set(subject, now, (!is_right).then_some(Oddity::ClockOff(off)));
+    Some(if is_right { own } else { now })
 }
 
 /// Whether a new message shows that the previous value still applied at the boundaries between.

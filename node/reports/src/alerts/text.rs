@@ -19,6 +19,7 @@ impl Alert {
             Event::Arrears { .. } => tr!("Payment overdue"),
             Event::LowBalance { .. } => tr!("Low balance"),
             Event::MeterOffline(meter) if meter.is_hand_read => tr!("Meter reading overdue"),
+            Event::MeterOffline(meter) if meter.is_held => tr!("Meter held"),
             Event::MeterOffline(_) => tr!("Meter offline"),
             Event::Bill { .. } => tr!("New bill"),
             Event::Correction(_) => tr!("Billing correction"),
@@ -79,6 +80,12 @@ impl Alert {
             .unwrap_or_else(|| meter.meter.to_string());
         let since = moment::plain_text(meter.since, self.utc_offset_minutes);
         match self.participant {
+            _ if meter.is_held => tr!(
+                "The counter of meter {0} has restarted, jumped or changed direction. Its energy is \
+                 estimated from {1}, until the office records a reset or enters a reading.",
+                name,
+                since
+            ),
             Some(_) => tr!(
                 "Meter {0} has had no readings since {1}, so its energy is estimated.",
                 name,
