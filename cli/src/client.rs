@@ -13,6 +13,7 @@ pub(crate) mod folder;
 pub(crate) mod formula;
 pub(crate) mod increment;
 pub(crate) mod language;
+pub(crate) mod layout;
 pub(crate) mod lease_terms;
 pub(crate) mod leaves;
 pub(crate) mod meter_file;

@@ -260,7 +260,7 @@ test("a statement is booked once, despite a lost request and a stale preview", a
   assert.deepEqual(await statuses(), ["open", "open", "new", "new"]);
   await check(page, "office-bank");
   await assign("[name='line:4']", BAKERY);
-  await assign("[name='line:5']", "skip");
+  await assign("select[name='line:5']", "skip");
   let sent = 0;
   await page.route("**/v1/events?*", (route) => (sent++ ? route.abort() : route.continue()));
   assert.equal(await rejection(page, IMPORT), "unconfirmed");

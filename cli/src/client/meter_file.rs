@@ -81,19 +81,3 @@ pub(crate) fn bytes(path: &Path, bytes_max: usize) -> Result<Vec<u8>, Failure> {
     file.read_to_end(&mut bytes).map_err(failed)?;
     Ok(bytes)
 }
-
-/// Reads the named columns of a list, and shows how they were understood.
-pub(crate) fn list(
-    path: &Path,
-    fields: &[wattle_files::Field],
-    words: &[String],
-) -> Result<wattle_files::Records, Failure> {
-    let limit = wattle_files::limits::LIST_BYTES_MAX as u64 + 1;
-    let (options, bytes) = (
-        options(words)?,
-        crate::client::folder::read_at_most(path, limit)?,
-    );
-    let table = wattle_files::records(&bytes, fields, &options).map_err(failure)?;
-    show(&table.how);
-    Ok(table)
-}

@@ -47,7 +47,10 @@ pub(crate) fn run(
         MeteringCommand::Revise(args) => {
             return file::revise(args, (&park, &registry), output);
         }
-        MeteringCommand::List => return reports::list(billing()?, output),
+        MeteringCommand::List { sheet: Some(path) } => {
+            return file::write_sheet(path, (&park, &registry), output);
+        }
+        MeteringCommand::List { sheet: None } => return reports::list(billing()?, output),
         MeteringCommand::Corrections(who) => {
             return billing().and_then(|_| reports::corrections(who, &park, output));
         }

@@ -13,6 +13,12 @@ use crate::options::{DecimalSign, ReadOptions, column_option};
 use crate::records::{self, Body, Field};
 use crate::{stamp, words};
 
+mod evidence;
+mod marks;
+
+pub use evidence::Objection;
+use evidence::{Entry, Source};
+
 /// The transactions of a statement, in the order of the file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
@@ -44,6 +50,12 @@ pub struct Transaction {
     pub serial: String,
     /// All descriptive columns, joined.
     pub memo: String,
+    /// The texts of the columns without a role, which may name the payer or the purpose.
+    #[serde(default)]
+    pub other: Vec<String>,
+    /// What in the statement speaks against crediting it.
+    #[serde(default)]
+    pub objection: Option<Objection>,
 }
 
 fn write_date<S: Serializer>(date: &Date, serializer: S) -> Result<S::Ok, S::Error> {
@@ -70,10 +82,11 @@ enum Role {
     Account,
     Serial,
     Memo,
+    Status,
 }
 
 /// Where several columns have one role, earlier aliases take precedence.
-const FIELDS: [Field; 11] = [
+const FIELDS: [Field; 12] = [
     field(
         "date",
         "起息日|起息日期|value date|入账日期|记账日期|记账日|会计日期|交易日期|交易日|\
@@ -99,7 +112,8 @@ const FIELDS: [Field; 11] = [
     field(
         "payer",
         "对方户名|对方单位|对方单位名称|对方名称|对方账户名称|对方账户名|收付方名称|\
-        交易对手名称|付款人名称|付款人户名|付款方名称|付款人|付款方|counterparty|payer name",
+        交易对手名称|付款人名称|付款人户名|付款方名称|付款人|付款方|counterparty|payer name|\
+        交易对方",
     ),
     field(
         "account",
@@ -108,12 +122,13 @@ const FIELDS: [Field; 11] = [
     field(
         "reference",
         "唯一流水编号|账户明细编号交易流水号|交易流水号|银行流水号|核心流水号|流水号|\
-        transaction id",
+        transaction id|交易订单号|交易单号|交易号",
     ),
     field(
         "memo",
         "摘要|用途|交易用途|附言|交易附言|备注|交易摘要|业务摘要|description|purpose",
     ),
+    field("status", "交易状态|当前状态|状态"),
 ];
 
 const fn field(name: &'static str, aliases: &'static str) -> Field {
@@ -132,16 +147,20 @@ pub fn bank_statement(bytes: &[u8], options: &ReadOptions) -> Result<BankStateme
     records::with_body(bytes, &FIELDS, options, |mut body| {
         let layout =
             Layout::of(&mut body, options).map_err(|reason| reason.at(body.header_line))?;
-        let mut transactions = Vec::new();
+        let mut entries = Vec::new();
         for row in body.data {
-            match layout
-                .transaction(row)
-                .map_err(|reason| reason.at(row.line))?
-            {
-                Some(transaction) => transactions.push(transaction),
+            match layout.entry(row).map_err(|reason| reason.at(row.line))? {
+                Some(entry) => entries.push(entry),
                 None => body.how.push(tr!("line {0}: ignored", row.line)),
             }
         }
+        evidence::check(&mut entries, &mut body.how);
+        if let Some(first) = entries.first()
+            && entries.iter().all(|entry| entry.source == Source::Unknown)
+        {
+            return Err(layout.direction_question().at(first.transaction.line));
+        }
+        let transactions = entries.into_iter().map(|entry| entry.transaction).collect();
         Ok(BankStatement {
             transactions,
             how: body.how,
@@ -152,6 +171,8 @@ pub fn bank_statement(bytes: &[u8], options: &ReadOptions) -> Result<BankStateme
 struct Layout<'a> {
     /// The columns of each role, best first.
     columns: [Vec<usize>; FIELDS.len()],
+    /// The columns without a role, unless the user has left them out.
+    unknown: Vec<usize>,
     headers: Vec<String>,
     decimals: DecimalSign,
     /// Whether the amount column shows the direction by its sign.
@@ -164,21 +185,35 @@ impl<'a> Layout<'a> {
         let headers = &body.headers;
         let known = |text: &str| records::ranked_field(text, &FIELDS);
         let assigned = options.assigned(headers, |at| known(&headers[at]).is_none())?;
-        let mut ranked = Vec::new();
+        let (mut ranked, mut unknown) = (Vec::new(), Vec::new());
         for (at, header) in headers.iter().enumerate() {
+            let cells = body.data.iter().map(|row| records::cell(row, at));
             let found = match assigned[at] {
                 Some("ignore") => None,
                 Some(role) => Some((known(role).ok_or_else(|| unknown_role(role))?.0, 0)),
-                None => known(header).map(|(field, rank)| (field, rank + 1)),
+                None => known(header)
+                    .map(|(field, rank)| (field, rank + 1))
+                    .or_else(|| {
+                        let proposed = marks::role(cells).map(|role| (role as usize, usize::MAX));
+                        unknown.extend(proposed.is_none().then_some(at));
+                        proposed
+                    }),
             };
             ranked.extend(found.map(|(field, rank)| (rank, at, field)));
-            let role = found.map_or_else(|| tr!("ignored"), |(at, _)| FIELDS[at].name.to_owned());
+            let role = match found {
+                Some((field, _)) => FIELDS[field].name.to_owned(),
+                None if unknown.last() == Some(&at) => {
+                    tr!("checked only for a payer, purpose or status")
+                }
+                None => tr!("ignored"),
+            };
             body.how
                 .push(tr!("column {0}: {1}", format!("{:?}", shown(header)), role));
         }
         ranked.sort_unstable();
         let mut layout = Layout {
             columns: Default::default(),
+            unknown,
             headers: headers.clone(),
             decimals: DecimalSign::Point,
             is_signed: false,
@@ -281,15 +316,19 @@ impl<'a> Layout<'a> {
             .ok_or_else(|| self.invalid(row, role, problem()))
     }
 
-    fn amount(&self, row: &ListRow) -> Result<Option<i64>, Reason> {
+    /// The signed amount, and what its sign rests on.
+    fn amount(&self, row: &ListRow) -> Result<Option<(i64, Source)>, Reason> {
+        let paid = |debit: i64| match debit {
+            ..0 => (debit, Source::ReversedDebit),
+            _ => (-debit, Source::Words),
+        };
         if self.has(Role::Credit) {
             return match (
                 self.money(row, Role::Credit)?,
                 self.money(row, Role::Debit)?,
             ) {
-                (credit, None) => Ok(credit),
-                (None | Some(0), Some(debit)) => Ok(Some(-debit.abs())),
-                (credit, Some(0)) => Ok(credit),
+                (None | Some(0), Some(debit)) => Ok(Some(paid(debit))),
+                (credit, None | Some(0)) => Ok(credit.map(|credit| (credit, Source::Words))),
                 _ => Err(self.invalid(
                     row,
                     Role::Credit,
@@ -297,32 +336,36 @@ impl<'a> Layout<'a> {
                 )),
             };
         }
-        let Some(amount) = self.money(row, Role::Amount)? else {
-            return Ok(None);
+        let mut directions = self.cells(row, Role::Direction);
+        let direction = directions.find_map(|cell| marks::is_incoming(&cell));
+        Ok(self
+            .money(row, Role::Amount)?
+            .map(|amount| match direction {
+                Some(false) => paid(amount),
+                None if !self.is_signed => (amount, Source::Unknown),
+                _ => (amount, Source::Words),
+            }))
+    }
+
+    fn direction_question(&self) -> Reason {
+        let amount = self.columns[Role::Amount as usize]
+            .first()
+            .copied()
+            .unwrap_or(0);
+        let question = tr!("the file does not show whether this amount was received or paid");
+        // Crediting everything is offered only where no column could say otherwise.
+        let words = match self.has(Role::Direction) {
+            true => tr!("a column of 收入 and 支出 with --as 'column:NAME=direction'"),
+            false => tr!(
+                "--as 'column:NAME=direction', or {} if all were received",
+                column_option(&self.headers, amount, "credit")
+            ),
         };
-        match self
-            .cells(row, Role::Direction)
-            .find_map(|cell| is_incoming(&cell))
-        {
-            Some(true) => Ok(Some(amount)),
-            Some(false) => Ok(Some(-amount.abs())),
-            None if self.is_signed => Ok(Some(amount)),
-            None => Err(Reason::choice(
-                tr!("the file does not show whether this amount was received or paid"),
-                tr!(
-                    "--as 'column:NAME=direction', or {} if all were received",
-                    column_option(
-                        &self.headers,
-                        self.columns[Role::Amount as usize][0],
-                        "credit"
-                    )
-                ),
-            )),
-        }
+        Reason::choice(question, words)
     }
 
     /// `None` for a summary row or an amount of zero.
-    fn transaction(&self, row: &ListRow) -> Result<Option<Transaction>, Reason> {
+    fn entry(&self, row: &ListRow) -> Result<Option<Entry>, Reason> {
         let date = self.text(row, Role::Date);
         let stamp = stamp::parse_cell(&date, self.options.dates);
         let day = stamp
@@ -355,7 +398,7 @@ impl<'a> Layout<'a> {
                 hint,
             });
         }
-        let amount = match self.amount(row)? {
+        let (amount, source) = match self.amount(row)? {
             None if has_party && self.has(Role::Debit) == self.has(Role::Credit) => {
                 return Err(self.invalid(
                     row,
@@ -363,7 +406,7 @@ impl<'a> Layout<'a> {
                     tr!("has no amount; correct or remove the row"),
                 ));
             }
-            None | Some(0) => return Ok(None),
+            None | Some((0, _)) => return Ok(None),
             Some(amount) => amount,
         };
         let currency = self.text(row, Role::Currency).to_uppercase();
@@ -386,7 +429,15 @@ impl<'a> Layout<'a> {
                 tr!("was rounded by a spreadsheet; import the bank's original file"),
             ));
         }
-        Ok(Some(Transaction {
+        let other = self.unknown.iter().map(|at| records::cell(row, *at));
+        let other = other.filter(|cell| cell.contains(char::is_alphabetic));
+        let other: Vec<String> = other.map(|cell| shown(cell).nfkc().collect()).collect();
+        let failure = self
+            .cells(row, Role::Status)
+            .find(|status| !marks::is_success(status));
+        let failure =
+            failure.or_else(|| other.iter().find(|cell| marks::is_failure(cell)).cloned());
+        let transaction = Transaction {
             line: row.line,
             date: Date::constant(1970, 1, 1).saturating_add(day),
             amount: Money(amount),
@@ -395,6 +446,12 @@ impl<'a> Layout<'a> {
             account: self.text(row, Role::Account),
             serial,
             memo: self.cells(row, Role::Memo).collect::<Vec<_>>().join(" "),
+            other,
+            objection: failure.map(Objection::Status),
+        };
+        Ok(Some(Entry {
+            transaction,
+            source,
         }))
     }
 
@@ -410,17 +467,4 @@ impl<'a> Layout<'a> {
 fn unknown_role(role: &str) -> Reason {
     let question = tr!("unknown column role {0}", format!("{role:?}"));
     Reason::choice(question, FIELDS.map(|field| field.name).join(", "))
-}
-
-/// The bank credits (贷) the account when money arrives.
-fn is_incoming(direction: &str) -> Option<bool> {
-    match &words::plain(direction)[..] {
-        "贷" | "贷方" | "收" | "收入" | "转入" | "来账" | "入账" | "c" | "cr" | "credit" => {
-            Some(true)
-        }
-        "借" | "借方" | "付" | "支" | "支出" | "转出" | "往账" | "出账" | "d" | "dr" | "debit" => {
-            Some(false)
-        }
-        _ => None,
-    }
 }

@@ -122,8 +122,8 @@ pub enum Reason {
     },
     /// More energy than any park has.
     #[error(
-        "{column} {value:?} exceeds {WATT_HOURS_MAX} Wh per interval; check \
-         the unit, and set it with --as Wh or --as kWh if needed"
+        "{column} {value:?} exceeds {WATT_HOURS_MAX} Wh per interval; use \
+         --as register if it is a lifetime counter, and otherwise check the unit"
     )]
     Enormous {
         /// The name of its column.

@@ -3,14 +3,12 @@
 use tr::tr;
 use wattle_formats::registration::MeterKind;
 use wattle_market::interval::DeliveryInterval;
+use wattle_market::samples::DAYLIGHT;
 
 use crate::clock::Clock;
 use crate::flag::{Flag, FlagKind};
 use crate::options::ReadOptions;
 use crate::series::{Readings, Series, Values};
-
-/// Night ends by 09:00 and begins after 15:00. Missing intervals between them are an outage.
-const DAYLIGHT: std::ops::Range<u64> = 36..60;
 
 /// Applies `gaps=interpolate` to gaps of up to an hour, and `nights=zero` to generation and export.
 pub(crate) fn fill(series: &mut Series, options: &ReadOptions, clock: &Clock) -> Option<Flag> {

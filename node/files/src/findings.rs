@@ -12,8 +12,10 @@ use crate::options::{ReadOptions, Repeated};
 use crate::quarters::{Count, Mended};
 use crate::series::{Readings, Series, Values};
 
+mod counters;
 mod spikes;
 
+pub(crate) use counters::counter_question;
 pub(crate) use spikes::take_spikes;
 
 /// From how many readings on they show what is usual.
@@ -94,6 +96,18 @@ pub(crate) fn mended(
             "out of sequence and omitted",
             " (--as spikes keeps them)",
         ),
+        (
+            FlagKind::Interpolated,
+            mended.interpolated,
+            "interpolated between two nearby samples",
+            "",
+        ),
+        (
+            FlagKind::Interpolated,
+            mended.moved,
+            "moved back to the quarter hour",
+            "",
+        ),
     ];
     let found = all.into_iter().filter(|(_, count, ..)| count.intervals > 0);
     found
@@ -155,54 +169,6 @@ pub(crate) fn total(all: &[Series]) -> Option<Flag> {
     );
     (is_sum && loads.len() > 2 && readings.len() >= ENOUGH)
         .then(|| Flag::note(FlagKind::Total, text))
-}
-
-/// Whether energies look like a register: they never fall, and hardly change beside what they are.
-pub(crate) fn is_like_register(readings: &Readings) -> bool {
-    if readings.len() < ENOUGH {
-        return false;
-    }
-    /// No load or sun rises for ten hours without falling once, but a new register does.
-    const MANY: usize = 40;
-    let mut rises: Vec<i64> = Vec::new();
-    let mut last = None;
-    let mut resets = 0;
-    for (_, energy) in readings.iter() {
-        if let Some(last) = last {
-            if energy.0 < last {
-                // A daily counter restarts from almost nothing.
-                if energy.0 > last / 20 {
-                    return false;
-                }
-                resets += 1;
-            }
-            if energy.0 > last {
-                rises.push(energy.0 - last);
-            }
-        }
-        last = Some(energy.0);
-    }
-    let first = readings.iter().next().map_or(0, |(_, energy)| energy.0);
-    let greatest = rises.iter().copied().max().unwrap_or(0);
-    let is_long = rises.len() >= MANY.max(resets * ENOUGH);
-    rises.sort_unstable();
-    rises.dedup();
-    // A load may rise all morning; it does not rise by ever other steps that are small beside it.
-    rises.len() >= 3 && (greatest * 4 < first || is_long)
-}
-
-/// The question whether energies are registers.
-pub(crate) fn register_question(series: &Series) -> Reason {
-    Reason::Choice {
-        question: tr!(
-            "the values of {0} never fall except for resets, so they look like a \
-             counter",
-            series.title()
-        ),
-        words: "--as register for register readings, --as daily for a counter that \
-            resets daily, or --as energy for interval values"
-            .to_owned(),
-    }
 }
 
 /// A load that reads exactly 0 for an hour or more, though not always. Many feeds write 0 where

@@ -83,6 +83,8 @@ pub enum FlagKind {
     Filled,
     /// One series equals the sum of the others.
     Total,
+    /// Totals were read between boundaries, so their values at the boundaries are interpolated.
+    Interpolated,
 }
 
 impl fmt::Display for Flag {

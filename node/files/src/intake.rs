@@ -247,7 +247,7 @@ impl Intake<'_> {
         }
         let series = &self.raw.series[meter.series];
         let most = match (series.part, series.quantity) {
-            (Part::Whole, Quantity::Energy) if stamp.second != 0 => {
+            (Part::Whole, Quantity::Energy) if stamp.second != 0 && !self.options.remaining => {
                 let problem = "is not on a full minute; remove the seconds, or use \
                     --as register for register readings";
                 return Err(self.invalid(cells, self.time_column(), problem));

@@ -30,6 +30,7 @@ mod findings;
 mod flag;
 mod frame;
 mod green_button;
+mod header_key;
 mod intake;
 mod layout;
 pub mod limits;
@@ -59,11 +60,12 @@ use std::ops::Range;
 
 use wattle_market::interval::DeliveryInterval;
 
-pub use bank::{BankStatement, Transaction, bank_statement};
+pub use bank::{BankStatement, Objection, Transaction, bank_statement};
 pub use clock::Clock;
 pub use daily::{DailyColumn, DailyTable, daily};
 pub use error::{FileError, Place, Reason};
 pub use flag::{Flag, FlagKind};
+pub use header_key::layout_key;
 pub use list::{ListRow, list, list_as};
 pub use multiplier::ratio_text;
 pub use options::{
@@ -102,10 +104,15 @@ impl MeterFile {
     /// # Errors
     /// The first flag that the user must resolve, such as conflicting values.
     pub fn check(&self) -> Result<(), FileError> {
-        match self.flags.iter().find(|flag| flag.blocks) {
-            Some(flag) => Err(Reason::Unresolved(flag.kind, flag.to_string()).into()),
-            None => Ok(()),
-        }
+        self.unresolved().into_iter().next().map_or(Ok(()), Err)
+    }
+
+    /// Every flag that the user must resolve.
+    #[must_use]
+    pub fn unresolved(&self) -> Vec<FileError> {
+        let open = self.flags.iter().filter(|flag| flag.blocks);
+        open.map(|flag| Reason::Unresolved(flag.kind, flag.to_string()).into())
+            .collect()
     }
 
     /// The gaps and flags, as sentences.

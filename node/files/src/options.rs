@@ -61,6 +61,8 @@ pub struct ReadOptions {
     pub(crate) resolves_conflicts: bool,
     /// Whether the values are counters that reset every day.
     pub(crate) daily: bool,
+    /// Whether the values are the credit that remains on a prepaid meter.
+    pub(crate) remaining: bool,
     /// The sign of imported energy in signed values: 1 or -1.
     pub(crate) import_sign: Option<i64>,
     pub(crate) zero_nights: bool,
@@ -249,12 +251,12 @@ pub enum UnknownWord {
 }
 
 /// The words that [`ReadOptions::add`] knows.
-pub const WORDS: &str = "start, end, energy, register, Wh, kWh, MWh, W, kW, MW, decimal-point, \
-    decimal-comma, day-first, month-first, first, last, spread, spikes, load, pv, charge, \
-    discharge, import, export, daily, primary, secondary, multiplier=RATIO, ignore-ratio, signed, \
-    signed-export, nights=zero, gaps=interpolate, cached-formulas, column:NAME=ROLE, \
-    only:NAME=VALUE, skip=METER, header=LINE, periods=COUNT, date=DATE, since=DATE, \
-    zone=NAME, encoding=NAME or sheet=NAME";
+pub const WORDS: &str = "start, end, energy, remaining, register, Wh, kWh, MWh, W, kW, MW, \
+    decimal-point, decimal-comma, day-first, month-first, first, last, spread, spikes, load, pv, \
+    charge, discharge, import, export, daily, primary, secondary, multiplier=RATIO, ignore-ratio, \
+    signed, signed-export, nights=zero, gaps=interpolate, cached-formulas, column:NAME=ROLE, \
+    only:NAME=VALUE, skip=METER, header=LINE, periods=COUNT, date=DATE, since=DATE, zone=NAME, \
+    encoding=NAME or sheet=NAME";
 
 impl ReadOptions {
     /// Adds one word, such as `end` or `zone=Europe/Vienna`; a later word replaces an earlier one
@@ -304,7 +306,10 @@ impl ReadOptions {
         match word.to_lowercase().as_str() {
             "start" => self.stamps = Some(Stamps::Start),
             "end" => self.stamps = Some(Stamps::End),
-            "energy" => (self.values, self.daily) = (Some(ValueKind::Energy), false),
+            word @ ("energy" | "remaining") => {
+                (self.values, self.daily) = (Some(ValueKind::Energy), false);
+                self.remaining = word == "remaining";
+            }
             "register" => (self.values, self.daily) = (Some(ValueKind::Register), false),
             "decimal-point" => self.decimals = Some(DecimalSign::Point),
             "decimal-comma" => self.decimals = Some(DecimalSign::Comma),

@@ -15,6 +15,7 @@ use crate::step::QUARTER;
 use crate::step::step;
 use crate::wall::Wall;
 
+mod boundaries;
 mod counters;
 
 /// What holds for all meters of a file.
@@ -41,6 +42,9 @@ pub(crate) struct Mended {
     /// Generation below zero.
     pub(crate) negative: Count,
     pub(crate) dropouts: Count,
+    /// Totals between two samples, and isolated ones that count for the boundary before them.
+    pub(crate) interpolated: Count,
+    pub(crate) moved: Count,
 }
 
 /// How often something was found, and where first.
@@ -73,7 +77,8 @@ pub(crate) fn series(
         mut points,
         ..
     } = raw;
-    let step = step(&points).unwrap_or(rules.step);
+    let mut step = step(&points).unwrap_or(rules.step);
+    let is_credit = rules.options.remaining && quantity == Quantity::Energy;
     let is_register = quantity == Quantity::Register;
     if rules.has_only_dates && !is_register {
         let problem = tr!(
@@ -84,7 +89,7 @@ pub(crate) fn series(
         );
         return Err(at(&points[0], Reason::Step(problem)));
     }
-    let stamps = match is_register || quantity == Quantity::Daily {
+    let stamps = match is_register || is_credit || quantity == Quantity::Daily {
         true => rules.register_stamps,
         false => rules.stamps,
     };
@@ -106,11 +111,21 @@ pub(crate) fn series(
         {
             points = counters::without_dropouts(&points, &mut mended.dropouts);
         }
+        let points = boundaries::totals(points, &mut mended.interpolated, &mut mended.moved);
         series.values = Values::Register(registers(&points, stamps, details, &mut series.reads)?);
         return Ok((series, mended));
     }
+    let is_off_grid = |point: &Point| i64::from(point.minute) % step.min(QUARTER) != 0;
+    let is_unaligned = step < QUARTER && QUARTER % step != 0 || points.iter().any(is_off_grid);
+    if quantity == Quantity::Daily && step <= QUARTER && is_unaligned {
+        points = boundaries::totals(points, &mut mended.interpolated, &mut mended.moved);
+        step = QUARTER;
+    }
     let step = usual_step(step, &points, &series, rules.options)?;
     check_changes(step, &points, &series)?;
+    if is_credit {
+        points = counters::spent(&points, step);
+    }
     if quantity == Quantity::Daily {
         points = counters::advances(&points, step, stamps, rules.clock);
     }
@@ -294,10 +309,6 @@ fn registers(
     let mut readings = Readings::with_capacity(points.len());
     for point in points {
         let minute = i64::from(point.minute);
-        if minute % QUARTER != 0 {
-            // A register that is read more often is right at each full quarter.
-            continue;
-        }
         if point.value < 0 {
             let reason = Reason::Value {
                 column: "the register".to_owned(),
@@ -318,10 +329,7 @@ fn registers(
             DeliveryInterval(interval.into()),
         ));
     }
-    match (readings.is_empty(), points.first()) {
-        (true, Some(first)) => Err(off_grid(first, QUARTER)),
-        _ => Ok(readings),
-    }
+    Ok(readings)
 }
 
 /// The distance between readings, if quarters of an hour can be made of it.

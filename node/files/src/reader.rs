@@ -117,11 +117,11 @@ fn finish(
         step,
     };
     for (place, (own, details)) in meters.into_iter().enumerate() {
-        let is_open =
-            options.values.is_none() && matches!(own.quantity, Quantity::Energy | Quantity::Power);
+        let is_power = own.quantity == Quantity::Power;
+        let is_open = options.values.is_none() && (is_power || own.quantity == Quantity::Energy);
         let (mut series, mended) = quarters::series(own, &details, &rules)?;
-        if is_open && findings::is_like_register(series.values.readings()) {
-            return Err(findings::register_question(&series).into());
+        if is_open && let Some(question) = findings::counter_question(&series, is_power) {
+            return Err(question.into());
         }
         file.flags
             .extend(findings::mended(place, &series, &mended, options, &clock));

@@ -4,8 +4,9 @@ use tr::tr;
 use unicode_normalization::UnicodeNormalization;
 
 use crate::error::{FileError, Reason, shown};
+use crate::frame::ROLES;
 use crate::list::{self, ListRow};
-use crate::options::{ReadOptions, column_option};
+use crate::options::{DecimalSign, ReadOptions, column_option};
 use crate::table::UNCALCULATED;
 use crate::words::{self, Role};
 
@@ -58,6 +59,8 @@ pub(crate) struct Body<'a> {
     pub(crate) headers: Vec<String>,
     pub(crate) data: Vec<&'a ListRow>,
     pub(crate) how: Vec<String>,
+    /// Whether a comma in a number can only separate thousands.
+    has_thousands: bool,
 }
 
 /// Finds the sheet and the header that name the fields.
@@ -78,7 +81,14 @@ pub(crate) fn with_body<T>(
                     .any(|cell| field(cell, fields) == Some(0))
             }))
         },
-        |table, how| read(body(&list::rows(table)?, fields, options, how)?),
+        |table, how| {
+            let has_thousands = options.decimals.or(table.usual_sign()) != Some(DecimalSign::Comma);
+            let rows = list::rows(table)?;
+            read(Body {
+                has_thousands,
+                ..body(&rows, fields, options, how)?
+            })
+        },
     )
 }
 
@@ -126,6 +136,7 @@ fn body<'a>(
         headers,
         data,
         how,
+        has_thousands: false,
     })
 }
 
@@ -135,13 +146,14 @@ fn read(body: Body<'_>, fields: &[Field], options: &ReadOptions) -> Result<Recor
         headers,
         data,
         mut how,
+        has_thousands,
     } = body;
     let columns = columns(&headers, &data, fields, options, &mut how)
         .map_err(|reason| reason.at(header_line))?;
     let mut rows = Vec::new();
     for row in data {
         let value = |(field, column): (&Field, &Option<usize>)| match *column {
-            Some(at) if field.is_numeric => number(cell(row, at), &headers[at]),
+            Some(at) if field.is_numeric => number(cell(row, at), &headers[at], has_thousands),
             Some(at) => cell(row, at).nfc().collect(),
             None => String::new(),
         };
@@ -249,7 +261,14 @@ fn columns(
         .join(", ");
     let assigned = options.assigned(headers, |at| field(&headers[at], fields).is_none())?;
     let mut columns = vec![None; fields.len()];
+    let named: Vec<_> = headers
+        .iter()
+        .filter_map(|header| field(header, fields))
+        .collect();
     for (at, header) in headers.iter().enumerate() {
+        let cells = data.iter().map(|row| cell(row, at));
+        let proposed =
+            || shared_field(header, cells.clone(), fields).filter(|it| !named.contains(it));
         let name = shown(header);
         let ask = |question: String| {
             let ignore = column_option(headers, at, "ignore");
@@ -264,13 +283,9 @@ fn columns(
                 field(role, fields)
                     .ok_or_else(|| ask(tr!("unknown column role {0}", format!("{role:?}"))))?,
             ),
-            (None, None)
-                if is_unexplained(header, data.iter().map(|row| cell(row, at)), fields) =>
-            {
-                return Err(ask(tr!(
-                    "column {0} has no known role",
-                    format!("{name:?}")
-                )));
+            (None, None) if is_unexplained(header, cells.clone(), fields) => {
+                let question = || ask(tr!("column {0} has no known role", format!("{name:?}")));
+                Some(proposed().ok_or_else(question)?)
             }
             (None, found) => found,
         };
@@ -302,6 +317,33 @@ fn columns(
         )),
         _ => Ok(columns),
     }
+}
+
+/// The field that a column has by the vocabulary of readings, or by cells such as `CT 200/5`.
+fn shared_field<'a>(
+    header: &str,
+    cells: impl Iterator<Item = &'a str>,
+    fields: &[Field],
+) -> Option<usize> {
+    let mut filled = cells
+        .filter(|cell| cell.contains(char::is_numeric))
+        .peekable();
+    let is_transformer = |cell: &str| cell.to_uppercase().starts_with("CT") && has_ratio(cell);
+    let name = match words::role(header) {
+        Some(Role::Multiplier | Role::Transformer) => "ratio",
+        None if filled.peek().is_some() && filled.all(is_transformer) => "ratio",
+        Some(Role::Meter) => "asset",
+        role => ROLES.iter().find(|(_, own)| Some(*own) == role)?.0,
+    };
+    fields.iter().position(|field| field.name == name)
+}
+
+/// Whether a text contains a current transformer's ratio, whose secondary is 5 A or 1 A.
+fn has_ratio(text: &str) -> bool {
+    text.split_once('/').is_some_and(|(primary, secondary)| {
+        primary.trim_end_matches([' ', 'A']).ends_with(['0', '5'])
+            && matches!(secondary.trim_matches([' ', 'A']), "5" | "1")
+    })
 }
 
 /// Whether ignoring an unknown column could lose data that was meant to be imported.
@@ -340,7 +382,9 @@ fn is_unexplained<'a>(
         .any(|part| header.to_lowercase().contains(part));
     let is_number = |cell: &str| {
         let is_key = cell.len() >= 32 && cell.bytes().all(|byte| byte.is_ascii_hexdigit());
-        is_key || cell.starts_with(char::is_numeric) && crate::stamp::parse(cell, None).is_err()
+        is_key
+            || has_ratio(cell)
+            || cell.starts_with(char::is_numeric) && crate::stamp::parse(cell, None).is_err()
     };
     is_misspelled
         || !(is_known || name.is_empty() && (counts_from(0) || counts_from(1)))
@@ -348,8 +392,15 @@ fn is_unexplained<'a>(
 }
 
 /// A numeric cell with ASCII digits, and with its header's unit if it has none.
-fn number(cell: &str, header: &str) -> String {
+fn number(cell: &str, header: &str, has_thousands: bool) -> String {
     let mut cell: String = cell.nfkc().collect();
+    let digits = |group: &str| group.bytes().take_while(u8::is_ascii_digit).count();
+    if has_thousands
+        && !cell.starts_with('0')
+        && cell.split(',').skip(1).all(|group| digits(group) == 3)
+    {
+        cell = cell.replace(',', "");
+    }
     if cell.contains(['e', 'E'])
         && let Ok(number) = cell.parse::<f64>()
     {

@@ -142,12 +142,26 @@ fn separator(text: &str) -> u8 {
         let alike = counts.iter().filter(|count| **count == usual).count();
         (usual > 0).then_some(alike * 10 >= counts.len() * 6)
     };
+    let padded = lines.iter().filter(|line| !has_separating_tab(line));
+    let is_padding = padded.count() * 2 > lines.len();
     let clear = [b'\t', b';', b'|', b','].into_iter();
+    let clear = clear.skip(usize::from(is_padding));
     clear
         .clone()
         .find(|sign| share(*sign) == Some(true))
         .or_else(|| clear.clone().find(|sign| share(*sign).is_some()))
         .unwrap_or(b',')
+}
+
+/// Banks put a tab beside a long number, so that spreadsheets keep it as text. Such a tab touches
+/// the real separator or an end of the line.
+fn has_separating_tab(line: &str) -> bool {
+    let parts = line.split('\t').map(|part| part.trim_matches([' ', '"']));
+    let parts: Vec<&str> = parts.filter(|part| !part.is_empty()).collect();
+    let signs = [',', ';', '|'];
+    let mut pairs = parts.windows(2);
+    !line.contains(signs)
+        || pairs.any(|pair| !pair[0].ends_with(signs) && !pair[1].starts_with(signs))
 }
 
 fn count_unquoted(line: &str, sign: u8) -> usize {

@@ -187,7 +187,7 @@ fn role_by_part(header: &str) -> Option<Role> {
         "表底",
     ];
     /// What is no meter, although it has energies or powers: parts of a meter's energy, and limits.
-    const OTHERS: [&str; 9] = [
+    const OTHERS: [&str; 8] = [
         "eigendeckung",
         "eigenverbrauch",
         "selbstverbrauch",
@@ -196,13 +196,17 @@ fn role_by_part(header: &str) -> Option<Role> {
         "ladezustand",
         "state of charge",
         "abregelung",
-        "自用",
     ];
     let has = |words: &[&str]| words.iter().any(|word| header.contains(word));
     if has(&REGISTERS) {
         return Some(Role::Register);
     }
-    if has(&OTHERS) {
+    // Self-consumption is part of a plant's yield, but 物业自用 is the landlord's own meter.
+    let is_self_use = header.split_once("自用").is_some_and(|(before, _)| {
+        let before = before.trim_end_matches("自发");
+        before.is_empty() || header.contains("自发自用") || Measure::of(before).1.is_empty()
+    });
+    if has(&OTHERS) || is_self_use {
         return Some(Role::Other);
     }
     let words: Vec<&str> = header.split(' ').collect();

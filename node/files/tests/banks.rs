@@ -1,6 +1,6 @@
 //! Bank statements. The headers follow the banks' exports, and the rows are invented.
 
-use wattle_files::{Reason, bank_statement};
+use wattle_files::{Reason, Transaction, bank_statement};
 
 use crate::other_tables::options;
 
@@ -77,5 +77,98 @@ fn a_doubtful_row_stops_the_import_at_its_line() {
         let file = format!("debit,date,reference,currency,payer,credit\n,{row}\n");
         let error = bank_statement(file.as_bytes(), &options(&[])).expect_err(row);
         assert_eq!(error.place.unwrap().line, 2, "{row}");
+    }
+}
+
+/// Each row's amount in yuan, or `None` if something speaks against it as a receipt.
+fn credited(file: &str) -> Vec<Option<i64>> {
+    let all = bank_statement(file.as_bytes(), &options(&[]))
+        .unwrap()
+        .transactions;
+    let yuan = |one: &Transaction| {
+        (one.objection.is_none() || one.amount.0 < 0).then_some(one.amount.0 / 1_000_000_000)
+    };
+    all.iter().map(yuan).collect()
+}
+
+/// Rows of one day and payer, under the given further headers.
+fn statement(header: &str, rows: &[&str]) -> String {
+    let rows = rows.iter().map(|row| format!("2027-01-05,mill,{row}\n"));
+    format!("日期,对方户名,{header}\n{}", rows.collect::<String>())
+}
+
+#[test]
+fn the_statement_decides_what_was_received() {
+    let cases: [(&str, &[&str], &[Option<i64>]); 9] = [
+        // A reversal cancels the receipt before it, and not the repeated one.
+        ("贷方", &["70", "-70", "70"], &[None, Some(-70), Some(70)]),
+        // In a cash book, a debit is a receipt.
+        (
+            "借方,贷方,余额",
+            &["52,,152", ",27,125"],
+            &[Some(52), Some(-27)],
+        ),
+        (
+            "金额,甲,余额",
+            &["41,收入,141", "30,支出,111"],
+            &[Some(41), Some(-30)],
+        ),
+        // With unknown marks, only the first row cannot be decided.
+        (
+            "金额,甲,余额",
+            &["41,进,141", "30,出,111", "9,进,120"],
+            &[None, Some(-30), Some(9)],
+        ),
+        (
+            "金额,借贷",
+            &["15,贷 Cr", "3,借Dr", "8,不计收支"],
+            &[Some(15), Some(-3), None],
+        ),
+        (
+            "贷方,甲",
+            &["23,交易成功", "5,付款成功", "83,等待付款"],
+            &[Some(23), Some(5), None],
+        ),
+        (
+            "贷方,状态",
+            &["23,已存入零钱", "83,已全额退款"],
+            &[Some(23), None],
+        ),
+        (
+            "贷方,余额",
+            &["10,110", "200,130", "5,135"],
+            &[Some(10), None, Some(5)],
+        ),
+        // An export of receipts alone has gaps in its balance.
+        (
+            "贷方,余额",
+            &["10,110", "20,97", "5,102"],
+            &[Some(10), Some(20), Some(5)],
+        ),
+    ];
+    for (header, rows, expected) in cases {
+        assert_eq!(
+            credited(&statement(header, rows)),
+            expected,
+            "{header} {rows:?}"
+        );
+        if header.ends_with("余额") && rows.len() > 2 && expected[0].is_none() {
+            let newest_first: Vec<_> = rows.iter().rev().copied().collect();
+            let mut read = credited(&statement(header, &newest_first));
+            read.reverse();
+            assert_eq!(read, expected, "{header} {newest_first:?}");
+        }
+    }
+}
+
+#[test]
+fn tabs_beside_long_numbers_are_no_separator() {
+    for row in [
+        "0622\t,14000\t,7",
+        "\"0622\t\",\"\t14000\",\"7\"",
+        "\t0622,\t14000,7\t",
+    ] {
+        let file = statement("对方账号,流水号,贷方", &[row; 50]);
+        assert_eq!(credited(&file), [Some(7); 50], "{row}");
     }
 }

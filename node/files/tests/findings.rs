@@ -58,7 +58,7 @@ fn registers_that_are_given_for_energies_are_asked_about() {
     let total = |quarter: u32| 11_795_000 + (0..=quarter).map(load).sum::<i64>();
     let text = two_days(&[("load (Wh)", &total)]);
     let parts = [
-        "the values of load never fall",
+        "the values of load hardly ever fall",
         "--as register",
         "--as energy",
     ];

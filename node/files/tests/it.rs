@@ -7,6 +7,7 @@ mod clock_changes;
 mod encodings;
 mod findings;
 mod green_button;
+mod meaning;
 mod options;
 mod other_tables;
 mod portals;

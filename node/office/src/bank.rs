@@ -1,5 +1,7 @@
 //! Decides whose payment each bank transaction is, and whether the ledger already has it.
 
+mod purpose;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::plan::payment::PaymentRequest;
@@ -7,7 +9,7 @@ use crate::plan::payment::TYPING_DELAY_DAYS;
 use serde::Serialize;
 use tr::tr;
 use unicode_normalization::UnicodeNormalization as _;
-use wattle_files::Transaction;
+use wattle_files::{Objection, Transaction};
 use wattle_formats::event::Action;
 use wattle_formats::hash::sha256;
 use wattle_formats::registration::ParticipantId;
@@ -20,9 +22,8 @@ use wattle_words::shown;
 const UNIQUE_SERIAL_BYTES: usize = 10;
 /// How far the dates of one payment can differ between two sources.
 const DATE_TOLERANCE_DAYS: i64 = 3;
-/// Words in a memo that suggest a payment for something other than electricity.
-const OTHER_PURPOSES: [&str; 7] = ["房租", "租金", "押金", "物业费", "水费", "水电", " rent "];
-
+/// Ends the reference of a payment that is only a part of its transfer.
+const PART_MARK: &str = "-part";
 /// What an import does with a transaction.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
@@ -64,6 +65,8 @@ pub struct Row {
     pub entry: Option<u64>,
     /// What the user should know.
     pub remark: Option<String>,
+    /// Whether the tenant is known, but something speaks against crediting the receipt.
+    pub held: bool,
 }
 
 /// The user's decisions by line; `None` ignores the line.
@@ -97,6 +100,7 @@ pub fn rows(
             status: Status::New,
             entry: None,
             remark: None,
+            held: false,
         };
         match assigned.get(&one.line) {
             Some(None) => row.status = Status::Ignored,
@@ -104,9 +108,12 @@ pub fn rows(
             None if is_repeated && one.balance.is_some() && one.amount.0 > 0 => {
                 row.stop(tr!("an earlier row is identical"))
             }
-            None => row.identify(one, &index),
+            None => {
+                row.identify(one, &index);
+                row.examine(one, customers, today);
+            }
         }
-        if row.status == Status::New && row.date > today {
+        if (row.status == Status::New || row.held) && row.date > today {
             row.stop(tr!("the date is in the future"));
         }
         if one.amount.0 < 0 {
@@ -116,14 +123,20 @@ pub fn rows(
         } else {
             row.compare(&payments, assigned.get(&one.line).copied());
         }
+        row.held &= row.status == Status::Conflict;
         rows.push(row);
     }
     // The same payment may have been typed in, or imported from an export with other columns.
     let mut claimed: BTreeSet<u64> = rows.iter().filter_map(|row| row.entry).collect();
-    for row in rows
-        .iter_mut()
-        .filter(|row| !assigned.contains_key(&row.line))
-    {
+    // A reversal needs no action if the receipt that it cancels was never recorded.
+    let unrecorded = rows.iter().filter(|row| row.entry.is_none());
+    let unrecorded: BTreeSet<u64> = unrecorded.map(|row| row.line).collect();
+    for (row, one) in rows.iter_mut().zip(all) {
+        let is_void =
+            matches!(one.objection, Some(Objection::Reversed(line)) if unrecorded.contains(&line));
+        if assigned.contains_key(&row.line) || is_void {
+            continue;
+        }
         let mut unclaimed = payments
             .iter()
             .filter(|(_, it)| !it.reversed && !claimed.contains(&it.leaf));
@@ -151,6 +164,33 @@ pub fn rows(
     rows
 }
 
+/// Records only a part of a transfer, whose rest pays for something other than electricity.
+///
+/// # Errors
+/// Why the row cannot be split.
+pub fn split(row: &mut Row, electricity: Money) -> Result<(), String> {
+    if row.status == Status::Duplicate {
+        return Ok(());
+    }
+    if row.status != Status::New && !row.held {
+        return Err(tr!(
+            "line {} is not a new payment from a known tenant",
+            row.line
+        ));
+    }
+    if !(1..=row.amount.0).contains(&electricity.0) || electricity.0 % (Money::YUAN.0 / 100) != 0 {
+        return Err(tr!(
+            "the part must be whole fen, and at most {}",
+            shown::amount(row.amount)
+        ));
+    }
+    let rest = Money(row.amount.0 - electricity.0);
+    row.remark = Some(tr!("the other {} is not recorded", shown::amount(rest)));
+    (row.status, row.held, row.amount) = (Status::New, false, electricity);
+    row.reference += PART_MARK;
+    Ok(())
+}
+
 /// Each row's reference, and whether an earlier row is identical. Without a unique transaction
 /// number, the reference is a hash of the row, which every computer derives alike.
 fn references(all: &[Transaction]) -> Vec<(String, bool)> {
@@ -175,15 +215,22 @@ fn references(all: &[Transaction]) -> Vec<(String, bool)> {
         sharing.entry(scope(one)).or_default().insert(hash(one));
     }
     let mut seen: BTreeMap<_, usize> = BTreeMap::new();
+    let mut reversed = BTreeSet::new();
     let reference = |one: &Transaction| {
         let count = seen.entry((one.serial.clone(), hash(one))).or_default();
         *count += 1;
+        // A payment that was reversed and sent again looks the same twice.
+        let follows_reversal = reversed.remove(&hash(one));
+        if matches!(one.objection, Some(Objection::Reversed(_))) {
+            reversed.insert(hash(one));
+        }
+        let is_resent = follows_reversal || reversed.contains(&hash(one));
         let reference = match sharing.get(&scope(one)).map(BTreeSet::len) {
             _ if one.serial.is_empty() => format!("bank-{}-{count}", hash(one)),
             Some(2..) => format!("{}-{}", one.serial, hash(one)),
             _ => one.serial.clone(),
         };
-        (reference, *count > 1)
+        (reference, *count > 1 && !is_resent)
     };
     all.iter().map(reference).collect()
 }
@@ -251,15 +298,32 @@ impl Row {
     }
 
     fn stop(&mut self, remark: String) {
-        (self.status, self.remark) = (Status::Conflict, Some(remark));
+        (self.status, self.remark, self.held) = (Status::Conflict, Some(remark), false);
+    }
+
+    /// Holds a receipt if the statement, or its purpose and amount, speak against it.
+    fn examine(&mut self, one: &Transaction, customers: &[Customer], today: Date) {
+        if self.status == Status::Unmatched && one.objection.is_some() {
+            self.status = Status::Ignored;
+            self.remark = one.objection.as_ref().map(objection_text);
+        }
+        let payer = customers.iter().find(|it| Some(it.id) == self.participant);
+        let Some(payer) = payer.filter(|_| self.status == Status::New) else {
+            return;
+        };
+        let objection = one.objection.as_ref().map(objection_text);
+        if let Some(remark) = objection.or_else(|| purpose::objection(one, payer, today)) {
+            self.stop(remark);
+            self.held = true;
+        }
     }
 
     /// Matches the row if account, name and bill number all agree, as far as they are known.
     fn identify(&mut self, one: &Transaction, index: &Index) {
         let (account, name) = (plain(&one.account), plain(&one.payer));
-        let numbers = one
-            .memo
-            .split(|sign: char| !sign.is_ascii_digit() && sign != '-');
+        let texts = one.other.iter().chain([&one.memo]);
+        let numbers =
+            texts.flat_map(|text| text.split(|sign: char| !sign.is_ascii_digit() && sign != '-'));
         let find = |clue: &Clue, text: &str| {
             clue.get(text)
                 .filter(|_| !text.is_empty())
@@ -268,7 +332,16 @@ impl Row {
         };
         let clues = [
             find(&index.accounts, &account),
-            find(&index.names, &name),
+            match name.is_empty() {
+                // The payer's column may have a header that is not known.
+                true => one
+                    .other
+                    .iter()
+                    .flat_map(|cell| find(&index.names, &plain(cell)))
+                    .filter(|id| Some(*id) != index.landlord)
+                    .collect(),
+                false => find(&index.names, &name),
+            },
             numbers
                 .flat_map(|number| find(&index.bills, &plain(number)))
                 .collect(),
@@ -289,12 +362,7 @@ impl Row {
             }
             None => self.status = Status::Unmatched,
             Some([id]) if index.landlord == Some(*id) => self.status = Status::Ignored,
-            Some([id]) if quoted <= 1 => {
-                self.participant = Some(*id);
-                if OTHER_PURPOSES.iter().any(|word| memo.contains(word)) {
-                    self.stop(tr!("the memo names another purpose: {}", one.memo));
-                }
-            }
+            Some([id]) if quoted <= 1 => self.participant = Some(*id),
             Some(_) => self.stop(tr!("the payer and the memo fit more than one tenant")),
         }
     }
@@ -303,7 +371,8 @@ impl Row {
     fn compare(&mut self, payments: &[Recorded<'_>], assigned: Option<Option<ParticipantId>>) {
         let is_same = |it: &Payment| {
             it.amount.0 > 0
-                && it.reference == self.reference
+                && it.reference.trim_end_matches(PART_MARK)
+                    == self.reference.trim_end_matches(PART_MARK)
                 && (it.date == self.date
                     || !it.is_dated
                     || self.reference.len() >= UNIQUE_SERIAL_BYTES)
@@ -319,8 +388,10 @@ impl Row {
             .filter(|(_, it)| !it.reversed)
             .map(|(_, it)| i128::from(it.amount.0))
             .sum();
-        let agrees =
-            total == self.amount.0.into() || same.iter().any(|(_, it)| it.amount == self.amount);
+        let agrees = total == self.amount.0.into()
+            || same
+                .iter()
+                .any(|(_, it)| it.amount == self.amount || it.reference.ends_with(PART_MARK));
         if assigned.is_some() && (latest.reversed || !agrees) {
             return;
         }
@@ -355,5 +426,17 @@ impl Row {
         payment.amount == self.amount
             && (-DATE_TOLERANCE_DAYS..=latest).contains(&payment.date.since(self.date))
             && (Some(owner) == self.participant || all.iter().any(was_moved))
+    }
+}
+
+fn objection_text(objection: &Objection) -> String {
+    match objection {
+        Objection::Status(status) => tr!("its status is {}", status),
+        Objection::Reversed(line) => tr!("line {} reverses it", line),
+        Objection::Balance(change) => tr!(
+            "the running balance changes by {} instead",
+            shown::amount(*change)
+        ),
+        _ => tr!("the file does not show whether this amount was received or paid"),
     }
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use tr::tr;
 use wattle_client::api::RegisteredPoint;
 use wattle_formats::event::Reading;
-use wattle_formats::registration::{MeterId, MeterKind};
+use wattle_formats::registration::{MeterId, MeterKind, ParticipantId};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_words::moment::of_month;
@@ -66,8 +66,17 @@ pub fn meters(park: Park<'_>, records: &dyn Records) -> BTreeMap<MeterId, Listed
 
 /// The tenant whom a meter bills in an interval, or "Main meter".
 pub(crate) fn owner(meter: MeterId, at: DeliveryInterval, park: Park<'_>) -> String {
-    let name = point_at(meter, at, park).and_then(|row| park.name(row.point.participant));
+    let name = tenant(meter, at, park).and_then(|id| park.name(id));
     name.map_or_else(|| tr!("Main meter"), str::to_owned)
+}
+
+/// The tenant whom a meter bills in an interval. A main meter has none.
+pub(crate) fn tenant(
+    meter: MeterId,
+    at: DeliveryInterval,
+    park: Park<'_>,
+) -> Option<ParticipantId> {
+    point_at(meter, at, park).map(|row| row.point.participant)
 }
 
 /// A meter's owner, asset number, ID and direction.

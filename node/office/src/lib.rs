@@ -10,6 +10,7 @@
 //! # Layout
 //! * [`plan`] has one planner for each task that ends in a signature.
 //! * [`readings`], [`bank`] and [`utility_bill`] compare inputs with the ledger.
+//! * [`layout`] collects the questions about a file.
 //! * [`upload`] previews a file from a browser, and [`entry`] reviews a form.
 //! * [`checklist`], [`bills`] and [`directory`] are the models of the office's lists.
 //! * [`documents`] and [`xlsx`] prepare a month's files.
@@ -25,6 +26,7 @@ pub mod directory;
 pub mod documents;
 pub mod entry;
 mod fields;
+pub mod layout;
 pub mod limits;
 mod park;
 pub mod plan;

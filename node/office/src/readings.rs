@@ -6,6 +6,7 @@ pub mod demand;
 mod guards;
 pub mod meters;
 mod plan;
+pub mod sheet;
 
 use tr::tr;
 use wattle_client::api::{InstalledMeter, MeterRegisters};
@@ -72,6 +73,10 @@ pub enum Cause {
     OutsideOpenMonths,
     /// Before the billing rules, no value is in the last 40 days.
     OutsideWindow,
+    /// The series with this title names another tenant or asset number than its meter has.
+    Identity(String),
+    /// Interval values continue the meter's recorded register.
+    Register,
 }
 
 impl Problem {

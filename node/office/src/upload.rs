@@ -10,9 +10,10 @@ pub mod readings;
 
 use serde::{Deserialize, Serialize};
 use tr::tr;
-use wattle_files::{Series, Transaction, Zone};
+use wattle_files::{FileError, Series, Transaction, Zone};
 
 use crate::Fields;
+use crate::layout::{self, Attempt};
 use crate::limits::{READINGS_MAX, TRANSACTIONS_MAX};
 use question::Question;
 
@@ -41,6 +42,10 @@ pub struct Parsed {
     pub warnings: Vec<Question>,
     /// Why it cannot be imported yet.
     pub stop: Option<Question>,
+    /// The other questions, which can be answered together with that one.
+    pub questions: Vec<Question>,
+    /// Identifies its header row, under which the browser remembers the answers.
+    pub layout: Option<String>,
 }
 
 /// Separates a request's form fields from its file.
@@ -56,14 +61,16 @@ impl Parsed {
     /// Parses a request. Workbook parsers can panic, so a node calls this in a child process.
     pub fn of(kind: Kind, request: &[u8], utc_offset_minutes: i16) -> Parsed {
         let mut parsed = Parsed::default();
-        match parsed.read(kind, request, utc_offset_minutes) {
-            Ok(()) => parsed,
-            Err(stop) => Parsed {
+        if let Err(stop) = parsed.read(kind, request, utc_offset_minutes) {
+            parsed = Parsed {
                 how: parsed.how,
+                questions: parsed.questions,
                 stop: Some(stop),
                 ..Parsed::default()
-            },
+            };
         }
+        parsed.layout = wattle_files::layout_key(split(request).1);
+        parsed
     }
 
     /// The result if the parser crashed or ran out of time or memory.
@@ -76,21 +83,39 @@ impl Parsed {
         }
     }
 
+    /// Keeps the interpretation, and every question but the first, which is the error.
+    fn content<T>(
+        &mut self,
+        read: Result<Attempt<T>, (Vec<String>, Vec<FileError>)>,
+    ) -> Result<T, Question> {
+        let (how, content) = match read {
+            Ok(attempt) => (attempt.how, Ok(attempt.content)),
+            Err((how, open)) => {
+                self.questions = open.into_iter().map(Question::from).collect();
+                (how, Err(self.questions.remove(0)))
+            }
+        };
+        self.how = how.iter().map(|line| Question::of(line).text).collect();
+        content
+    }
+
     fn read(&mut self, kind: Kind, request: &[u8], offset: i16) -> Result<(), Question> {
         let (fields, bytes) = split(request);
         let mut options = options::parse(&fields)?;
-        let plain = |lines: &[String]| lines.iter().map(|line| Question::of(line).text).collect();
         let (count, limit) = match kind {
             Kind::Bank => {
-                let file = wattle_files::bank_statement(bytes, &options)?;
-                (self.how, self.transactions) = (plain(&file.how), file.transactions);
+                self.transactions =
+                    self.content(layout::read(bytes.len(), &options, |options| {
+                        let file = wattle_files::bank_statement(bytes, options)?;
+                        Ok(Attempt::new(file.how, file.transactions))
+                    }))?;
                 (self.transactions.len(), TRANSACTIONS_MAX)
             }
             Kind::Readings => {
                 options.default_zone = Some(Zone::fixed(offset));
-                let file = wattle_files::read(bytes, &options)?;
-                self.how = plain(&file.how);
-                file.check()?;
+                let file = self.content(layout::read(bytes.len(), &options, |options| {
+                    wattle_files::read(bytes, options).map(Attempt::from)
+                }))?;
                 self.warnings = file
                     .warnings()
                     .iter()

@@ -34,6 +34,8 @@ fn write(sheet: &Sheet) -> Result<Vec<u8>, XlsxError> {
             let cell = &row[usize::from(column)];
             width = width.max(terminal::width(&cell.shown()));
             match *cell {
+                // A number that is typed into this cell must not become text.
+                Cell::Text(ref value) if value.is_empty() => continue,
                 Cell::Text(ref value) => {
                     page.write_string_with_format(line, column, printable(value), &text)
                 }

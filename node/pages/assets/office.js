@@ -12,7 +12,26 @@
     /** @type {ArrayBuffer | undefined} A copy, since the user may edit the file meanwhile. */
     let content;
 
-    async function fetchPreview() {
+    /** @param {ParentNode} root @returns {string} Where the answers for its header row are kept. */
+    const layoutOf = (root) =>
+      `layout:${upload}:${root.querySelector("[data-layout]")?.getAttribute("data-layout")}`;
+
+    /** A new file starts with the answers that were confirmed for its header row. */
+    async function firstPreview() {
+      const plain = await fetchPreview();
+      const saved = localStorage.getItem(layoutOf(plain));
+      if (!saved) return plain;
+      return fetchPreview(saved.split("\n").map((option, index) => [`kept:${index}`, option]));
+    }
+
+    function rememberLayout() {
+      const lasting = [...preview.querySelectorAll("[data-lasting]:checked")];
+      const options = lasting.map((answer) => answer.getAttribute("value"));
+      localStorage.setItem(layoutOf(preview), options.join("\n"));
+    }
+
+    /** @param {string[][]} [saved] */
+    async function fetchPreview(saved = []) {
       const file = input.files?.[0];
       if (file && file.size >= Number(limit)) {
         throw new Problem({ name: "upload_too_large", detail: tooLarge });
@@ -22,7 +41,7 @@
       const key = await browserKey();
       await navigator.locks.request("signing", () => jobFor(key, []));
       const form = preview.querySelector("form[data-answers]");
-      const fields = form instanceof HTMLFormElement ? [...new FormData(form)] : [];
+      const fields = form instanceof HTMLFormElement ? [...new FormData(form)] : saved;
       const answers = fields.map(([name, value]) => [name, `${value}`]).filter(([, text]) => text);
       const body = new Blob([`${new URLSearchParams(answers)}\n`, content ?? ""]);
       const target = `${upload}?lang=${document.documentElement.lang}`;
@@ -35,7 +54,7 @@
       preview.inert = input.disabled = true;
       progress.hidden = false;
       try {
-        preview.replaceChildren(await fetchPreview());
+        preview.replaceChildren(await (preview.firstChild ? fetchPreview() : firstPreview()));
       } catch (error) {
         picker.scrollIntoView();
         throw error;
@@ -54,6 +73,7 @@
         const [seen, current] = [preview, fresh].map((it) => it.querySelector("form[data-sign]"));
         const actions = seen?.getAttribute("data-sign");
         if (current instanceof HTMLFormElement && current.dataset.sign === actions) {
+          rememberLayout();
           return signForm(form, current);
         }
         fresh.querySelector("[data-changed]")?.removeAttribute("hidden");

@@ -14,7 +14,8 @@ use wattle_reports::comparison::{ComparedFigures, Comparison};
 use wattle_words::amount;
 
 use crate::client::failure::Failure;
-use crate::client::{accounts, meter_file, participant, values};
+use crate::client::settings::Settings;
+use crate::client::{accounts, layout, participant, values};
 
 const FIELDS: [Field; 5] = [
     Field {
@@ -40,15 +41,15 @@ const fn numeric(name: &'static str, aliases: &'static str) -> Field {
 }
 
 pub(super) fn run(
-    (path, words): (&Path, &[String]),
+    (file, settings): ((&Path, &[String]), &Settings),
     (draft, month): (&Draft, &DraftMonth),
     client: &Client,
     park: Park<'_>,
 ) -> Result<Comparison, Failure> {
-    let table = meter_file::list(path, &FIELDS, words)?;
+    let table = layout::list(file, &FIELDS, settings)?;
     let customers = accounts::customers(client, park)?;
     let mut rows: BTreeMap<ParticipantId, ComparedFigures> = BTreeMap::new();
-    for row in &table.rows {
+    for row in &table {
         let read = || Ok((owner(&row.cells[0], &customers, park)?, figures(row)?));
         let (id, figures) = read().map_err(|failure: Failure| failure.on_line(row.line))?;
         rows.entry(id).or_default().add_row(figures);

@@ -38,7 +38,12 @@ pub(super) fn show(
     let month = select(&draft, args.month)?;
     if let Some(path) = &args.compare {
         let file = (path.as_path(), &args.words[..]);
-        let comparison = compare::run(file, (&draft, month), &client, park.office(registry))?;
+        let comparison = compare::run(
+            (file, park.settings),
+            (&draft, month),
+            &client,
+            park.office(registry),
+        )?;
         return output.report(&comparison, args.format);
     }
     let whole = participant

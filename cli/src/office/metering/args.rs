@@ -24,7 +24,11 @@ pub(crate) enum MeteringCommand {
     /// Enter the maximum demand of a point with estimated intervals
     Demand(DemandArgs),
     /// List meters with their attributes
-    List,
+    List {
+        /// Instead, write a reading sheet for the meters that are read by hand, as XLSX or CSV
+        #[arg(long, value_name = "FILE")]
+        sheet: Option<PathBuf>,
+    },
     /// List the corrections that affect a tenant's bills
     Corrections(WhoArgs),
     /// Compare the main meter with all other meters

@@ -1,15 +1,20 @@
-//! `wattle metering revise`: replaces a range of readings with those of a file.
+//! Files of `wattle metering`: the blank reading sheet, and readings that replace a range.
+
+use std::io::Write as _;
+use std::path::Path;
 
 use wattle_client::api::Registry;
 use wattle_market::interval::DeliveryInterval;
 use wattle_office::plan::import::revision;
-use wattle_office::readings::Converted;
+use wattle_office::readings::{Converted, sheet};
+use wattle_office::xlsx;
 
 use super::args::ReviseArgs;
 use crate::client::billing_rules::load;
 use crate::client::failure::Failure;
 use crate::client::output::Output;
 use crate::client::park::{Park, REGISTRAR_KEY};
+use crate::client::records::with_records;
 
 pub(super) fn revise(
     args: &ReviseArgs,
@@ -56,4 +61,33 @@ pub(super) fn revise(
     }
     let recorded = park.submit(&key, action)?;
     crate::client::review::print(&recorded, (park, registry), output)
+}
+
+/// Writes a reading sheet. An existing file may be one that was filled in, so it is kept.
+pub(super) fn write_sheet(
+    path: &Path,
+    (park, registry): (&Park<'_>, &Registry),
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let sheet = with_records((park, registry), &park.key(REGISTRAR_KEY)?, |records| {
+        sheet::blank(park.office(registry), records)
+    })?;
+    let written = std::fs::File::create_new(path).and_then(|mut file| {
+        match path
+            .extension()
+            .is_some_and(|it| it.eq_ignore_ascii_case("csv"))
+        {
+            true => sheet.write_csv(&mut file),
+            false => file.write_all(&xlsx::workbook(&sheet)?),
+        }
+    });
+    written.map_err(|error| Failure::file("write", path, &error))?;
+    let meters = sheet.rows.len();
+    output.print(
+        &serde_json::json!({ "file": path, "meters": meters }),
+        |writer| {
+            let text = tr::tr!("Wrote {0} with {1} meter(s).", path.display(), meters);
+            writeln!(writer, "{text}")
+        },
+    )
 }

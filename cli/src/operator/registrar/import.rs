@@ -20,6 +20,7 @@ use wattle_formats::registration::{Registration, Role};
 use super::args::RegistryImportArgs;
 use crate::client::billing_rules::{move_in_reason, move_in_start};
 use crate::client::failure::Failure;
+use crate::client::layout;
 use crate::client::output::Output;
 use crate::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY, meter_key};
 use crate::client::settings::Settings;
@@ -77,8 +78,8 @@ pub(super) fn run(
         earliest,
         clock: park.clock(),
     };
-    let table = meter_file::list(&args.file, &FIELDS, &args.words)?;
-    let (lines, mut keys) = (Line::all(&table.rows)?, Keys::new(settings));
+    let rows = layout::list((&args.file, &args.words), &FIELDS, settings)?;
+    let (lines, mut keys) = (Line::all(&rows)?, Keys::new(settings));
     let mut work = plan::plan(
         &lines,
         (registry, &park.client.keys()?.keys),

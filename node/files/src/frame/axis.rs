@@ -4,9 +4,11 @@ use super::{Frame, Row, When, times_of_day};
 use crate::clock::DAY;
 use crate::error::{FileError, Reason};
 use crate::options::{ReadOptions, Stamps};
+use crate::raw::Quantity;
 use crate::stamp;
+use crate::step::QUARTER;
 use crate::table::{Table, UNCALCULATED, text};
-use crate::words::Role;
+use crate::words::{Measure, Role};
 
 impl Frame {
     pub(super) fn find_axis(
@@ -21,6 +23,7 @@ impl Frame {
         if (0..self.roles.len()).any(is_uncalculated) {
             return Err(Reason::Uncalculated.at(self.sample()[0].line));
         }
+        self.date_registers_at_end();
         let Some(found) = when(&self.roles, self.sample()) else {
             return self
                 .without_dates(options)
@@ -48,6 +51,32 @@ impl Frame {
             self.stamps = Some(Stamps::Start);
         }
         Ok(())
+    }
+
+    /// A row that covers a reading period has its current register at the end of that period, and
+    /// its previous one at the start.
+    fn date_registers_at_end(&mut self) {
+        let first = &self.sample()[0];
+        let dated = |stamps| {
+            let columns =
+                (0..self.roles.len()).filter(|at| self.roles[*at] == Some(Role::Time(stamps)));
+            columns
+                .filter_map(|at| Some((at, first.time(at)?)))
+                .find_map(|(at, time)| Some((at, time.day? * DAY + time.minute.unwrap_or(0))))
+        };
+        let has_register = self.headers.iter().zip(&self.roles).any(|(header, role)| {
+            let measure = Measure::of(header).0;
+            !matches!(role, Some(Role::Time(_)))
+                && (measure.is_previous || measure.quantity == Some(Quantity::Register))
+        });
+        if let Some((start, from)) = dated(Some(Stamps::Start))
+            && let Some((end, until)) = dated(Some(Stamps::End))
+            && has_register
+            && until - from > QUARTER
+        {
+            (self.roles[start], self.roles[end]) =
+                (Some(Role::PreviousTime), Some(Role::Time(None)));
+        }
     }
 
     /// Numbered periods, whose length follows from the highest number in the table.

@@ -116,7 +116,8 @@ fn without_dates(rows: &[Row]) -> Option<(usize, usize)> {
     };
     let is_header = |pair: &[Row]| {
         let has_days = dates(&pair[0]) > usize::from(pair[1].stamp(0).is_none());
-        let is_sheet = times(&pair[0]).is_empty() && pair[0].cells.iter().any(is_register);
+        let is_sheet = times(&pair[0]).is_empty()
+            && (pair[0].cells.iter().any(is_register) || lists_meters(pair));
         pair[0].filled() > 1
             && (is_sheet || has_days && dates(&pair[1]) == 0 && has_number(&pair[1]))
     };
@@ -125,6 +126,16 @@ fn without_dates(rows: &[Row]) -> Option<(usize, usize)> {
         header,
         (header + 1..rows.len()).find(|at| has_number(&rows[*at]))?,
     ))
+}
+
+/// Whether a row names a meter column and several others, above a row of numbers.
+fn lists_meters(pair: &[Row]) -> bool {
+    let is_meter = |cell: &String| matches!(words::role(cell), Some(Role::Meter | Role::Asset));
+    pair[0].filled() > 2
+        && pair[0].cells.iter().any(is_meter)
+        && !has_number(&pair[0])
+        && has_number(&pair[1])
+        && dates(&pair[1]) == 0
 }
 
 /// The row above the first of several with a date in the same column and a number beside it.

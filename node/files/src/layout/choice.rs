@@ -207,10 +207,10 @@ impl Layout {
         if self.values.iter().all(|value| value.part() != Part::Whole) {
             let numeric = (0..frame.headers.len())
                 .filter(|at| frame.has_numbers(*at) && !frame.when.uses(*at));
-            let mut words: Vec<String> = numeric
-                .take(6)
-                .map(|at| frame.option(at, "value"))
-                .collect();
+            // A sheet without times of day can only hold registers.
+            let is_sheet = matches!(frame.when, When::Day(_) | When::Fixed(_));
+            let role = if is_sheet { "register" } else { "value" };
+            let mut words: Vec<String> = numeric.take(6).map(|at| frame.option(at, role)).collect();
             if words.is_empty() {
                 words.push("--as 'column:NAME=value'".to_owned());
             }

@@ -222,6 +222,12 @@ fn described(frame: &Frame, column: usize, has_names: bool) -> (ValueColumn, boo
     let (mut names, mut has_name) = (Vec::new(), false);
     for (row, cell) in frame.stacked(column) {
         let is_time = value.minute.is_some() && cell.contains(|sign: char| sign.is_ascii_digit());
+        // A row of column sums names nothing.
+        let is_sum =
+            cell.contains(['.', ',']) && row.is_number(column) || words::is_total(row.cell(0));
+        if is_sum && !is_time && row.line != frame.head().line {
+            continue;
+        }
         let (measure, name) = match is_time {
             true => Measure::of(&cell.replace(
                 |sign: char| sign.is_ascii_digit() || "年月日".contains(sign),

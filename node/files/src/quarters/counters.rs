@@ -49,7 +49,20 @@ pub(super) fn advances(points: &[Point], step: i64, stamps: Stamps, clock: &Cloc
     advances
 }
 
-/// Omits registers that collapse or jump and then return. A lasting drop may be a meter
+/// What a prepaid meter's remaining credit fell by. A top-up hides the use of its interval.
+pub(super) fn spent(points: &[Point], step: i64) -> Vec<Point> {
+    let pairs = points.windows(2).filter(|pair| {
+        i64::from(pair[1].minute - pair[0].minute) == step && pair[1].value <= pair[0].value
+    });
+    pairs
+        .map(|pair| Point {
+            value: pair[0].value - pair[1].value,
+            ..pair[1]
+        })
+        .collect()
+}
+
+/// Omits registers that dip, collapse or jump and then return. A lasting drop may be a meter
 /// replacement, and is kept.
 pub(super) fn without_dropouts(points: &[Point], omitted: &mut Count) -> Vec<Point> {
     /// The number of readings within which the register has to return.
@@ -64,6 +77,7 @@ pub(super) fn without_dropouts(points: &[Point], omitted: &mut Count) -> Vec<Poi
                     .find(|value| *value != point.value)
                     .map_or(point.value == 0, |value| value >= last.value)
             }
+            (Some(last), [next, ..]) if point.value < last.value => next.value >= last.value,
             (Some(last), [next, after, ..]) => {
                 (last.value..=after.value).contains(&next.value) && after.value < point.value
             }

@@ -113,6 +113,13 @@ impl Measure {
             }
             return (whole, String::new());
         }
+        // After a separator, even a single character is a term and not the end of a name.
+        if let Some((own, terms)) = name.rsplit_once(['/', '-', '_', ' ', ':', '|'])
+            && !terms.is_ascii()
+            && let (measure @ Measure { kind: Some(_), .. }, "") = base.strip(terms, true)
+        {
+            return (measure, own_name(own.trim()).to_owned());
+        }
         let (mut measure, rest) = base.strip(&name, false);
         let rest = rest.trim_end_matches([' ', '-', '_', '/', ':', '|']);
         if matches!(role, Some(Role::Energy | Role::Register)) && (rest == name || rest == "电表")

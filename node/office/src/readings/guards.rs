@@ -1,8 +1,9 @@
 //! Compares a series with its registered meter before anything is signed.
 
 use tr::tr;
-use wattle_files::{ReadOptions, Series, Values, ratio_text};
+use wattle_files::{ReadOptions, Readings, Series, Values, ratio_text};
 use wattle_formats::registration::{MeterId, Ratio};
+use wattle_market::units::WattHours;
 
 use super::plan::Known;
 use super::{Cause, Problem};
@@ -60,6 +61,15 @@ pub fn check(
             _ => {}
         }
     }
+    if is_energy && options.values.is_none() && continues(readings, known.latest.register) {
+        let what = tr!(
+            "the values of meter {0} continue its last recorded reading of {1}, so they look like \
+             register readings",
+            meter,
+            known.latest.register
+        );
+        return Err(Problem::new(what, Cause::Register));
+    }
     // Another previous reading suggests a wrong meter or a missing period.
     let first_new = series
         .reads
@@ -87,4 +97,14 @@ pub fn check(
 fn is_equal(a: Ratio, b: Ratio) -> bool {
     u64::from(a.numerator) * u64::from(b.denominator)
         == u64::from(b.numerator) * u64::from(a.denominator)
+}
+
+/// Whether values start just above a recorded register and never fall.
+fn continues(readings: &Readings, register: WattHours) -> bool {
+    /// Below this, a register is no larger than an ordinary interval's energy.
+    const REGISTER_MIN_WH: i64 = 10_000;
+    let mut values = readings.iter().map(|(_, value)| value.0);
+    let start = register.0..=register.0.saturating_add(register.0 / 10);
+    let is_near = values.next().is_some_and(|first| start.contains(&first));
+    register.0 >= REGISTER_MIN_WH && is_near && readings.iter().is_sorted_by_key(|(_, value)| value)
 }

@@ -3,10 +3,11 @@
 use tr::tr;
 use wattle_client::api::Registry;
 use wattle_files::Series;
-use wattle_formats::registration::{MeterId, MeterKind};
+use wattle_formats::registration::{MeterId, MeterKind, ParticipantId};
 use wattle_ordered::Map;
 
 use super::{Cause, Problem};
+use crate::{Park, directory};
 
 /// The meters that the user has named.
 #[derive(Debug, Default)]
@@ -29,6 +30,84 @@ pub fn find(all: &[Series], mapping: &Mapping, registry: &Registry) -> Vec<Optio
             .or_else(|| numbered(series, &kinds))
     };
     all.iter().map(find).collect()
+}
+
+/// Stops a series whose row names another tenant or asset number than its meter has. A meter that
+/// the user chose for this very series is not questioned.
+pub fn check_identity(
+    series: &Series,
+    meter: MeterId,
+    mapping: &Mapping,
+    park: Park<'_>,
+) -> Result<(), Problem> {
+    let title = series.title();
+    if named(series, mapping).is_some() || mapping.saved.iter().any(|(name, _)| *name == title) {
+        return Ok(());
+    }
+    let readings = series.values.readings();
+    // A read at a handover concerns the tenants on both sides of it.
+    let ends = [readings.first(), readings.last()].into_iter().flatten();
+    let times: Vec<_> = ends.flat_map(|at| [at, at.next()]).collect();
+    let owners: Vec<_> = times
+        .iter()
+        .filter_map(|at| directory::tenant(meter, *at, park))
+        .collect();
+    let stated = series
+        .participant
+        .as_deref()
+        .map_or(Vec::new(), |text| tenants_in(text, park));
+    let is_foreign =
+        !owners.is_empty() && !stated.is_empty() && !stated.iter().any(|id| owners.contains(id));
+    let setups = park.installed(meter).into_iter().flat_map(|it| &it.setups);
+    let assets: Vec<_> = setups
+        .filter_map(|(_, setup)| setup.asset.as_ref())
+        .collect();
+    let has_other_asset = series
+        .asset
+        .as_ref()
+        .is_some_and(|it| !assets.is_empty() && !assets.contains(&it));
+    if !is_foreign && !has_other_asset {
+        return Ok(());
+    }
+    let label = directory::label(meter, readings.last().unwrap_or(park.now), park);
+    let what = match (&series.asset, has_other_asset) {
+        (Some(asset), true) => tr!(
+            "“{0}” has asset number {1}, but its meter number is that of {2}",
+            title,
+            asset,
+            label
+        ),
+        _ => tr!(
+            "“{0}” names another tenant than its meter, which is {1}",
+            title,
+            label
+        ),
+    };
+    Err(Problem::new(what, Cause::Identity(title)))
+}
+
+/// The tenants whom a cell names. It may hold a legal name that contains the registered one.
+fn tenants_in(text: &str, park: Park<'_>) -> Vec<ParticipantId> {
+    let padded = |text: &str| {
+        let words = text.split(|sign: char| !sign.is_alphanumeric());
+        let words: Vec<_> = words.filter(|word| !word.is_empty()).collect();
+        format!(" {} ", words.join(" ").to_lowercase())
+    };
+    let text = padded(text);
+    let matching = |test: &dyn Fn(&str) -> bool| -> Vec<ParticipantId> {
+        let all = park.registry.participants.iter();
+        all.filter(|it| test(&padded(&it.name)))
+            .map(|it| it.id)
+            .collect()
+    };
+    let exact = matching(&|name| name == text);
+    if !exact.is_empty() {
+        return exact;
+    }
+    matching(&|name| match name.is_ascii() {
+        true => name.len() > 4 && text.contains(name),
+        false => name.trim().chars().count() > 1 && text.contains(name.trim()),
+    })
 }
 
 /// Checks that each meter is registered, occurs once and measures the direction of its series.

@@ -26,9 +26,9 @@ impl Kind {
         let own = match self {
             Kind::Bank => "",
             Kind::Readings => {
-                "start end energy register daily Wh kWh MWh W kW MW load pv primary secondary \
-                 signed signed-export first last spread spikes nights=zero gaps=interpolate \
-                 date=YYYY-MM-DD since=YYYY-MM-DD multiplier=RATIO zone=NAME"
+                "start end energy register daily remaining Wh kWh MWh W kW MW load pv primary \
+                 secondary signed signed-export first last spread spikes nights=zero \
+                 gaps=interpolate date=YYYY-MM-DD since=YYYY-MM-DD multiplier=RATIO zone=NAME"
             }
         };
         let shared = "day-first month-first decimal-point decimal-comma header=LINE sheet=NAME \
@@ -40,7 +40,8 @@ impl Kind {
     pub fn roles(self) -> impl Iterator<Item = &'static str> {
         let all = match self {
             Kind::Bank => {
-                "ignore date credit debit amount direction balance payer account reference memo"
+                "ignore date credit debit amount direction balance payer account reference memo \
+                 status"
             }
             Kind::Readings => {
                 "ignore time meter participant label multiplier value energy register previous \
@@ -137,6 +138,7 @@ fn switch_name(option: &str) -> Option<String> {
         "energy" => tr!("Energy per interval"),
         "register" => tr!("Register readings"),
         "daily" => tr!("A counter that resets daily"),
+        "remaining" => tr!("The credit that remains on a prepaid meter"),
         "Wh" | "kWh" | "MWh" => tr!("Energy in {}", option),
         "W" | "kW" | "MW" => tr!("Power in {}", option),
         "decimal-point" => tr!("Numbers are written as {}", "1,234.5"),
@@ -179,6 +181,7 @@ pub fn role_name(role: &str) -> String {
         "account" => tr!("Account number"),
         "reference" => tr!("Transaction or receipt number"),
         "memo" => tr!("Memo"),
+        "status" => tr!("Status"),
         "meter" => tr!("Meter"),
         "participant" => tr!("Tenant"),
         "label" => tr!("Channel label"),

@@ -13,7 +13,7 @@ use wattle_formats::registration::{MeterId, Role};
 use super::question::Question;
 use super::{Parsed, SKIP, options};
 use crate::entry::rejected;
-use crate::readings::meters::{Claims, Mapping, drop_idle_exports, find};
+use crate::readings::meters::{Claims, Mapping, check_identity, drop_idle_exports, find};
 use crate::readings::{Cause, Counts, Import, Problem, demand};
 use crate::{Fields, Park, Period, Records};
 
@@ -84,6 +84,7 @@ pub fn preview(
         options,
         park,
         records,
+        mapping: &mapping,
         claims: Claims::new(park.registry),
     };
     let answer = |name: &str, title: &str| fields.get(&format!("{name}:{title}"));
@@ -144,6 +145,7 @@ struct Planner<'a> {
     options: &'a ReadOptions,
     park: Park<'a>,
     records: &'a mut dyn Records,
+    mapping: &'a Mapping,
     claims: Claims,
 }
 
@@ -155,6 +157,7 @@ impl Planner<'_> {
     }
 
     fn plan(&mut self, row: &mut Row, meter: MeterId, series: &Series) -> Result<(), Question> {
+        check_identity(series, meter, self.mapping, self.park)?;
         self.claims.add(meter, series)?;
         let (import, now) = (
             Import::new(meter, series, self.options, self.park)?,
@@ -288,6 +291,7 @@ impl From<Problem> for Question {
         let options: &[&str] = match cause {
             Cause::Direction => &["load"],
             Cause::Ratio { .. } => &["ignore-ratio"],
+            Cause::Register => &["register", "energy"],
             Cause::Side => &["primary", "secondary"],
             Cause::Previous | Cause::NoWindows | Cause::BandSum => &["column:NAME=ignore"],
             Cause::Unconnected(..) => &["nights=zero", "gaps=interpolate"],
@@ -298,6 +302,7 @@ impl From<Problem> for Question {
                 "if the file is right, ask the registrar to correct the ratio first"
             )),
             Cause::Previous => Some(tr!("check the meter, and import any missing period first")),
+            Cause::Identity(_) => Some(tr!("choose the right meter from the list")),
             Cause::Interpolated(start) => Some(tr!("split the file at {}", start)),
             Cause::OutsideOpenMonths | Cause::OutsideWindow => {
                 Some(tr!("check the dates and that the month is still open"))

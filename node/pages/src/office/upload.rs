@@ -23,10 +23,13 @@ pub use readings::readings;
 pub fn page(fields: &Fields) -> Content {
     let subtitle = tr!("Reading sheets, load curves and inverter exports.");
     let manual = html! { a.button.secondary href="/office/meters" { (tr!("Enter a reading")) } };
+    let sheet = tr!("Download a reading sheet");
+    let hint = tr!("It lists the meters that are read by hand, with their last readings.");
     let body = html! {
         (ui::heading(&tr!("Readings"), &subtitle, manual))
         (saved(fields))
         (picker("/office/readings/preview", &tr!("Upload readings")))
+        p.soft { a href="/office/bills/download?file=readings.xlsx" download { (sheet) } " " (hint) }
     };
     super::page(tr!("Readings"), body)
 }
@@ -74,7 +77,7 @@ impl Preview {
     fn render(self, file: &Parsed, fields: &Fields) -> Markup {
         html! {
             @if file.stop.is_none() { (self.summary(file)) }
-            form.card.form data-answers autocomplete="off" {
+            form.card.form data-answers data-layout=[&file.layout] autocomplete="off" {
                 (answers::questions(file))
                 (self.questions)
                 (answers::given(fields))

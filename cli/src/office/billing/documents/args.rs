@@ -66,6 +66,9 @@ pub(crate) struct BankArgs {
     /// Resolve a line of the file, such as 7=bakery or 9=ignore; repeatable
     #[arg(long, value_name = "LINE=TENANT", value_parser = assignment)]
     pub(crate) assign: Vec<(u64, String)>,
+    /// Record only this part of a line for electricity, such as 7=1250.50; repeatable
+    #[arg(long, value_name = "LINE=CNY", value_parser = part)]
+    pub(crate) part: Vec<(u64, Money)>,
     /// File format hint, such as encoding=gb18030 or sheet=NAME; repeatable
     #[arg(long = "as", value_name = "WORD")]
     pub(crate) words: Vec<String>,
@@ -115,4 +118,10 @@ fn assignment(text: &str) -> Result<(u64, String), String> {
         .split_once('=')
         .and_then(|(line, name)| Some((line.parse().ok()?, name.to_owned())));
     parts.ok_or_else(|| tr!("expected a line and a tenant, such as 7=bakery"))
+}
+
+fn part(text: &str) -> Result<(u64, Money), String> {
+    let expected = |_| tr!("expected a line and an amount, such as 7=1250.50");
+    let (line, part) = assignment(text).map_err(expected)?;
+    Ok((line, amount::money(&part)?))
 }

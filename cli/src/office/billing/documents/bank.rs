@@ -5,6 +5,7 @@ use wattle_files::limits::LIST_BYTES_MAX;
 use wattle_formats::keys::SigningKey;
 use wattle_formats::rejection::Rejection;
 use wattle_office::bank::{self, Assigned, Row, Status};
+use wattle_office::layout::Attempt;
 use wattle_office::plan::payment::reversal;
 use wattle_reports::payment;
 use wattle_words::shown;
@@ -16,19 +17,18 @@ use super::args::BankArgs;
 use crate::client::failure::{Exit, Failure};
 use crate::client::output::Output;
 use crate::client::park::{Park, TREASURER_KEY};
-use crate::client::{meter_file, participant};
+use crate::client::{layout, meter_file, participant};
 
 pub(super) fn run(
     args: &BankArgs,
     park: &Park<'_>,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let (bytes, options) = (
-        meter_file::bytes(&args.file, LIST_BYTES_MAX)?,
-        meter_file::options(&args.words)?,
-    );
-    let file = wattle_files::bank_statement(&bytes, &options).map_err(meter_file::failure)?;
-    meter_file::show(&file.how);
+    let bytes = meter_file::bytes(&args.file, LIST_BYTES_MAX)?;
+    let (file, _) = layout::read((&bytes, &args.words), park.settings, |options| {
+        let file = wattle_files::bank_statement(&bytes, options)?;
+        Ok(Attempt::new(file.how, file.transactions))
+    })?;
     let key = park.key(TREASURER_KEY)?;
     if !args.dry_run {
         park.send_waiting(&key)?;
@@ -36,11 +36,7 @@ pub(super) fn run(
     let books = Books::fetch(park, key.clone())?;
     let mut assigned = Assigned::new();
     for (line, name) in &args.assign {
-        if !file
-            .transactions
-            .iter()
-            .any(|one| one.line == *line && one.amount.0 > 0)
-        {
+        if !file.iter().any(|one| one.line == *line && one.amount.0 > 0) {
             return Err(Failure::usage(
                 tr!("line {} is not an incoming payment", line),
                 tr!("check the line numbers with --dry-run"),
@@ -49,12 +45,13 @@ pub(super) fn run(
         let id = (name != "ignore").then(|| participant::find(&books.registry, name));
         assigned.insert(*line, id.transpose()?);
     }
-    let mut rows = bank::rows(
-        &file.transactions,
-        &books.customers,
-        &assigned,
-        park.today(),
-    );
+    let mut rows = bank::rows(&file, &books.customers, &assigned, park.today());
+    for (line, part) in &args.part {
+        let row = rows.iter_mut().find(|row| row.line == *line);
+        let row = row.ok_or_else(|| tr!("line {} is not an incoming payment", line));
+        row.and_then(|row| bank::split(row, *part))
+            .map_err(|what| Failure::usage(what, tr!("check the line numbers with --dry-run")))?;
+    }
     let payments = books
         .customers
         .iter()
@@ -75,8 +72,8 @@ pub(super) fn run(
             Exit::Failure,
             tr!("{n} payment needs a decision" | "{n} payments need a decision" % open.len()),
             tr!(
-                "repeat the command with --assign {0}=TENANT or --assign {0}=ignore, and \
-                 likewise for other lines",
+                "repeat the command with --assign {0}=TENANT, --assign {0}=ignore or \
+                 --part {0}=CNY, and likewise for other lines",
                 first.line
             ),
         )),
@@ -146,6 +143,7 @@ fn print(
             Status::Outgoing => tr!("outgoing"),
             Status::Ignored => tr!("ignored"),
             Status::Unmatched => tr!("UNMATCHED"),
+            Status::Conflict if row.held => tr!("HELD"),
             Status::Conflict => tr!("CHECK"),
         };
         table.row([

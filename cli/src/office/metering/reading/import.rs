@@ -5,15 +5,17 @@ use std::io::{self, Write};
 use serde::Serialize;
 use tr::tr;
 use wattle_client::api::{EventOutcome, MeterRegisters};
+use wattle_files::limits::FILE_BYTES_MAX;
 use wattle_files::{MeterFile, Zone};
 use wattle_formats::export::Progress;
 use wattle_formats::keys::SigningKey;
 use wattle_formats::registration::MeterId;
 use wattle_market::interval::DeliveryInterval;
+use wattle_office::layout::Attempt;
 use wattle_office::plan::import as planner;
 use wattle_office::plan::import::ImportPreview;
 use wattle_office::readings::demand::Demand;
-use wattle_office::readings::meters::{Mapping, drop_idle_exports};
+use wattle_office::readings::meters::{Mapping, check_identity, drop_idle_exports};
 use wattle_office::readings::{Counts, Import};
 use wattle_words::table::Table;
 
@@ -27,7 +29,7 @@ use crate::client::park::Park;
 use crate::client::records::{self, with_records};
 use crate::client::stage::outcome_stage;
 use crate::client::verified::progress;
-use crate::client::{meter_file, review};
+use crate::client::{layout, meter_file, review};
 use crate::office::metering::typed_reading::waiting;
 
 /// What became of a series.
@@ -79,7 +81,7 @@ pub(super) fn run(
 ) -> Result<(), Failure> {
     let profile = Profile::load(args)?;
     if args.more.is_empty() {
-        return send(read(args, &profile, park)?, args, &profile, park, output);
+        return send(read(args, &profile, park)?, args, park, output);
     }
     // One bad file does not hold back the others.
     let (mut reports, mut failures) = (Vec::new(), Vec::new());
@@ -89,7 +91,7 @@ pub(super) fn run(
             file: file.clone(),
             ..args.clone()
         };
-        let done = read(&args, &profile, park).and_then(|file| {
+        let done = read(&args, &profile, park).and_then(|(file, profile)| {
             let mut report = record(file, &args, &profile, park)?;
             let checked = report.check();
             reports.push(report);
@@ -110,13 +112,12 @@ pub(super) fn run(
 
 /// Imports one file and prints the result.
 pub(super) fn send(
-    file: MeterFile,
+    (file, profile): (MeterFile, Profile),
     args: &ImportArgs,
-    profile: &Profile,
     park: &Park<'_>,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let mut report = record(file, args, profile, park)?;
+    let mut report = record(file, args, &profile, park)?;
     output.print(&report, |writer| report.write(writer))?;
     report.check()
 }
@@ -129,7 +130,6 @@ fn record(
     park: &Park<'_>,
 ) -> Result<Report, Failure> {
     let flags = file.warnings();
-    meter_file::show(&file.how);
     meter_file::show(&flags);
     let mapping = Mapping {
         meter: args.meter,
@@ -143,6 +143,7 @@ fn record(
         .into_iter()
         .zip(&file.series)
     {
+        check_identity(series, meter, &mapping, park.office(&registry))?;
         let key = park.reading_key(meter)?;
         all.push((
             Import::new(meter, series, &profile.options, park.office(&registry))?,
@@ -225,15 +226,28 @@ fn show_usage<'a>(previews: impl Iterator<Item = (MeterId, &'a ImportPreview)>) 
     table.write(&mut io::stderr(), "")
 }
 
-/// Reads the file. Times without a zone are park time.
+/// Reads the file, and adds the answers about its layout to the profile. Times without a zone are
+/// park time.
 pub(super) fn read(
     args: &ImportArgs,
     profile: &Profile,
     park: &Park<'_>,
-) -> Result<MeterFile, Failure> {
-    let mut options = profile.options.clone();
-    options.default_zone = Some(Zone::fixed(park.offset()));
-    meter_file::read(&args.file, &options)
+) -> Result<(MeterFile, Profile), Failure> {
+    let bytes = meter_file::bytes(&args.file, FILE_BYTES_MAX)?;
+    let (file, words) = layout::read((&bytes, &profile.words), park.settings, |options| {
+        let mut options = options.clone();
+        options.default_zone = Some(Zone::fixed(park.offset()));
+        wattle_files::read(&bytes, &options).map(Attempt::from)
+    })?;
+    let (options, map) = (meter_file::options(&words)?, profile.map.clone());
+    Ok((
+        file,
+        Profile {
+            words,
+            options,
+            map,
+        },
+    ))
 }
 
 /// Whatever was sent is recorded or waits in the outbox: the same command does the rest.

@@ -14,7 +14,7 @@ const HEADING: &str = "# Wattle import profile: one --as option or map:NAME=ID p
 
 /// A saved profile combined with the command line, which takes precedence.
 pub(super) struct Profile {
-    words: Vec<String>,
+    pub(super) words: Vec<String>,
     pub(super) options: ReadOptions,
     /// Saved meter IDs. Unlike those of `--map`, they need not occur in every file.
     pub(super) map: Vec<(String, u32)>,

@@ -49,6 +49,12 @@ pub(super) fn remedy(cause: Cause) -> String {
             "check the meter ID and import any missing period, or drop the \
              previous readings with --as 'column:NAME=ignore'"
         ),
+        Cause::Identity(title) => tr!(
+            "correct the row, or choose its meter with --map \"{}=ID\"; wattle metering list shows \
+             the IDs",
+            title
+        ),
+        Cause::Register => tr!("use --as register, or --as energy if they are interval values"),
         Cause::NoWindows => tr!("add them with wattle metering amend --window"),
         Cause::BandSum => tr!("correct them, or use wattle metering read --allow-mismatch"),
         Cause::Interpolated(start) => tr!("split the file at {}", start),

@@ -45,7 +45,10 @@ enum End {
 }
 
 pub(super) fn run(args: &WatchArgs, settings: &Settings) -> Result<(), Failure> {
-    let folder = &args.folder;
+    // Nobody is there to answer when a file arrives.
+    let mut unattended = settings.clone();
+    unattended.no_input = true;
+    let (folder, settings) = (&args.folder, &unattended);
     let mut each = ImportArgs {
         map: args.map.clone(),
         words: args.words.clone(),
@@ -144,7 +147,7 @@ fn import(args: &ImportArgs, profile: &Profile, settings: &Settings) -> End {
         let _ = fs::write(&marker, name_of(file));
         let read = import::read(args, profile, &park);
         let _ = fs::remove_file(&marker);
-        import::send(read?, args, profile, &park, &mut output)
+        import::send(read?, args, &park, &mut output)
     });
     let finished = output.finish();
     println!("{}", printable(&file.display().to_string()));

@@ -282,8 +282,11 @@ fn register(text: &str) -> Result<WattHours, String> {
 }
 
 fn ratio(text: &str) -> Result<Ratio, String> {
-    let whole = text.strip_suffix(".0").or(text.strip_suffix(".00"));
-    values::ratio(whole.unwrap_or(text))
+    let bare = text
+        .trim_start_matches(['C', 'T', 'c', 't', ' ', ':'])
+        .replace('A', "");
+    let whole = bare.strip_suffix(".0").or(bare.strip_suffix(".00"));
+    values::ratio(whole.unwrap_or(&bare))
 }
 
 fn moment(text: &str) -> Result<Moment, String> {

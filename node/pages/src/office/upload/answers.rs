@@ -3,6 +3,7 @@
 use maud::{Markup, html};
 use tr::tr;
 use wattle_office::Fields;
+use wattle_office::layout::is_lasting;
 use wattle_office::upload::options::{chosen, fill, label, role_name};
 use wattle_office::upload::{Kind, Parsed};
 
@@ -27,6 +28,10 @@ pub(super) fn questions(file: &Parsed) -> Markup {
             @let tone = if stop.options.is_empty() { Tone::Bad } else { Tone::Warn };
             div data-stop { (message(tone, &stop.text)) (choices("file", &stop.options)) }
         }
+        @for (index, question) in file.questions.iter().enumerate() { div data-question {
+            (message(Tone::Warn, &question.text))
+            (choices(&format!("file{index}"), &question.options))
+        } }
         @if !warnings.is_empty() { div { (folded(&warnings, 3)) } }
     }
 }
@@ -44,13 +49,14 @@ pub(super) fn choices(group: &str, options: &[String]) -> Markup {
     } } }
 }
 
-/// The answers so far. Clearing one takes it back.
+/// The answers so far. Clearing one withdraws it.
 pub(super) fn given(fields: &Fields) -> Markup {
     let all = chosen(fields);
     html! { @if !all.is_empty() { div.choices {
         span.soft { (tr!("Your answers")) }
         @for (index, option) in all.iter().enumerate() { label.check {
-            input type="checkbox" name=(format!("kept:{index:04}")) value=(option) checked;
+            input type="checkbox" name=(format!("kept:{index:04}")) value=(option) checked
+                data-lasting[is_lasting(option)];
             (name(&label(option).unwrap_or_else(|| option.clone())))
         } }
     } } }

@@ -11,7 +11,7 @@ use wattle_office::{Fields, Park};
 use wattle_reports::account::Customer;
 use wattle_words::shown;
 
-use super::{Preview, chooser};
+use super::{Preview, answers, chooser};
 use crate::office::{name, sentence};
 use crate::ui::{self, Tone};
 
@@ -80,5 +80,19 @@ fn item(row: &Row, memo: &str, fields: &Fields, park: Park<'_>) -> Markup {
         } @else { (chooser(&field, &line, current, fields)) }
         (ui::badge(tone, &status))
         @if let Some(remark) = &row.remark { p.full.text-warn { (sentence(remark)) } }
+        @let part = format!("part:{}", row.line);
+        @if let Some(id) = row.participant.filter(|_| row.held || fields.get(&part).is_some()) {
+            div.full.choices {
+                @if row.held { label.check {
+                    input type="checkbox" name=(field) value=(id);
+                    (tr!("Record all of it for electricity"))
+                } }
+                label {
+                    (tr!("Or only this part, in CNY"))
+                    input name=(part) inputmode="decimal" value=[fields.get(&part)];
+                }
+                (answers::apply())
+            }
+        }
     } }
 }

@@ -7,7 +7,7 @@ use axum::response::{IntoResponse as _, Redirect};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use wattle_formats::hash::sha256;
 use wattle_office::plan::documents::{BillSource, journal, markup};
-use wattle_office::{documents, xlsx};
+use wattle_office::{documents, readings, xlsx};
 use wattle_pages::office::draft::Drafted;
 use wattle_reports::account::Customer;
 use wattle_reports::accounting::Settings;
@@ -30,7 +30,10 @@ pub(super) async fn download(desk: Desk) -> Page {
         .and_then(|it| it.split_once('.'))
         .ok_or_else(not_found)?;
     let (name, format, month) = (file.0.to_owned(), file.1.to_owned(), desk.month().month);
-    let (customers, has_bills) = (desk.customers().await?, name != "receivables");
+    let (customers, has_bills) = (
+        desk.customers().await?,
+        !matches!(&*name, "receivables" | "readings"),
+    );
     let draft = if has_bills {
         desk.draft(20).await?
     } else {
@@ -120,6 +123,7 @@ fn sheet(
     };
     Ok(match (name, month.closed) {
         ("receivables", _) => Receivables::of(customers, park.today()).sheet(),
+        ("readings", _) => readings::sheet::blank(park, &desk.records()),
         ("summary", Some(_)) => invoice::summary(bills),
         ("vouchers", Some(_)) => journal()?.voucher_sheet(),
         ("vat-invoices", Some(_)) => journal()?.vat_sheet(),

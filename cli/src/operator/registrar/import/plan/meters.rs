@@ -126,6 +126,13 @@ impl<'a> Plan<'a> {
             self.setup(line, tariff, from)?,
             line.register.unwrap_or_default(),
         );
+        let what = match (line.ratio, line.register) {
+            (None, None) => what,
+            (ratio, _) => {
+                let ratio = wattle_files::ratio_text(ratio.unwrap_or(Ratio::ONE));
+                format!("{what}, ratio {ratio}, opening register {register}")
+            }
+        };
         let mut pending = None;
         match (
             point_id.map(|point| Meter {

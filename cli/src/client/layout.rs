@@ -1,0 +1,142 @@
+//! Settles how a file is read. A terminal is asked once for each header row, and the answers are
+//! kept in the data directory. A script gets all open questions in one failure.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use tr::tr;
+use wattle_files::{Field, FileError, ListRow, ReadOptions};
+use wattle_office::layout::{self, Attempt};
+use wattle_office::upload::options::{fill, label};
+use wattle_office::upload::question::Question;
+
+use crate::client::failure::Failure;
+use crate::client::settings::Settings;
+use crate::client::{meter_file, question};
+
+const FOLDER: &str = "layouts";
+
+/// Reads a file with the saved answers for its header row, then `words`, then any new answers.
+/// Returns the content and all of those options.
+pub(crate) fn read<T>(
+    (bytes, words): (&[u8], &[String]),
+    settings: &Settings,
+    read: impl Fn(&ReadOptions) -> Result<Attempt<T>, FileError>,
+) -> Result<(T, Vec<String>), Failure> {
+    let can_ask = question::is_possible(settings);
+    let folder = settings.data_dir().ok().map(|it| it.join(FOLDER));
+    let folder = folder.filter(|it| can_ask || it.exists());
+    let path = folder.and_then(|it| Some(it.join(wattle_files::layout_key(bytes)? + ".txt")));
+    let saved = path
+        .as_deref()
+        .filter(|it| it.exists())
+        .map(load)
+        .transpose()?;
+    let mut all = [
+        saved.clone().unwrap_or_default(),
+        meter_file::expand(words)?,
+    ]
+    .concat();
+    let attempt = loop {
+        match layout::read(bytes.len(), &meter_file::options(&all)?, &read) {
+            Ok(attempt) => break attempt,
+            Err((how, open)) => {
+                meter_file::show(&how);
+                let answers: Option<Vec<_>> = open.iter().map(|it| ask(it, settings)).collect();
+                all.extend(answers.ok_or_else(|| unanswered(open))?);
+            }
+        }
+    };
+    meter_file::show(&attempt.how);
+    let mut lasting = Vec::new();
+    for word in all
+        .iter()
+        .filter(|it| layout::is_lasting(it) && !it.starts_with("map:"))
+    {
+        lasting.retain(|earlier| earlier != word);
+        lasting.push(word.clone());
+    }
+    if let Some(path) = path.filter(|_| can_ask && saved.as_ref() != Some(&lasting)) {
+        confirm(path, &lasting, settings)?;
+    }
+    Ok((attempt.content, all))
+}
+
+/// Reads the named columns of a list.
+pub(crate) fn list(
+    (path, words): (&Path, &[String]),
+    fields: &[Field],
+    settings: &Settings,
+) -> Result<Vec<ListRow>, Failure> {
+    let bytes = meter_file::bytes(path, wattle_files::limits::LIST_BYTES_MAX)?;
+    let table = read((&bytes, words), settings, |options| {
+        let table = wattle_files::records(&bytes, fields, options)?;
+        Ok(Attempt::new(table.how, table.rows))
+    });
+    Ok(table?.0)
+}
+
+fn load(path: &Path) -> Result<Vec<String>, Failure> {
+    let saved = meter_file::expand(&[format!("profile={}", path.display())])?;
+    if !saved.is_empty() {
+        let note = tr!(
+            "using the answers saved in {0}: {1}",
+            path.display(),
+            saved.join(", ")
+        );
+        meter_file::show(&[note]);
+    }
+    Ok(saved)
+}
+
+fn confirm(path: PathBuf, words: &[String], settings: &Settings) -> Result<(), Failure> {
+    let asked = tr!("Is this right for every file with this header row?");
+    if question::confirmed(settings, &asked) != Some(true) {
+        let next = tr!("correct the file, or describe it with --as");
+        return Err(Failure::usage(tr!("nothing was signed"), next));
+    }
+    let folder = path.parent().map_or(Ok(()), fs::create_dir_all);
+    let written = folder.and_then(|()| fs::write(&path, words.join("\n") + "\n"));
+    written.map_err(|error| Failure::file("write", &path, &error))
+}
+
+/// The option that the user chooses or types. `None` if there is no terminal, choice or answer.
+fn ask(error: &FileError, settings: &Settings) -> Option<String> {
+    let Question { text, options } = Question::from(error.clone());
+    if options.is_empty() || !question::is_possible(settings) {
+        return None;
+    }
+    let choices = options.iter().zip(1..).map(|(option, number)| {
+        format!(
+            "  {number}. {}",
+            label(option).unwrap_or_else(|| option.clone())
+        )
+    });
+    meter_file::show(&[text].into_iter().chain(choices).collect::<Vec<_>>());
+    let prompt = tr!("Enter a number, or an --as option:");
+    let answer = question::answer(settings, &prompt).filter(|it| !it.is_empty())?;
+    let Ok(number) = answer.parse::<usize>() else {
+        return Some(
+            answer
+                .trim_start_matches("--as ")
+                .trim_matches('\'')
+                .to_owned(),
+        );
+    };
+    let option = options.get(number.checked_sub(1)?)?;
+    match fill(option, "") {
+        Some(_) => fill(
+            option,
+            &question::answer(settings, &format!("{}:", label(option)?))?,
+        ),
+        None => Some(option.clone()),
+    }
+}
+
+/// The first question is the failure, and the others are listed before it.
+fn unanswered(mut open: Vec<FileError>) -> Failure {
+    let first = open.remove(0);
+    let others: Vec<_> = open.iter().map(|it| tr!("also answer: {}", it)).collect();
+    meter_file::show(&others);
+    meter_file::failure(first)
+}

@@ -1,0 +1,155 @@
+//! The values of a file decide what it means, where its headers only propose it.
+
+use wattle_files::{Field, FileError, FlagKind, MeterFile, layout_key, records};
+
+use crate::other_tables::options;
+
+fn read(text: &str, words: &[&str]) -> Result<MeterFile, FileError> {
+    wattle_files::read(text.as_bytes(), &options(words))
+}
+
+/// Values in hundredths of a kWh, at these minutes after midnight.
+fn table(header: &str, rows: impl IntoIterator<Item = (i64, i64)>) -> String {
+    let rows = rows.into_iter().map(|(at, value)| {
+        format!(
+            "2026-11-30 {:02}:{:02},{}.{:02}\n",
+            at / 60,
+            at % 60,
+            value / 100,
+            value % 100
+        )
+    });
+    format!("时间,{header}\n{}", rows.collect::<String>())
+}
+
+/// The minute of the day and the watt-hours of each reading.
+fn readings(file: &MeterFile) -> Vec<(u64, i64)> {
+    let all = file.series[0].values.readings().iter();
+    all.map(|(at, value)| ((at.0 + 33) % 96 * 15, value.0))
+        .collect()
+}
+
+#[test]
+fn a_counter_is_never_added_up_as_interval_energy() {
+    let used = |quarter: i64| quarter * 60 + quarter * quarter % 7 * 5;
+    for (rows, dip) in [(9, 99), (90, 99), (90, 40)] {
+        let total = |quarter| {
+            if quarter == dip {
+                used(quarter - 1) - 1
+            } else {
+                used(quarter)
+            }
+        };
+        let file = table(
+            "正向有功总电能(kWh)",
+            (0..rows).map(|at| (at * 15, 3_120 + total(at))),
+        );
+        let question = read(&file, &[]).unwrap_err().to_string();
+        assert!(question.contains("--as register"), "{question}");
+        assert_eq!(
+            read(&file, &["register"]).unwrap().series[0].total().0,
+            used(rows - 1) * 10
+        );
+    }
+    let credit = table(
+        "剩余电量(kWh)",
+        (0..90).map(|at| (at * 15, 10_880 - used(at))),
+    );
+    assert!(
+        read(&credit, &[])
+            .unwrap_err()
+            .to_string()
+            .contains("--as remaining")
+    );
+    assert_eq!(
+        read(&credit, &["remaining"]).unwrap().series[0].total().0,
+        used(89) * 10
+    );
+}
+
+#[test]
+fn totals_at_any_time_give_the_boundaries_near_them() {
+    // The meter counts 1 kWh a minute.
+    let at = |minutes: &[i64]| {
+        let file = read(
+            &table("表底(kWh)", minutes.iter().map(|at| (*at, at * 100))),
+            &[],
+        )
+        .unwrap();
+        assert!(
+            file.flags
+                .iter()
+                .any(|flag| flag.kind == FlagKind::Interpolated)
+        );
+        readings(&file)
+    };
+    assert_eq!(
+        at(&[543, 548, 553, 558, 573]),
+        [(555, 555_000), (570, 570_000)]
+    );
+    assert_eq!(at(&[553, 558, 793, 798]), [(555, 555_000), (795, 795_000)]);
+    assert_eq!(at(&[577]), [(570, 577_000)]);
+}
+
+#[test]
+fn the_current_register_of_a_period_belongs_to_its_end() {
+    let sheet =
+        "表号,开始日期,结束日期,上期读数(kWh),本期读数(kWh)\nA,2026-11-02,2026-12-01,500,2300\n";
+    let file = read(sheet, &[]).unwrap();
+    let period = file.period();
+    assert_eq!(period.end.0 - period.start.0, 29 * 96 + 1);
+    assert_eq!(readings(&file), [(0, 500_000), (0, 2_300_000)]);
+}
+
+#[test]
+fn a_name_is_not_mistaken_for_a_term() {
+    let titles = |header: &str, cells: &str| -> Vec<String> {
+        let rows = format!("时间,{header}\n2026-11-30 09:00,{cells}\n2026-11-30 09:15,{cells}\n");
+        read(&rows, &[])
+            .unwrap()
+            .series
+            .iter()
+            .map(|it| it.title())
+            .collect()
+    };
+    assert_eq!(
+        titles("青禾(kWh),物业自用(kWh)", "3,4"),
+        ["meter of 物业自用", "meter of 青禾"]
+    );
+    assert_eq!(
+        titles("发电量(kWh),自发自用电量(kWh),自用电量(kWh)", "3,2,2"),
+        ["pv"]
+    );
+    assert_eq!(
+        titles("逆变器1/日发电量(kWh),逆变器1/总发电量(kWh)", "3,500000"),
+        ["pv of 逆变器1"]
+    );
+}
+
+#[test]
+fn a_list_shares_the_vocabulary_of_readings() {
+    let field = |name, is_numeric| Field {
+        name,
+        aliases: "",
+        is_numeric,
+    };
+    let fields = [field("tenant", false), field("ratio", true)];
+    let ratio = |header: &str, cell: &str| {
+        let text = format!("tenant,{header}\nmill,{cell}\n");
+        records(text.as_bytes(), &fields, &options(&[]))
+            .map(|it| it.rows[0].cells[1].clone())
+            .ok()
+    };
+    assert_eq!(ratio("变比", "\"1,200\"").as_deref(), Some("1200"));
+    assert_eq!(ratio("互感器", "CT 200/5").as_deref(), Some("CT 200/5"));
+    assert_eq!(ratio("设备型号", "LMZ 200/5"), None);
+}
+
+#[test]
+fn a_layout_keeps_its_key_from_month_to_month() {
+    let key = |title: &str, header: &str| {
+        layout_key(format!("{title}\n户名,日期,{header}\n青禾,2026-11-30,5\n").as_bytes()).unwrap()
+    };
+    assert_eq!(key("11月抄表", "读数"), key("12月抄表", "读数"));
+    assert_ne!(key("11月抄表", "读数"), key("11月抄表", "电量"));
+}

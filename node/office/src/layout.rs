@@ -1,0 +1,111 @@
+//! The questions about a file's layout, which a terminal and a page both ask together.
+
+use wattle_files::{FileError, MeterFile, ReadOptions};
+
+use crate::upload::options::fill;
+use crate::upload::question::Question;
+
+/// Later questions are found by reading the file again, so this bounds the size of such a file.
+const LOOKAHEAD_BYTES_MAX: usize = 4 << 20;
+const LOOKAHEAD_READS_MAX: usize = 16;
+/// Options that describe one file and not its layout.
+const PER_FILE: [&str; 8] = [
+    "date",
+    "since",
+    "first",
+    "last",
+    "skip",
+    "ignore-ratio",
+    "multiplier",
+    "cached-formulas",
+];
+
+/// The result of reading a file with some options.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Attempt<T> {
+    /// How each sheet and column was used.
+    pub how: Vec<String>,
+    /// What was read.
+    pub content: T,
+    /// What must be resolved before it is used.
+    pub unresolved: Vec<FileError>,
+}
+
+impl<T> Attempt<T> {
+    /// Content that needs no answer.
+    pub fn new(how: Vec<String>, content: T) -> Self {
+        Attempt {
+            how,
+            content,
+            unresolved: Vec::new(),
+        }
+    }
+}
+
+impl From<MeterFile> for Attempt<MeterFile> {
+    fn from(file: MeterFile) -> Self {
+        Attempt {
+            how: file.how.clone(),
+            unresolved: file.unresolved(),
+            content: file,
+        }
+    }
+}
+
+/// Whether an option is worth remembering for the next file with the same header row.
+pub fn is_lasting(option: &str) -> bool {
+    !PER_FILE.contains(&option.split('=').next().unwrap_or_default())
+}
+
+/// Reads a file of `size` bytes. If it cannot be used, also finds the questions behind the first,
+/// by reading it again with provisional answers. Those answers never produce content.
+///
+/// # Errors
+/// How the file was read so far, and every open question.
+pub fn read<T>(
+    size: usize,
+    options: &ReadOptions,
+    read: impl Fn(&ReadOptions) -> Result<Attempt<T>, FileError>,
+) -> Result<Attempt<T>, (Vec<String>, Vec<FileError>)> {
+    let (how, mut open) = match read(options) {
+        Ok(attempt) if attempt.unresolved.is_empty() => return Ok(attempt),
+        Ok(attempt) => (attempt.how, attempt.unresolved),
+        Err(error) => (Vec::new(), vec![error]),
+    };
+    let (mut assumed, mut answered) = (options.clone(), 0);
+    for _ in (0..LOOKAHEAD_READS_MAX).filter(|_| size <= LOOKAHEAD_BYTES_MAX) {
+        let answers: Option<Vec<String>> = open[answered..].iter().map(provisional).collect();
+        let is_usable = |all: &Vec<String>| !all.is_empty();
+        let Some(answers) = answers.filter(is_usable) else {
+            break;
+        };
+        if answers.iter().any(|answer| assumed.add(answer).is_err()) {
+            break;
+        }
+        answered = open.len();
+        let next = read(&assumed).map_or_else(|error| vec![error], |attempt| attempt.unresolved);
+        // Any other error may only be the consequence of a provisional answer.
+        for question in next
+            .into_iter()
+            .filter(|it| !Question::from(it.clone()).options.is_empty())
+        {
+            if !open.contains(&question) {
+                open.push(question);
+            }
+        }
+    }
+    Err((how, open))
+}
+
+/// The first answer that a question offers, if it does not change which columns are read.
+fn provisional(error: &FileError) -> Option<String> {
+    let option = Question::from(error.clone()).options.into_iter().next()?;
+    match fill(&option, "2001-01-01") {
+        Some(dated) => option.starts_with("date=").then_some(dated),
+        None => {
+            let is_choice = option.starts_with("column:") && !option.ends_with("=ignore");
+            (!is_choice && !option.starts_with("sheet=")).then_some(option)
+        }
+    }
+}

@@ -1,0 +1,63 @@
+//! The sheet that a meter reader fills in, and that then imports without questions.
+
+use wattle_market::interval::DeliveryInterval;
+use wattle_reports::payment::Date;
+use wattle_reports::sheet::{Cell, Sheet};
+use wattle_words::language::{self, Language};
+use wattle_words::moment::of_month;
+
+use crate::{Park, Records, directory};
+
+/// The importer's own terms in English and Chinese, which is why they are not in the catalog. The
+/// last five are needed only for time-of-use meters.
+const HEADINGS: [[&str; 2]; 11] = [
+    ["Tenant", "户名"],
+    ["Meter", "电表"],
+    ["Asset number", "资产编号"],
+    ["Reading date", "抄表日期"],
+    [">Previous reading (kWh)", ">上期读数(kWh)"],
+    [">Current reading (kWh)", ">本期读数(kWh)"],
+    [">Sharp register (kWh)", ">尖读数(kWh)"],
+    [">Peak register (kWh)", ">峰读数(kWh)"],
+    [">Shoulder register (kWh)", ">平读数(kWh)"],
+    [">Valley register (kWh)", ">谷读数(kWh)"],
+    [">Deep valley register (kWh)", ">深谷读数(kWh)"],
+];
+const BANDS: usize = 5;
+
+/// One row for each meter that is read by hand, dated on the nearest first of a month.
+pub fn blank(park: Park<'_>, records: &dyn Records) -> Sheet {
+    let month = of_month(park.today().plus(15).month(), park.offset());
+    let due: DeliveryInterval = month.map_or(park.now, |(first, _)| first);
+    let mut meters: Vec<_> = directory::meters(park, records).into_values().collect();
+    meters.retain(|meter| meter.is_manual);
+    let setup = |id| park.installed(id).map(|it| it.setup(park.now));
+    let has_bands = meters
+        .iter()
+        .any(|it| setup(it.id).is_some_and(|it| !it.windows.is_empty()));
+    let width = HEADINGS.len() - if has_bands { 0 } else { BANDS };
+    let rows = meters.into_iter().map(|meter| {
+        let date = match meter.latest.interval.next() < due {
+            true => Date::of(due.start(), park.offset()),
+            false => park.today(),
+        };
+        let mut row = vec![
+            Cell::Text(meter.owner),
+            Cell::Text(format!("#{}", meter.id)),
+            Cell::Text(setup(meter.id).and_then(|it| it.asset).unwrap_or_default()),
+            Cell::Date(date),
+            Cell::Number(meter.latest.register.0.into(), 3),
+        ];
+        row.resize(width, Cell::Text(String::new()));
+        row
+    });
+    let column = usize::from(language::spoken() == Language::Chinese);
+    Sheet {
+        title: tr::tr!("Readings"),
+        header: HEADINGS[..width]
+            .iter()
+            .map(|names| names[column].to_owned())
+            .collect(),
+        rows: rows.collect(),
+    }
+}
