@@ -57,12 +57,26 @@ pub fn check_from(
     first: u64,
     progress: &mut dyn FnMut(Progress),
 ) -> Result<(), Changed> {
+    check_part(source, checkpoint, first..checkpoint.size(), progress)
+}
+
+/// Like [`check`], for the bundles that hold a range of entries. A range that ends before the
+/// checkpoint does is compared only with the hash tiles, which finds damage but not forgery.
+///
+/// # Errors
+/// [`Changed`].
+pub fn check_part(
+    source: &dyn Source,
+    checkpoint: &Checkpoint,
+    entries: std::ops::Range<u64>,
+    progress: &mut dyn FnMut(Progress),
+) -> Result<(), Changed> {
     let size = checkpoint.size();
     let width = u64::from(TILE_WIDTH);
-    let mut builder = builder_at(source, checkpoint, first.min(size))?;
+    let mut builder = builder_at(source, checkpoint, entries.start.min(size))?;
     // Hashes that are not those of the entries: either may be at fault.
     let mut differs = None;
-    for index in builder.size() / width..size.div_ceil(width) {
+    for index in builder.size() / width..entries.end.min(size).div_ceil(width) {
         let wanted = u16::try_from((size - index * width).min(width))
             .expect("a bundle is at most 256 leaves wide");
         let path = TilePath::new(TileKind::Entries, index, wanted).map_err(|e| e.to_string())?;
@@ -75,6 +89,9 @@ pub fn check_from(
         differs = differs.or(found);
         let done = builder.size();
         progress(Progress { done, of: size });
+    }
+    if builder.size() < size {
+        return differs.map_or(Ok(()), Err);
     }
     let found = compare(source, &builder.partials())?;
     let differs = differs.or(found);

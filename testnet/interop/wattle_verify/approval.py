@@ -82,7 +82,8 @@ class Approval(LedgerPart):
         require(not self.is_open_month(month), 414)
         lock = self.state.get(f.T_LOCK)
         require(lock and self.month_of(lock.last) == month, 415)
-        require(self.time < lock.closes_at and not self.is_overdue(month), 415)
+        time = self.deadline_time() if self.is_leased(lock.last) else self.time
+        require(time < lock.closes_at and not self.is_overdue(month), 415)
         self.state.clear(f.T_LOCK)
         self.state.clear(f.T_CLOSING)
         return [billing_fact(None, f.REOPENED, month)]

@@ -161,7 +161,8 @@ impl State {
                 Some(lock) => MonthStatus::Locked {
                     is_approved: lock.is_approved,
                     closes_at: lock.closes_at,
-                    can_withdraw: locks_in_ms != Some(0) && self.clock().time < lock.closes_at,
+                    can_withdraw: locks_in_ms != Some(0)
+                        && self.withdrawal_time(lock) < lock.closes_at,
                 },
                 None => MonthStatus::Open {
                     can_approve: month == oldest
@@ -171,6 +172,15 @@ impl State {
                 },
             },
         )
+    }
+
+    /// Under the lease rules, a withdrawal that a restore discarded can be repeated until the
+    /// recovery is finished.
+    fn withdrawal_time(&self, lock: &Lock) -> Timestamp {
+        match self.registry.leases().covers(lock.last) {
+            true => self.deadline_time(),
+            false => self.clock().time,
+        }
     }
 
     /// When the passing of park time alone will start a month's close, if that is still ahead.
