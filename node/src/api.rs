@@ -7,6 +7,7 @@
 
 mod access;
 mod alerts;
+mod backup;
 mod billing;
 mod body;
 mod books;

@@ -114,7 +114,7 @@ pub struct RawFollow {
 pub struct RawPeer {
     /// Its id.
     pub node: u64,
-    /// IP address and port.
+    /// IP address or host name, and port.
     pub address: String,
 }
 
@@ -217,6 +217,8 @@ pub struct Config {
     pub p2p_listen: SocketAddr,
     /// Where the other nodes listen.
     pub peers: Map<NodeId, SocketAddr>,
+    /// The other nodes that have a host name instead, with their ports.
+    pub peer_names: Map<NodeId, String>,
     /// Park time.
     pub clock: ClockSettings,
     /// Raft's pace and bounds.
@@ -430,7 +432,14 @@ impl RawConfig {
             public_url,
             webhooks,
             p2p_listen,
-            peers,
+            peers: peers
+                .iter()
+                .filter_map(|(id, text)| Some((*id, text.parse().ok()?)))
+                .collect(),
+            peer_names: peers
+                .into_iter()
+                .filter(|(_, text)| text.parse::<SocketAddr>().is_err())
+                .collect(),
             clock,
             raft,
         })
@@ -560,15 +569,15 @@ impl RawConfig {
         &self,
         genesis: &Genesis,
         is_alone: bool,
-    ) -> Result<Map<NodeId, SocketAddr>, String> {
+    ) -> Result<Map<NodeId, String>, String> {
         let mut peers = Map::new();
         for peer in &self.peers {
-            let address: SocketAddr = peer.address.parse().map_err(|_| {
-                format!(
-                    "has {:?}, which is not an address like 127.0.0.1:9080",
-                    peer.address
-                )
-            })?;
+            let address = peer.address.clone();
+            if !wattle_client::is_host_and_port(&address) {
+                return Err(format!(
+                    "has {address:?}, which is not an address like 127.0.0.1:9080"
+                ));
+            }
             if peer.node == self.node {
                 return Err(format!("must not list this node's own ID, {}", peer.node));
             }

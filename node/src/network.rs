@@ -9,6 +9,7 @@
 mod calls;
 mod frame;
 mod kept;
+mod names;
 mod outbound;
 mod reach;
 mod swarm;
@@ -60,8 +61,8 @@ pub enum NetworkEvent {
 pub enum NetworkError {
     /// The address cannot be listened on.
     #[error(
-        "cannot listen for peers on {address}; change p2p_listen or stop the process using \
-         the port"
+        "cannot listen for peers on {address}; change p2p_listen, to 0.0.0.0 if the machine's \
+         address has changed, or stop the process using the port"
     )]
     Listen {
         /// The address.
@@ -99,6 +100,7 @@ pub async fn start(
             _ => None,
         },
         addresses: config.peers.clone(),
+        names: config.peer_names.clone(),
         keeps_streams: true,
     };
     swarm::start(settings, Arc::new(deliver), stop).await

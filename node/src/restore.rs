@@ -18,6 +18,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use wattle_archive::Archive;
 use wattle_client::export::Origin;
+use wattle_client::local;
 use wattle_formats::admission::Admission;
 use wattle_formats::export::{Source as _, unsealed};
 use wattle_formats::log::{Checkpoint, Note};
@@ -71,6 +72,8 @@ pub fn run(config: &Path, from: &Path) -> anyhow::Result<()> {
         folder::sync(data)?;
     }
     fs::remove_dir_all(&staging)?;
+    local::copy_records(&from.join(local::BACKUP_FOLDER), data)?;
+    local::return_to_owner(data)?;
     tracing::info!(id = %plan.id(), "restored; start the node with wattled run");
     Ok(())
 }

@@ -14,8 +14,8 @@ use wattle_replica::quarantine::Quarantine;
 use wattle_replica::replica::Replica;
 use wattle_replica::time::{Fit, Hold, Outages};
 
-/// A host's time service is expected to correct its boot time within this period.
-const FIRST_SYNC_MS: u64 = 15 * 60_000;
+/// A node that starts this soon after its host may have the host's wrong boot time.
+const BOOT_MS: u64 = 15 * 60_000;
 
 pub(crate) const CONTRADICTED: &str = "the leader's ledger contradicts entries that this node has \
     committed; stop payouts, keep every node's data directory and run wattle doctor";
@@ -30,6 +30,8 @@ pub(crate) struct Safeguards {
     earliest_start: Timestamp,
     started_after_outage: bool,
     confirmed_at_start: Timestamp,
+    /// The time service may return days after the power, but it corrects the clock only once.
+    has_corrected_boot: bool,
     has_logged_step: bool,
     logged_hold: Option<&'static str>,
 }
@@ -80,6 +82,7 @@ impl Safeguards {
             earliest_start: ledger.state().clock().time.max(founded.min(now)),
             started_after_outage: replica.fit(now) == Fit::Outage || has_just_booted(),
             confirmed_at_start: stored.confirmed_ms,
+            has_corrected_boot: false,
             has_logged_step: false,
             logged_hold: None,
         }
@@ -121,6 +124,7 @@ impl Safeguards {
             .is_some_and(|step_ms| self.is_correction(replica, now, step_ms))
         {
             clock.follow_settled_step();
+            self.has_corrected_boot |= clock.step_ms().is_none();
         }
         match (clock.step_ms(), self.has_logged_step) {
             (Some(step_ms), false) => tracing::warn!(
@@ -149,7 +153,7 @@ impl Safeguards {
             ..0 => wall >= self.earliest_start.plus_millis(uptime_ms),
             _ => {
                 self.started_after_outage
-                    && uptime_ms < FIRST_SYNC_MS
+                    && (uptime_ms < BOOT_MS || uptime_ms < GAP_MAX_MS && !self.has_corrected_boot)
                     && step_ms.unsigned_abs() <= GAP_MAX_MS
             }
         };
@@ -178,7 +182,7 @@ pub(crate) fn describe(hold: Hold) -> &'static str {
 
 /// A host without a hardware clock boots with the time of its shutdown, which hides the outage.
 fn has_just_booted() -> bool {
-    clock_gettime(ClockId::Monotonic).tv_sec.unsigned_abs() < FIRST_SYNC_MS / 1_000
+    clock_gettime(ClockId::Monotonic).tv_sec.unsigned_abs() < BOOT_MS / 1_000
 }
 
 fn log_quarantine(replica: &Replica) {

@@ -89,6 +89,15 @@ groups:
           summary: The node at {{ $labels.instance }} is ignoring a step of its system clock.
           command: wattle doctor
 
+      - alert: WattleBackupOverdue
+        expr: wattle_backup_age_seconds > 600 or wattle_backup_age_seconds < 0
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: No recent backup has reported to the node at {{ $labels.instance }}.
+          command: systemctl status wattle-backup
+
       - alert: WattleTimeHeld
         expr: wattle_time_held == 1
         for: 1m

@@ -28,6 +28,8 @@ tests:
         values: -0.1x1600
       - series: wattle_clock_step_seconds{job="wattle", instance="a"}
         values: 0 -90 0x1600
+      - series: wattle_backup_age_seconds{job="wattle", instance="a"}
+        values: -1 20x1600
       - series: wattle_time_held{job="wattle", instance="a"}
         values: 0x1600
       - series: wattle_log_ahead_seconds{job="wattle", instance="a"}
@@ -86,6 +88,8 @@ tests:
         values: -90x1600
       - series: wattle_clock_step_seconds{job="wattle", instance="a"}
         values: -90x1600
+      - series: wattle_backup_age_seconds{job="wattle", instance="a"}
+        values: 0+60x1600
       - series: wattle_time_held{job="wattle", instance="a"}
         values: 1x1600
       - series: wattle_log_ahead_seconds{job="wattle", instance="a"}
@@ -136,6 +140,8 @@ tests:
           - labels: '{alertname="WattleClockOff"}'
             value: 1
           - labels: '{alertname="WattleClockStepped"}'
+            value: 1
+          - labels: '{alertname="WattleBackupOverdue"}'
             value: 1
           - labels: '{alertname="WattleTimeHeld"}'
             value: 1

@@ -297,6 +297,24 @@ test("payments can be reversed and typed in, and they settle arrears", async () 
   await check(page, "office-arrears");
 });
 
+test("after a restore, the checklist lists the entries that the ledger lacks", async () => {
+  // The node's answers are changed as a restore from before the last entry would change them.
+  const [status, events] = ["**/v1/status", "**/v1/events/*"];
+  await page.route(status, async (route) => {
+    const json = { ...(await (await route.fetch()).json()), recovery: { restores: [{ id: "1" }] } };
+    await route.fulfill({ json });
+  });
+  await page.route(events, (route) => route.fulfill({ status: 404 }), { times: 1 });
+  await visit("");
+  await page.waitForSelector("[data-discarded]");
+  assert.match(await page.innerText("[data-discarded] ul"), /^[^\n]*1,200\.50[^\n]*$/);
+  ignoreStatus(page);
+  await check(page, "office-restored");
+  await page.click("[data-discarded] button");
+  assert.equal(await page.isVisible("[data-discarded]"), false);
+  await page.unroute(status);
+});
+
 test("a read is compared with the previous one, and can be removed and entered again", async () => {
   const read = { at: "2027-01-11T00:00", register: Math.round(paper.utility_bill.imported * 1.3) };
   const doubts = [];

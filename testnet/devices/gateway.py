@@ -89,7 +89,7 @@ def connect() -> Any:
 
 def publish() -> None:
     broker = connect()
-with suppress(OSError):
+    with suppress(OSError):
         while True:
             body = b"\0\4hall" + str(shown[3] or "unavailable").encode()
             broker.sendall(bytes([0x31, len(body)]) + body)

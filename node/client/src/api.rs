@@ -5,6 +5,7 @@
 //! since then. Hashes and keys are lower-case hexadecimal.
 
 mod account;
+mod backup;
 mod billing;
 mod browser_keys;
 mod bundle;
@@ -34,6 +35,7 @@ mod status;
 mod witness;
 
 pub use account::{AccountHistory, BillDetails, MeterRestart, Occupancy, TrueUp};
+pub use backup::BackupStatus;
 pub use billing::{BillingStatus, Corrections, MonthState, PendingNote, UnclosedMonth};
 pub use browser_keys::{BrowserKeys, UnconfirmedDeposits};
 pub use bundle::{Bundles, ClosedBundle, OpenBundle};

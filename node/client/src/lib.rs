@@ -7,6 +7,7 @@
 //! - [`clock`]: park time
 //! - [`request`]: how a request for something private is signed
 //! - [`author`]: a key that signs actions, in sequence
+//! - [`local`]: a node's own records, and the owner of its files
 //! - [`outbox`]: signed events on disk until each has its outcome
 //! - [`sender`]: signs an action, stores it, sends it, and waits for what becomes of it
 //! - [`receipts`]: what nodes promised for events, on disk
@@ -65,6 +66,8 @@ pub mod given;
 #[cfg(not(target_arch = "wasm32"))]
 pub mod keyfile;
 #[cfg(not(target_arch = "wasm32"))]
+pub mod local;
+#[cfg(not(target_arch = "wasm32"))]
 pub mod outbox;
 #[cfg(not(target_arch = "wasm32"))]
 pub mod receipts;
@@ -95,4 +98,18 @@ pub use trust::Trust;
 /// Translates the messages of this package's errors, which are English by default.
 pub fn set_translator(translator: impl tr::Translator + 'static) {
     tr::set_translator!(translator);
+}
+
+/// Whether a text is an IP address or a host name, followed by a port.
+pub fn is_host_and_port(text: &str) -> bool {
+    let is_name = |host: &str| {
+        host.contains(|sign: char| sign.is_ascii_alphabetic())
+            && host
+                .bytes()
+                .all(|byte| byte.is_ascii_alphanumeric() || b"-._".contains(&byte))
+    };
+    let named = text
+        .rsplit_once(':')
+        .filter(|(host, port)| is_name(host) && port.parse::<u16>().is_ok());
+    named.is_some() || text.parse::<std::net::SocketAddr>().is_ok()
 }

@@ -4,7 +4,10 @@
 //! those bytes are sent again until the park has said what became of them; since the park answers
 //! a repeated event with its first outcome, nothing acts twice.
 
+mod discarded;
 mod journal;
+
+pub use discarded::Discarded;
 
 use crate::author::Author;
 use crate::client::{Client, ClientError, Outcome};

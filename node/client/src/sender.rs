@@ -197,6 +197,20 @@ impl<'a> Sender<'a> {
         Ok(sent)
     }
 
+    /// Lists what a restore discarded of a key's events in [`Outbox::discarded`], and sends none of
+    /// them, so that the caller can restore several keys' events in their original order.
+    ///
+    /// # Errors
+    /// If the key's turn, its status or the outbox cannot be had.
+    pub fn list_discarded(&self, key: &SigningKey) -> Result<(), SendError> {
+        let _turn = self
+            .outbox
+            .turn(&key.public(), self.patience)?
+            .ok_or_else(|| self.pending())?;
+        self.outbox.collect(self.client, (self.park, key), false)?;
+        Ok(())
+    }
+
     fn requeue(&self, key: &SigningKey) -> Result<Vec<SignedEvent>, SendError> {
         let discarded = self.outbox.requeue(self.client, (self.park, key))?;
         if !discarded.is_empty() {

@@ -99,7 +99,8 @@ fn statement(header: &str, rows: &[&str]) -> String {
 
 #[test]
 fn the_statement_decides_what_was_received() {
-    let cases: [(&str, &[&str], &[Option<i64>]); 9] = [
+    type Case<'a> = (&'a str, &'a [&'a str], &'a [Option<i64>]);
+    let cases: [Case<'_>; 9] = [
         // A reversal cancels the receipt before it, and not the repeated one.
         ("贷方", &["70", "-70", "70"], &[None, Some(-70), Some(70)]),
         // In a cash book, a debit is a receipt.

@@ -110,6 +110,32 @@
     }
   }
 
+  const discarded = document.querySelector("[data-discarded]");
+  if (discarded instanceof HTMLElement) listDiscarded(discarded).catch(() => {});
+
+  /** Lists this browser's events that the latest restore lacks. @param {HTMLElement} section */
+  async function listDiscarded(section) {
+    /** @type {{ hash: string, text: string }[]} */
+    const entries = (await stored((store) => store.get("journal"))) ?? [];
+    if (!entries.length) return;
+    const restore = (await fetchJson("/v1/status")).recovery?.restores.at(-1)?.id;
+    if (!restore || restore === localStorage.getItem("restore")) return;
+    const list = /** @type {HTMLElement} */ (section.querySelector("ul"));
+    // A restore discards the newest events, so the first one that it kept ends the search.
+    for (const { hash, text } of entries.reverse()) {
+      const { status } = await fetch(`/v1/events/${hash}`);
+      const item = Object.assign(document.createElement("li"), { textContent: text });
+      if (status === 404) list.prepend(item);
+      else if (list.firstChild) break;
+    }
+    const dismiss = () => {
+      localStorage.setItem("restore", restore);
+      section.hidden = true;
+    };
+    section.querySelector("button")?.addEventListener("click", dismiss);
+    section.hidden = !list.firstChild;
+  }
+
   const print = document.querySelector("a[data-print]");
   print?.addEventListener("click", (event) => {
     const bills = window.open(print.getAttribute("href") ?? "");

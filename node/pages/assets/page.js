@@ -220,6 +220,7 @@ async function runJob(key, actions, report) {
       await save();
     }
     const items = await deliver(job.event);
+    if (items.some(isAccepted)) await journal(job.event, job.done);
     job.event = undefined;
     if (items.every(isAccepted)) job.done++;
     else if (items.some(isAccepted)) job.partial = items;
@@ -227,6 +228,27 @@ async function runJob(key, actions, report) {
     if (!items.every(isAccepted)) return items;
   }
   return [];
+}
+
+/** The office's latest events, so that its checklist can list those that a restore discards. */
+const JOURNAL_MAX = 500;
+
+/** @param {string} event @param {number} index its position among the form's actions */
+async function journal(event, index) {
+  if (!location.pathname.startsWith("/office")) return;
+  const names = document.querySelector("form[data-sign]")?.getAttribute("data-names");
+  const file = document.querySelector("form[data-upload] input");
+  const details = document.querySelector("main dl");
+  const parts = [
+    new Date().toLocaleString(document.documentElement.lang),
+    document.querySelector("h1")?.textContent,
+    file instanceof HTMLInputElement && file.files?.[0]?.name,
+    names?.split("\n")[index] || (details instanceof HTMLElement && details.innerText),
+  ];
+  const text = parts.filter(Boolean).join(" · ").replace(/\s+/g, " ").slice(0, 300);
+  const earlier = (await stored((store) => store.get("journal"))) ?? [];
+  const entries = [...earlier, { hash: await sha256(event), text }].slice(-JOURNAL_MAX);
+  await stored((store) => store.put(entries, "journal"));
 }
 
 /** @param {Item} item */

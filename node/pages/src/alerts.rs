@@ -39,6 +39,7 @@ fn row(alert: &Alert, has_name: bool) -> Markup {
         Kind::LowBalance => (Icon::Wallet, Some("text-warn")),
         Kind::MeterOffline => (Icon::Meter, Some("text-warn")),
         Kind::Bill => (Icon::Bill, None),
+        Kind::BackupOverdue => (Icon::Alert, Some("text-warn")),
         Kind::Correction => (Icon::Info, None),
     };
     html! {

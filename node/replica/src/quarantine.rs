@@ -51,6 +51,7 @@ impl Replica {
     pub fn guard_log(&mut self, quarantine: Option<Quarantine>) {
         self.quarantine = quarantine;
         self.peer_roots = Some(PeerRoots::default());
+        self.leader_commit = None;
     }
 
     pub(crate) fn report_root(&mut self) {
@@ -81,6 +82,9 @@ impl Replica {
         let (Some(roots), Some(Ok((index, root)))) = (&mut self.peer_roots, report) else {
             return;
         };
+        if self.consensus.leader() == Some(from) {
+            self.leader_commit = self.leader_commit.max(Some(index));
+        }
         if index != self.applied || self.catch_up.is_some() {
             return;
         }

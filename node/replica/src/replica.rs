@@ -63,8 +63,9 @@ pub struct Replica {
     pub(crate) may_propose_step: bool,
     /// Ticks since a leader was heard.
     pub(crate) silent_ticks: u64,
-    /// The commit index in the leader's latest append. Heartbeats cap it at this node's log.
-    leader_commit: u64,
+    /// The commit index in the leader's latest append or root report. Heartbeats cap it at this
+    /// node's log, so it is unknown after a silence until one of those arrives.
+    pub(crate) leader_commit: Option<u64>,
     /// Who signed this node's own registration, of one that is not in the genesis.
     pub(crate) registrar: Option<PublicKey>,
     /// Nodes that showed their registration and that the ledger does not know yet.
@@ -209,7 +210,7 @@ impl Replica {
             may_propose_empty: false,
             may_propose_step: false,
             silent_ticks: 0,
-            leader_commit: 0,
+            leader_commit: Some(0),
             registrar,
             strangers_max: crate::limits::STRANGERS_MAX + members.len(),
             strangers: members
@@ -291,6 +292,9 @@ impl Replica {
     fn on_tick(&mut self, now: Timestamp) {
         self.ticks += 1;
         self.silent_ticks += 1;
+        if self.peer_roots.is_some() && self.silent_ticks > 2 * self.election_ticks as u64 {
+            self.leader_commit = None;
+        }
         self.may_propose_empty = true;
         self.may_propose_step = true;
         self.ignored.retain(|_, ticks| {
@@ -431,7 +435,7 @@ impl Replica {
         self.consensus.step(message);
         if is_from_leader && self.consensus.leader() == Some(from) {
             self.silent_ticks = 0;
-            self.leader_commit = commit.unwrap_or(self.leader_commit);
+            self.leader_commit = commit.or(self.leader_commit);
         }
     }
 
@@ -632,7 +636,9 @@ impl Replica {
     /// forgets its leader, so being ready is not enough.
     pub fn is_current(&self) -> bool {
         let follows = self.silent_ticks <= 2 * self.election_ticks as u64
-            && self.applied >= self.leader_commit;
+            && self
+                .leader_commit
+                .is_some_and(|commit| self.applied >= commit);
         let is_sound = self.quarantine.is_none() && !self.is_clock_outvoted();
         self.is_ready() && is_sound && (follows || self.role() == Role::Leader)
     }

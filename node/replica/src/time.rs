@@ -13,6 +13,7 @@ use wattle_formats::limits::SEAL_INTERVAL_MS;
 use wattle_formats::registration::NodeId;
 use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_ordered::Map;
+use wattle_state::billing::MonthStatus;
 
 /// Reports travel as introductions, which older nodes ignore.
 const REPORT_DOMAIN: &[u8] = b"wattle/clock/v0\n";
@@ -253,18 +254,26 @@ impl Replica {
                 .is_some_and(|(_, action)| self.must_wait(&action, now)),
             Action::SubmitEnergy(items) => items.iter().any(|item| is_future(item.interval)),
             Action::SubmitBillingReads(items) => items.iter().any(|item| is_future(item.interval)),
-            Action::PlaceOrders(_)
-            | Action::PlaceOrdersWith(_)
-            | Action::PlaceImmediate(_)
-            | Action::PlaceBundle { .. }
-            | Action::ChangeOrders(_)
-            | Action::CancelOrders(_)
-            | Action::CancelAll { .. }
-            | Action::CancelBundle { .. }
-            | Action::SetStandingInstruction { .. }
-            | Action::SetSchedule { .. } => true,
-            _ => false,
+            Action::CancelOrders(_) | Action::CancelAll { .. } | Action::CancelBundle { .. } => {
+                true
+            }
+            action => Replica::is_order(action),
         }
+    }
+
+    /// Whether an action could trade an interval that has in truth been delivered, if the clock is
+    /// behind.
+    pub fn is_order(action: &Action) -> bool {
+        matches!(
+            action,
+            Action::PlaceOrders(_)
+                | Action::PlaceOrdersWith(_)
+                | Action::PlaceImmediate(_)
+                | Action::PlaceBundle { .. }
+                | Action::ChangeOrders(_)
+                | Action::SetStandingInstruction { .. }
+                | Action::SetSchedule { .. }
+        )
     }
 
     pub(crate) fn report_clock(&mut self, now: Timestamp) {
@@ -356,8 +365,15 @@ impl Replica {
             .saturating_sub(due.max(clock.time).max(self.outages().running).0)
     }
 
+    /// The next close that an outage must not bring about. Under the billing rules there is none,
+    /// because a month's inputs are frozen three days before it closes.
     fn month_close(&self) -> Option<Timestamp> {
-        self.ledger.state().month_close_at()
+        let state = self.ledger.state();
+        let is_frozen =
+            |month| matches!(state.month_status(month), Some(MonthStatus::Locked { .. }));
+        state
+            .month_close_at()
+            .filter(|_| !state.oldest_open_month().is_some_and(is_frozen))
     }
 
     pub(crate) fn ledger_time(&self) -> Timestamp {

@@ -58,6 +58,8 @@ pub enum Kind {
     Bill,
     /// A bill, reading, price or lease was corrected.
     Correction,
+    /// The ledger has not been backed up for an hour.
+    BackupOverdue,
 }
 
 /// An alert's values. Amounts are nano-yuan in whole fen.
@@ -89,6 +91,8 @@ pub enum Event {
     },
     /// See [`Kind::Correction`].
     Correction(Correction),
+    /// See [`Kind::BackupOverdue`].
+    BackupOverdue,
 }
 
 /// A meter whose readings are overdue.
@@ -284,6 +288,15 @@ impl Recipient {
         is_offline.then(|| self.alert(id, None, Event::MeterOffline(meter)))
     }
 
+    /// The park has no recent backup. The alert recurs on each day on which that is so.
+    pub fn backup_overdue(&self, today: Date) -> Alert {
+        self.alert(
+            format!("backup-overdue@{today}"),
+            None,
+            Event::BackupOverdue,
+        )
+    }
+
     fn alert(&self, id: String, entry: Option<u64>, event: Event) -> Alert {
         let (participant, tenant) = self.participant.clone().unzip();
         Alert {
@@ -306,6 +319,7 @@ impl Alert {
             Event::MeterOffline(_) => Kind::MeterOffline,
             Event::Bill { .. } => Kind::Bill,
             Event::Correction(_) => Kind::Correction,
+            Event::BackupOverdue => Kind::BackupOverdue,
         }
     }
 
@@ -327,6 +341,8 @@ impl Alert {
         let Some(ParticipantId(id)) = self.participant else {
             return if self.is_for_everyone() {
                 "/"
+            } else if self.kind() == Kind::BackupOverdue {
+                "/office"
             } else {
                 "/office/meters/offline"
             }

@@ -25,7 +25,7 @@ use super::market::read;
 use super::months::invoices_of;
 use super::private::facts;
 use super::registry::registry_of;
-use super::{Api, draft, usage};
+use super::{Api, backup, draft, usage};
 use crate::event_loop;
 
 /// Each account's documents, and under `None` the park's.
@@ -122,7 +122,11 @@ async fn collect(api: &Api, only: Option<ParticipantId>) -> Result<Vec<Alert>, F
     let registry = OnceCell::new();
     let mut alerts = offline_meters(api).await?;
     alerts.retain(|alert| only.is_none() || alert.participant == only);
-    alerts.extend_from_slice(&documents(api, None, &registry).await?.recent);
+    let park = documents(api, None, &registry).await?;
+    alerts.extend_from_slice(&park.recent);
+    if only.is_none() && backup::status(api).is_overdue {
+        alerts.push(park.recipient.backup_overdue(park.version.0));
+    }
     let accounts = credit::accounts(api, only).await?;
     for (id, credit) in accounts.credits {
         let own = documents(api, Some(id), &registry).await?;

@@ -9,6 +9,7 @@ use axum::extract::{RawQuery, State};
 use axum::http::StatusCode;
 use wattle_client::api::TimeHold;
 use wattle_formats::registration::Role;
+use wattle_market::interval::DeliveryInterval;
 use wattle_market::interval::Timestamp;
 use wattle_replica::time::Hold;
 use wattle_words::moment::time_text;
@@ -63,4 +64,9 @@ pub(super) fn time_hold(view: &View) -> Option<TimeHold> {
 /// The step of the system clock that the node is ignoring.
 pub(super) fn step_ms(api: &Api) -> Option<i64> {
     event_loop::lock(&api.clock).step_ms()
+}
+
+/// Whether the system clock says that more than a gate's lead time has passed unnoticed.
+pub(super) fn is_in_doubt(api: &Api) -> bool {
+    step_ms(api).is_some_and(|step| step > DeliveryInterval::GATE_BEFORE_START_MS.cast_signed())
 }

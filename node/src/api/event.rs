@@ -13,6 +13,7 @@ use axum::response::{IntoResponse, Response};
 use std::time::Duration;
 use wattle_client::api::{EventOutcome, EventPending, EventReceipts, EventState, Extent};
 use wattle_formats::entry::Entry;
+use wattle_formats::event::SignedEvent;
 use wattle_formats::event::event_hash;
 use wattle_formats::hash::Hash;
 use wattle_formats::hex;
@@ -20,6 +21,7 @@ use wattle_formats::limits::EVENT_BYTES_MAX;
 use wattle_formats::registration::NodeId;
 use wattle_formats::rejection::Rejection;
 use wattle_replica::output::Response as Answer;
+use wattle_replica::replica::Replica;
 
 /// A submission waits for its outcome at most this long; then it is pending.
 const WAIT_MAX: Duration = Duration::from_secs(15);
@@ -36,6 +38,17 @@ pub(super) async fn submit(
         .map_or(Duration::ZERO, Duration::from_millis);
     let bytes = body::read(request, EVENT_BYTES_MAX).await?;
     let bytes = bytes.ok_or(Rejection::EventTooLarge)?;
+    let is_order =
+        || SignedEvent::parse(&bytes).is_ok_and(|it| Replica::is_order(&it.body().action));
+    if super::clock::is_in_doubt(&api) && is_order() {
+        let detail = "this node takes no orders while its time is in doubt; use another node, or \
+            ask the operator to confirm the time";
+        return Err(Failure::new(
+            StatusCode::TOO_MANY_REQUESTS,
+            "time_held",
+            detail,
+        ));
+    }
     let event = event_hash(&bytes);
     let mut submission = api.handle.submit(bytes).map_err(|error| match error {
         SubmitError::Busy => busy(),

@@ -154,6 +154,13 @@ fn write_safeguards(page: &mut Page, view: &View) {
 
 fn write_host(page: &mut Page, api: &Api) {
     page.float(
+        "wattle_backup_age_seconds",
+        "Time since a complete backup reported to this node, or -1 if none has.",
+        super::backup::status(api)
+            .age_s
+            .map_or(-1.0, |age| age as f64),
+    );
+    page.float(
         "wattle_clock_step_seconds",
         "Step of the system clock that this node is ignoring, in seconds.",
         clock::step_ms(api).unwrap_or(0) as f64 / 1e3,

@@ -279,6 +279,25 @@ fn node() -> Vec<Route> {
         ),
         route("/v1/time", post(clock::confirm), confirm_time()),
         route(
+            "/v1/backup",
+            get(super::backup::show),
+            Operation::get(
+                "Get the age of the last backup",
+                "Only reports to this node count.",
+            )
+            .json::<wattle_client::api::BackupStatus>(),
+        ),
+        route(
+            "/v1/backup/report",
+            post(super::backup::report),
+            Operation::post(
+                "Report a backup",
+                "`wattle backup` sends this after each verified run.",
+            )
+            .signed("The key cannot read the whole ledger.")
+            .done("The report was recorded."),
+        ),
+        route(
             "/v1/trust",
             get(trust::trust),
             Operation::get(

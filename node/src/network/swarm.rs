@@ -100,6 +100,7 @@ struct Driver {
     introduction: Option<Vec<u8>>,
     /// Where nodes listen, by the configuration.
     addresses: Map<NodeId, Multiaddr>,
+    resolved: mpsc::Receiver<(NodeId, SocketAddr)>,
     peers: Map<PeerId, Peer>,
     /// When nodes are dialled of which only the address is known; none before the node has said
     /// whom it knows.
@@ -130,6 +131,8 @@ pub(super) struct Settings {
     pub(super) introduction: Option<Vec<u8>>,
     /// Where nodes listen.
     pub(super) addresses: Map<NodeId, SocketAddr>,
+    /// The host names and ports of the others.
+    pub(super) names: Map<NodeId, String>,
     /// Programs of the first release do not; tests play one.
     pub(super) keeps_streams: bool,
 }
@@ -179,6 +182,7 @@ pub(super) async fn start(
         addresses: addresses
             .map(|(node, address)| (*node, multiaddr(*address)))
             .collect(),
+        resolved: super::names::resolve(&settings.names),
         peers: Map::new(),
         unknown_at: None,
         unknown_pause: UNKNOWN_PAUSE_MIN,
@@ -250,6 +254,7 @@ impl Driver {
                 event = self.swarm.select_next_some() => self.on_event(event),
                 Some((id, stream)) = next(&mut self.incoming) => self.on_stream(&id, stream),
                 Some((id, ended)) = self.ended.recv() => self.on_stream_ended(&id, &ended),
+                Some((node, address)) = self.resolved.recv() => self.on_address(node, address),
                 Some(command) = outbound.calls().command() => self.on_command(command),
                 () = outbound.queued() => {
                     self.follow_peers();
@@ -344,6 +349,16 @@ impl Driver {
             tracing::debug!(peer = %id, "disconnected an unknown peer");
             self.strangers.remove(&id);
             let _ = self.swarm.disconnect_peer_id(id);
+        }
+    }
+
+    fn on_address(&mut self, node: NodeId, address: SocketAddr) {
+        let address = multiaddr(address);
+        if self.addresses.insert(node, address.clone()).as_ref() == Some(&address) {
+            return;
+        }
+        for (_, peer) in self.peers.iter_mut().filter(|(_, peer)| peer.node == node) {
+            (peer.address, peer.dial_at) = (Some(address.clone()), Instant::now());
         }
     }
 

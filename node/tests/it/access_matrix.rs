@@ -30,7 +30,8 @@ enum Class {
     Ended,
 }
 
-const PUBLIC: &str = "/ /verify /live /pages/{name} /open /close /livez /readyz /metrics \
+const PUBLIC: &str = "/v1/backup \
+    / /verify /live /pages/{name} /open /close /livez /readyz /metrics \
     /openapi.json /checkpoint /checkpoint/{size} /checkpoint/witnessed /tile/{level}/{index} \
     /tile/{level}/{index}.p/{width} /v1/events /v1/events/{hash} /v1/events/{hash}/receipts \
     /v1/registry /v1/keys \
@@ -45,7 +46,7 @@ fn allowed(path: &str) -> Option<&'static [Class]> {
         _ if path.starts_with("/office") => &[Office],
         _ if path.starts_with("/tile/entries") || path == "/export.zip" => &[Office],
         "/v1/time" | "/v1/entries" | "/v1/reconciliation" | "/v1/references/{hash}" => &[Office],
-        "/v1/state" | "/v1/corrections/{hash}" => &[Office],
+        "/v1/state" | "/v1/corrections/{hash}" | "/v1/backup/report" => &[Office],
         "/mine" | "/v1/months" => &[Office, Owner, Neighbor],
         "/v1/efficiency/inputs" => &[Owner],
         "/v1/efficiency/temperatures" => &[Office],

@@ -8,6 +8,7 @@ use std::os::unix::net::UnixDatagram;
 use std::process::Command;
 use wattle_client::api::TimeHold;
 use wattle_client::{Author, ClientError};
+use wattle_formats::event::Action;
 use wattle_market::interval::Timestamp;
 use wattle_node::clock::wall_ms;
 
@@ -55,6 +56,10 @@ fn a_wrong_clock_moves_the_ledger_only_when_it_is_confirmed() {
     assert!(node.status().park_time_ms.0 < wall_ms() + DAY_MS);
     assert_eq!(record(&park, &node, 2), 0);
     assert!(node.status().clock_step_ms.unwrap().abs_diff(345_600_000) < 60_000);
+    let order = Author::new(park.id(), park.treasurer.clone(), 1)
+        .sign(Action::PlaceOrders(Vec::new()), Timestamp(wall_ms()));
+    let refused = node.client().submit(&order, std::time::Duration::ZERO);
+    assert!(matches!(refused, Err(ClientError::Busy { detail }) if detail.contains("in doubt")));
     node.kill();
 
     set_days_ahead(&park, 730);

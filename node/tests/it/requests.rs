@@ -210,10 +210,12 @@ fn clients_that_send_slowly_or_hang_up_do_not_hold_up_others() {
         );
         let _ = stream.write_all(&[head.as_bytes(), event.bytes()].concat());
     }
-    let Outcome::Committed(outcome) = client.submit(&event, PATIENCE).unwrap() else {
+    let Outcome::Committed(mut outcome) = client.submit(&event, PATIENCE).unwrap() else {
         panic!("pending")
     };
     assert_eq!(outcome.first_refusal(), None);
+    // Only a submission that arrives before the commit gets a receipt, and a lookup never does.
+    outcome.receipt = None;
     assert_eq!(
         client.event(&event.hash()).unwrap(),
         EventState::Committed(outcome)

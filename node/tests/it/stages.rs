@@ -59,6 +59,8 @@ const TABLE: &[(&str, Told)] = &[
         "/v1/efficiency/temperatures",
         Not("stored outside the ledger"),
     ),
+    ("/v1/backup", Not("stored outside the ledger")),
+    ("/v1/backup/report", Not("stored outside the ledger")),
     ("/v1/registry", Log("")),
     (
         "/v1/readings",

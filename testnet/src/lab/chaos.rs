@@ -17,6 +17,7 @@ pub mod history;
 mod line;
 mod members;
 mod network;
+mod office;
 mod traffic;
 
 pub use cable::enter;
@@ -138,6 +139,8 @@ pub fn run(
         for (place, (author, point)) in authors.into_iter().zip(points).enumerate() {
             senders.push(scope.spawn(move || traffic.churn(place, point, author)));
         }
+        let office =
+            scope.spawn(|| office::sign_through_faults(traffic, &keyring.key(&Signer::Regulator)));
         let went_wrong = go_wrong(&mut world, settings);
         // Whatever came of it, the clients end.
         let healed = world.heal();
@@ -147,6 +150,11 @@ pub fn run(
         for sender in senders {
             writes.extend(sender.join().expect("a sender does not panic")?);
         }
+        let signed = office.join().expect("the client does not panic")?;
+        anyhow::ensure!(signed > 0, "the client with an outbox recorded nothing");
+        say(&format!(
+            "a client with an outbox signed {signed} sequence numbers, each once"
+        ));
         healed.map(|()| writes)
     })?;
     history::check(&writes).map_err(anyhow::Error::msg)?;

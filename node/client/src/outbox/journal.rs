@@ -1,12 +1,15 @@
 //! Confirmed events, kept so that they can be resent after the park is restored from a backup.
 //!
-//! `sent/KEY/DAY` has one hex-encoded event per line. `sent/KEY/handled` lists the skipped sequence
-//! ranges that were already dealt with. Discarded events go back into the outbox unchanged. The
-//! park rejects their sequence numbers, and the sender signs them again as for any such rejection.
+//! `sent/KEY/DAY` has one hex-encoded event per line, after `!` if it cannot be repeated, and a
+//! line `@SEQUENCE ENTRY` for each. `sent/KEY/handled` lists the skipped sequence ranges that were
+//! already dealt with. Discarded events are listed in `discarded`, and those that need no decision
+//! go back into the outbox unchanged. The park rejects their sequence numbers, and the sender signs
+//! them again as for any such rejection.
 
-use super::{Outbox, OutboxError};
+use super::{Discarded, Outbox, OutboxError};
 use crate::api::{EventOutcome, Skipped};
 use crate::{Client, ClientError, Credentials, durable};
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
@@ -14,6 +17,7 @@ use wattle_formats::event::{Action, OrderId, SignedEvent};
 use wattle_formats::hash::Hash;
 use wattle_formats::hex;
 use wattle_formats::keys::{PublicKey, SigningKey};
+use wattle_formats::registration::Role;
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::Timestamp;
 use wattle_market::units::Money;
@@ -29,9 +33,17 @@ impl Outbox {
         event: &SignedEvent,
         outcome: &EventOutcome,
     ) -> Result<(), OutboxError> {
-        if is_worth_resending(&event.body().action, outcome) {
+        let action = &event.body().action;
+        let is_repeatable = is_worth_resending(action, outcome);
+        let had_effect = outcome.items.iter().any(|item| item.is_accepted());
+        if is_repeatable || had_effect && !matches!(action, Action::RecordCheckpoint { .. }) {
             let path = self.journal(&event.body().author);
-            append(&path, event).map_err(|source| OutboxError::File { path, source })?;
+            append(&path, event, (outcome.leaf, is_repeatable))
+                .map_err(|source| OutboxError::File { path, source })?;
+        }
+        if is_repeatable {
+            self.note_restored(event, outcome.leaf)
+                .map_err(|error| self.failed(error))?;
         }
         self.remember_recorded(event)?;
         self.remove(event)
@@ -44,7 +56,7 @@ impl Outbox {
     pub fn keys_to_recover(&self, client: &Client) -> Result<Vec<PublicKey>, OutboxError> {
         let mut keys: Vec<PublicKey> =
             names(&self.folder.join("sent")).map_err(|error| self.failed(error))?;
-        keys.retain(|key| self.needs_recovery(client, key));
+        keys.retain(|key| self.needs_recovery(client, key) && self.may_have_lost(client, key));
         let waiting = self.waiting()?;
         let outdated = waiting
             .iter()
@@ -54,6 +66,16 @@ impl Outbox {
         keys.sort_unstable();
         keys.dedup();
         Ok(keys)
+    }
+
+    /// This needs no secret, so a key that was replaced long ago is not asked for.
+    fn may_have_lost(&self, client: &Client, key: &PublicKey) -> bool {
+        let (Ok(status), Ok(journal)) = (client.key(key), read(&self.journal(key))) else {
+            return true;
+        };
+        let mut sequences = journal.events.iter().map(|event| event.body().sequence);
+        let handled = self.handled(key);
+        sequences.any(|it| Skipped::any(&status.skipped, it) && !Skipped::any(&handled, it))
     }
 
     fn needs_recovery(&self, client: &Client, key: &PublicKey) -> bool {
@@ -74,7 +96,18 @@ impl Outbox {
     pub(crate) fn requeue(
         &self,
         client: &Client,
+        who: (Hash, &SigningKey),
+    ) -> Result<Vec<SignedEvent>, OutboxError> {
+        self.collect(client, who, true)
+    }
+
+    /// Lists what a restore discarded of a key's events, once. With `should_queue`, it also queues
+    /// and returns those that need no decision.
+    pub(crate) fn collect(
+        &self,
+        client: &Client,
         (park, key): (Hash, &SigningKey),
+        should_queue: bool,
     ) -> Result<Vec<SignedEvent>, OutboxError> {
         let public = key.public();
         if !self.needs_recovery(client, &public) {
@@ -84,8 +117,12 @@ impl Outbox {
         let (status, handled) = (client.key(&public)?, self.handled(&public));
         let is_in =
             |ranges: &[Skipped], event: &SignedEvent| Skipped::any(ranges, event.body().sequence);
-        let (mut lost, kept): (Vec<_>, Vec<_>) = read(&folder)
-            .map_err(failed)?
+        let Journal {
+            events,
+            entries,
+            unrepeatable,
+        } = read(&folder).map_err(failed)?;
+        let (mut lost, kept): (Vec<_>, Vec<_>) = events
             .into_iter()
             .partition(|event| is_in(&status.skipped, event));
         lost.retain(|event| !is_in(&handled, event) && event.verify(&park).is_ok());
@@ -108,15 +145,29 @@ impl Outbox {
             key: key.clone(),
         });
         let (mut queued, mut matched) = (Vec::new(), Vec::new());
+        // A gateway compares its readings with the ledger itself, and has nobody to read a list.
+        let is_listed = !(should_queue && matches!(status.role, Role::Meter(_)));
         for event in lost {
-            if status.revoked.is_some()
-                || needs_new_decision(&event.body().action)
-                || is_reentered(&reader, &event, &kept, &mut matched)?
-            {
+            let sequence = event.body().sequence;
+            let is_repeatable = status.revoked.is_none() && !unrepeatable.contains(&sequence);
+            if is_repeatable && is_reentered(&reader, &event, &kept, &mut matched)? {
                 self.remove(&event)?;
-            } else {
+                continue;
+            }
+            if is_listed {
+                let entry = entries.get(&sequence).copied();
+                self.list(&Discarded {
+                    event: event.clone(),
+                    entry,
+                    is_repeatable,
+                })
+                .map_err(failed)?;
+            }
+            if should_queue && is_repeatable && !needs_new_decision(&event.body().action) {
                 durable::replace(&self.path(&event), event.bytes()).map_err(failed)?;
                 queued.push(event);
+            } else {
+                self.remove(&event)?;
             }
         }
         let ranges = serde_json::to_vec(&status.skipped).expect("ranges are plain JSON");
@@ -140,29 +191,39 @@ pub(super) fn renewed(
     if !is_discarded {
         return (action, issued_at);
     }
-    let rename = |order: &mut OrderId| {
+    renumber_orders(&mut action, |order| {
         let mut earlier = earlier.iter().map(|(old, new)| (old.body(), new.body()));
-        if let Some((_, new)) =
-            earlier.find(|(old, _)| (old.author, old.sequence) == (order.key, order.sequence))
-        {
-            order.sequence = new.sequence;
-        }
-    };
-    match &mut action {
+        let found =
+            earlier.find(|(old, _)| (old.author, old.sequence) == (order.key, order.sequence));
+        found.map(|(_, new)| new.sequence)
+    });
+    issued_at = reissued_at(&action, issued_at);
+    (action, issued_at)
+}
+
+/// Gives the orders that an action names the sequence numbers that they were restored with.
+pub(super) fn renumber_orders(action: &mut Action, restored: impl Fn(&OrderId) -> Option<u64>) {
+    let rename = |order: &mut OrderId| order.sequence = restored(order).unwrap_or(order.sequence);
+    match action {
         Action::CancelOrders(orders) => orders.iter_mut().for_each(rename),
         Action::ChangeOrders(changes) => changes
             .iter_mut()
             .for_each(|change| rename(&mut change.order)),
         Action::CancelBundle { bundle } => rename(bundle),
-        // The date marks the payout as a re-entry.
-        Action::Withdraw { .. } | Action::MoveResidue { .. } => issued_at = Timestamp(0),
         _ => {}
     }
-    (action, issued_at)
 }
 
-/// Entry numbers are reused after a restore, so a resent signature could apply to another note or
-/// offer. Those are left out too, since their withdrawal is. A month's figures may have changed.
+/// The date of a payout marks it as a re-entry.
+pub(super) fn reissued_at(action: &Action, issued_at: Timestamp) -> Timestamp {
+    match action {
+        Action::Withdraw { .. } | Action::MoveResidue { .. } => Timestamp(0),
+        _ => issued_at,
+    }
+}
+
+/// Entry numbers are reused after a restore, and a month's figures may have changed. These actions
+/// are therefore restored only in their original order, by `wattle outbox resend`.
 fn needs_new_decision(action: &Action) -> bool {
     matches!(
         action,
@@ -240,7 +301,11 @@ fn is_reentered(
     Ok(found.is_some())
 }
 
-fn append(folder: &Path, event: &SignedEvent) -> io::Result<()> {
+fn append(
+    folder: &Path,
+    event: &SignedEvent,
+    (entry, is_repeatable): (u64, bool),
+) -> io::Result<()> {
     // Files are named by day but removed by age, so one wrong date cannot empty the journal.
     let path = folder.join((event.body().issued_at.0 / DAY_MS).to_string());
     if !path.exists() {
@@ -255,23 +320,44 @@ fn append(folder: &Path, event: &SignedEvent) -> io::Result<()> {
     }
     let mut file = File::options().append(true).open(path)?;
     // The leading line break isolates a line that a power cut left incomplete.
-    file.write_all(format!("\n{}", hex::encode(event.bytes())).as_bytes())?;
+    let (mark, bytes) = (
+        if is_repeatable { "" } else { "!" },
+        hex::encode(event.bytes()),
+    );
+    file.write_all(format!("\n@{} {entry}\n{mark}{bytes}", event.body().sequence).as_bytes())?;
     file.sync_data()
 }
 
-fn read(folder: &Path) -> io::Result<Vec<SignedEvent>> {
-    let mut events = Vec::new();
+/// One key's events in order. The other fields refer to them by sequence number.
+#[derive(Default)]
+struct Journal {
+    events: Vec<SignedEvent>,
+    entries: BTreeMap<u64, u64>,
+    unrepeatable: BTreeSet<u64>,
+}
+
+fn read(folder: &Path) -> io::Result<Journal> {
+    let mut journal = Journal::default();
+    let parse = |line: &str| SignedEvent::parse(&hex::decode(line).ok()?).ok();
     for day in days(folder)? {
-        let parse = |line: &str| SignedEvent::parse(&hex::decode(line).ok()?).ok();
-        events.extend(
-            String::from_utf8_lossy(&fs::read(day)?)
-                .lines()
-                .filter_map(parse),
-        );
+        for line in String::from_utf8_lossy(&fs::read(day)?).lines() {
+            if let Some((sequence, entry)) =
+                line.strip_prefix('@').and_then(|it| it.split_once(' '))
+            {
+                journal
+                    .entries
+                    .extend(sequence.parse::<u64>().ok().zip(entry.parse::<u64>().ok()));
+            } else if let Some(event) = parse(line.trim_start_matches('!')) {
+                journal
+                    .unrepeatable
+                    .extend(line.starts_with('!').then_some(event.body().sequence));
+                journal.events.push(event);
+            }
+        }
     }
-    events.sort_by_key(|event| event.body().sequence);
-    events.dedup();
-    Ok(events)
+    journal.events.sort_by_key(|event| event.body().sequence);
+    journal.events.dedup();
+    Ok(journal)
 }
 
 fn days(folder: &Path) -> io::Result<Vec<PathBuf>> {
@@ -282,7 +368,7 @@ fn days(folder: &Path) -> io::Result<Vec<PathBuf>> {
 }
 
 /// The names in a directory that parse as `T`, in order.
-fn names<T: std::str::FromStr + Ord>(folder: &Path) -> io::Result<Vec<T>> {
+pub(super) fn names<T: std::str::FromStr + Ord>(folder: &Path) -> io::Result<Vec<T>> {
     let mut names = Vec::new();
     if folder.exists() {
         for entry in fs::read_dir(folder)? {
@@ -309,7 +395,7 @@ mod tests {
         let mut author = Author::new(Hash::ZERO, SigningKey::from_seed(&[1; 32]), 1);
         let mut send = |day: u64| {
             let event = author.sign(Action::SubmitReadings(Vec::new()), Timestamp(day * DAY_MS));
-            append(folder.path(), &event).unwrap();
+            append(folder.path(), &event, (day, true)).unwrap();
         };
         (1..=50).for_each(&mut send);
         let file = File::options()
@@ -320,6 +406,7 @@ mod tests {
         send(50);
         let kept: Vec<u64> = read(folder.path())
             .unwrap()
+            .events
             .iter()
             .map(|event| event.body().sequence)
             .collect();

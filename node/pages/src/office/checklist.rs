@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use maud::{Markup, html};
 use tr::tr;
 use wattle_checks::billing::{inactive, stage};
+use wattle_client::api::BackupStatus;
 use wattle_client::api::{DraftMonth, FlagKind, MonthState};
 use wattle_formats::books::Reconciliation;
 use wattle_market::interval::LocalMonth;
@@ -30,6 +31,8 @@ pub struct Checklist<'a> {
     pub alerts: &'a [Alert],
     /// The number of deposits that the treasurer has not confirmed.
     pub unconfirmed: usize,
+    /// The last backup.
+    pub backup: BackupStatus,
     /// The park.
     pub park: Park<'a>,
 }
@@ -56,6 +59,10 @@ impl Checklist<'_> {
             _ if self.has_approval() => tr!("No interval has been settled yet."),
             _ => tr!("This month closes automatically on the 8th of the following month."),
         };
+        let discarded = tr!(
+            "The park was restored from a backup that lacks these entries from this browser. Enter \
+             them again."
+        );
         let steps = self.steps();
         let current = steps
             .iter()
@@ -63,6 +70,12 @@ impl Checklist<'_> {
         let body = html! {
             (ui::heading(&title, &stage, html! {}))
             (saved(fields))
+            section data-discarded hidden {
+                h2 { (tr!("Entries lost in a restore")) }
+                p { (discarded) }
+                ul.rows {}
+                button.secondary { (tr!("I have dealt with them")) }
+            }
             div.cards.uneven {
                 section { ol.checklist.tasks { @for (index, step) in steps.iter().enumerate() {
                     (step.item(current == Some(index)))
@@ -72,6 +85,7 @@ impl Checklist<'_> {
                     @if let Some(draft) = self.draft() { (warnings::card(draft, reconciled, park)) }
                     (calculating(self.draft, fields))
                     (self.follow_up())
+                    (self.backup())
                 }
             }
             @if let Some(problem) = inactive(park.registry) { (ui::notice(Tone::Neutral, html! {
@@ -82,6 +96,15 @@ impl Checklist<'_> {
             })) }
         };
         super::page(title, body)
+    }
+
+    fn backup(&self) -> Markup {
+        let text = match self.backup.age_s {
+            Some(age) => tr!("Last backup: {} min ago", age / 60),
+            None => tr!("No backup has been made yet. Ask the operator to run wattle doctor."),
+        };
+        let is_late = self.backup.is_overdue || self.backup.age_s.is_none();
+        html! { p.soft[!is_late].text-warn[is_late] data-backup { (text) } }
     }
 
     fn draft(&self) -> Option<&DraftMonth> {
@@ -244,7 +267,10 @@ impl Checklist<'_> {
                 "arrears",
                 Icon::Wallet,
                 tr!("Low or overdrawn balances"),
-                self.alerts.len() - offline,
+                self.alerts
+                    .iter()
+                    .filter(|it| matches!(it.kind(), Kind::Arrears | Kind::LowBalance))
+                    .count(),
             ),
             (
                 "payments",

@@ -21,6 +21,7 @@ impl Alert {
             Event::MeterOffline(meter) if meter.is_hand_read => tr!("Meter reading overdue"),
             Event::MeterOffline(meter) if meter.is_held => tr!("Meter held"),
             Event::MeterOffline(_) => tr!("Meter offline"),
+            Event::BackupOverdue => tr!("Backup overdue"),
             Event::Bill { .. } => tr!("New bill"),
             Event::Correction(_) => tr!("Billing correction"),
         }
@@ -61,6 +62,10 @@ impl Alert {
                 )
             }
             Event::MeterOffline(meter) => self.offline(meter),
+            Event::BackupOverdue => tr!(
+                "The ledger has not been backed up for over an hour. Ask the operator to run \
+                 wattle doctor."
+            ),
             Event::Bill { month, total } if total.0 < 0 => {
                 tr!(
                     "The bill for {0} is a credit of {1}.",

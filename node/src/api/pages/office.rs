@@ -15,7 +15,7 @@ use wattle_reports::alerts::Kind;
 use wattle_reports::receivables::Receivables;
 
 use crate::api::failure::Failure;
-use crate::api::{Api, alerts};
+use crate::api::{Api, alerts, backup};
 use desk::Desk;
 use wattle_formats::edition::EDITIONS;
 use wattle_office::plan::approval::Review;
@@ -56,6 +56,7 @@ async fn checklist(desk: Desk) -> Page {
                 draft: &draft,
                 alerts: &alerts,
                 unconfirmed,
+                backup: backup::status(&desk.api),
                 park: desk.park(),
             }
             .render(reconciliation.as_ref(), &desk.fields),
@@ -132,7 +133,7 @@ async fn bill_list(desk: Desk) -> Page {
 
 async fn arrears(desk: Desk) -> Page {
     let (customers, mut alerts) = (desk.customers().await?, alerts::of_office(&desk.api).await?);
-    alerts.retain(|alert| alert.kind() != Kind::MeterOffline);
+    alerts.retain(|alert| matches!(alert.kind(), Kind::Arrears | Kind::LowBalance));
     desk.page(move |desk| {
         Some(bills::arrears(
             &Receivables::of(&customers, desk.park().today()),

@@ -40,6 +40,7 @@ async fn listen_on(
     peers: &[(u64, SocketAddr)],
 ) -> Heard {
     let settings = Settings {
+        names: Map::new(),
         transport_seed: Zeroizing::new([node as u8; 32]),
         network_key: [9; 32],
         listen: address.parse().unwrap(),
@@ -115,6 +116,7 @@ async fn a_node_of_which_only_the_address_is_known_shows_who_it_is() {
         }
     });
     let settings = |node: u64, peers: &[SocketAddr]| Settings {
+        names: Map::new(),
         transport_seed: Zeroizing::new([node as u8; 32]),
         network_key: [9; 32],
         listen: "127.0.0.1:0".parse().unwrap(),

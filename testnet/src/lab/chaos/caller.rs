@@ -28,7 +28,7 @@ impl Addresses {
         *self.0.lock().expect("nobody panics with the addresses") = urls.into();
     }
 
-    fn get(&self) -> Arc<[String]> {
+    pub(super) fn get(&self) -> Arc<[String]> {
         let urls = self.0.lock().expect("nobody panics with the addresses");
         Arc::clone(&urls)
     }

@@ -1,0 +1,74 @@
+//! A node's directory, as other programs see it: the records that exist only there, and its owner.
+
+use std::fs;
+use std::io;
+use std::os::unix::fs::{MetadataExt as _, lchown};
+use std::path::Path;
+
+use crate::durable;
+
+/// The directory of a backup that holds a node's own records.
+pub const BACKUP_FOLDER: &str = "local";
+/// Invitations and efficiency measures are not in the ledger.
+const RECORDS: [&str; 2] = ["invitations.json", "efficiency"];
+/// Only a node writes into these, and they are large.
+const NODE_FOLDERS: [&str; 4] = ["history", "index", "wal", "sums"];
+
+/// Copies the records that differ from one directory to another.
+///
+/// # Errors
+/// If one cannot be read or written.
+pub fn copy_records(from: &Path, to: &Path) -> io::Result<()> {
+    RECORDS
+        .iter()
+        .try_for_each(|name| copy(&from.join(name), &to.join(name)))
+}
+
+fn copy(from: &Path, to: &Path) -> io::Result<()> {
+    if from.is_dir() {
+        for entry in fs::read_dir(from)? {
+            let name = entry?.file_name();
+            copy(&from.join(&name), &to.join(&name))?;
+        }
+    } else if from.is_file() && from.extension().is_some_and(|end| end == "json") {
+        let bytes = fs::read(from)?;
+        if fs::read(to).ok().as_ref() != Some(&bytes) {
+            to.parent().map_or(Ok(()), durable::create_folder)?;
+            durable::replace(to, &bytes)?;
+        }
+    }
+    Ok(())
+}
+
+/// Gives what root has created in a node's directory to that directory's owner, so that a command
+/// under `sudo` leaves the service able to start. For any other user it does nothing.
+///
+/// # Errors
+/// If root cannot change an owner.
+pub fn return_to_owner(folder: &Path) -> io::Result<()> {
+    let is_root = fs::metadata("/proc/self").is_ok_and(|own| own.uid() == 0);
+    match fs::metadata(folder) {
+        Ok(owner) if is_root && owner.uid() != 0 && folder.join("keys").is_dir() => {
+            give(folder, (owner.uid(), owner.gid()))
+        }
+        _ => Ok(()),
+    }
+}
+
+fn give(folder: &Path, (user, group): (u32, u32)) -> io::Result<()> {
+    for entry in fs::read_dir(folder)? {
+        let entry = entry?;
+        // A running node replaces its files. Links are not followed, and may be another's file.
+        let Ok(file) = entry.metadata() else { continue };
+        let is_roots = file.uid() == 0 && (file.is_dir() || file.is_file() && file.nlink() == 1);
+        if file.is_dir()
+            && (is_roots || !NODE_FOLDERS.iter().any(|name| entry.file_name() == *name))
+        {
+            give(&entry.path(), (user, group))?;
+        }
+        if is_roots {
+            lchown(entry.path(), Some(user), Some(group))?;
+        }
+    }
+    Ok(())
+}
