@@ -78,6 +78,8 @@ fn speak(language: Language) {
 fn run(args: &Args) -> Result<(), Failure> {
     let settings = Settings::resolve(&args.global, |name| std::env::var_os(name))?;
     let mut output = Output::new(args.global.json, std::io::stdout().lock());
-    dispatch::run(args.command.as_ref(), &settings, &mut output)?;
+    let result = dispatch::run(args.command.as_ref(), &settings, &mut output);
+    let returned = settings.return_files_to_owner();
+    result.and(returned)?;
     output.finish()
 }

@@ -87,6 +87,13 @@ class Park(Driver):
         if wait:
             until("a leader", lambda: all(self.status(node).get("leader") for node in nodes))
 
+    def restore(self, nodes: list[int], plan: str, source: str) -> None:
+        for node in nodes:
+            self.deliver(node, plan)
+            self.wattled(node, f"restore --from {source}")
+        self.members = nodes
+        self.start(*nodes)
+
     def status(self, node: int) -> Any:
         self.assert_running(node)
         rows = self.run("node status", code=None, at=(node,))

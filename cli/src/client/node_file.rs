@@ -11,7 +11,7 @@ use crate::client::failure::Failure;
 use crate::client::folder;
 
 /// A node's public record, and what it asks for.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct NodeFile {
     /// Id, building and keys.
     #[serde(flatten)]

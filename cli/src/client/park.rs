@@ -318,6 +318,16 @@ impl<'a> Park<'a> {
 
     /// Signs an action, stores it, sends it, and waits for what became of it.
     pub(crate) fn submit(&self, key: &SigningKey, action: Action) -> Result<Recorded, Failure> {
+        self.submit_dated(key, action, self.status.park_time_ms)
+    }
+
+    /// The same with another date than now, which a restored event keeps.
+    pub(crate) fn submit_dated(
+        &self,
+        key: &SigningKey,
+        action: Action,
+        now: wattle_market::interval::Timestamp,
+    ) -> Result<Recorded, Failure> {
         let bytes = codec::encode(&action).len();
         if bytes > ACTION_BYTES_MAX {
             return Err(Failure::usage(
@@ -329,7 +339,6 @@ impl<'a> Park<'a> {
                 tr!("shorten the text, or split the request"),
             ));
         }
-        let now = self.status.park_time_ms;
         let sent = self.sending(|sender| match sender.submit(key, action, now) {
             Err(SendError::Outbox(OutboxError::Client(ClientError::Problem(problem))))
                 if problem.status == 404 =>
@@ -345,6 +354,11 @@ impl<'a> Park<'a> {
     /// Events of this key that wait come first: the ledger takes a key's events in sequence.
     pub(crate) fn send_waiting(&self, key: &SigningKey) -> Result<(), Failure> {
         self.sending(|sender| self.told(sender.send_waiting(key)))
+    }
+
+    /// Lists a key's events that a restore discarded, without sending them.
+    pub(crate) fn list_discarded(&self, key: &SigningKey) -> Result<(), Failure> {
+        self.sending(|sender| self.told(sender.list_discarded(key)))
     }
 
     /// Sends an event from the outbox until it has an outcome or the time is over.

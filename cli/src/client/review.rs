@@ -204,15 +204,28 @@ pub(crate) fn submit(
             writeln!(writer, "{}", tr!("nothing was signed"))
         });
     }
-    let is_past = action
-        .effective_from()
-        .is_none_or(|from| from < park.status.next_open());
     let action = match &args.reason {
-        Some(reason) if is_past && registry.billing.is_some() => action.backdate(reason),
-        _ => action,
+        Some(reason) => backdated(action, reason, park, registry),
+        None => action,
     };
     let recorded = park.submit(&park.key(REGISTRAR_KEY)?, action)?;
     print(&recorded, (park, registry), output)
+}
+
+/// Adds the reason to an action whose start has passed, if the park's rules allow that.
+pub(crate) fn backdated(
+    action: Action,
+    reason: &str,
+    park: &Park<'_>,
+    registry: &Registry,
+) -> Action {
+    let is_past = action
+        .effective_from()
+        .is_none_or(|from| from < park.status.next_open());
+    match is_past && registry.billing.is_some() {
+        true => action.backdate(reason),
+        false => action,
+    }
 }
 
 /// Prints an outcome. A rejection gets the remedy that exists under this park's rules.

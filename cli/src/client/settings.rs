@@ -192,6 +192,14 @@ impl Settings {
         Ok(Some(self.login.get_or_init(|| login)))
     }
 
+    /// Under `sudo`, keeps a node's directory usable by its service.
+    pub(crate) fn return_files_to_owner(&self) -> Result<(), Failure> {
+        self.data_dir().map_or(Ok(()), |folder| {
+            let returned = wattle_client::local::return_to_owner(folder);
+            returned.map_err(|error| Failure::file("change the owner of", folder, &error))
+        })
+    }
+
     /// The same settings with other node addresses.
     pub(crate) fn with_urls(&self, urls: &[String]) -> Settings {
         Settings {

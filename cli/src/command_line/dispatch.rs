@@ -39,7 +39,7 @@ pub(crate) fn run(
         Command::Commands { all } => catalog::run(*all, output),
         Command::Park(command) => park::run(command, settings, output),
         Command::Doctor => doctor::run(settings, output),
-        Command::Backup(args) => backup::run(&args.out, settings, output),
+        Command::Backup(args) => backup::run(args, settings, output),
         Command::Recovery(command) => recovery::run(command, settings, output),
         Command::Region(command) => region::run(command, settings, output),
         Command::Open { print } => open::run(*print, settings, output),

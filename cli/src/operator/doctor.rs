@@ -33,6 +33,8 @@ const SECRET_FILES: [&str; 2] = ["network.key", "pass"];
 #[derive(Debug)]
 struct Seen {
     nodes: Vec<SeenNode>,
+    /// What each node knows about backups. Older nodes know nothing.
+    backups: Vec<wattle_client::api::BackupStatus>,
     /// Of the first node that answers.
     registry: Option<Registry>,
     /// Which park the data folder belongs to.
@@ -110,7 +112,7 @@ fn found(what: &str) -> Failure {
 }
 
 fn look(settings: &Settings) -> Result<Seen, Failure> {
-    let (mut nodes, mut registry) = (Vec::new(), None);
+    let (mut nodes, mut registry, mut backups) = (Vec::new(), None, Vec::new());
     for url in settings.urls()? {
         let client = settings.client_of(std::slice::from_ref(url))?;
         let before = wall_ms();
@@ -120,6 +122,7 @@ fn look(settings: &Settings) -> Result<Seen, Failure> {
         if registry.is_none() && status.is_ok() {
             registry = client.registry().ok();
         }
+        backups.extend(status.as_ref().ok().and_then(|_| client.backup().ok()));
         let ends = status
             .as_ref()
             .ok()
@@ -136,6 +139,7 @@ fn look(settings: &Settings) -> Result<Seen, Failure> {
         });
     }
     roots::fetch(&mut nodes, settings)?;
+    settings.return_files_to_owner()?;
     let folder = settings.data_dir()?;
     let genesis = folder.join(GENESIS_FILE);
     let pinned = match genesis.exists() {
@@ -148,6 +152,7 @@ fn look(settings: &Settings) -> Result<Seen, Failure> {
     };
     Ok(Seen {
         nodes,
+        backups,
         registry,
         pinned,
         secrets: secrets(folder),

@@ -3,6 +3,7 @@
 pub(crate) mod args;
 mod certificate;
 mod init;
+mod join;
 mod members;
 mod request;
 mod status;
@@ -22,6 +23,7 @@ pub(crate) fn run(
 ) -> Result<(), Failure> {
     match command {
         NodeCommand::Init(args) => init::run(args, settings, output),
+        NodeCommand::Join(args) => join::run(args, settings, output),
         NodeCommand::Status => status::run(settings, output),
         NodeCommand::ConfirmTime(args) => time::run(args, settings, output),
         NodeCommand::Register(args) => members::register(args, settings, output),

@@ -2,6 +2,7 @@
 
 pub(crate) mod args;
 pub(crate) mod backup;
+mod finish;
 mod plan;
 
 use std::path::{Path, PathBuf};
@@ -23,7 +24,7 @@ use wattle_words::terminal::line;
 use crate::client::failure::Failure;
 use crate::client::output::Output;
 use crate::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
-use crate::client::restore::{nodes_too_old, resend};
+use crate::client::restore::nodes_too_old;
 use crate::client::settings::Settings;
 use crate::client::{folder, participant, secret};
 use args::{Office, RecoveryCommand, RequestArgs, SignerArgs};
@@ -112,18 +113,7 @@ pub(crate) fn run(
             (participant, *amount, reference),
             output,
         ),
-        RecoveryCommand::Finish(request) => {
-            let park = Park::open(settings)?;
-            if state(&park)?.pending {
-                resend(&park, settings)?;
-            }
-            propose(
-                (&park, settings),
-                (Operation::Finish, None),
-                request,
-                output,
-            )
-        }
+        RecoveryCommand::Finish { request, yes } => finish::run(request, *yes, settings, output),
     }
 }
 

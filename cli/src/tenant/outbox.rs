@@ -13,6 +13,7 @@ use wattle_words::table::Table;
 use crate::client::failure::Failure;
 use crate::client::output::Output;
 use crate::client::park::{self, Park};
+use crate::client::restore::replay;
 use crate::client::settings::Settings;
 use crate::client::stage::outcome_stage;
 
@@ -22,7 +23,14 @@ pub(crate) enum OutboxCommand {
     /// List signed events that are awaiting confirmation
     List,
     /// Resend pending events; an event is never applied twice
-    Resend,
+    ///
+    /// After a restore, this also signs the discarded events again in their original order, and
+    /// lists those that it cannot restore.
+    Resend {
+        /// Afterwards, stop listing the discarded events that cannot be restored
+        #[arg(long)]
+        dismiss: bool,
+    },
 }
 
 /// One waiting event.
@@ -50,7 +58,7 @@ pub(crate) fn run(
 ) -> Result<(), Failure> {
     match command {
         OutboxCommand::List => list(settings, output),
-        OutboxCommand::Resend => resend(settings, output),
+        OutboxCommand::Resend { dismiss } => resend(*dismiss, settings, output),
     }
 }
 
@@ -87,13 +95,11 @@ fn list(settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
 }
 
 /// Sends what waits, by key and sequence; the first failure gives the exit code.
-fn resend(settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
+fn resend(dismiss: bool, settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
     let park = Park::open(settings)?;
     let outbox = park.outbox()?;
-    let (mut rows, mut first_failure) = (
-        Vec::new(),
-        crate::client::restore::resend(&park, settings).err(),
-    );
+    let replayed = replay::run(&park, dismiss).and_then(|done| done.check());
+    let (mut rows, mut first_failure) = (Vec::new(), replayed.err());
     let mut stuck: Option<PublicKey> = None;
     for event in outbox.waiting()? {
         let key = event.body().author;
@@ -150,7 +156,10 @@ fn resend(settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
         ]);
     }
     output.print(&rows, |writer| {
-        table.write(writer, &tr!("the outbox is empty"))
+        match first_failure.is_some() && rows.is_empty() {
+            true => Ok(()),
+            false => table.write(writer, &tr!("the outbox is empty")),
+        }
     })?;
     match first_failure {
         Some(failure) => Err(failure),

@@ -24,6 +24,7 @@ use crate::client::billing_rules::reader;
 use crate::client::failure::{Exit, Failure};
 use crate::client::output::{Output, PageFormat, ReportFormat};
 use crate::client::park::{TREASURER_KEY, WhoArgs};
+use crate::client::restore::bills;
 use crate::client::settings::Settings;
 use crate::client::{accounts, participant, question, review, verified};
 
@@ -141,6 +142,7 @@ pub(super) fn approve(
     // Readings can arrive between the review and the signature.
     let draft = client.draft(None)?.ok_or_else(no_draft)?;
     let locked = select(&draft, Some(month))?;
+    bills::keep_approved(locked, park)?;
     eprintln!("{}", stage(&locked.status, offset));
     if locked
         .bills
@@ -210,7 +212,9 @@ pub(super) fn withdraw(
         .unwrap_or_default();
     let month = month.or(status.months.first().map(|oldest| oldest.month));
     let month = month.ok_or(Rejection::MonthNotLocked)?;
-    park.submit(&key, approval::withdraw(month))?.print(output)
+    park.submit(&key, approval::withdraw(month))?
+        .print(output)?;
+    bills::forget_approved(month, park)
 }
 
 pub(super) fn closing(

@@ -6,6 +6,9 @@ use wattle_client::api::Status;
 
 use super::Seen;
 
+/// The backup service reports several times a minute.
+const BACKUP_AGE_MAX_S: u64 = 600;
+
 fn statuses(seen: &Seen) -> impl Iterator<Item = &Status> {
     seen.nodes
         .iter()
@@ -53,6 +56,17 @@ pub(super) fn warnings(seen: &Seen) -> Vec<Problem> {
         return Vec::new();
     };
     let mut warnings = Vec::new();
+    let what = match seen.backups.iter().filter_map(|backup| backup.age_s).min() {
+        None if !seen.backups.is_empty() => Some(tr!("the ledger has never been backed up")),
+        Some(age) if age > BACKUP_AGE_MAX_S => Some(tr!("the last backup is {} min old", age / 60)),
+        _ => None,
+    };
+    warnings.extend(what.map(|what| {
+        Problem::new(
+            what,
+            tr!("on a node, run: sudo systemctl enable --now wattle-backup"),
+        )
+    }));
     if status
         .recovery
         .as_ref()

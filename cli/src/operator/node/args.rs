@@ -1,16 +1,23 @@
 //! Arguments of `wattle node`.
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
 
 use clap::{Args as ClapArgs, Subcommand};
 use tr::tr;
 
 use crate::client::authority::NODE_DAYS;
+use crate::client::enrollment::Token;
 
 /// `wattle node …`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum NodeCommand {
+    /// Make this machine a node of a park, with a token from its office
+    ///
+    /// `wattle park init --machines` and `wattle node register --listen` print the tokens. The
+    /// packaged service is then started. A member that joins again gets a certificate for its new
+    /// address.
+    Join(NodeJoinArgs),
     /// Create a node's keys, public record and configuration in the data directory
     ///
     /// keys/ contains the private keys. They are encrypted only with --passphrase-file, because a
@@ -59,12 +66,44 @@ pub(crate) enum NodeCommand {
     FinishUpgrade,
 }
 
+/// `wattle node join`.
+#[derive(Debug, ClapArgs)]
+pub(crate) struct NodeJoinArgs {
+    /// The token for this machine
+    pub(crate) token: Token,
+
+    /// Number of the building that houses the node [default: the node's ID]
+    #[arg(long)]
+    pub(crate) building: Option<u16>,
+
+    /// Host name by which the park reaches this machine, whose IP address may then change
+    #[arg(long, value_name = "NAME")]
+    pub(crate) host_name: Option<String>,
+
+    /// Listen on this IP address only [default: all]
+    #[arg(long, value_name = "IP")]
+    pub(crate) listen: Option<IpAddr>,
+
+    /// Port of the HTTP API
+    #[arg(long, value_name = "PORT", default_value_t = 8080)]
+    pub(crate) api_port: u16,
+
+    /// Port for connections from other nodes
+    #[arg(long, value_name = "PORT", default_value_t = 9080)]
+    pub(crate) p2p_port: u16,
+}
+
 /// `wattle node register`.
 #[derive(Debug, ClapArgs)]
 pub(crate) struct NodeRegisterArgs {
     /// Public node.json from `wattle node init`
-    #[arg(value_name = "NODE.JSON")]
-    pub(crate) record: PathBuf,
+    #[arg(value_name = "NODE.JSON", required_unless_present = "listen")]
+    pub(crate) record: Option<PathBuf>,
+
+    /// Instead of a file, print a token and wait for the machine at this address of this computer,
+    /// such as 10.0.0.9:8079
+    #[arg(long, value_name = "ADDRESS", conflicts_with_all = ["record", "out"])]
+    pub(crate) listen: Option<SocketAddr>,
 
     /// Output file for the signed registration
     #[arg(long, value_name = "FILE", default_value = "registration")]
@@ -110,7 +149,7 @@ pub(crate) struct NodeInitArgs {
 
     /// Peer ID and address, such as 2=10.0.0.2:9080; repeat for every other node
     #[arg(long = "peer", value_name = "ID=ADDRESS", value_parser = peer)]
-    pub(crate) peers: Vec<(u64, SocketAddr)>,
+    pub(crate) peers: Vec<(u64, String)>,
 }
 
 /// `wattle node request`.
@@ -156,7 +195,7 @@ pub(crate) struct NodeCertificateArgs {
     pub(crate) new_ca: bool,
 }
 
-fn peer(text: &str) -> Result<(u64, SocketAddr), String> {
+fn peer(text: &str) -> Result<(u64, String), String> {
     let wrong = || {
         tr!(
             "invalid peer {}; use a format such as 2=10.0.0.2:9080",
@@ -166,6 +205,8 @@ fn peer(text: &str) -> Result<(u64, SocketAddr), String> {
     let (id, address) = text.split_once('=').ok_or_else(wrong)?;
     Ok((
         id.parse().map_err(|_| wrong())?,
-        address.parse().map_err(|_| wrong())?,
+        Some(address.to_owned())
+            .filter(|it| wattle_client::is_host_and_port(it))
+            .ok_or_else(wrong)?,
     ))
 }

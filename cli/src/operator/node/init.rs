@@ -14,16 +14,14 @@ use wattle_market::point::BuildingId;
 use super::args::NodeInitArgs;
 use crate::client::authority::request::{Request, api_key, certificate_file};
 use crate::client::failure::{Exit, Failure};
+use crate::client::node_config::CONFIG_FILE;
 use crate::client::node_file::NodeFile;
 use crate::client::output::Output;
 use crate::client::settings::Settings;
 use crate::client::{folder, secret};
 
 /// The public record, for the founder.
-const RECORD_FILE: &str = "node.json";
-
-/// What `wattled` is started with.
-pub(super) const CONFIG_FILE: &str = "node.toml";
+pub(super) const RECORD_FILE: &str = "node.json";
 
 /// The folder of the keys.
 const KEYS_FOLDER: &str = "keys";
@@ -31,11 +29,8 @@ const KEYS_FOLDER: &str = "keys";
 /// The key of the API's certificate, beside the five of the record.
 pub(super) const API_KEY: &str = "keys/api.pem";
 
-pub(super) fn run(
-    args: &NodeInitArgs,
-    settings: &Settings,
-    output: &mut Output<'_>,
-) -> Result<(), Failure> {
+/// Generates a node's keys, and writes its public record.
+pub(super) fn create(args: &NodeInitArgs, settings: &Settings) -> Result<NodeFile, Failure> {
     let data_dir = settings.data_dir()?;
     let passphrase = settings
         .passphrase_file
@@ -44,7 +39,6 @@ pub(super) fn run(
         .transpose()?;
     folder::create(data_dir)?;
     folder::must_be_new(data_dir, &[KEYS_FOLDER, RECORD_FILE, CONFIG_FILE])?;
-    let config = config(args, settings.passphrase_file.as_deref())?;
     let keys = data_dir.join(KEYS_FOLDER);
     folder::create(&keys)?;
     let make = |name: &str| -> Result<PublicKey, Failure> {
@@ -70,15 +64,27 @@ pub(super) fn run(
         certificate_request: Some(request),
     };
     let json = serde_json::to_string_pretty(&record).expect("a record is plain JSON");
-    folder::write_new(&data_dir.join(CONFIG_FILE), config.as_bytes(), true)?;
     folder::write_new(
         &data_dir.join(RECORD_FILE),
         format!("{json}\n").as_bytes(),
         false,
     )?;
+    Ok(record)
+}
+
+pub(super) fn run(
+    args: &NodeInitArgs,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let data_dir = settings.data_dir()?;
+    let config = config(args, settings.passphrase_file.as_deref())?;
+    let record = create(args, settings)?;
+    folder::write_new(&data_dir.join(CONFIG_FILE), config.as_bytes(), true)?;
+    let json = serde_json::to_string_pretty(&record).expect("a record is plain JSON");
     output.print(&record, |writer| writeln!(writer, "{json}"))?;
     let folder = data_dir.display();
-    if passphrase.is_none() {
+    if settings.passphrase_file.is_none() {
         eprintln!(
             "The node's keys are unencrypted so that it can start unattended. Restrict access to \
              {folder}/keys."
@@ -107,7 +113,10 @@ pub(super) fn run(
 }
 
 /// The configuration of `wattled`; paths in it are relative to its folder.
-fn config(args: &NodeInitArgs, passphrase_file: Option<&Path>) -> Result<String, Failure> {
+pub(super) fn config(
+    args: &NodeInitArgs,
+    passphrase_file: Option<&Path>,
+) -> Result<String, Failure> {
     let mut document = toml::Table::new();
     let mut set = |key: &str, value: toml::Value| document.insert(key.to_owned(), value);
     let id = |id: u64| {
@@ -153,7 +162,7 @@ fn config(args: &NodeInitArgs, passphrase_file: Option<&Path>) -> Result<String,
     for (peer, address) in &args.peers {
         let mut entry = toml::Table::new();
         entry.insert("node".to_owned(), id(*peer)?);
-        entry.insert("address".to_owned(), address.to_string().into());
+        entry.insert("address".to_owned(), address.clone().into());
         peers.push(toml::Value::Table(entry));
     }
     if !peers.is_empty() {

@@ -1,5 +1,7 @@
 //! `wattle node register|promote|demote|remove`: the registrar's word on nodes.
 
+use std::net::SocketAddr;
+
 use tr::tr;
 use wattle_client::api::{RegisteredNode, Registry};
 use wattle_formats::admission::Admission;
@@ -9,6 +11,7 @@ use wattle_formats::registration::NodeId;
 
 use super::args::{NodeIdArgs, NodeRegisterArgs};
 use crate::client::authority::{Authority, NODE_DAYS};
+use crate::client::enrollment::office;
 use crate::client::failure::{Exit, Failure};
 use crate::client::folder;
 use crate::client::node_file::NodeFile;
@@ -22,7 +25,10 @@ pub(super) fn register(
     settings: &Settings,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let file = NodeFile::read(&args.record)?;
+    let file = match (&args.record, args.listen) {
+        (_, Some(listen)) => return register_by_token(listen, settings, output),
+        (path, None) => NodeFile::read(path.as_deref().expect("the parser requires one of them"))?,
+    };
     let (record, request) = (file.node.record(), file.request()?);
     if args.out.exists() {
         return Err(Failure::new(
@@ -63,6 +69,41 @@ pub(super) fn register(
         );
     }
     recorded.print(output)
+}
+
+/// Waits for one machine. If it is a member already, it only gets its files and a new certificate.
+fn register_by_token(
+    listen: SocketAddr,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let park = Park::open(settings)?;
+    let (key, authority) = (park.key(REGISTRAR_KEY)?, Authority::of_desk(settings)?);
+    let nodes = park.client.registry()?.nodes;
+    let next = nodes.iter().map(|node| node.id.0).max().unwrap_or(0) + 1;
+    let applicants = office::gather(listen, [next].into_iter())?;
+    let file = applicants[0].application.record.clone();
+    let (record, id) = (file.node.record(), file.node.id);
+    let mut registration = None;
+    if nodes.iter().all(|node| node.record() != record) {
+        let (park, members) = (Park::open(settings)?, later_members(&park)?);
+        let recorded = park.submit(&key, Action::RegisterNode(record))?;
+        recorded.check()?;
+        let event = Box::new(recorded.event.clone());
+        registration = Some(Admission::Registered { event, members }.to_file());
+    }
+    if let Some(request) = file.request()? {
+        authority.certify(&request, NODE_DAYS, settings.data_dir()?)?;
+    }
+    office::admit(applicants, registration.as_deref(), settings)?;
+    let text = match registration {
+        Some(_) => tr!(
+            "Node {0} has joined as a learner. Once it has caught up, run: wattle node promote {0}",
+            id
+        ),
+        None => tr!("Node {} has a certificate for its new address.", id),
+    };
+    output.print(&file, |writer| writeln!(writer, "{text}"))
 }
 
 /// The members that the genesis does not name. Released nodes cannot read such a list.

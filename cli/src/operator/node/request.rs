@@ -1,30 +1,20 @@
 //! `wattle node request`: the API's key of a node that has none, and the request for a certificate.
 
-use std::net::SocketAddr;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
-use serde::{Deserialize, Serialize};
-use tr::tr;
+use serde::Serialize;
 use wattle_client::durable;
 use wattle_formats::registration::NodeId;
 
 use super::args::NodeRequestArgs;
-use super::init::{API_KEY, CONFIG_FILE};
+use super::init::API_KEY;
 use crate::client::authority::issued::Issued;
 use crate::client::authority::request::{Request, api_key, certificate_file};
 use crate::client::failure::Failure;
+use crate::client::node_config::{CONFIG_FILE, NodeConfig};
 use crate::client::output::Output;
+use crate::client::secret;
 use crate::client::settings::Settings;
-use crate::client::{folder, secret};
-
-/// What of `node.toml` matters here.
-#[derive(Debug, Deserialize)]
-struct Config {
-    node: u64,
-    api_listen: SocketAddr,
-    passphrase_file: Option<PathBuf>,
-    tls: Option<toml::Table>,
-}
 
 /// What was written.
 #[derive(Debug, Serialize)]
@@ -39,18 +29,18 @@ pub(super) fn run(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let data_dir = settings.data_dir()?;
-    let config = read(&data_dir.join(CONFIG_FILE))?;
+    let config = NodeConfig::read(data_dir)?;
     let file = settings.passphrase_file.clone();
-    let file = file.or(config.passphrase_file.map(|file| data_dir.join(file)));
+    let file = file.or(config
+        .passphrase_file
+        .as_ref()
+        .map(|file| data_dir.join(file)));
     let passphrase = file.as_deref().map(secret::from_file).transpose()?;
     let passphrase = passphrase.as_ref().map(|text| text.as_str());
     let key = api_key(&data_dir.join(API_KEY), passphrase)?;
     let node = NodeId(config.node);
     let certificate = certificate_file(node);
-    let installed = config
-        .tls
-        .as_ref()
-        .and_then(|tls| tls.get("certificate")?.as_str());
+    let installed = config.certificate();
     let installed = Issued::read(&data_dir.join(installed.unwrap_or(&certificate)));
     let kept = installed
         .filter(|_| !args.reset_names)
@@ -78,17 +68,4 @@ pub(super) fn run(
         );
     }
     Ok(())
-}
-
-fn read(path: &Path) -> Result<Config, Failure> {
-    toml::from_str(&folder::read_text(path)?).map_err(|error| {
-        Failure::usage(
-            tr!(
-                "invalid node configuration {0}: {error}",
-                path.display(),
-                error
-            ),
-            tr!("specify the node's data directory with --data-dir"),
-        )
-    })
 }

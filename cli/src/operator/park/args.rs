@@ -36,8 +36,21 @@ type Founding = Option<RuleSet>;
 #[derive(Debug, ClapArgs)]
 pub(crate) struct ParkInitArgs {
     /// The node.json from `wattle node init`; repeat for each initial node
-    #[arg(long = "node", value_name = "FILE", required = true)]
+    #[arg(
+        long = "node",
+        value_name = "FILE",
+        required_unless_present = "machines"
+    )]
     pub(crate) nodes: Vec<PathBuf>,
+
+    /// Instead of files, print a token for each of this many machines, and wait for them to join
+    #[arg(long, value_name = "COUNT", requires = "listen", conflicts_with = "nodes",
+        value_parser = clap::value_parser!(u64).range(1..=9))]
+    pub(crate) machines: Option<u64>,
+
+    /// The address of this computer at which the machines join, such as 10.0.0.9:8079
+    #[arg(long, value_name = "ADDRESS", requires = "machines")]
+    pub(crate) listen: Option<std::net::SocketAddr>,
 
     /// TOML file with any of the settings below, named with underscores; flags take precedence
     #[arg(long, value_name = "FILE")]

@@ -27,6 +27,7 @@ use zeroize::Zeroizing;
 use super::args::ParkInitArgs;
 use crate::client::authority::request::Request;
 use crate::client::authority::{self, Authority, Certified, NODE_DAYS};
+use crate::client::enrollment::office;
 use crate::client::failure::{Exit, Failure};
 use crate::client::node_file::NodeFile;
 use crate::client::output::Output;
@@ -83,7 +84,15 @@ pub(crate) fn run(
         .transpose()?
         .unwrap_or_default();
     let records = args.nodes.iter().map(|path| NodeFile::read(path));
-    let records = records.collect::<Result<Vec<NodeFile>, _>>()?;
+    let mut records = records.collect::<Result<Vec<NodeFile>, _>>()?;
+    let keys = [REGISTRAR_KEY, TREASURER_KEY, REGULATOR_KEY];
+    let new_files = [&keys[..], &authority::FILES, &SHARED_FILES].concat();
+    let mut applicants = Vec::new();
+    if let Some((count, listen)) = args.machines.zip(args.listen) {
+        folder::must_be_new(folder, &new_files)?;
+        applicants = office::gather(listen, 1..=count)?;
+        records.extend(applicants.iter().map(|it| it.application.record.clone()));
+    }
     let requests = records.iter().map(NodeFile::request);
     let requests = requests.collect::<Result<Vec<Option<Request>>, _>>()?;
     let nodes = records.iter().map(|file| file.node.record()).collect();
@@ -105,11 +114,7 @@ pub(crate) fn run(
     output.doubts.extend(doubts);
     let passphrase = secret::new_passphrase(settings, args.no_passphrase)?;
     folder::create(folder)?;
-    let keys = [REGISTRAR_KEY, TREASURER_KEY, REGULATOR_KEY];
-    folder::must_be_new(
-        folder,
-        &[&keys[..], &authority::FILES, &SHARED_FILES].concat(),
-    )?;
+    folder::must_be_new(folder, &new_files)?;
     let make = |name: &str| -> Result<SigningKey, Failure> {
         let passphrase = passphrase.as_ref().map(|text| text.as_str());
         Ok(keyfile::generate(&folder.join(name), passphrase)?)
@@ -145,14 +150,24 @@ pub(crate) fn run(
     }
     // Last: a folder with a genesis has everything else.
     folder::write_new(&folder.join(GENESIS_FILE), genesis.signed(), false)?;
-    print(&genesis, display_name, certified, folder, output)
+    let has_joined = !applicants.is_empty();
+    if has_joined {
+        office::admit(applicants, None, settings)?;
+    }
+    print(
+        &genesis,
+        display_name,
+        certified,
+        (folder, has_joined),
+        output,
+    )
 }
 
 fn print(
     genesis: &Genesis,
     display_name: Option<String>,
     certificates: Vec<Certified>,
-    folder: &Path,
+    (folder, has_joined): (&Path, bool),
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let body = genesis.body();
@@ -212,7 +227,7 @@ fn print(
         let month = LocalMonth::of(body.first_interval, body.utc_offset_minutes);
         published::warn_of_other_month(table, defaults::TARIFF, month);
     }
-    eprintln!("{}", next_steps(&founded));
+    eprintln!("{}", next_steps(&founded, has_joined));
     if genesis.is_move_in() {
         let month = LocalMonth::of(body.first_interval, body.utc_offset_minutes);
         eprintln!("{}", wattle_reports::comparison::real_bills_notice(month));
@@ -220,7 +235,7 @@ fn print(
     Ok(())
 }
 
-fn next_steps(founded: &Founded) -> String {
+fn next_steps(founded: &Founded, has_joined: bool) -> String {
     let mut files = vec![GENESIS_FILE, NETWORK_KEY_FILE, "node-ID.crt"];
     files.extend(founded.display_name.as_ref().map(|_| display_name::FILE));
     [
@@ -232,13 +247,19 @@ fn next_steps(founded: &Founded) -> String {
             "1. Check the prices and the emission factor above. The defaults are \
              assumptions."
         ),
-        tr!(
-            "2. Copy {} to each node's data directory. Keep network.key secret.",
-            files.join(", ")
-        ),
+        match has_joined {
+            true => tr!("2. Add a recovery key: wattle recovery key --new FILE"),
+            false => tr!(
+                "2. Copy {} to each node's data directory. Keep network.key secret.",
+                files.join(", ")
+            ),
+        },
         tr!("3. Give the file `policy` to the regulator before the park starts."),
         tr!("4. Back up the *.pem files. Nobody can be registered without registrar.pem."),
-        tr!("5. Start the nodes, then run: wattle registrar start"),
+        match has_joined {
+            true => tr!("5. Apply the default settings: wattle registrar start"),
+            false => tr!("5. Start the nodes, then run: wattle registrar start"),
+        },
         tr!("6. Register the main meter and the tenants: wattle registrar import FILE"),
     ]
     .join("\n")

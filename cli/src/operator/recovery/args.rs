@@ -12,6 +12,9 @@ pub(crate) struct BackupArgs {
     /// Backup directory, which is created or extended
     #[arg(long, value_name = "DIR")]
     pub(crate) out: PathBuf,
+    /// Keep running, and save new entries every 20 seconds
+    #[arg(long)]
+    pub(crate) follow: bool,
 }
 
 /// `wattle recovery …`.
@@ -79,7 +82,16 @@ pub(crate) enum RecoveryCommand {
         reference: String,
     },
     /// Confirm that lost payments and revocations are re-entered, and resume normal operation
-    Finish(RequestArgs),
+    ///
+    /// Stops if a discarded event is not restored, or if bills would differ from those before the
+    /// restore. Events that followed a month's close are restored once it has closed again.
+    Finish {
+        #[command(flatten)]
+        request: RequestArgs,
+        /// Proceed despite warnings
+        #[arg(long)]
+        yes: bool,
+    },
 }
 
 /// An office whose keys the recovery key can replace.

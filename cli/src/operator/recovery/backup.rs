@@ -2,12 +2,13 @@
 
 use std::fs::{self, File};
 use std::path::Path;
+use std::time::Duration;
 
 use serde::Serialize;
 use serde_json::Value;
 use tr::tr;
 use wattle_client::api::EntryRecord;
-use wattle_client::{Client, durable, export};
+use wattle_client::{Client, Credentials, durable, export, local};
 use wattle_formats::entry::{Dropped, Entry};
 use wattle_formats::export::{Source as _, unsealed};
 use wattle_formats::genesis::Genesis;
@@ -19,9 +20,12 @@ use wattle_formats::recovery::Request;
 use wattle_formats::registration::NodeId;
 use wattle_state::ledger::{Ledger, begins_batch};
 use wattle_verify::recovery::Lineage;
+use wattle_verify::{Verified, content};
 use wattle_words::terminal::line;
 
+use super::args::BackupArgs;
 use crate::client::failure::{Exit, Failure};
+use crate::client::node_config::{CONFIG_FILE, NodeConfig};
 use crate::client::output::Output;
 use crate::client::park::{Park, REGISTRAR_KEY, REGULATOR_KEY, TREASURER_KEY};
 use crate::client::settings::Settings;
@@ -29,6 +33,10 @@ use crate::client::{folder, verified};
 
 /// A node's own key, which lets a backup run unattended on its host.
 const NODE_KEY: &str = "keys/receipt.pem";
+const FOLLOW_PAUSE: Duration = Duration::from_secs(20);
+const REPORT_TIMEOUT: Duration = Duration::from_secs(3);
+/// Each run checks this many of the older entries for damage.
+const SCRUBBED_ENTRIES: u64 = 4_096;
 
 #[derive(Debug, Serialize)]
 struct Saved<'a> {
@@ -41,13 +49,83 @@ struct Saved<'a> {
     transferred: u64,
 }
 
-pub(crate) fn run(out: &Path, settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
+pub(crate) fn run(
+    args: &BackupArgs,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let settings = &for_own_node(settings)?;
+    let (out, mut saved_root, mut problem) = (&args.out, None, None);
+    if !args.follow {
+        return round(out, settings, &mut saved_root)?.map_or(Ok(()), |saved| saved.print(output));
+    }
+    loop {
+        match round(out, settings, &mut saved_root) {
+            Ok(_) => problem = None,
+            // A conflicting ledger or a damaged copy needs a person.
+            Err(Failure::Told(told)) if told.exit == Exit::Verification => {
+                return Err(Failure::Told(told));
+            }
+            Err(failure) => {
+                let text = failure.to_string();
+                if problem.replace(text.clone()).as_ref() != Some(&text) {
+                    eprint!("{text}");
+                }
+            }
+        }
+        std::thread::sleep(FOLLOW_PAUSE);
+    }
+}
+
+/// In a node's directory, that node and its passphrase file are the defaults.
+fn for_own_node(settings: &Settings) -> Result<Settings, Failure> {
+    let data = settings.data_dir()?;
+    if settings.urls().is_ok() || !data.join(CONFIG_FILE).exists() {
+        return Ok(settings.clone());
+    }
+    let config = NodeConfig::read(data)?;
+    let mut own = settings.with_urls(&[config.local_url(data)]);
+    let passphrase_file = config.passphrase_file.map(|file| data.join(file));
+    own.passphrase_file = own.passphrase_file.or(passphrase_file);
+    Ok(own)
+}
+
+/// Saves the ledger unless `saved_root` is still its root and seal, and reports to every node.
+fn round<'a>(
+    out: &'a Path,
+    settings: &Settings,
+    saved_root: &mut Option<(Hash, Option<u64>)>,
+) -> Result<Option<Saved<'a>>, Failure> {
     let (park, data) = (Park::open(settings)?, settings.data_dir()?);
     let mut keys = [REGULATOR_KEY, REGISTRAR_KEY, TREASURER_KEY, NODE_KEY].into_iter();
-    let key = keys
-        .find(|name| data.join(name).exists())
-        .unwrap_or(REGULATOR_KEY);
-    let client = park.private_client(park.key(key)?)?;
+    let key = keys.find(|name| data.join(name).exists());
+    let key = park.key(key.unwrap_or(REGULATOR_KEY))?;
+    let current = (
+        park.status.root,
+        park.status.sealed.as_ref().map(|sealed| sealed.size),
+    );
+    let is_saved = *saved_root == Some(current) && out.join("checkpoint").exists();
+    let saved = (!is_saved)
+        .then(|| save(out, &park.private_client(key.clone())?, &park))
+        .transpose()?;
+    *saved_root = Some(current);
+    let records = out.join(local::BACKUP_FOLDER);
+    local::copy_records(data, &records)
+        .map_err(|error| Failure::file("write", &records, &error))?;
+    for url in settings.urls()?.chunks(1) {
+        let credentials = Credentials {
+            park: park.genesis.park(),
+            key: key.clone(),
+        };
+        let client = settings.client_of(url)?.with_credentials(credentials);
+        // A node that is down or older does not make the backup any less complete.
+        let _ = client.with_timeout(REPORT_TIMEOUT).report_backup();
+    }
+    Ok(saved)
+}
+
+fn save<'a>(out: &'a Path, client: &Client, park: &Park<'_>) -> Result<Saved<'a>, Failure> {
+    let (settings, data) = (park.settings, park.settings.data_dir()?);
     folder::create(out)?;
     let place = out
         .canonicalize()
@@ -59,15 +137,15 @@ pub(crate) fn run(out: &Path, settings: &Settings, output: &mut Output<'_>) -> R
     let _lock = lock.map_err(|error| Failure::file("write", &state, &error))?;
 
     let earlier = fs::read_to_string(out.join("checkpoint")).ok();
-    let exported = export::export(&client, out, |_, _| {});
+    let exported = export::export(client, out, |_, _| {});
     if let Err(export::ExportError::Diverged { .. }) = exported {
         // The cause may be damage to the backup rather than another ledger.
-        verify(out, Some(&park.genesis), None, None)?;
+        verify(out, Some(&park.genesis), None)?;
     }
     let exported =
         exported.map_err(|error| crate::client::restore::failure(error, out, settings))?;
     let is_resumed = state.exists();
-    let check = || verify(out, Some(&park.genesis), None, Some(&state));
+    let check = || verify_increment(out, &park.genesis, &state);
     // The saved state is only a cache, which may be damaged or belong to another disk.
     let checked = check().or_else(
         |failure| match is_resumed && fs::remove_file(&state).is_ok() {
@@ -79,27 +157,28 @@ pub(crate) fn run(out: &Path, settings: &Settings, output: &mut Output<'_>) -> R
     if let (Err(_), Some(note)) = (&checked, &earlier) {
         export::revert(out, note, &exported.checkpoint)?;
     }
-    let ledger = save_unsealed(&client, out, checked?)?;
-    let saved = Saved {
+    let ledger = save_unsealed(client, out, checked?)?;
+    Ok(Saved {
         folder: out,
         size: ledger.size(),
         root: ledger.root(),
         sealed: exported.checkpoint.size(),
         previous: exported.previous,
         transferred: exported.transferred,
-    };
-    output.print(&saved, |writer| {
-        line(
-            writer,
-            &tr!(
-                "backed up and verified {0} entries ({1} sealed) in {2}\nroot {3}",
-                saved.size,
-                saved.sealed,
-                out.display(),
-                saved.root
-            ),
-        )
     })
+}
+
+impl Saved<'_> {
+    fn print(&self, output: &mut Output<'_>) -> Result<(), Failure> {
+        let text = tr!(
+            "backed up and verified {0} entries ({1} sealed) in {2}\nroot {3}",
+            self.size,
+            self.sealed,
+            self.folder.display(),
+            self.root
+        );
+        output.print(self, |writer| line(writer, &text))
+    }
 }
 
 /// Fails if a restore discarded unsealed entries of the previous backup, which may be their only
@@ -124,8 +203,53 @@ pub(super) fn verify(
     path: &Path,
     genesis: Option<&Genesis>,
     policy: Option<Policy>,
-    resume: Option<&Path>,
 ) -> Result<Ledger, Failure> {
+    let (directory, found) = open(path, genesis)?;
+    let policy = policy.unwrap_or_else(|| own_policy(&directory, &found));
+    Ok(ledger_of(verified::whole(&directory, &policy, None)?))
+}
+
+/// Verifies the entries since the run that left `state`, and the next few of the older ones.
+fn verify_increment(path: &Path, genesis: &Genesis, state: &Path) -> Result<Ledger, Failure> {
+    let (directory, _) = open(path, Some(genesis))?;
+    let (resumed, progress) = (verified::read(state)?, state.with_extension("progress"));
+    let kept = fs::read_to_string(&progress)
+        .ok()
+        .filter(|_| resumed.is_some());
+    let kept = kept.and_then(|text| {
+        let (next, policy) = text.split_once('\n')?;
+        Some((next.parse::<u64>().ok()?, policy.parse::<Policy>().ok()?))
+    });
+    let (next, policy) = kept.unwrap_or_else(|| (0, own_policy(&directory, genesis)));
+    let known = resumed.as_ref().map_or(0, |resumed| resumed.ledger.size());
+    let mut checked = verified::starting_at(&directory, &policy, resumed, known)?;
+    let next = if next < known { next } else { 0 };
+    if let Some(ledger) = checked.ledger.as_ref().filter(|_| known > 0) {
+        content::check_part(
+            &directory,
+            &ledger.checkpoint(),
+            next..next + SCRUBBED_ENTRIES,
+            &mut |_| {},
+        )
+        .map_err(|error| {
+            Failure::of(
+                Exit::Verification,
+                &error,
+                tr!("back up to a new directory"),
+            )
+        })?;
+    }
+    verified::keep(state, &mut checked)?;
+    let text = format!("{}\n{policy}", next + SCRUBBED_ENTRIES);
+    durable::replace(&progress, text.as_bytes())
+        .map_err(|error| Failure::file("write", &progress, &error))?;
+    Ok(ledger_of(checked))
+}
+
+fn open(
+    path: &Path,
+    genesis: Option<&Genesis>,
+) -> Result<(wattle_region::archive::Files, Genesis), Failure> {
     let directory = verified::open(path, [])?;
     let found = wattle_formats::export::genesis(&directory)?;
     if genesis.is_some_and(|genesis| *genesis != found) {
@@ -136,16 +260,23 @@ pub(super) fn verify(
             tr!("choose another --data-dir"),
         ));
     }
-    // If the scan fails, the verification names the damage.
-    let policy = policy
-        .or_else(|| Lineage::read(&directory).ok()?.policy())
-        .unwrap_or_else(|| found.policy());
-    let verified = verified::whole(&directory, &policy, resume)?;
+    Ok((directory, found))
+}
+
+/// The voters that follow from the genesis. If this scan fails, the verification names the damage.
+fn own_policy(directory: &wattle_region::archive::Files, genesis: &Genesis) -> Policy {
+    let followed = Lineage::read(directory)
+        .ok()
+        .and_then(|lineage| lineage.policy());
+    followed.unwrap_or_else(|| genesis.policy())
+}
+
+fn ledger_of(verified: Verified) -> Ledger {
     let mut ledger = verified
         .ledger
         .expect("a verification that passes yields its ledger");
     ledger.verify_signatures();
-    Ok(ledger)
+    ledger
 }
 
 /// Replays a backup's unsealed entries, if it has any.

@@ -52,7 +52,7 @@ pub(super) fn run(
         .as_deref()
         .map(verified::read_policy)
         .transpose()?;
-    let ledger = backup::verify(&args.from, genesis.as_ref(), policy, None)?;
+    let ledger = backup::verify(&args.from, genesis.as_ref(), policy)?;
     let sealed = ledger.size();
     let ledger = backup::with_unsealed(&args.from, ledger)?;
 

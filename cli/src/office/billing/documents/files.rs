@@ -22,6 +22,7 @@ use super::args::FilesArgs;
 use crate::client::failure::{Exit, Failure};
 use crate::client::folder;
 use crate::client::output::Output;
+use crate::client::restore;
 use crate::client::settings::Settings;
 
 /// What was written.
@@ -126,6 +127,8 @@ pub(super) fn write(
         )?;
         warn(books, &markup);
         written.markup = Some(markup);
+        written.print(books, output)?;
+        return restore::bills::keep_issued(month, &bills, park);
     }
     written.print(books, output)
 }

@@ -39,6 +39,7 @@ fn sound() -> Seen {
     }]))
     .unwrap();
     Seen {
+        backups: Vec::new(),
         nodes: (1..=3).map(node).collect(),
         registry: Some(registry),
         pinned: Some(Hash::ZERO),

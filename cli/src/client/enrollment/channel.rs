@@ -1,0 +1,169 @@
+//! JSON messages over TLS, with a server that is known only by its certificate's hash.
+
+use std::io::{self, BufRead as _, BufReader, Read, Write};
+use std::net::{IpAddr, TcpStream, ToSocketAddrs as _};
+use std::sync::Arc;
+use std::time::Duration;
+
+use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
+use rustls::crypto::{self, CryptoProvider};
+use rustls::pki_types::{CertificateDer, PrivatePkcs8KeyDer, ServerName, UnixTime};
+use rustls::{
+    CertificateError, ClientConfig, ClientConnection, DigitallySignedStruct, ServerConfig,
+    ServerConnection, SignatureScheme, StreamOwned,
+};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use tr::tr;
+
+use super::token::{Token, pin_of};
+use crate::client::failure::{Exit, Failure};
+
+const NAME: &str = "office.invalid";
+const MESSAGE_BYTES_MAX: u64 = 4 << 20;
+/// How long the office waits for a machine's next bytes, and a machine for a connection.
+const TIMEOUT: Duration = Duration::from_secs(10);
+
+trait Stream: Read + Write {}
+
+impl<T: Read + Write> Stream for T {}
+
+pub(crate) struct Channel(Box<dyn Stream>);
+
+fn provider() -> Arc<CryptoProvider> {
+    Arc::new(crypto::ring::default_provider())
+}
+
+/// A server configuration with a new certificate, and that certificate's pin.
+pub(super) fn identity() -> io::Result<(Arc<ServerConfig>, String)> {
+    let made = rcgen::generate_simple_self_signed([NAME.to_owned()]).map_err(io::Error::other)?;
+    let key = PrivatePkcs8KeyDer::from(made.signing_key.serialize_der());
+    let config = ServerConfig::builder_with_provider(provider())
+        .with_protocol_versions(&[&rustls::version::TLS13])
+        .and_then(|it| {
+            it.with_no_client_auth()
+                .with_single_cert(vec![made.cert.der().clone()], key.into())
+        });
+    Ok((
+        Arc::new(config.map_err(io::Error::other)?),
+        pin_of(made.cert.der()),
+    ))
+}
+
+impl Channel {
+    pub(super) fn accept(socket: TcpStream, config: Arc<ServerConfig>) -> io::Result<Channel> {
+        socket.set_nonblocking(false)?;
+        socket.set_read_timeout(Some(TIMEOUT))?;
+        socket.set_write_timeout(Some(TIMEOUT))?;
+        let connection = ServerConnection::new(config).map_err(io::Error::other)?;
+        Ok(Channel(Box::new(StreamOwned::new(connection, socket))))
+    }
+
+    /// Connects to the token's office, and returns this machine's address toward it.
+    pub(crate) fn connect(token: &Token) -> Result<(Channel, IpAddr), Failure> {
+        let open = || {
+            let address = token
+                .office
+                .to_socket_addrs()?
+                .min_by_key(|it| it.is_ipv6());
+            let mut socket =
+                TcpStream::connect_timeout(&address.ok_or(io::ErrorKind::NotFound)?, TIMEOUT)?;
+            // The office answers when the registrar has confirmed every machine.
+            socket.set_read_timeout(Some(super::office::LIFETIME))?;
+            let config = ClientConfig::builder_with_provider(provider())
+                .with_protocol_versions(&[&rustls::version::TLS13])
+                .map_err(io::Error::other)?
+                .dangerous()
+                .with_custom_certificate_verifier(Arc::new(Pinned(token.pin.clone())))
+                .with_no_client_auth();
+            let name = ServerName::try_from(NAME).map_err(io::Error::other)?;
+            let mut connection =
+                ClientConnection::new(Arc::new(config), name).map_err(io::Error::other)?;
+            connection.complete_io(&mut socket)?;
+            let own = socket.local_addr()?.ip();
+            io::Result::Ok((Channel(Box::new(StreamOwned::new(connection, socket))), own))
+        };
+        open().map_err(|error| match error.kind() {
+            io::ErrorKind::InvalidData => Failure::new(
+                Exit::Refused,
+                tr!("the token is not from the office at {}", token.office),
+                tr!("copy the token again from the command that is running there"),
+            ),
+            _ => Failure::new(
+                Exit::Unreachable,
+                tr!("no office is waiting at {0} ({1})", token.office, error),
+                tr!(
+                    "the token has expired or been used, or a firewall blocks the port; \
+                     ask for a new one"
+                ),
+            ),
+        })
+    }
+
+    pub(crate) fn send(&mut self, message: &impl Serialize) -> io::Result<()> {
+        self.0
+            .write_all(&[&serde_json::to_vec(message)?, &b"\n"[..]].concat())?;
+        self.0.flush()
+    }
+
+    /// Each side sends one message, so nothing follows it.
+    pub(crate) fn receive<T: DeserializeOwned>(&mut self) -> io::Result<T> {
+        let mut line = Vec::new();
+        BufReader::new((&mut self.0).take(MESSAGE_BYTES_MAX)).read_until(b'\n', &mut line)?;
+        Ok(serde_json::from_slice(&line)?)
+    }
+}
+
+/// Accepts the one certificate with this pin. The library checks that the server has its key.
+#[derive(Debug)]
+struct Pinned(String);
+
+impl ServerCertVerifier for Pinned {
+    fn verify_server_cert(
+        &self,
+        certificate: &CertificateDer<'_>,
+        _intermediates: &[CertificateDer<'_>],
+        _name: &ServerName<'_>,
+        _ocsp: &[u8],
+        _now: UnixTime,
+    ) -> Result<ServerCertVerified, rustls::Error> {
+        match pin_of(certificate) == self.0 {
+            true => Ok(ServerCertVerified::assertion()),
+            false => Err(CertificateError::UnknownIssuer.into()),
+        }
+    }
+
+    fn verify_tls12_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signed: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, rustls::Error> {
+        crypto::verify_tls12_signature(
+            message,
+            certificate,
+            signed,
+            &provider().signature_verification_algorithms,
+        )
+    }
+
+    fn verify_tls13_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signed: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, rustls::Error> {
+        crypto::verify_tls13_signature(
+            message,
+            certificate,
+            signed,
+            &provider().signature_verification_algorithms,
+        )
+    }
+
+    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
+        provider()
+            .signature_verification_algorithms
+            .supported_schemes()
+    }
+}

@@ -1,0 +1,95 @@
+//! `wattle recovery finish`: ends a restore, unless something would be lost or changed unnoticed.
+
+use std::time::{Duration, Instant};
+
+use tr::tr;
+use wattle_client::Client;
+use wattle_client::api::MonthState;
+use wattle_formats::recovery::Operation;
+
+use super::args::RequestArgs;
+use super::{propose, signers, state};
+use crate::client::failure::{Exit, Failure};
+use crate::client::meter_file;
+use crate::client::output::Output;
+use crate::client::park::Park;
+use crate::client::restore::{bills, replay};
+use crate::client::settings::Settings;
+
+/// How long an overdue month may take to close.
+const CLOSE_MAX: Duration = Duration::from_secs(600);
+
+pub(super) fn run(
+    request: &RequestArgs,
+    yes: bool,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let park = Park::open(settings)?;
+    let signer = signers(&request.signers, settings)?.pop();
+    let office = signer.map(|key| park.private_client(key)).transpose()?;
+    let mut awaits_close = false;
+    if state(&park)?.pending {
+        let replayed = replay::run(&park, false)?;
+        awaits_close = replayed.outstanding.iter().any(|it| it.awaits_close);
+        let is_complete = replayed.outstanding.iter().all(|it| it.awaits_close);
+        let listed = if is_complete {
+            Ok(())
+        } else {
+            replayed.check()
+        };
+        let changes = office
+            .as_ref()
+            .map_or(Ok(Vec::new()), |office| changes(office, &park))?;
+        meter_file::show(&changes);
+        if !yes {
+            listed?;
+            if !changes.is_empty() {
+                return Err(Failure::new(
+                    Exit::Failure,
+                    tr!("the bills would differ from those before the restore"),
+                    tr!(
+                        "restore what is missing, on other computers too, or accept them with --yes"
+                    ),
+                ));
+            }
+        }
+    }
+    propose(
+        (&park, settings),
+        (Operation::Finish, None),
+        request,
+        output,
+    )?;
+    let Some(office) = office.filter(|_| awaits_close && request.out.is_none()) else {
+        return Ok(());
+    };
+    let start = Instant::now();
+    while is_closing(&office)? && start.elapsed() < CLOSE_MAX {
+        std::thread::sleep(Duration::from_millis(250));
+    }
+    replay::run(&Park::open(settings)?, false)?.check()
+}
+
+/// How the drafts differ from the bills that this computer approved or wrote. A key that cannot
+/// read them cannot finish the recovery either, which the ledger then says.
+fn changes(office: &Client, park: &Park<'_>) -> Result<Vec<String>, Failure> {
+    let draft = match office.draft(None) {
+        Err(error) if error.is_outage() => return Err(error.into()),
+        draft => draft.ok().flatten(),
+    };
+    let mut all = Vec::new();
+    for month in draft.iter().flat_map(|draft| &draft.months) {
+        all.extend(bills::differences(month, park)?.into_iter().flatten());
+    }
+    Ok(all)
+}
+
+fn is_closing(office: &Client) -> Result<bool, Failure> {
+    let now = office.status()?.park_time_ms;
+    let mut months = office
+        .billing(None)?
+        .into_iter()
+        .flat_map(|status| status.months);
+    Ok(months.any(|month| month.state == MonthState::Locked && month.closes_ms <= now))
+}
