@@ -73,7 +73,7 @@ pub struct Counter {
     /// The boundaries that were interpolated since the gateway started.
     #[serde(skip)]
     pub(crate) interpolated: u64,
-    /// When the total last left its course for good, until the meter has noted that.
+    /// When the total last jumped to a new level, until the meter has processed that.
     #[serde(skip)]
     pub(crate) broken_at: Option<Timestamp>,
 }

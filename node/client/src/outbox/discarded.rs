@@ -107,7 +107,7 @@ impl Outbox {
         durable::replace(&path, &serde_json::to_vec(&stored)?)
     }
 
-    /// Removes the listed event that a recorded one repeats, whoever decided to repeat it.
+    /// Removes the listed event that a recorded one repeats, even if it was entered by hand.
     pub(super) fn note_restored(&self, event: &SignedEvent, entry: u64) -> io::Result<()> {
         let new = event.body();
         let repeats = |old: &Discarded| {
