@@ -12,7 +12,7 @@ use super::{DeliveryInterval, LocalQuarter};
 /// A month of the Gregorian calendar on the park's clock: 12 × year + month − 1. Prints and parses
 /// as `2026-07`, in JSON too.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
-#[cfg_attr(feature = "schema", schemars(extend("pattern" = "^[0-9]{4,8}-(0[1-9]|1[0-2])$")))]
+#[cfg_attr(feature = "schema", schemars(extend("pattern" = r"^\d{4,}-\d{2}$")))]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
 pub struct LocalMonth(#[cfg_attr(feature = "schema", schemars(with = "String"))] pub u32);
 

@@ -8,7 +8,8 @@ use super::super::{
 use super::{Route, route};
 use crate::api::reconciliation;
 use axum::routing::{get, post};
-use schemars::json_schema;
+use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
+use std::borrow::Cow;
 use wattle_client::api::ReconciliationResponse;
 use wattle_client::api::{
     Balance, BillingStatus, BrowserKeys, Bundles, CertificateRecord, Certificates, Corrections,
@@ -19,7 +20,6 @@ use wattle_formats::certificate::CertificateId;
 use wattle_formats::hash::Hash;
 use wattle_formats::registration::{MeterId, ParticipantId};
 use wattle_market::interval::DeliveryInterval;
-use wattle_market::interval::LocalMonth;
 
 /// What belongs to one participant.
 pub(super) fn participants() -> Vec<Route> {
@@ -245,7 +245,7 @@ pub(super) fn offices() -> Vec<Route> {
                 "The energy balance, margin, receivables and checks of a closed month or a draft.",
             )
             .signed("The key does not have an administrative role.")
-            .query::<LocalMonth>("month", "The billing month.")
+            .query::<RequestedMonth>("month", "The billing month.")
             .may::<u64>("min_entries", "As for `/v1/draft`.")
             .json::<ReconciliationResponse>(),
         ),
@@ -269,7 +269,7 @@ pub(super) fn offices() -> Vec<Route> {
                 "The current state, or that in which one of the last 13 months was locked.",
             )
             .signed("The key does not have an administrative role.")
-            .may::<LocalMonth>("month", "The locked or closed month.")
+            .may::<RequestedMonth>("month", "The locked or closed month.")
             .answers(200, Content::Bytes, "The snapshot.")
             .refuses(404, "This node has not kept that month's state."),
         ),
@@ -319,4 +319,21 @@ pub(super) fn offices() -> Vec<Route> {
             .json::<Entries>(),
         ),
     ]
+}
+
+/// A month in a query. An answer can also hold the far later month of an extreme interval.
+struct RequestedMonth;
+
+impl JsonSchema for RequestedMonth {
+    fn schema_name() -> Cow<'static, str> {
+        "RequestedMonth".into()
+    }
+
+    fn json_schema(_: &mut SchemaGenerator) -> Schema {
+        json_schema!({
+            "description": "A month, such as `2026-07`.",
+            "type": "string",
+            "pattern": "^[0-9]{4}-(0[1-9]|1[0-2])$",
+        })
+    }
 }
