@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use clap::{Args as ClapArgs, Subcommand, ValueEnum};
 use wattle_formats::keys::PublicKey;
+use wattle_formats::limits::VOTERS_MAX;
 use wattle_formats::registration::RuleSet;
 use wattle_market::units::Price;
 use wattle_words::amount;
@@ -45,7 +46,7 @@ pub(crate) struct ParkInitArgs {
 
     /// Instead of files, print a token for each of this many machines, and wait for them to join
     #[arg(long, value_name = "COUNT", requires = "listen", conflicts_with = "nodes",
-        value_parser = clap::value_parser!(u64).range(1..=9))]
+        value_parser = clap::value_parser!(u64).range(1..=VOTERS_MAX as u64))]
     pub(crate) machines: Option<u64>,
 
     /// The address of this computer at which the machines join, such as 10.0.0.9:8079
