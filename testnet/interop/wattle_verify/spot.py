@@ -133,9 +133,10 @@ class Spot:
     def unpriced(self, interval):
         """The intervals from one to the end of its month whose market price is not signed."""
         if not self.state.rows[f.T_SPOT_TERMS]:
-            return []
-        month = range(interval, self.month_first(interval))
-        return [one for one in month if self.spot_at(one) is not None and self.market_price(one) is None]
+            return
+        for one in range(interval, self.month_first(interval)):
+            if self.market_price(one) is None and self.spot_at(one) is not None:
+                yield one
 
     def final_run_at(self, course):
         """When the next final run is due."""
@@ -143,7 +144,7 @@ class Spot:
         if self.is_billed() and (due := self.billing_due(interval)) is not None:
             return due
         closed = final_run_due(interval, offset)
-        if course.next_final > course.month_first or self.time < closed or not self.unpriced(interval):
+        if course.next_final > course.month_first or self.time < closed or not any(self.unpriced(interval)):
             return closed
         return next_month(self.month_first(interval), 1, offset)
 
