@@ -149,6 +149,8 @@ struct Park {
     seals: bool,
     /// Messages to this node are always some behind.
     slow: Option<NodeId>,
+    /// This node receives no appends.
+    starved: Option<NodeId>,
     on_the_way: std::collections::VecDeque<(NodeId, NodeId, Vec<u8>)>,
 }
 
@@ -163,6 +165,7 @@ impl Park {
             now: start(),
             seals: true,
             slow: None,
+            starved: None,
             on_the_way: Default::default(),
         }
     }
@@ -183,6 +186,11 @@ impl Park {
             let (from, to, bytes) = letter;
             let message = PeerMessage::decode(&bytes);
             if !self.seals && matches!(message, Ok(PeerMessage::Cosignature(_))) {
+                continue;
+            }
+            let is_append =
+                matches!(&message, Ok(PeerMessage::Raft(it)) if it.kind == RaftKind::Append);
+            if is_append && Some(to) == self.starved {
                 continue;
             }
             let node = &mut self.nodes[to.0 as usize - 1];
@@ -406,6 +414,7 @@ fn a_full_window_takes_no_more_and_says_so() {
         now: start(),
         seals: true,
         slow: None,
+        starved: None,
         on_the_way: Default::default(),
     };
     park.tick(30);

@@ -273,3 +273,25 @@ fn a_different_root_at_the_same_term_and_index_isolates_the_minority() {
         }
     }
 }
+
+/// A path with a small MTU passes heartbeats and drops the larger messages that carry entries.
+#[test]
+fn a_follower_that_receives_heartbeats_but_no_entries_is_not_current() {
+    let mut park = Park::new(3);
+    for node in &mut park.nodes {
+        node.replica.guard_log(None);
+    }
+    park.tick(60);
+    let leader = park.leader();
+    let place = leader as usize % 3;
+    assert!(park.nodes[place].replica.is_current());
+    park.starved = Some(NodeId(place as u64 + 1));
+    park.submit(leader, 1, &event(3, 1));
+    park.tick(25);
+    let follower = &park.nodes[place].replica;
+    assert_eq!(follower.leader(), Some(NodeId(leader)));
+    assert!(!follower.is_current());
+    park.starved = None;
+    park.tick(25);
+    assert!(park.nodes[place].replica.is_current());
+}

@@ -40,6 +40,7 @@ pub(super) fn park(nodes: u64) -> Park {
         now: start(),
         seals: true,
         slow: None,
+        starved: None,
         on_the_way: Default::default(),
     };
     park.tick(40);
