@@ -236,7 +236,7 @@ impl EventLoop {
                 self.sweep(&mut round);
             }
             if let Some(safeguards) = &mut self.safeguards {
-                safeguards.store(&self.replica)?;
+                safeguards.store(&self.replica, !round.stop)?;
             }
             self.perform(std::mem::take(&mut round.outputs))?;
             self.keep_gifts(&mut round)?;

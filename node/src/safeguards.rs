@@ -42,6 +42,9 @@ struct Stored {
     running_ms: Timestamp,
     confirmed_ms: Timestamp,
     quarantine: Option<(bool, u64, u64)>,
+    /// Whether the node was running. At a start, it means that the power may have failed.
+    #[serde(default)]
+    is_running: bool,
 }
 
 impl Safeguards {
@@ -80,7 +83,9 @@ impl Safeguards {
             stored,
             started: Instant::now(),
             earliest_start: ledger.state().clock().time.max(founded.min(now)),
-            started_after_outage: replica.fit(now) == Fit::Outage || has_just_booted(),
+            started_after_outage: stored.is_running
+                || replica.fit(now) == Fit::Outage
+                || has_just_booted(),
             confirmed_at_start: stored.confirmed_ms,
             has_corrected_boot: false,
             has_logged_step: false,
@@ -89,7 +94,11 @@ impl Safeguards {
     }
 
     /// Makes the replica's state durable if it has changed.
-    pub(crate) fn store(&mut self, replica: &Replica) -> Result<(), StorageError> {
+    pub(crate) fn store(
+        &mut self,
+        replica: &Replica,
+        is_running: bool,
+    ) -> Result<(), StorageError> {
         let outages = replica.outages();
         let current = Stored {
             outage_ended_ms: outages.ended,
@@ -98,6 +107,7 @@ impl Safeguards {
             quarantine: replica
                 .quarantine()
                 .map(|it| (it.is_contradicted, it.index, it.term)),
+            is_running,
         };
         let before = std::mem::replace(&mut self.stored, current);
         if current == before {

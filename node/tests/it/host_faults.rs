@@ -88,6 +88,23 @@ fn a_wrong_clock_moves_the_ledger_only_when_it_is_confirmed() {
     assert_eq!(record(&park, &node, 4), 5);
 }
 
+/// A board without a clock battery boots at its last known time, and the time service is late.
+#[test]
+fn after_a_power_cut_the_first_correction_needs_no_confirmation() {
+    let park = Park::new(1);
+    let start = || Node::start(faulty(&park), &park.path("node-1"));
+    let node = start();
+    assert_eq!(record(&park, &node, 1), 0);
+    node.kill();
+    let node = start();
+    set_days_ahead(&park, 1);
+    assert!(node.status().clock_step_ms.is_some());
+    wait_for("the corrected clock", || {
+        node.status().clock_step_ms.is_none().then_some(())
+    });
+    assert_eq!(record(&park, &node, 2), 1);
+}
+
 #[test]
 fn a_hanging_disk_ends_the_node_on_any_thread() {
     for directory in ["/history/", "/snapshots/"] {
