@@ -4,6 +4,7 @@
 //! (`wattle-verify`), and then reads the same files.
 
 mod entries;
+pub mod gzip;
 pub mod unsealed;
 
 pub use entries::{Entries, EntriesError, IndexedEntry, genesis};

@@ -291,6 +291,19 @@ impl Findings {
         }
     }
 
+    /// Moves in the failures, stops and difference of checks that ran apart. Of two failures at
+    /// the same entry, this one's stays.
+    pub(crate) fn absorb(&mut self, other: &mut Findings) {
+        let other = std::mem::take(other);
+        for (claim, (entry, reason)) in other.failed {
+            self.fail(claim, entry, reason);
+        }
+        for (claim, reason) in other.stopped {
+            self.stop(&[claim], reason);
+        }
+        self.difference = self.difference.take().or(other.difference);
+    }
+
     /// Whether any claim has failed.
     pub(crate) fn has_failed(&self) -> bool {
         !self.failed.is_empty()

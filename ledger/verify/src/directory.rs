@@ -3,13 +3,14 @@
 use std::fs;
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
-use wattle_formats::export::Source;
-use wattle_formats::log::tiles::TILE_WIDTH;
+use wattle_formats::export::{Source, gzip};
+use wattle_formats::log::tiles::{TILE_WIDTH, TilePath};
 
 /// Files listed at most; an export has one for each 256 leaves and a few more.
 const FILES_MAX: usize = 1 << 24;
 
-/// A directory that holds `checkpoint` and `tile/`.
+/// A directory that holds `checkpoint` and `tile/`. Full entry bundles may be compressed, as in a
+/// backup.
 #[derive(Debug, Clone)]
 pub struct Directory {
     root: PathBuf,
@@ -74,10 +75,8 @@ impl Directory {
         }
         Ok(())
     }
-}
 
-impl Source for Directory {
-    fn read(&self, path: &str, bytes_max: usize) -> io::Result<Option<Vec<u8>>> {
+    fn read_file(&self, path: &str, bytes_max: usize) -> io::Result<Option<Vec<u8>>> {
         let path = self.root.join(path);
         #[expect(clippy::disallowed_methods, reason = "reads the export")]
         let found = fs::metadata(&path).and_then(|metadata| match metadata.is_file() {
@@ -105,11 +104,38 @@ impl Source for Directory {
         }
         Ok(Some(bytes))
     }
+}
+
+fn compressed_path(path: &str) -> Option<String> {
+    gzip::path_of(&path.parse::<TilePath>().ok()?)
+}
+
+impl Source for Directory {
+    fn read(&self, path: &str, bytes_max: usize) -> io::Result<Option<Vec<u8>>> {
+        match (self.read_file(path, bytes_max)?, compressed_path(path)) {
+            (None, Some(path)) => self
+                .read_file(&path, bytes_max)?
+                .map(|packed| gzip::decompress(&packed, bytes_max))
+                .transpose(),
+            (plain, _) => Ok(plain),
+        }
+    }
 
     fn list(&self) -> io::Result<Vec<String>> {
         let mut paths = Vec::new();
         self.list_below(&self.root, &mut paths)?;
         paths.sort();
-        Ok(paths)
+        // A compressed copy beside its plain bundle is never read, so it keeps its own name.
+        let name = |path: &String| {
+            let plain = path.strip_suffix(gzip::SUFFIX)?.to_owned();
+            compressed_path(&plain)?;
+            paths.binary_search(&plain).is_err().then_some(plain)
+        };
+        let names = paths
+            .iter()
+            .map(|it| name(it).unwrap_or_else(|| it.clone()));
+        let mut names: Vec<String> = names.collect();
+        names.sort();
+        Ok(names)
     }
 }

@@ -1,11 +1,11 @@
-//! Signatures checked on the other cores while the replay goes on: the one place of this package
-//! that starts threads.
+//! Work on the other cores: the one place of this package that starts threads.
 //!
-//! Signatures are independent of each other and of the state, and they cost more than everything
-//! else. So they are handed out in chunks, and the replay helps with them only where the other
-//! cores fall behind. Without other cores, as in a browser, it checks them itself.
+//! Signatures are independent of each other and of the state. They are handed out in chunks, and
+//! the caller helps with them only where the other cores fall behind. The replay is sequential, so
+//! it gets a [`Lane`] of its own. Without other cores, as in a browser, the caller does everything.
 
 use std::collections::VecDeque;
+use std::sync::mpsc::{SyncSender, sync_channel};
 use std::sync::{Condvar, Mutex, MutexGuard};
 use std::thread;
 use wattle_formats::keys::together::{Check, hold};
@@ -140,9 +140,12 @@ impl Drop for Checker<'_> {
 
 /// Runs `work` with a checker; what it gave, and the earliest entry whose signature does not hold.
 pub(crate) fn with_checker<T>(work: impl FnOnce(&mut Checker<'_>) -> T) -> (T, Option<u64>) {
-    #[expect(clippy::disallowed_methods, reason = "results are order-independent")]
-    let cores = thread::available_parallelism().map_or(1, usize::from);
-    with_threads(cores - 1, work)
+    with_threads(other_cores(), work)
+}
+
+#[expect(clippy::disallowed_methods, reason = "results are order-independent")]
+fn other_cores() -> usize {
+    thread::available_parallelism().map_or(1, usize::from) - 1
 }
 
 #[expect(clippy::disallowed_methods, reason = "results are order-independent")]
@@ -164,6 +167,86 @@ fn with_threads<T>(threads: usize, work: impl FnOnce(&mut Checker<'_>) -> T) -> 
     });
     let first_bad = queue.lock().first_bad;
     (worked, first_bad)
+}
+
+/// The entries that are handed to a lane's thread together.
+const LANE_GROUP_ENTRIES: usize = 1_024;
+/// The groups that may wait for it.
+const LANE_GROUPS_MAX: usize = 4;
+
+/// A state that takes its items in order, on another core if there is one.
+pub(crate) struct Lane<S, T> {
+    /// `None` while the thread has it.
+    state: Option<S>,
+    #[expect(clippy::disallowed_types, reason = "items keep their order")]
+    thread: Option<(SyncSender<Vec<T>>, thread::JoinHandle<S>)>,
+    has_core: bool,
+    take: fn(&mut S, T),
+    group: Vec<T>,
+    entries: usize,
+}
+
+impl<S: Send + 'static, T: Send + 'static> Lane<S, T> {
+    pub(crate) fn new(state: S, take: fn(&mut S, T)) -> Lane<S, T> {
+        Lane {
+            state: Some(state),
+            thread: None,
+            has_core: other_cores() > 0,
+            take,
+            group: Vec::new(),
+            entries: 0,
+        }
+    }
+
+    /// Adds an item that stands for a number of entries.
+    pub(crate) fn push(&mut self, item: T, entries: usize) {
+        self.group.push(item);
+        self.entries += entries;
+        if !self.has_core {
+            self.wait();
+        } else if self.entries >= LANE_GROUP_ENTRIES {
+            self.hand_over();
+        }
+    }
+
+    fn hand_over(&mut self) {
+        if let Some(mut state) = self.state.take() {
+            let ((sender, groups), take) = (sync_channel::<Vec<T>>(LANE_GROUPS_MAX), self.take);
+            #[expect(clippy::disallowed_methods, reason = "items keep their order")]
+            let thread = thread::spawn(move || {
+                for item in groups.into_iter().flatten() {
+                    take(&mut state, item);
+                }
+                state
+            });
+            self.thread = Some((sender, thread));
+        }
+        let (sender, _) = self.thread.as_ref().expect("the thread has the state");
+        // If the thread has panicked, `wait` reports it.
+        let _ = sender.send(std::mem::take(&mut self.group));
+        self.entries = 0;
+    }
+
+    /// The state after all items so far.
+    pub(crate) fn wait(&mut self) -> &mut S {
+        if let Some((sender, thread)) = self.thread.take() {
+            drop(sender);
+            let joined = thread.join();
+            self.state = Some(joined.unwrap_or_else(|panic| std::panic::resume_unwind(panic)));
+        }
+        let state = self.state.as_mut().expect("the thread has returned it");
+        for item in self.group.drain(..) {
+            (self.take)(state, item);
+        }
+        self.entries = 0;
+        state
+    }
+
+    /// The state after the last item.
+    pub(crate) fn finish(mut self) -> S {
+        self.wait();
+        self.state.expect("the thread has returned it")
+    }
 }
 
 #[cfg(test)]
@@ -219,6 +302,21 @@ mod tests {
             })
         });
         assert!(panicked.is_err());
+    }
+
+    #[test]
+    fn a_lane_keeps_the_order_with_or_without_a_core() {
+        for has_core in [false, true] {
+            let mut lane = Lane::new(Vec::new(), Vec::push);
+            lane.has_core = has_core;
+            for item in 0..10_000 {
+                lane.push(item, 7);
+                if item % 3_001 == 0 {
+                    assert_eq!(lane.wait().last(), Some(&item));
+                }
+            }
+            assert!(lane.finish().into_iter().eq(0..10_000));
+        }
     }
 
     #[test]

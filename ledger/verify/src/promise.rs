@@ -3,7 +3,6 @@
 //! The export must have been verified before, by [`crate::verify`]: then every batch in it
 //! is sealed, and its times and keys can be relied on.
 
-use crate::claim::Findings;
 use crate::replay::{Leaf, Replay};
 use wattle_formats::batch::SignedHeader;
 use wattle_formats::entry::Entry;
@@ -109,8 +108,7 @@ pub fn judge(source: &dyn Source, promise: &Promise) -> Result<Verdict, JudgeErr
         recorded: None,
         time: Timestamp(0),
     };
-    let mut findings = Findings::default();
-    let mut replay = Replay::found(&genesis);
+    let (mut replay, mut batch) = (Replay::found(&genesis), Vec::new());
     for entry in Entries::open(source)?.skip(1) {
         let IndexedEntry { index, entry } = entry?;
         let leaf = Leaf {
@@ -118,11 +116,15 @@ pub fn judge(source: &dyn Source, promise: &Promise) -> Result<Verdict, JudgeErr
             bytes: entry.encode(),
             entry: entry.clone(),
         };
-        replay.leaf(leaf, &mut findings);
+        if entry.begins_batch() {
+            replay.batch(&std::mem::take(&mut batch));
+        }
+        batch.push(leaf);
         judge.entry(index, &entry, replay.ledger());
     }
-    replay.finish(&mut findings);
-    if findings.has_failed() {
+    replay.batch(&batch);
+    replay.finish();
+    if replay.findings.has_failed() {
         return Err(JudgeError::Replay);
     }
     let nodes: Vec<_> = replay.ledger().members().records().cloned().collect();

@@ -29,7 +29,7 @@ pub(crate) struct Leaf {
 #[derive(Debug)]
 pub(crate) struct Replay {
     ledger: Ledger,
-    batch: Vec<Leaf>,
+    pub(crate) findings: Findings,
     stopped: bool,
     sealed: bool,
 }
@@ -39,7 +39,7 @@ impl Replay {
         Replay {
             // Author signatures are a claim of their own.
             ledger: Ledger::with_signatures(genesis, SignatureCheck::AlreadyVerified),
-            batch: Vec::new(),
+            findings: Findings::default(),
             stopped: false,
             sealed: false,
         }
@@ -49,7 +49,7 @@ impl Replay {
     pub(crate) fn continued(ledger: Ledger) -> Replay {
         Replay {
             ledger,
-            batch: Vec::new(),
+            findings: Findings::default(),
             stopped: false,
             sealed: true,
         }
@@ -70,29 +70,16 @@ impl Replay {
         &self.ledger
     }
 
-    /// Takes in the next leaf; gives the batch that it completes by starting another.
-    pub(crate) fn leaf(&mut self, leaf: Leaf, findings: &mut Findings) -> Option<Vec<Leaf>> {
-        if !leaf.entry.begins_batch() {
-            self.batch.push(leaf);
-            return None;
-        }
-        let complete = std::mem::replace(&mut self.batch, vec![leaf]);
-        self.batch(&complete, findings);
-        Some(complete)
-    }
-
-    /// Replays the last batch; gives it.
-    pub(crate) fn finish(&mut self, findings: &mut Findings) -> Vec<Leaf> {
-        let last = std::mem::take(&mut self.batch);
-        self.batch(&last, findings);
+    /// Checks that the last batch ended with a seal.
+    pub(crate) fn finish(&mut self) {
         if !self.stopped && !self.sealed {
             let index = self.ledger.size().checked_sub(1);
-            findings.fail(Claim::Replay, index, "the last entry is not a seal");
+            self.findings
+                .fail(Claim::Replay, index, "the last entry is not a seal");
         }
-        last
     }
 
-    fn batch(&mut self, leaves: &[Leaf], findings: &mut Findings) {
+    pub(crate) fn batch(&mut self, leaves: &[Leaf]) {
         let Some(first) = leaves.first().filter(|_| !self.stopped) else {
             return;
         };
@@ -100,30 +87,30 @@ impl Replay {
         let applied = match self.ledger.replay_entries(entries) {
             Ok(applied) => applied,
             Err(error) => {
-                self.stop(first.index, reason_of(&error), findings);
+                self.stop(first.index, reason_of(&error));
                 return;
             }
         };
         self.sealed = applied.sealed.is_some();
-        self.compare(leaves, &applied.leaves, findings);
+        self.compare(leaves, &applied.leaves);
     }
 
-    fn compare(&mut self, found: &[Leaf], expected: &[Vec<u8>], findings: &mut Findings) {
+    fn compare(&mut self, found: &[Leaf], expected: &[Vec<u8>]) {
         for (leaf, expected) in found.iter().zip(expected) {
             if leaf.bytes == *expected {
                 continue;
             }
             let expected = Entry::decode(expected).expect("a replay makes leaves that decode");
-            findings.differ(leaf.index, &leaf.entry, &expected);
+            self.findings.differ(leaf.index, &leaf.entry, &expected);
             let reason = reason!(
                 "the recorded {0} entry differs from the {1} entry produced by replay",
                 leaf.entry.kind(),
                 expected.kind()
             );
             for claim in claim_on(&leaf.entry).into_iter().chain(claim_on(&expected)) {
-                findings.fail(claim, Some(leaf.index), reason.clone());
+                self.findings.fail(claim, Some(leaf.index), reason.clone());
             }
-            findings.fail(Claim::Replay, Some(leaf.index), reason);
+            self.findings.fail(Claim::Replay, Some(leaf.index), reason);
         }
         if found.len() != expected.len() {
             let index = found[0].index + found.len().min(expected.len()) as u64;
@@ -133,14 +120,15 @@ impl Replay {
                 found.len(),
                 expected.len()
             );
-            self.stop(index, reason, findings);
+            self.stop(index, reason);
         }
     }
 
-    fn stop(&mut self, index: u64, reason: Reason, findings: &mut Findings) {
+    fn stop(&mut self, index: u64, reason: Reason) {
         self.stopped = true;
-        findings.fail(Claim::Replay, Some(index), reason);
-        findings.stop(&RESTING, reason!("replay stopped at entry {0}", index));
+        self.findings.fail(Claim::Replay, Some(index), reason);
+        self.findings
+            .stop(&RESTING, reason!("replay stopped at entry {0}", index));
     }
 }
 

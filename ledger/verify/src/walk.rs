@@ -7,12 +7,13 @@ use crate::claim::{Claim, Findings};
 use crate::content::builder_at;
 use crate::matching::Matching;
 use crate::months::MonthBooks;
-use crate::parallel::{self, Checker, Job};
+use crate::parallel::{self, Checker, Job, Lane};
 use crate::reason::{Reason, reason};
 use crate::replay::{Leaf, Replay};
 use crate::start::Start;
 use crate::summary::Summary;
 use crate::voters::Steps;
+use std::sync::Arc;
 use wattle_formats::codec::CodecError;
 use wattle_formats::derived::Fact;
 use wattle_formats::entry::Entry;
@@ -46,7 +47,12 @@ pub(crate) type Stop<'a> = (u64, &'a mut dyn FnMut(&mut Ledger));
 /// The readers of a log that has begun with a genesis.
 struct Readers {
     authors: Authors,
-    replay: Replay,
+    replay: Lane<Replay, Arc<Vec<Leaf>>>,
+    /// The batch that is being read, and the number of entries before it.
+    batch: Vec<Leaf>,
+    completed: u64,
+    /// The findings of the checks of whole batches, which rank after those of the replay.
+    findings: Findings,
     certificates: Books,
     matching: Matching,
     months: MonthBooks,
@@ -98,11 +104,12 @@ pub(crate) fn walk(
     }
     match readers {
         Some(mut readers) => {
+            readers.report(findings);
+            let ledger = readers.replay.finish().into_ledger();
             readers.summary.restate();
-            readers.summary.observe(readers.replay.ledger().state());
+            readers.summary.observe(ledger.state());
             readers.summary.name(readers.authors.holders());
             readers.summary.list_recovery(readers.authors.recovery());
-            let ledger = readers.replay.into_ledger();
             let present = policy(ledger.genesis(), &ledger.members().voters());
             Walked {
                 own_policies: vec![ledger.genesis().policy(), present],
@@ -185,6 +192,7 @@ impl Pass<'_, '_, '_> {
             let wanted = u16::try_from((size - index * width).min(width))
                 .expect("a bundle is at most 256 leaves wide");
             if self.read_bundle(index, wanted).is_none() {
+                self.report();
                 let done = self.builder.size();
                 let reason = reason!("entries after {0} were not read", done);
                 self.findings.stop(&Claim::ON_LEAVES, reason);
@@ -225,9 +233,17 @@ impl Pass<'_, '_, '_> {
         let Some(readers) = &mut self.readers else {
             return;
         };
-        let size = readers.replay.ledger().size();
-        if let Some((_, take)) = self.stop.take_if(|(wanted, _)| *wanted == size) {
-            take(readers.replay.ledger_mut());
+        if let Some((wanted, take)) = self.stop.take_if(|(at, _)| *at == readers.completed) {
+            let ledger = readers.replay.wait().ledger_mut();
+            if ledger.size() == wanted {
+                take(ledger);
+            }
+        }
+    }
+
+    fn report(&mut self) {
+        if let Some(readers) = &mut self.readers {
+            readers.report(self.findings);
         }
     }
 
@@ -241,8 +257,8 @@ impl Pass<'_, '_, '_> {
             self.findings.fail(Claim::BytesToRoot, None, reason);
         }
         if let Some(readers) = &mut self.readers {
-            let last = readers.replay.finish(self.findings);
-            readers.complete(&last, self.findings);
+            readers.complete();
+            readers.replay.wait().finish();
         }
         self.hand_out();
     }
@@ -320,6 +336,7 @@ impl Pass<'_, '_, '_> {
 
     /// The bytes can still be judged: whether they are those that the log's quorum signed.
     fn stop_reading(&mut self, newer: u64) {
+        self.report();
         self.readers = None;
         self.findings.stop_at_newer(newer);
     }
@@ -359,13 +376,20 @@ fn found(leaf: &Leaf, checkpoint: &Checkpoint) -> Result<Readers, Reason> {
     summary.leaf(leaf);
     Ok(Readers {
         authors: Authors::found(&genesis),
-        replay: Replay::found(&genesis),
+        replay: lane(Replay::found(&genesis)),
+        batch: Vec::new(),
+        completed: 1,
+        findings: Findings::default(),
         certificates: Books::found(&genesis),
         matching: Matching::default(),
         months: MonthBooks::found(&genesis),
         summary,
         steps: Steps::default(),
     })
+}
+
+fn lane(replay: Replay) -> Lane<Replay, Arc<Vec<Leaf>>> {
+    Lane::new(replay, |replay, batch| replay.batch(&batch))
 }
 
 impl Readers {
@@ -380,7 +404,10 @@ impl Readers {
             matching: Matching::continued(state),
             months: MonthBooks::continued(state),
             summary,
-            replay: Replay::continued(ledger),
+            batch: Vec::new(),
+            completed: ledger.size(),
+            findings: Findings::default(),
+            replay: lane(Replay::continued(ledger)),
             steps: Steps::default(),
         }
     }
@@ -403,17 +430,27 @@ impl Readers {
         self.summary.leaf(&leaf);
         self.matching.leaf(&leaf, findings);
         let job = self.authors.leaf(leaf.index, &leaf.entry, findings);
-        if let Some(batch) = self.replay.leaf(leaf, findings) {
-            self.complete(&batch, findings);
+        if leaf.entry.begins_batch() {
+            self.complete();
         }
+        self.batch.push(leaf);
         job
     }
 
-    fn complete(&mut self, batch: &[Leaf], findings: &mut Findings) {
-        balance::check_batch(batch, findings);
-        self.certificates.batch(batch, findings);
-        self.months.batch(batch, findings);
-        self.summary.count_carbon(batch);
+    /// Waits for the replay, and adds what it and the checks of batches have found.
+    fn report(&mut self, findings: &mut Findings) {
+        findings.absorb(&mut self.replay.wait().findings);
+        findings.absorb(&mut self.findings);
+    }
+
+    fn complete(&mut self) {
+        let batch = Arc::new(std::mem::take(&mut self.batch));
+        self.completed += batch.len() as u64;
+        self.replay.push(Arc::clone(&batch), batch.len());
+        balance::check_batch(&batch, &mut self.findings);
+        self.certificates.batch(&batch, &mut self.findings);
+        self.months.batch(&batch, &mut self.findings);
+        self.summary.count_carbon(&batch);
         let is_close = |leaf: &Leaf| {
             matches!(
                 leaf.entry,
@@ -424,7 +461,7 @@ impl Readers {
             )
         };
         if batch.iter().any(is_close) {
-            self.summary.observe(self.replay.ledger().state());
+            self.summary.observe(self.replay.wait().ledger().state());
         }
     }
 }
