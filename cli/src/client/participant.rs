@@ -38,14 +38,16 @@ pub(crate) fn among(all: &[Participant], text: &str) -> Result<ParticipantId, Fa
         .ok_or_else(|| unknown(all, text))
 }
 
+/// A name without the differences that people overlook.
+pub(crate) fn normalized(name: &str) -> String {
+    let words: Vec<&str> = name.split_whitespace().collect();
+    words.join(" ").nfkc().collect::<String>().to_lowercase()
+}
+
 /// Refuses a name that is there, or that people would take for one that is there.
 pub(crate) fn check_new(known: &[Participant], name: &str) -> Result<(), (String, String)> {
-    let seen = |name: &str| {
-        let words: Vec<&str> = name.split_whitespace().collect();
-        words.join(" ").nfkc().collect::<String>().to_lowercase()
-    };
-    let wanted = seen(name);
-    match known.iter().find(|known| seen(&known.name) == wanted) {
+    let wanted = normalized(name);
+    match known.iter().find(|known| normalized(&known.name) == wanted) {
         Some(same) if same.name == name => Err((
             tr!("{name} is already registered as #{0}", same.id, name),
             tr!("choose another name"),

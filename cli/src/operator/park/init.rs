@@ -90,6 +90,16 @@ pub(crate) fn run(
     let mut applicants = Vec::new();
     if let Some((count, listen)) = args.machines.zip(args.listen) {
         folder::must_be_new(folder, &new_files)?;
+        // Mistakes in the settings show before anyone walks to a machine.
+        draft(
+            args,
+            &file,
+            (
+                names(args, &file)?.0,
+                Vec::new(),
+                &founding_rules(args, &file)?,
+            ),
+        )?;
         applicants = office::gather(listen, 1..=count)?;
         records.extend(applicants.iter().map(|it| it.application.record.clone()));
     }

@@ -12,6 +12,7 @@ use std::path::PathBuf;
 use serde::Serialize;
 use tr::tr;
 use wattle_client::api::{ItemOutcome, Registry};
+use wattle_formats::limits::REGISTRATIONS_MAX;
 
 use wattle_formats::event::Action;
 use wattle_formats::keys::SigningKey;
@@ -79,6 +80,16 @@ pub(super) fn run(
         clock: park.clock(),
     };
     let rows = layout::list((&args.file, &args.words), &FIELDS, settings)?;
+    if rows.len() > REGISTRATIONS_MAX {
+        return Err(Failure::usage(
+            tr!(
+                "the list has {0} rows, but a park can have only {1} tenants and as many meters",
+                rows.len(),
+                REGISTRATIONS_MAX
+            ),
+            tr!("check that this is the right file, or split it"),
+        ));
+    }
     let (lines, mut keys) = (Line::all(&rows)?, Keys::new(settings));
     let mut work = plan::plan(
         &lines,

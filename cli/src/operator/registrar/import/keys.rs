@@ -1,5 +1,6 @@
 //! Keys that an import generates. They are saved before anything is registered.
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use tr::tr;
@@ -15,6 +16,8 @@ use crate::client::settings::Settings;
 pub(super) struct Keys<'a> {
     settings: &'a Settings,
     new: Vec<(PathBuf, Zeroizing<[u8; 32]>)>,
+    // The place in `new` of each name.
+    places: BTreeMap<String, usize>,
 }
 
 impl<'a> Keys<'a> {
@@ -22,14 +25,15 @@ impl<'a> Keys<'a> {
         Keys {
             settings,
             new: Vec::new(),
+            places: BTreeMap::new(),
         }
     }
 
     /// The key of this name in the data directory, saved or not.
     pub(super) fn find(&self, name: &str) -> Result<Option<SigningKey>, Failure> {
         let path = self.settings.data_dir()?.join(name);
-        match self.new.iter().find(|(new, _)| *new == path) {
-            Some((_, seed)) => Ok(Some(SigningKey::from_seed(seed))),
+        match self.places.get(name) {
+            Some(place) => Ok(Some(SigningKey::from_seed(&self.new[*place].1))),
             None => path
                 .exists()
                 .then(|| secret::read_key(self.settings, &path))
@@ -46,6 +50,7 @@ impl<'a> Keys<'a> {
         getrandom::fill(&mut *seed)
             .map_err(|error| Failure::new(Exit::Failure, error.to_string(), tr!("try again")))?;
         let public = SigningKey::from_seed(&seed).public();
+        self.places.insert(name.to_owned(), self.new.len());
         self.new.push((self.settings.data_dir()?.join(name), seed));
         Ok(public)
     }

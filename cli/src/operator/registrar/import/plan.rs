@@ -79,6 +79,8 @@ struct Plan<'a> {
     start: Start,
     generate: KeySource<'a>,
     participants: Vec<Participant>,
+    /// Their normalized names.
+    names: BTreeSet<String>,
     keys: Vec<(PublicKey, Role)>,
     points: Vec<Point>,
     meters: Vec<meters::Listed<'a>>,
@@ -104,6 +106,11 @@ pub(super) fn plan<'a>(
         generate,
         before: [registry.participants.len(), keys.len(), points.len()],
         participants: registry.participants.clone(),
+        names: registry
+            .participants
+            .iter()
+            .map(|it| participant::normalized(&it.name))
+            .collect(),
         keys: keys.iter().map(|key| (key.key, key.role)).collect(),
         points,
         meters: meters::registered(registry),
@@ -313,8 +320,10 @@ impl<'a> Plan<'a> {
         {
             return Ok(row.terms.residue_owner);
         }
-        participant::check_new(&self.participants, name)
-            .map_err(|(what, next)| Failure::usage(what, next))?;
+        if !self.names.insert(participant::normalized(name)) {
+            participant::check_new(&self.participants, name)
+                .map_err(|(what, next)| Failure::usage(what, next))?;
+        }
         let used = self.participants.iter().map(|known| known.id.0);
         let id = ParticipantId(park::free_id(None, used));
         let name = name.clone();
