@@ -1,11 +1,12 @@
 //! The HTTP API: what anyone may ask, what only some may, and how events come in.
 //!
-//! Handlers hold no state of their own. They ask the loop, or read the history's files, and turn
+//! Handlers hold no state of their own. They ask the loop or read through `history`, and turn
 //! the answer into JSON or a problem document (RFC 9457). What each path answers is written with
 //! the types in `wattle_client::api`; which paths there are, in `paths`, which also describes them
 //! ([`description`], docs/reference/http-api.md).
 
 mod access;
+mod admission;
 mod alerts;
 mod backup;
 mod billing;
@@ -15,11 +16,13 @@ mod browser_keys;
 mod bundles;
 mod certificate;
 mod clock;
+mod closing_balance;
 mod corrections;
 mod days;
 mod disk;
 mod draft;
 mod efficiency;
+mod encoding;
 mod event;
 mod evidence;
 mod extent;
@@ -27,6 +30,7 @@ mod failure;
 mod green;
 mod headers;
 mod health;
+mod history;
 mod invitations;
 mod log;
 mod market;
@@ -87,6 +91,9 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
 /// What handlers share.
 #[derive(Clone)]
 pub struct Api {
+    admission: Arc<admission::Admission>,
+    /// The permits for reading the history.
+    readers: Arc<tokio::sync::Semaphore>,
     alerts: Arc<alerts::Cache>,
     shared: Arc<Shared>,
     drafts: Arc<draft::Drafts>,
@@ -156,6 +163,8 @@ impl Api {
     /// The API of a node.
     pub fn new(shared: Shared) -> Api {
         Api {
+            admission: Arc::default(),
+            readers: history::permits(),
             alerts: Arc::default(),
             invitations: invitations::Store::open(&shared.data_dir),
             shared: Arc::new(shared),
@@ -198,6 +207,10 @@ pub fn router(api: Api) -> Router {
         .fallback(failure::no_such_path)
         .method_not_allowed_fallback(failure::wrong_method)
         .layer(middleware::from_fn(failure::within_time))
+        .layer(middleware::from_fn_with_state(
+            Arc::clone(&api.admission),
+            admission::limit,
+        ))
         .layer(middleware::map_response(headers::no_store))
         .layer(middleware::map_response_with_state(
             api.clone(),

@@ -9,18 +9,22 @@
 //! bytes on disk, and 21 MB of memory for each further million, whatever its cache's bound.
 
 mod found;
+mod offsets;
 mod result;
 mod row;
 mod run;
 mod runs;
 mod segment;
 
+pub(crate) use found::Seals;
 pub use found::{Days, Found, FoundIntervals};
+pub(crate) use offsets::Offsets;
 
 use crate::folder;
 use crate::history::{History, HistoryError};
+use offsets::BUNDLE_LEAVES;
 use result::Outcome;
-use row::{Kind, Span, hash_key, key, seal_key, time_of_seal, when_of, whose_of};
+use row::{Kind, Span, hash_key, key, seal_key, when_of, whose_of};
 use run::Run;
 use runs::{Runs, SEGMENT_LEAVES};
 use segment::Segment;
@@ -55,6 +59,10 @@ pub struct Index {
     /// The records for everyone, by entry.
     public_records: Map<u64, Record>,
     leaves: u64,
+    /// Where each leaf of the open bundle ends.
+    ends: [u32; BUNDLE_LEAVES],
+    /// The number of entries up to the last event that was not routine.
+    revised: u64,
 }
 
 /// What a record's row has in the place of a participant.
@@ -127,6 +135,8 @@ impl Index {
             last_event: Vec::new(),
             public_records: Map::new(),
             leaves: 0,
+            ends: [0; BUNDLE_LEAVES],
+            revised: 0,
         };
         let lacking = index.runs.end().min(history.size());
         index.leaves = history.seal_before(lacking)?;
@@ -182,6 +192,7 @@ impl Index {
             let entry = Entry::decode(leaf).expect("the ledger's own leaves decode");
             show(&entry);
             self.take(entry, place);
+            self.take_offset(leaf, place);
             self.leaves += 1;
             if self.leaves.is_multiple_of(SEGMENT_LEAVES) && self.leaves > self.open.first {
                 let next = Segment::from(self.leaves);
@@ -288,16 +299,27 @@ impl Index {
     /// sealed for long; one that cannot be read is as good as none.
     pub fn seal_after(&self, size: u64) -> Option<Timestamp> {
         self.last_seal.filter(|last| *last > size)?;
-        let span = Span::new(Kind::Seal, 0, size + 1, u64::MAX);
-        let in_files = self.runs.first_place(&span, size).ok().flatten();
-        let first = in_files.or_else(|| {
-            let mut waiting = Vec::new();
-            for segment in self.runs.writing().chain([&self.open]) {
-                segment.places(&span, self.leaves, &mut waiting);
-            }
-            waiting.first().copied()
-        });
-        first.map(|key| Timestamp(time_of_seal(&key)))
+        self.seals(size).after(size)
+    }
+
+    /// The seals beyond a size.
+    pub(crate) fn seals(&self, size: u64) -> Seals {
+        Seals(self.find(Span::new(Kind::Seal, 0, size + 1, u64::MAX)))
+    }
+
+    /// Where the leaves of all full bundles are in their files.
+    pub(crate) fn offsets(&self) -> Offsets {
+        let segments = self.runs.writing().chain([&self.open]);
+        Offsets {
+            runs: self.runs.files(),
+            recent: segments.flat_map(|it| &it.offsets).cloned().collect(),
+        }
+    }
+
+    /// The number of entries up to the last event other than interval readings, orders and
+    /// deposits. A draft of fewer entries may lack a change that someone is waiting to see.
+    pub(crate) fn revised(&self) -> u64 {
+        self.revised
     }
 
     /// Files whose digest the scrub compares.
@@ -349,6 +371,15 @@ impl Index {
         }
     }
 
+    fn take_offset(&mut self, leaf: &[u8], place: u64) {
+        let within = (place % BUNDLE_LEAVES as u64) as usize;
+        let start = within.checked_sub(1).map_or(0, |before| self.ends[before]);
+        self.ends[within] = start + (size_of::<u16>() + leaf.len()) as u32;
+        if within + 1 == BUNDLE_LEAVES && place >= self.open.first {
+            self.open.offsets.push(Arc::new(self.ends));
+        }
+    }
+
     fn take(&mut self, entry: Entry, place: u64) {
         match entry {
             Entry::Genesis(_) | Entry::Voters { .. } | Entry::Recovery(_) => {}
@@ -358,8 +389,13 @@ impl Index {
             }
             Entry::Event { signed, outcome } => {
                 self.put_key(hash_key(Kind::Event, &event_hash(&signed), place), place);
-                if let Some(record) = accepted_record(&signed, &outcome) {
-                    self.take_record(record, place);
+                if let Ok(event) = SignedEvent::parse(&signed) {
+                    if !is_routine(&event.body().action) {
+                        self.revised = place + 1;
+                    }
+                    if let Some(record) = accepted_record(&event, &outcome) {
+                        self.take_record(record, place);
+                    }
                 }
                 self.last_event = signed;
             }
@@ -513,13 +549,32 @@ impl Index {
 /// The accepted record in an encoded entry.
 pub(crate) fn record_in(leaf: &[u8]) -> Option<Record> {
     match Entry::decode(leaf).ok()? {
-        Entry::Event { signed, outcome } => accepted_record(&signed, &outcome),
+        Entry::Event { signed, outcome } => {
+            accepted_record(&SignedEvent::parse(&signed).ok()?, &outcome)
+        }
         _ => None,
     }
 }
 
-fn accepted_record(signed: &[u8], outcome: &[u16]) -> Option<Record> {
-    match &SignedEvent::parse(signed).ok()?.body().action {
+fn is_routine(action: &Action) -> bool {
+    matches!(
+        action,
+        Action::SubmitReadings(_)
+            | Action::Deposit { .. }
+            | Action::PlaceOrders(_)
+            | Action::PlaceOrdersWith(_)
+            | Action::PlaceImmediate(_)
+            | Action::PlaceBundle { .. }
+            | Action::ChangeOrders(_)
+            | Action::CancelOrders(_)
+            | Action::CancelBundle { .. }
+            | Action::CancelAll { .. }
+            | Action::SetSchedule { .. }
+    )
+}
+
+fn accepted_record(event: &SignedEvent, outcome: &[u16]) -> Option<Record> {
+    match &event.body().action {
         Action::Record(record) if outcome == [0] => Some(record.clone()),
         _ => None,
     }

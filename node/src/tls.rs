@@ -238,6 +238,19 @@ impl Tls {
         Ok(true)
     }
 
+    /// Replaces the certificate file, if the new one fits the key, and serves it.
+    pub(crate) fn install(&self, pem: &[u8]) -> anyhow::Result<()> {
+        let staged = self.certificate.with_extension("offered");
+        fs::write(&staged, pem)?;
+        let passphrase = self.passphrase.as_deref().map(String::as_str);
+        let checked = read(&staged, &self.key, passphrase);
+        fs::remove_file(&staged)?;
+        checked?;
+        wattle_client::durable::replace(&self.certificate, pem)?;
+        self.renew()?;
+        Ok(())
+    }
+
     /// Looks after the certificate until the node stops: takes over a new one, and warns of the end
     /// of an old one.
     pub(crate) async fn look_after(

@@ -192,7 +192,11 @@ impl<'a> Park<'a> {
                 tr!("set --to no earlier than --from"),
             ));
         }
-        Ok((from, to))
+        // A period of several years is cut to the park's life and a year on either side.
+        let year = 366 * DeliveryInterval::PER_DAY;
+        let earliest = self.genesis.body().first_interval.minus(year);
+        let from = from.max(earliest.min(to.minus(year)));
+        Ok((from, to.min(next.max(from).plus(year))))
     }
 
     /// The key of `--key`, or of this name in the data folder.

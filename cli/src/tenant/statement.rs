@@ -8,6 +8,7 @@ use wattle_client::Client;
 use wattle_client::api::{SettledLine, Statement};
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::DeliveryInterval;
+use wattle_office::Period;
 use wattle_reports::estimates::Estimates;
 use wattle_reports::statement::{Account, moved};
 
@@ -43,7 +44,7 @@ pub(crate) fn run(
         .find(|known| known.id == participant);
     let name = known.map(|known| known.name).unwrap_or_default();
     let names = (park.genesis.body().name.clone(), name);
-    let (statement, closing) = fetch(&client, participant, period)?;
+    let (statement, closing) = fetch((&client, &park), participant, period)?;
     let mut account = Account::sum(statement, names, park.offset(), closing).ok_or_else(|| {
         Failure::new(
             Exit::Failure,
@@ -66,29 +67,44 @@ pub(crate) fn run(
     output.report(&account, args.format)
 }
 
-/// Fetches a period's statement and its closing balance, which is the current balance minus all
-/// later movements.
+/// Fetches a period's statement and its closing balance.
 fn fetch(
-    client: &Client,
+    (client, park): (&Client, &Park<'_>),
     participant: ParticipantId,
     (from, to): (DeliveryInterval, DeliveryInterval),
 ) -> Result<(Statement, i128), Failure> {
+    let first = park.genesis.body().first_interval;
     for _ in 0..ATTEMPTS {
         let balance = client.balance(participant)?.balance;
+        let now = DeliveryInterval::containing(client.status()?.park_time_ms).max(first);
         let mut statement = Statement::empty(participant, from, to);
-        statements(client, participant, (from, to), |one| {
-            statement.log = one.log;
-            statement.lines.extend(one.lines);
-            statement.funds.extend(one.funds);
-            statement.charges.extend(one.charges);
-        })?;
-        let now = DeliveryInterval::containing(client.status()?.park_time_ms);
-        let mut after = 0;
-        statements(client, participant, (to.next(), now), |one| {
-            after += moved(&one)
-        })?;
+        let join = |all: &mut Statement, more: Statement| {
+            all.log = more.log;
+            all.lines.extend(more.lines);
+            all.funds.extend(more.funds);
+            all.charges.extend(more.charges);
+        };
+        // Nothing is settled outside the park's life, so that is requested in larger parts.
+        let outside = |all: &mut Statement, (from, to): Period| {
+            if from <= to {
+                let ask = |from, to| client.statement(participant, from, to);
+                join(all, parts((from, to), ask, join)?);
+            }
+            Ok::<(), Failure>(())
+        };
+        outside(&mut statement, (from, to.min(first.minus(1))))?;
+        let life = (from.max(first), to.min(now));
+        statements(client, participant, life, |one| join(&mut statement, one))?;
+        outside(&mut statement, (from.max(now.next()), to))?;
+        let mut closing = i128::from(balance.0);
+        match client.closing_balance(participant, to)? {
+            Some(calculated) => closing = calculated.balance.0.into(),
+            None => statements(client, participant, (to.next(), now), |one| {
+                closing -= moved(&one);
+            })?,
+        }
         if client.balance(participant)?.balance == balance {
-            return Ok((statement, i128::from(balance.0) - after));
+            return Ok((statement, closing));
         }
     }
     let what = tr!("the balance kept changing while the statement was read");

@@ -63,7 +63,7 @@ pub use months::{
     MonthsReport, PointCharge, ReconciliationResponse, Resale,
 };
 pub use notice::{HELD_NOTICE, MeterNotice, MeterNotices, NOTICE_BYTES_MAX};
-pub use problem::{Problem, TLS_ONLY};
+pub use problem::{OVERLOADED, Problem, TLS_ONLY};
 pub use profile::{Efficiency, LoadProfile, MeasuredInterval};
 pub use reading::{MeterReading, MeterRegisters, RegisterSegment};
 pub use recovery::{
@@ -77,7 +77,7 @@ pub use registry::{
     RegisteredTariff, RegisteredTerms, Registry,
 };
 pub use session::SessionTicket;
-pub use statement::{Funds, Posting, RunLine, SettledLine, Standing, Statement};
+pub use statement::{ClosingBalance, Funds, Posting, RunLine, SettledLine, Standing, Statement};
 pub use status::{
     Ready, Role, Sealed, SilentMeter, SilentMeters, SnapshotStatus, Status, TimeHold, TrustUpdate,
     UnreachedNode,

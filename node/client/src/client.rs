@@ -424,6 +424,27 @@ impl Client {
         self.private(&format!("/v1/balance?participant={participant}"))
     }
 
+    /// The balance with which a statement up to `last` closes; needs credentials. `None` from a
+    /// node that is too old to calculate it.
+    pub fn closing_balance(
+        &self,
+        participant: ParticipantId,
+        last: DeliveryInterval,
+    ) -> Result<Option<crate::api::ClosingBalance>, ClientError> {
+        let query = format!("participant={participant}&interval={}", last.0);
+        match self.private(&format!("/v1/closing-balance?{query}")) {
+            Err(error) if error.is_not_found() => Ok(None),
+            other => other.map(Some),
+        }
+    }
+
+    /// Replaces the answering node's TLS certificate; needs a registrar's credentials.
+    pub fn install_certificate(&self, pem: &[u8]) -> Result<(), ClientError> {
+        let hash = wattle_formats::hash::sha256(&[pem]);
+        let target = format!("/v1/tls-certificate?sha256={hash}");
+        self.post(&target, true, (pem, Duration::ZERO), Response::empty)
+    }
+
     /// What a meter has reported for the end of an interval; needs credentials.
     pub fn reading(
         &self,

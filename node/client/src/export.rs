@@ -20,6 +20,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 use std::{fs, io};
 use tr::tr;
+use wattle_formats::export::gzip;
 use wattle_formats::log::Checkpoint;
 use wattle_formats::log::note::Note;
 use wattle_formats::log::tiles::{TilePath, files_of, partials_of};
@@ -40,7 +41,7 @@ pub struct Exported {
     pub bytes: u64,
     /// The size of the earlier export that was extended, or 0.
     pub previous: u64,
-    /// The bytes of log files that were transferred.
+    /// The bytes of log files that were transferred, before compression.
     pub transferred: u64,
 }
 
@@ -128,7 +129,13 @@ pub fn export_of(
     folder: &Path,
     progress: impl FnMut(u64, u64),
 ) -> Result<Exported, ExportError> {
-    copy(Origin::Node(client), note, folder, Older::Repair, progress)
+    copy(
+        Origin::Node(client),
+        note,
+        folder,
+        Options::default(),
+        progress,
+    )
 }
 
 /// The same from a log's files as they lie in a folder, be it a node's while it writes, or behind
@@ -142,19 +149,45 @@ pub fn export_plain(
     progress: impl FnMut(u64, u64),
 ) -> Result<Exported, ExportError> {
     let note = plain.checkpoint()?;
-    copy(Origin::Plain(plain), &note, folder, Older::Repair, progress)
+    copy(
+        Origin::Plain(plain),
+        &note,
+        folder,
+        Options::default(),
+        progress,
+    )
 }
 
 /// Reads a file of the log.
 type ReadTile<'a> = dyn Fn(&TilePath) -> Result<Vec<u8>, ExportError> + 'a;
 
-/// What an extension does about the files of the earlier export.
-#[derive(Clone, Copy)]
-enum Older {
-    /// Looks for each of them, and fetches those that are missing.
-    Repair,
-    /// Leaves them alone.
-    Skip,
+/// How a directory is written.
+#[derive(Debug, Clone, Copy, Default)]
+#[non_exhaustive]
+pub struct Options {
+    /// Whether new full entry bundles are stored in gzip format, which only Wattle reads in place.
+    pub compresses: bool,
+    /// Whether the files of the earlier export are left alone. Otherwise missing ones are fetched.
+    pub skips_older: bool,
+}
+
+/// Copies the log up to its last checkpoint, like [`export`].
+///
+/// # Errors
+/// Any [`ExportError`].
+pub fn export_with(
+    client: &Client,
+    folder: &Path,
+    options: Options,
+) -> Result<Exported, ExportError> {
+    let note = fetch("checkpoint", client.checkpoint())?;
+    copy(Origin::Node(client), &note, folder, options, |_, _| {})
+}
+
+/// The files in which a directory can have a tile or bundle: plain, and then compressed.
+fn stored(folder: &Path, path: &TilePath) -> impl Iterator<Item = PathBuf> {
+    let names = [Some(path.to_string()), gzip::path_of(path)];
+    names.into_iter().flatten().map(|name| folder.join(name))
 }
 
 /// The tiles and bundles of a log of `size` entries that a reader of the first `after` needs.
@@ -168,7 +201,7 @@ fn copy(
     origin: Origin<'_>,
     note: &str,
     folder: &Path,
-    older: Older,
+    options: Options,
     mut progress: impl FnMut(u64, u64),
 ) -> Result<Exported, ExportError> {
     let read = |path: &TilePath| origin.tile(path);
@@ -180,36 +213,41 @@ fn copy(
         _ => note,
     };
     let checkpoint = parse(note)?;
-    let files = match older {
-        Older::Repair => files_after(0, checkpoint.size()),
-        Older::Skip => files_after(previous, checkpoint.size()),
-    };
+    let after = if options.skips_older { previous } else { 0 };
+    let files = files_after(after, checkpoint.size());
     let total = files.len() as u64 + 1;
     let (mut bytes, mut transferred) = (note.len() as u64, 0);
+    let local = Plain::Folder(folder.to_owned());
+    let either = |path: &TilePath| local.tile(path).or_else(|_| read(path));
+    let mut scan = older::Scan::new(previous, checkpoint.size(), &either);
     for (done, path) in files.iter().enumerate() {
         progress(done as u64, total);
-        let target = folder.join(path.to_string());
+        let is_new = path.leaves().end > previous;
         // Beyond an earlier export, an interrupted run may have left files of a discarded branch.
-        let is_settled = path.leaves().end <= previous || earlier.is_none() && path.is_full();
-        if let Some(file) = fs::metadata(&target).ok().filter(|_| is_settled) {
+        let is_settled = !is_new || earlier.is_none() && path.is_full();
+        let existing = stored(folder, path).find_map(|file| fs::metadata(file).ok());
+        if let Some(file) = existing.as_ref().filter(|_| is_settled) {
             bytes += file.len();
+            if is_new {
+                scan.file(path, &local.tile(path).unwrap_or_default());
+            }
             continue;
         }
         let content = read(path)?;
         earlier::check_widened(folder, previous, path, &content)?;
-        write(&target, &content)?;
-        bytes += content.len() as u64;
+        if is_new {
+            scan.file(path, &content);
+        }
         transferred += content.len() as u64;
-    }
-    let local = Plain::Folder(folder.to_owned());
-    let either = |path: &TilePath| local.tile(path).or_else(|_| read(path));
-    let mut scan = older::Scan::new(previous, checkpoint.size(), &either);
-    let is_new = |path: &&TilePath| path.leaves().end > previous;
-    for path in files.iter().filter(is_new) {
-        scan.file(
-            path,
-            &fs::read(folder.join(path.to_string())).unwrap_or_default(),
-        );
+        if existing.is_some() && path.is_full() {
+            earlier::remove(folder, [*path].into_iter());
+        }
+        let (name, content) = match gzip::path_of(path).filter(|_| options.compresses) {
+            Some(name) => (name, gzip::compress(&content)),
+            None => (path.to_string(), content),
+        };
+        write(&folder.join(name), &content)?;
+        bytes += content.len() as u64;
     }
     let notes = scan.copy(origin, &mut |path, note| write(&folder.join(path), note))?;
     if let Some((kept, size)) = earlier

@@ -10,7 +10,8 @@ mod payment;
 use maud::{Markup, html};
 use tr::tr;
 use wattle_formats::registration::ParticipantId;
-use wattle_market::interval::LocalMonth;
+use wattle_market::interval::{LocalMonth, Timestamp};
+use wattle_reports::draft::calculated;
 use wattle_reports::usage::{Period, Span};
 use wattle_words::shown;
 
@@ -66,6 +67,16 @@ impl Stage {
             },
         } }
     }
+}
+
+/// Adds the time of the draft from which a page's provisional figures come.
+pub fn with_draft_time(content: Content, time: Option<Timestamp>, offset: i16) -> Content {
+    let Content { title, body } = content;
+    let body = html! {
+        (body)
+        @if let Some(time) = time { p.soft id="draft-time" { (calculated(time, offset)) } }
+    };
+    Content { title, body }
 }
 
 /// The placeholder for a page whose data the node is still calculating.

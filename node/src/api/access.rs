@@ -87,7 +87,9 @@ impl FromRequestParts<Api> for Identified {
                 return Err(Failure::new(status, "unauthorized", error.to_string()));
             }
         };
-        Ok(Identified(key, reader(api, key).await?))
+        let reader = reader(api, key).await?;
+        api.admission.admit(parts, key).await?;
+        Ok(Identified(key, reader))
     }
 }
 

@@ -21,12 +21,11 @@ use wattle_reports::payment::Date;
 use wattle_state::State;
 
 use super::failure::Failure;
-use super::market::read;
+use super::history::indexed;
 use super::months::invoices_of;
-use super::private::facts;
 use super::registry::registry_of;
 use super::{Api, backup, draft, usage};
-use crate::event_loop;
+use crate::event_loop::{self, View};
 
 /// Each account's documents, and under `None` the park's.
 #[derive(Default)]
@@ -150,7 +149,7 @@ async fn documents(
     registry: &OnceCell<Registry>,
 ) -> Result<Arc<Documents>, Failure> {
     let offset = api.genesis.body().utc_offset_minutes;
-    let indexed = api.ask(move |view| {
+    let find = move |view: &View| {
         let (index, state) = (&view.index, view.ledger().state());
         let months = |id| index.months_of(id, DeliveryInterval(0), DeliveryInterval(u64::MAX));
         (
@@ -159,10 +158,12 @@ async fn documents(
             recipient(state, id),
             Date::of(state.clock().time, offset),
         )
+    };
+    let asked = api.read(find, |(months, payments, recipient, today), _| {
+        let payments = payments.map_or(Ok(Vec::new()), |found| indexed(found.leaves()))?;
+        Ok((indexed(months.leaves())?, payments, recipient, today))
     });
-    let (months, payments, recipient, today) = indexed.await?;
-    let leaves = read(months.leaves())?;
-    let payments = payments.map_or(Ok(Vec::new()), |found| read(found.leaves()))?;
+    let (leaves, payments, recipient, today) = asked.await?;
     let version = (today, usage::mark(&[&leaves[..], &payments].concat()));
     let cached = api.alerts.0.lock().await.get(&id).cloned();
     if let Some(cached) = cached.filter(|it| it.version == version) {
@@ -199,15 +200,16 @@ async fn corrections(
     leaves: &[u64],
     today: Date,
 ) -> Result<Vec<Alert>, Failure> {
-    let (mut leaves, offset) = (leaves.to_vec(), recipient.utc_offset_minutes);
-    let recent = api.ask(move |view| {
-        let is_old = |time| today.since(Date::of(time, offset)) >= RECENT_DAYS;
-        let old =
-            leaves.partition_point(|leaf| view.index.seal_after(leaf + 1).is_some_and(is_old));
-        (leaves.split_off(old), view.history.open_bundle())
-    });
-    let (leaves, open) = recent.await?;
-    let facts = facts(api, &leaves, &open)?.into_iter();
+    let (leaves, offset) = (leaves.to_vec(), recipient.utc_offset_minutes);
+    let recent = api.read(
+        |view| view.index.seals(0),
+        move |seals, log| {
+            let is_old = |time| today.since(Date::of(time, offset)) >= RECENT_DAYS;
+            let old = leaves.partition_point(|leaf| seals.after(leaf + 1).is_some_and(is_old));
+            log.facts(&leaves[old..])
+        },
+    );
+    let facts = recent.await?.into_iter();
     let mut alerts: Vec<_> = facts
         .filter_map(|(at, fact)| recipient.correction(at, fact))
         .collect();

@@ -1,11 +1,13 @@
 //! Request bodies of bounded size.
 
 use super::failure::Failure;
+use super::query::Parameters;
 use axum::body::HttpBody as _;
 use axum::extract::Request;
 use axum::http::header;
 use futures::StreamExt as _;
 use std::time::Duration;
+use wattle_formats::hash::{Hash, sha256};
 
 /// How long a rejected body is discarded. Closing at once would reset the connection of a client
 /// that is still sending, and it would never see the response (RFC 9112, section 9.6).
@@ -29,4 +31,18 @@ pub(super) async fn read(request: Request, bytes_max: usize) -> Result<Option<Ve
         tokio::spawn(tokio::time::timeout(LINGER, discard));
     }
     Ok(None)
+}
+
+/// The same for a body whose hash is in the signed parameter `sha256`.
+pub(super) async fn signed(
+    request: Request,
+    parameters: &Parameters,
+    bytes_max: usize,
+) -> Result<Option<Vec<u8>>, Failure> {
+    match read(request, bytes_max).await? {
+        Some(bytes) if parameters.required::<Hash>("sha256")? != sha256(&[&bytes]) => Err(
+            Failure::malformed("the body does not match the signed hash"),
+        ),
+        bytes => Ok(bytes),
+    }
 }

@@ -10,13 +10,9 @@ use wattle_state::State;
 
 use super::Api;
 use super::failure::Failure;
-use super::log::leaves;
-use super::market::read;
-use super::private::{decode, facts};
+use super::history::{ENTRIES_AT_ONCE, indexed};
 use super::usage::Range;
-
-/// The number of entries that are decoded at a time.
-const ENTRIES_AT_ONCE: usize = 1_024;
+use crate::event_loop::View;
 
 /// Folds the monthly facts of the park and of one or all participants, in ledger order.
 pub(super) async fn fold_monthly_facts<T: Default + Send + 'static>(
@@ -24,7 +20,7 @@ pub(super) async fn fold_monthly_facts<T: Default + Send + 'static>(
     only: Option<ParticipantId>,
     take: fn(&mut T, Option<ParticipantId>, Fact),
 ) -> Result<T, Failure> {
-    let indexed = api.ask(move |view| {
+    let find = move |view: &View| {
         let all = view
             .ledger()
             .state()
@@ -40,17 +36,13 @@ pub(super) async fn fold_monthly_facts<T: Default + Send + 'static>(
                     .months_of(id, DeliveryInterval(0), DeliveryInterval(u64::MAX)),
             )
         });
-        (
-            own.chain([(None, view.index.months())]).collect::<Vec<_>>(),
-            view.history.open_bundle(),
-        )
-    });
-    let ((found, open), api) = (indexed.await?, api.clone());
-    let fold = tokio::task::spawn_blocking(move || {
+        own.chain([(None, view.index.months())]).collect::<Vec<_>>()
+    };
+    api.read(find, move |found, log| {
         let (mut entries, mut result) = (Vec::new(), T::default());
         for (owner, found) in found {
             entries.extend(
-                read(found.leaves())?
+                indexed(found.leaves())?
                     .into_iter()
                     .map(|entry| (entry, owner)),
             );
@@ -58,13 +50,13 @@ pub(super) async fn fold_monthly_facts<T: Default + Send + 'static>(
         entries.sort_unstable();
         for part in entries.chunks(ENTRIES_AT_ONCE) {
             let indexes: Vec<u64> = part.iter().map(|(entry, _)| *entry).collect();
-            for ((_, fact), (_, owner)) in facts(&api, &indexes, &open)?.into_iter().zip(part) {
+            for ((_, fact), (_, owner)) in log.facts(&indexes)?.into_iter().zip(part) {
                 take(&mut result, *owner, fact);
             }
         }
         Ok(result)
-    });
-    fold.await.map_err(|_| Failure::stopping())?
+    })
+    .await
 }
 
 /// The books of the whole park, and the number of entries that they cover.
@@ -76,7 +68,7 @@ pub(super) async fn with_park_books<T: Send + 'static>(
     work: impl FnOnce(&Books, &State) -> T + Send + 'static,
 ) -> Result<T, Failure> {
     let mut cached = Arc::clone(&api.books).lock_owned().await;
-    let indexed = api.ask(|view| {
+    let find = |view: &View| {
         let (index, state) = (&view.index, view.ledger().state());
         let ids = || state.registry.participants().iter().map(|(id, _)| *id);
         let months =
@@ -85,24 +77,18 @@ pub(super) async fn with_park_books<T: Send + 'static>(
         let funds: Vec<_> = ids()
             .map(|id| index.funds(id, Timestamp(0), Timestamp(u64::MAX)))
             .collect();
-        (
-            documents,
-            funds,
-            view.history.open_bundle(),
-            view.ledger().clone(),
-        )
-    });
-    let ((documents, funds, open, ledger), api) = (indexed.await?, api.clone());
-    let task = tokio::task::spawn_blocking(move || {
+        (documents, funds, view.ledger().clone())
+    };
+    api.read(find, move |(documents, funds, ledger), log| {
         let (books, size) = &mut *cached;
         let mut new = Vec::new();
         for found in documents {
-            new.extend(read(found.leaves())?);
+            new.extend(indexed(found.leaves())?);
         }
         for found in funds {
             // The event before a movement of funds tells a payout from a reversal.
             new.extend(
-                read(found.leaves())?
+                indexed(found.leaves())?
                     .into_iter()
                     .flat_map(|leaf| [leaf - 1, leaf]),
             );
@@ -111,14 +97,14 @@ pub(super) async fn with_park_books<T: Send + 'static>(
         new.sort_unstable();
         new.dedup();
         for part in new.chunks(ENTRIES_AT_ONCE) {
-            for (entry, leaf) in part.iter().zip(leaves(&api, part, &open)?) {
-                books.read_entry(&decode(&leaf)?);
-                *size = entry + 1;
+            for (index, entry) in part.iter().zip(log.entries(part)?) {
+                books.read_entry(&entry);
+                *size = index + 1;
             }
         }
         Ok(work(books, ledger.state()))
-    });
-    task.await.map_err(|_| Failure::stopping())?
+    })
+    .await
 }
 
 /// The true-ups and notes for a period.

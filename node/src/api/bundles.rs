@@ -4,9 +4,11 @@ use super::Api;
 use super::access::Reader;
 use super::extent::extent;
 use super::failure::Failure;
-use super::market::{range, read};
-use super::private::{facts, participant};
+use super::history::indexed;
+use super::market::range;
+use super::private::participant;
 use super::query::Parameters;
+use crate::event_loop::View;
 use axum::Json;
 use axum::extract::{RawQuery, State};
 use wattle_client::api::{Bundles, ClosedBundle, OpenBundle};
@@ -22,7 +24,7 @@ pub(super) async fn bundles(
     let parameters = Parameters::parse(query.as_deref(), &["participant", "from", "to"])?;
     let participant = participant(&parameters, reader)?;
     let (from, to) = range(&parameters)?;
-    let asked = api.ask(move |view| {
+    let find = move |view: &View| {
         let rows = view.ledger().state().joint.bundles().iter();
         let own = rows.filter(|(_, row)| row.participant == participant);
         let open = own.map(|((day, id), row)| OpenBundle {
@@ -35,12 +37,16 @@ pub(super) async fn bundles(
             reserved: row.reserved,
         });
         let open: Vec<OpenBundle> = open.collect();
-        let tail = (view.history.open_bundle(), extent(view));
-        (open, view.index.bundles(participant, from, to), tail)
+        (
+            open,
+            view.index.bundles(participant, from, to),
+            extent(view),
+        )
+    };
+    let asked = api.read(find, |(open, found, extent), log| {
+        Ok((open, log.facts(&indexed(found.leaves())?)?, extent))
     });
-    let (open, found, (tail, log)) = asked.await?;
-    let places = read(found.leaves())?;
-    let closed = facts(&api, &places, &tail)?;
+    let (open, closed, log) = asked.await?;
     Ok(Json(Bundles {
         participant,
         log,

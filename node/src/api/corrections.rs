@@ -12,10 +12,9 @@ use wattle_market::interval::LocalMonth;
 use super::Api;
 use super::access::Reader;
 use super::failure::Failure;
-use super::log::leaves;
-use super::market::read;
-use super::private::facts;
+use super::history::indexed;
 use super::query::{Named, Parameters};
+use crate::event_loop::View;
 use crate::index::record_in;
 use crate::{folder, lock_states};
 
@@ -32,26 +31,20 @@ pub(super) async fn state(
     let parameters = Parameters::parse(query.as_deref(), &["month"])?;
     let month: Option<LocalMonth> = parameters.optional("month")?;
     let turn = TURN.acquire().await.map_err(|_| Failure::stopping())?;
-    let asked = api.ask(|view| {
-        (
-            view.ledger().clone(),
-            view.index.months(),
-            view.history.open_bundle(),
-        )
-    });
-    let (mut ledger, months, open) = asked.await?;
-    let task = tokio::task::spawn_blocking(move || {
+    let find = |view: &View| (view.ledger().clone(), view.index.months());
+    let data_dir = api.data_dir.clone();
+    api.read(find, move |(mut ledger, months), log| {
         let _turn = turn;
         let Some(month) = month else {
             return Ok(ledger.snapshot().to_bytes());
         };
-        let all = facts(&api, &read(months.leaves())?, &open)?;
+        let all = log.facts(&indexed(months.leaves())?)?;
         let lock = all.into_iter().rev().find_map(|(_, fact)| match fact {
             Fact::Billing(BillingFact::Locked {
                 month: locked,
                 closes_at,
                 ..
-            }) => (locked == month).then_some(lock_states::path(&api.data_dir, (month, closes_at))),
+            }) => (locked == month).then_some(lock_states::path(&data_dir, (month, closes_at))),
             _ => None,
         });
         // An unreadable file is as good as none, because the log has the same data.
@@ -61,8 +54,9 @@ pub(super) async fn state(
                     "this node has no state of {month}; replay the log instead"
                 ))
             })
-    });
-    task.await.map_err(|_| Failure::stopping())?.map(bytes)
+    })
+    .await
+    .map(bytes)
 }
 
 /// `GET /v1/corrections/{hash}`.
@@ -75,23 +69,18 @@ pub(super) async fn inputs(
     let evidence: Hash = hash
         .parse()
         .map_err(|error| Failure::malformed(format!("invalid hash {hash:?}: {error}")))?;
-    let asked = api.ask(move |view| {
-        (
-            view.index.correction_records(&evidence),
-            view.history.open_bundle(),
-        )
-    });
-    let (found, open) = asked.await?;
-    let task = tokio::task::spawn_blocking(move || {
-        let all = leaves(&api, &read(found.leaves())?, &open)?;
+    let find = move |view: &View| view.index.correction_records(&evidence);
+    api.read(find, move |found, log| {
+        let all = log.leaves(&indexed(found.leaves())?)?;
         let records: Vec<Record> = all.iter().filter_map(|leaf| record_in(leaf)).collect();
         Record::correction(&records, evidence).ok_or_else(|| {
             Failure::not_found(format!(
                 "no correction has the hash {evidence}; check the note"
             ))
         })
-    });
-    task.await.map_err(|_| Failure::stopping())?.map(bytes)
+    })
+    .await
+    .map(bytes)
 }
 
 fn bytes(body: Vec<u8>) -> Response {

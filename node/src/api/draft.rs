@@ -33,6 +33,8 @@ const WAIT: Duration = Duration::from_millis(750);
 const REUSE_FACTOR: u32 = 20;
 /// A draft that took longer is slow.
 const SLOW: Duration = Duration::from_secs(5);
+/// Pages reuse a draft for this much ledger time, unless more than routine events have followed.
+const PAGE_REUSE_MS: u64 = 3_600_000;
 /// How often the node checks whether a scheduled draft is due.
 const SCHEDULE_PERIOD: Duration = Duration::from_secs(300);
 
@@ -239,12 +241,31 @@ async fn wait_for(
     Ok(cached())
 }
 
-/// Updates the draft as a tenant's request would, or to at least `entries`. Returns whether it is
+/// Updates the draft as far as a page needs it, or to at least `entries`. Returns whether it is
 /// still pending.
 pub(super) async fn request(api: &Api, entries: Option<u64>) -> Result<bool, Failure> {
+    let latest = api.drafts.latest().clone().filter(|_| entries.is_none());
+    if let Some(latest) = latest
+        && api.ask(move |view| suits_pages(&latest, view)).await?
+    {
+        return Ok(false);
+    }
     // Naming a participant avoids a copy of every bill.
     let response = response(api, Some(ParticipantId(0)), entries, entries.is_some());
     Ok(response.await?.pending)
+}
+
+fn suits_pages(
+    Cached {
+        draft,
+        next_final: next,
+        ..
+    }: &Cached,
+    view: &View,
+) -> bool {
+    *next == next_final(view)
+        && draft.log.committed >= view.index.revised()
+        && view.ledger().state().clock().time < draft.calculated_ms.plus_millis(PAGE_REUSE_MS)
 }
 
 /// The months of a draft from at least `entries` entries. `None` while it is pending.

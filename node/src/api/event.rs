@@ -2,7 +2,7 @@
 
 use super::extent::extent;
 use super::failure::Failure;
-use super::market::read;
+use super::history::indexed;
 use super::query::{Named, Parameters};
 use super::{Api, body};
 use crate::event_loop::{Progress, Submission, SubmitError, View};
@@ -146,25 +146,24 @@ pub(super) async fn lookup(
 
 /// What became of an event.
 pub(super) async fn state_of(api: &Api, event: Hash) -> Result<EventState, Failure> {
-    let places = move |view: &View| {
-        let open = view.history.open_bundle();
-        (
-            view.index.event(&event),
-            view.storage.is_promised(&event),
-            (open, extent(view)),
-        )
+    let find = move |view: &View| {
+        let is_promised = view.storage.is_promised(&event);
+        (view.index.event(&event), is_promised, extent(view))
     };
-    let (found, is_promised, (open, log)) = api.ask(places).await?;
-    for leaf in read(found.leaves())? {
-        let bytes = super::log::leaf(api, leaf, &open)?;
-        let Ok(Entry::Event { signed, outcome }) = Entry::decode(&bytes) else {
-            let reason = "the entry is not an event";
-            return Err(Failure::internal("read the event's ledger entry", &reason));
-        };
-        if event_hash(&signed) == event {
-            let outcome = EventOutcome::from_codes(event, leaf, &outcome);
-            return Ok(EventState::Committed(outcome.within(&log)));
-        }
+    let asked = api.read(find, move |(found, is_promised, extent), log| {
+        let leaves = indexed(found.leaves())?;
+        let mut entries = leaves.iter().zip(log.entries(&leaves)?);
+        let outcome = entries.find_map(|(leaf, entry)| match entry {
+            Entry::Event { signed, outcome } if event_hash(&signed) == event => {
+                Some(EventOutcome::from_codes(event, *leaf, &outcome).within(&extent))
+            }
+            _ => None,
+        });
+        Ok((outcome, is_promised))
+    });
+    let (outcome, is_promised) = asked.await?;
+    if let Some(outcome) = outcome {
+        return Ok(EventState::Committed(outcome));
     }
     if is_promised {
         return Ok(EventState::Pending(EventPending {

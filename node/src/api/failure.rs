@@ -5,8 +5,12 @@ use axum::extract::{Request, State};
 use axum::http::{StatusCode, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
-use wattle_client::api::{Problem, TLS_ONLY};
+use wattle_client::api::{OVERLOADED, Problem, TLS_ONLY};
 use wattle_formats::rejection::Rejection;
+
+/// Closing the connection gives its place to another client.
+pub(super) const RETRY_LATER: [(header::HeaderName, &str); 2] =
+    [(header::RETRY_AFTER, "2"), (header::CONNECTION, "close")];
 
 /// A problem on its way to the client.
 #[derive(Debug, Clone)]
@@ -46,6 +50,18 @@ impl Failure {
         Failure::new(StatusCode::SERVICE_UNAVAILABLE, "stopping", detail)
     }
 
+    /// The key has too many requests in progress.
+    pub(super) fn too_many_requests() -> Failure {
+        let detail = "this key has too many requests in progress; read their responses first";
+        Failure::new(StatusCode::TOO_MANY_REQUESTS, OVERLOADED, detail)
+    }
+
+    /// All clients together have.
+    pub(super) fn overloaded() -> Failure {
+        let detail = "the node is serving too many requests; try again in a few seconds";
+        Failure::new(StatusCode::SERVICE_UNAVAILABLE, OVERLOADED, detail)
+    }
+
     /// The node cannot read its own files; what exactly goes to its log, not to the client.
     pub(super) fn internal(what: &str, error: &dyn std::fmt::Display) -> Failure {
         tracing::error!(%error, "cannot {what}");
@@ -68,6 +84,7 @@ impl IntoResponse for Failure {
         (
             status,
             [(header::CONTENT_TYPE, "application/problem+json")],
+            (self.0.name == OVERLOADED).then_some(RETRY_LATER),
             body,
         )
             .into_response()

@@ -10,10 +10,10 @@ use super::access::Reader;
 use super::books::restatements_of;
 use super::extent::extent;
 use super::failure::Failure;
-use super::log::OpenBundle;
-use super::market::read;
-use super::private::{facts, participant};
+use super::history::{ENTRIES_AT_ONCE, Log, indexed};
+use super::private::participant;
 use super::query::Parameters;
+use crate::event_loop::View;
 use crate::index::Found;
 use axum::Json;
 use axum::extract::{RawQuery, State};
@@ -24,7 +24,6 @@ use std::time::Duration;
 use tokio::sync::{Mutex, watch};
 use wattle_client::api::{Extent, GreenMonth, GreenPark, GreenPoint, GreenSettings};
 use wattle_formats::books::{Booking, Restatement, Withheld, narrow, restate_park};
-use wattle_formats::log::tiles::TILE_WIDTH;
 use wattle_formats::registration::ParticipantId;
 use wattle_formats::trace::TraceTerms;
 use wattle_market::green::{GreenSums, ParkUse, Settled};
@@ -217,7 +216,11 @@ async fn month_of(
             first.last_of_month(known.offset),
         );
         let is_final = last < known.changing;
-        let month = match kept(api, name).filter(|_| is_final) {
+        let cached = match is_final {
+            true => api.read_files(move |api| Ok(kept(api, name))).await?,
+            false => None,
+        };
+        let month = match cached {
             Some(month) => month,
             None => {
                 let progress = open.remove(&first).filter(|it| it.revised == known.revised);
@@ -321,17 +324,11 @@ async fn worked_out(
         // Hourly matching needs whole hours, so an incomplete day is traced again next time.
         whole_days = (next > known.settled).then(|| progress.clone());
         let participants = known.participants.clone();
-        let (found, open) = api
-            .ask(move |view| {
-                let last = next.minus(1);
-                let of = |id: &ParticipantId| view.index.settled(*id, day, last);
-                let found: Vec<Found> = participants.iter().map(of).collect();
-                (found, view.history.open_bundle())
-            })
-            .await?;
-        let reader = api.clone();
-        let reading = tokio::task::spawn_blocking(move || settled(&reader, found, &open));
-        let settled = reading.await.map_err(|_| Failure::stopping())??;
+        let find = move |view: &View| {
+            let of = |id: &ParticipantId| view.index.settled(*id, day, next.minus(1));
+            participants.iter().map(of).collect()
+        };
+        let settled = api.read(find, settled).await?;
         progress
             .trace
             .go_on(&settled, &mut progress.stocks, (&rule, known.offset), first);
@@ -342,17 +339,16 @@ async fn worked_out(
 }
 
 /// All lines of a day.
-fn settled(api: &Api, found: Vec<Found>, open: &OpenBundle) -> Result<Settled, Failure> {
+fn settled(found: Vec<Found>, log: &Log) -> Result<Settled, Failure> {
     let mut settled = Settled::default();
     let mut places = Vec::new();
     for found in found {
-        places.extend(read(found.leaves())?);
+        places.extend(indexed(found.leaves())?);
     }
     // In log order, each bundle is read once and adjustments follow what they replace.
     places.sort_unstable();
-    let width = u64::from(TILE_WIDTH);
-    for bundle in places.chunk_by(|a, b| a / width == b / width) {
-        for (_, fact) in facts(api, bundle, open)? {
+    for part in places.chunks(ENTRIES_AT_ONCE) {
+        for (_, fact) in log.facts(part)? {
             if let Booking::Point(run) = Booking::of(&fact) {
                 settled.take(run.interval, run.point, run.line);
             }

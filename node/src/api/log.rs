@@ -1,13 +1,14 @@
-//! The log at its C2SP paths (tlog-tiles), and single leaves out of it.
+//! The log at its C2SP paths (tlog-tiles).
 
 use super::Api;
 use super::access::Reader;
+use super::encoding::Encoding;
 use super::failure::Failure;
 use super::query::Named;
 use axum::extract::{FromRequestParts as _, Request, State};
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
-use wattle_formats::log::tiles::{TILE_WIDTH, TileKind, TilePath, parse_bundle};
+use wattle_formats::log::tiles::{TileKind, TilePath};
 
 /// Content type of checkpoints, which are soon out of date.
 pub(super) const TEXT: [(header::HeaderName, &str); 2] = [
@@ -18,11 +19,6 @@ pub(super) const TEXT: [(header::HeaderName, &str); 2] = [
 const TILE: [(header::HeaderName, &str); 2] = [
     (header::CONTENT_TYPE, "application/octet-stream"),
     (header::CACHE_CONTROL, "public, max-age=31536000, immutable"),
-];
-/// The same of bundles, which not everybody may read.
-const BUNDLE: [(header::HeaderName, &str); 2] = [
-    (header::CONTENT_TYPE, "application/octet-stream"),
-    (header::CACHE_CONTROL, "no-store"),
 ];
 
 /// `GET /checkpoint`: the last one with its quorum of cosignatures.
@@ -59,7 +55,11 @@ fn note_or_none(
 }
 
 /// `GET /tile/…`: hash tiles for everyone, entry bundles for those who may read all entries.
-pub(super) async fn tile(State(api): State<Api>, request: Request) -> Result<Response, Failure> {
+pub(super) async fn tile(
+    State(api): State<Api>,
+    encoding: Encoding,
+    request: Request,
+) -> Result<Response, Failure> {
     let (mut parts, _) = request.into_parts();
     let path: TilePath = parts
         .uri
@@ -74,70 +74,15 @@ pub(super) async fn tile(State(api): State<Api>, request: Request) -> Result<Res
             .await?
             .check_office()?;
     }
-    match api.history.tile(&path) {
-        Ok(Some(bytes)) => {
-            let headers = match path.kind() {
-                TileKind::Entries => BUNDLE,
-                _ => TILE,
-            };
-            Ok((headers, bytes).into_response())
-        }
+    api.read_files(move |api| match api.history.tile(&path) {
+        Ok(Some(bytes)) => Ok(match path.kind() {
+            TileKind::Entries => encoding.respond("application/octet-stream", bytes),
+            _ => (TILE, bytes).into_response(),
+        }),
         Ok(None) => Err(Failure::not_found(format!(
             "{path} has not been published yet"
         ))),
         Err(error) => Err(Failure::internal("read a tile", &error)),
-    }
-}
-
-/// The open bundle: the index of its first leaf, and its bytes.
-pub(super) type OpenBundle = (u64, Vec<u8>);
-
-/// One leaf.
-pub(super) fn leaf(api: &Api, index: u64, open: &OpenBundle) -> Result<Vec<u8>, Failure> {
-    let mut leaves = leaves(api, &[index], open)?;
-    leaves
-        .pop()
-        .ok_or_else(|| Failure::internal("read a ledger entry", &index))
-}
-
-/// Leaves of the log, out of its bundles; the open one is what the loop had when it was asked for
-/// the places.
-pub(super) fn leaves(
-    api: &Api,
-    indices: &[u64],
-    open: &OpenBundle,
-) -> Result<Vec<Vec<u8>>, Failure> {
-    let width = u64::from(TILE_WIDTH);
-    let mut found = Vec::new();
-    let failed = |error: &dyn std::fmt::Display| Failure::internal("read an entry bundle", error);
-    for indices in indices.chunk_by(|a, b| a / width == b / width) {
-        let bytes;
-        let number = indices[0] / width;
-        let bundle = if open.0 / width == number {
-            split(&open.1)
-        } else {
-            let path =
-                TilePath::new(TileKind::Entries, number, TILE_WIDTH).map_err(|e| failed(&e))?;
-            let read = api.history.tile(&path).map_err(|error| failed(&error))?;
-            bytes = read.ok_or_else(|| failed(&format!("{path} is missing")))?;
-            parse_bundle(&bytes, TILE_WIDTH).map_err(|error| failed(&error))?
-        };
-        for index in indices {
-            let place = usize::try_from(index % width).expect("a place in a bundle is below 256");
-            let leaf = bundle.get(place).map(|leaf| leaf.to_vec());
-            found.push(leaf.ok_or_else(|| Failure::internal("find a ledger entry", index))?);
-        }
-    }
-    Ok(found)
-}
-
-/// The leaves of the open bundle, which the builder has just written.
-fn split(mut rest: &[u8]) -> Vec<&[u8]> {
-    let mut leaves = Vec::new();
-    while let Some((length, after)) = rest.split_first_chunk::<2>() {
-        let (leaf, after) = after.split_at(usize::from(u16::from_be_bytes(*length)));
-        leaves.push(leaf);
-        rest = after;
-    }
-    leaves
+    })
+    .await
 }

@@ -3,11 +3,12 @@
 use super::Api;
 use super::extent::extent;
 use super::failure::Failure;
+use super::history::indexed;
 use super::query::Parameters;
 use crate::event_loop::View;
 use axum::Json;
 use axum::extract::{RawQuery, State};
-use wattle_client::api::{Book, ClearedInterval, Level, PriceIndex, Prices, Standing, TradedSoFar};
+use wattle_client::api::{Book, Level, PriceIndex, Prices, Standing, TradedSoFar};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::order::Side;
 use wattle_market::units::{Price, WattHours};
@@ -69,24 +70,18 @@ pub(super) async fn prices(
 ) -> Result<Json<Prices>, Failure> {
     let parameters = Parameters::parse(query.as_deref(), &["from", "to"])?;
     let (from, to) = range(&parameters)?;
-    let (found, standings, log) = api
-        .ask(move |view| {
-            let standings = standings(view, (from, to));
-            (view.index.cleared(from, to), standings, extent(view))
-        })
-        .await?;
-    let intervals = read(found.intervals())?.into_iter();
-    let intervals = intervals.map(|one| ClearedInterval {
-        standing: one
-            .settled
-            .then(|| standings.get(&one.interval).copied())
-            .flatten(),
-        ..one
-    });
-    Ok(Json(Prices {
-        intervals: intervals.collect(),
-        log,
-    }))
+    let find = move |view: &View| {
+        let standings = standings(view, (from, to));
+        (view.index.cleared(from, to), standings, extent(view))
+    };
+    api.read(find, |(found, standings, log), _| {
+        let mut intervals = indexed(found.intervals())?;
+        for one in intervals.iter_mut().filter(|one| one.settled) {
+            one.standing = standings.get(&one.interval).copied();
+        }
+        Ok(Json(Prices { intervals, log }))
+    })
+    .await
 }
 
 /// `GET /v1/price-index?from=N&to=N`: days of the price index.
@@ -96,10 +91,12 @@ pub(super) async fn price_index(
 ) -> Result<Json<PriceIndex>, Failure> {
     let parameters = Parameters::parse(query.as_deref(), &["from", "to"])?;
     let (from, to) = range(&parameters)?;
-    let asked = api.ask(move |view| (view.index.days(from, to), extent(view)));
-    let (found, log) = asked.await?;
-    let days = read(found.days())?;
-    Ok(Json(PriceIndex { days, log }))
+    let find = move |view: &View| (view.index.days(from, to), extent(view));
+    api.read(find, |(found, log), _| {
+        let days = indexed(found.days())?;
+        Ok(Json(PriceIndex { days, log }))
+    })
+    .await
 }
 
 /// What can still change of each interval of a range.
@@ -112,11 +109,6 @@ pub(super) fn standings(
     intervals
         .map(|interval| (interval, state.standing(interval)))
         .collect()
-}
-
-/// What was read of the index.
-pub(super) fn read<T>(found: std::io::Result<T>) -> Result<T, Failure> {
-    found.map_err(|error| Failure::internal("read the index", &error))
 }
 
 /// The parameters `from` and `to`: intervals, both included.

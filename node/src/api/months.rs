@@ -4,12 +4,13 @@ use super::Api;
 use super::access::Reader;
 use super::extent::extent;
 use super::failure::Failure;
-use super::market::read;
-use super::private::{facts, participant};
+use super::history::indexed;
+use super::private::participant;
 use super::query::Parameters;
 use super::reconciliation;
 use super::statement::funds;
 use crate::event_loop::View;
+use crate::index::Seals;
 use axum::Json;
 use axum::extract::{RawQuery, State};
 use std::collections::BTreeMap;
@@ -41,7 +42,7 @@ pub(super) async fn invoices_of(
 
 /// The invoices of several participants at one ledger position. Each log file is read once.
 pub(super) async fn accounts(api: &Api, ids: Vec<ParticipantId>) -> Result<Vec<Invoices>, Failure> {
-    let found = api.ask(move |view| {
+    let find = move |view: &View| {
         let index = &view.index;
         let ever = |id| index.months_of(id, DeliveryInterval(0), DeliveryInterval(u64::MAX));
         let own = |id| {
@@ -57,33 +58,28 @@ pub(super) async fn accounts(api: &Api, ids: Vec<ParticipantId>) -> Result<Vec<I
             .first()
             .and_then(|(_, account, ..)| account.landlord)
             .map(ever);
-        (
-            all,
-            landlord,
-            index.months(),
-            view.history.open_bundle(),
-            extent(view),
-        )
-    });
-    let ((all, landlord, park, open, log), shared) = (found.await?, api.clone());
-    let collect = tokio::task::spawn_blocking(move || {
-        let (api, park) = (&shared, read(park.leaves())?);
+        let times = (index.seals(0), view.ledger().state().clock().time);
+        (all, landlord, index.months(), times, extent(view))
+    };
+    let offset = api.genesis.body().utc_offset_minutes;
+    api.read(find, move |(all, landlord, park, times, extent), log| {
+        let park = indexed(park.leaves())?;
         let landlord = landlord
-            .map(|found| read(found.leaves()))
+            .map(|found| indexed(found.leaves()))
             .transpose()?
             .unwrap_or_default();
-        let (mut leaves, mut payments, mut indexed) =
+        let (mut leaves, mut payments, mut accounts) =
             ([&park[..], &landlord].concat(), Vec::new(), Vec::new());
         for (id, account, own, paid) in all {
-            let (own, paid) = (read(own.leaves())?, read(paid.places())?);
+            let (own, paid) = (indexed(own.leaves())?, indexed(paid.places())?);
             leaves.extend(&own);
             payments.extend(&paid);
-            indexed.push((id, account, own, paid));
+            accounts.push((id, account, own, paid));
         }
         leaves.sort_unstable();
         leaves.dedup();
-        let facts: BTreeMap<_, _> = facts(api, &leaves, &open)?.into_iter().collect();
-        let mut funds: BTreeMap<_, _> = funds(api, &payments, &open)?
+        let facts: BTreeMap<_, _> = log.facts(&leaves)?.into_iter().collect();
+        let mut funds: BTreeMap<_, _> = funds(log, &payments)?
             .into_iter()
             .map(|it| (it.leaf, it))
             .collect();
@@ -95,7 +91,7 @@ pub(super) async fn accounts(api: &Api, ids: Vec<ParticipantId>) -> Result<Vec<I
                 .collect()
         };
         let landlord = select(landlord);
-        let all = indexed.into_iter().map(|(id, mut account, own, paid)| {
+        let all = accounts.into_iter().map(|(id, mut account, own, paid)| {
             let own = select([&own[..], &park].concat());
             account.payments = paid
                 .iter()
@@ -103,26 +99,21 @@ pub(super) async fn accounts(api: &Api, ids: Vec<ParticipantId>) -> Result<Vec<I
                 .collect();
             account.payments.sort_by_key(|it| it.leaf);
             account.add_documents(&own, &landlord);
-            Invoices {
+            let all = Invoices {
                 account: Some(account),
-                log,
-                ..Invoices::of(id, &own, api.genesis.body().utc_offset_minutes)
-            }
+                log: extent,
+                ..Invoices::of(id, &own, offset)
+            };
+            dated(all, &times)
         });
-        Ok::<Vec<_>, Failure>(all.collect())
-    });
-    let all = collect.await.map_err(|_| Failure::stopping())??;
-    api.ask(move |view| all.into_iter().map(|one| dated(view, one)).collect())
-        .await
+        Ok(all.collect())
+    })
+    .await
 }
 
 /// An entry is dated by the next seal, or by the latest batch until there is one.
-fn dated(view: &View, mut all: Invoices) -> Invoices {
-    let time = |leaf: u64| {
-        view.index
-            .seal_after(leaf + 1)
-            .unwrap_or(view.ledger().state().clock().time)
-    };
+fn dated(mut all: Invoices, (seals, latest): &(Seals, Timestamp)) -> Invoices {
+    let time = |leaf: u64| seals.after(leaf + 1).unwrap_or(*latest);
     for invoice in &mut all.invoices {
         invoice.closed_ms = Some(time(invoice.leaf));
     }
@@ -176,44 +167,39 @@ pub(super) async fn months(
 
 /// The months as they were closed.
 pub(super) async fn closed_months(api: &Api, reader: Reader) -> Result<Months, Failure> {
-    let (mut months, exports, found, open) = api
-        .ask(move |view| {
-            let state = view.ledger().state();
-            let balance = |account| state.accounts.get(account).balance;
-            let defaulters = state.months.defaulters();
-            let months = Months {
-                months: Vec::new(),
-                in_default: defaulters
-                    .filter(|(participant, _)| reader.check(**participant).is_ok())
-                    .map(|(participant, since_ms)| InDefault {
-                        participant: *participant,
-                        since_ms: *since_ms,
-                    })
-                    .collect(),
-                grid: balance(AccountId::Grid),
-                balancing: balance(AccountId::Balancing),
-                fees: balance(AccountId::Fees),
-                residue: balance(AccountId::Residue),
-                log: extent(view),
-            };
-            let lines = state.months.grid().lines();
-            let exports: Map<_, _> = lines
-                .map(|(month, lines)| (*month, lines.exports))
-                .collect();
-            (
-                months,
-                exports,
-                view.index.months(),
-                view.history.open_bundle(),
-            )
-        })
-        .await?;
-    let places = read(found.leaves())?;
-    for (leaf, fact) in facts(api, &places, &open)? {
-        ClosedMonth::take(&mut months.months, leaf, &fact);
-    }
-    for closed in &mut months.months {
-        closed.exports = exports.get(&closed.month).copied();
-    }
-    Ok(months)
+    let find = move |view: &View| {
+        let state = view.ledger().state();
+        let balance = |account| state.accounts.get(account).balance;
+        let defaulters = state.months.defaulters();
+        let months = Months {
+            months: Vec::new(),
+            in_default: defaulters
+                .filter(|(participant, _)| reader.check(**participant).is_ok())
+                .map(|(participant, since_ms)| InDefault {
+                    participant: *participant,
+                    since_ms: *since_ms,
+                })
+                .collect(),
+            grid: balance(AccountId::Grid),
+            balancing: balance(AccountId::Balancing),
+            fees: balance(AccountId::Fees),
+            residue: balance(AccountId::Residue),
+            log: extent(view),
+        };
+        let lines = state.months.grid().lines();
+        let exports: Map<_, _> = lines
+            .map(|(month, lines)| (*month, lines.exports))
+            .collect();
+        (months, exports, view.index.months())
+    };
+    api.read(find, |(mut months, exports, found), log| {
+        for (leaf, fact) in log.facts(&indexed(found.leaves())?)? {
+            ClosedMonth::take(&mut months.months, leaf, &fact);
+        }
+        for closed in &mut months.months {
+            closed.exports = exports.get(&closed.month).copied();
+        }
+        Ok(months)
+    })
+    .await
 }

@@ -242,13 +242,19 @@ impl Operation {
 }
 
 /// What any request may be answered with.
-const ALWAYS: [(u16, &str, &str); 3] = [
+const ALWAYS: [(u16, &str, &str); 4] = [
     (408, "TooSlow", "The request timed out after 30 seconds."),
+    (
+        429,
+        "TooManyRequests",
+        "The key has too many requests in progress. Wait as long as `Retry-After` says.",
+    ),
     (500, "Broken", "The node cannot read its data; see its log."),
     (
         503,
         "Stopping",
-        "The node is shutting down. Try another node.",
+        "The node is shutting down or overloaded. Try another node, or wait as long as \
+         `Retry-After` says.",
     ),
 ];
 

@@ -163,6 +163,7 @@ async fn for_people(State(api): State<Api>, request: Request, next: Next) -> Res
 /// The page in the place of a problem document.
 async fn failed(api: &Api, asked: &Asked, response: Response) -> Response {
     let status = response.status();
+    let retry = response.headers().contains_key(header::RETRY_AFTER);
     let body = axum::body::to_bytes(response.into_body(), PROBLEM_BYTES_MAX).await;
     let problem = body
         .ok()
@@ -178,7 +179,7 @@ async fn failed(api: &Api, asked: &Asked, response: Response) -> Response {
         }
     });
     *page.status_mut() = status;
-    page
+    (retry.then_some(super::failure::RETRY_LATER), page).into_response()
 }
 
 /// An answer for who opened a path that is not there: a page for people, a problem for programs.

@@ -298,6 +298,19 @@ fn node() -> Vec<Route> {
             .done("The report was recorded."),
         ),
         route(
+            "/v1/tls-certificate",
+            post(trust::install),
+            Operation::post(
+                "Install a TLS certificate",
+                "It must be for the node's existing key, and is served at once.",
+            )
+            .query::<wattle_formats::hash::Hash>("sha256", "The hash of the body.")
+            .body(Content::Bytes, "The certificate and its chain, in PEM.")
+            .signed("The key is not a registrar's.")
+            .done("The certificate was installed.")
+            .refuses(404, "The node does not use TLS."),
+        ),
+        route(
             "/v1/trust",
             get(trust::trust),
             Operation::get(

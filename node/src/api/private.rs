@@ -4,9 +4,10 @@ use super::Api;
 use super::access::Reader;
 use super::extent::extent;
 use super::failure::Failure;
-use super::log::{OpenBundle, leaves};
-use super::market::{range, read};
+use super::history::indexed;
+use super::market::range;
 use super::query::Parameters;
+use crate::event_loop::View;
 use axum::Json;
 use axum::extract::{RawQuery, State};
 use wattle_client::api::{
@@ -115,23 +116,18 @@ pub(super) async fn trades_of(
     participant: ParticipantId,
     (from, to): (DeliveryInterval, DeliveryInterval),
 ) -> Result<Trades, Failure> {
-    let (found, open, log) = api
-        .ask(move |view| {
-            let found = view.index.trades(participant, from, to);
-            (found, view.history.open_bundle(), extent(view))
+    let find = move |view: &View| (view.index.trades(participant, from, to), extent(view));
+    api.read(find, move |(found, extent), log| {
+        // A bundle's one leaf stands for all its legs.
+        let facts = log.facts(&indexed(found.leaves())?)?.into_iter();
+        let trades = facts.flat_map(|(leaf, fact)| legs(leaf, fact, (from, to)));
+        Ok(Trades {
+            participant,
+            trades: trades.collect(),
+            log: extent,
         })
-        .await?;
-    // A bundle's one leaf stands for all its legs.
-    let places = read(found.leaves())?;
-    let mut trades = Vec::new();
-    for (leaf, fact) in facts(api, &places, &open)? {
-        trades.extend(legs(leaf, fact, (from, to)));
-    }
-    Ok(Trades {
-        participant,
-        trades,
-        log,
     })
+    .await
 }
 
 /// A fact as legs of trades; a bundle's are those for intervals `from` to `to`.
@@ -226,19 +222,16 @@ pub(super) async fn entries(
         .optional("count")?
         .unwrap_or(ENTRIES_MAX)
         .min(ENTRIES_MAX);
-    let (size, open, log) = api
-        .ask(|view| {
-            let history = view.history;
-            (history.size(), history.open_bundle(), extent(view))
-        })
-        .await?;
-    let indices: Vec<u64> = (from..size.min(from.saturating_add(count))).collect();
-    let mut entries = Vec::new();
-    for (index, leaf) in indices.iter().zip(leaves(&api, &indices, &open)?) {
-        let entry = decode(&leaf)?;
-        entries.push(entry_record(*index, &entry));
-    }
-    Ok(Json(Entries { entries, log }))
+    let find = |view: &View| (view.history.size(), extent(view));
+    api.read(find, move |(size, extent), log| {
+        let indexes: Vec<u64> = (from..size.min(from.saturating_add(count))).collect();
+        let entries = indexes.iter().zip(log.entries(&indexes)?);
+        Ok(Json(Entries {
+            entries: entries.map(|(at, it)| entry_record(*at, &it)).collect(),
+            log: extent,
+        }))
+    })
+    .await
 }
 
 fn entry_record(index: u64, entry: &Entry) -> EntryRecord {
@@ -312,22 +305,4 @@ fn unknown(participant: ParticipantId) -> Failure {
     Failure::not_found(format!(
         "participant {participant} was not found; check the ID in the registry"
     ))
-}
-
-pub(super) fn facts(
-    api: &Api,
-    places: &[u64],
-    open: &OpenBundle,
-) -> Result<Vec<(u64, Fact)>, Failure> {
-    let mut facts = Vec::new();
-    for (place, leaf) in places.iter().zip(leaves(api, places, open)?) {
-        if let Entry::Derived { fact, .. } = decode(&leaf)? {
-            facts.push((*place, fact));
-        }
-    }
-    Ok(facts)
-}
-
-pub(super) fn decode(leaf: &[u8]) -> Result<Entry, Failure> {
-    Entry::decode(leaf).map_err(|error| Failure::internal("decode a ledger entry", &error))
 }

@@ -5,26 +5,23 @@ use super::Api;
 use super::access::Reader;
 use super::extent::extent;
 use super::failure::Failure;
-use super::market::{range, read};
-use super::private::{facts, participant};
+use super::market::range;
+use super::private::participant;
 use super::query::Parameters;
-use super::usage::mark;
+use super::usage::Source;
 use axum::Json;
 use axum::extract::{RawQuery, State};
-use wattle_client::api::{LoadProfile, MeasuredInterval, Standing, Statement};
-use wattle_efficiency::date::Date;
-use wattle_formats::hash::Hash;
+use wattle_client::api::{LoadProfile, MeasuredInterval};
 use wattle_formats::registration::{Meter, MeterKind, ParticipantId, Point};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::units::{Price, WattHours};
 use wattle_ordered::Map;
+use wattle_reports::usage::Span;
 use wattle_state::State as LedgerState;
 
 /// An interval with its retail price.
 pub(super) type Priced = (MeasuredInterval, Price);
-/// A cached interval: its load, generation, storage and price.
-type Row = (DeliveryInterval, [WattHours; 3], Price);
 
 /// `GET /v1/load-profile?participant=N&point=N&from=N&to=N`.
 pub(super) async fn load_profile(
@@ -74,110 +71,52 @@ pub(super) async fn points_of(api: &Api, owner: ParticipantId) -> Result<Vec<Poi
     points.await
 }
 
-/// The measured intervals of an inclusive range, read a week at a time to keep the loop responsive.
+/// The measured intervals of an inclusive range.
 pub(super) async fn measured(
     api: &Api,
     point: &Point,
     (from, to): (DeliveryInterval, DeliveryInterval),
 ) -> Result<Vec<Priced>, Failure> {
-    let offset = api.genesis.body().utc_offset_minutes;
-    let to = to.min(
-        api.ask(|view| view.ledger().state().clock().next_gate)
-            .await?,
-    );
-    let (mut all, from) = (Map::new(), from.max(point.from));
+    let next_gate = api.ask(|view| view.ledger().state().clock().next_gate);
+    let (from, to) = (from.max(point.from), to.min(next_gate.await?));
+    let source = Source {
+        api: api.clone(),
+        participant: point.participant,
+        draft: None,
+    };
     // Whole days, because they are the unit of the cache.
-    let mut first = Date::of(from.min(to), offset).first(offset);
+    let (mut all, mut first) = (Map::new(), source.period(Span::Day, from.min(to)).first);
     while first <= to {
-        let (week, own) = (
-            (first, first.plus(DeliveryInterval::PER_WEEK - 1)),
-            point.clone(),
-        );
-        for (interval, [load, generation, stored], price) in settled(api, point, week).await? {
-            all.insert(
+        let month = source.period(Span::Month, first);
+        let last = month.last.min(source.period(Span::Day, to).last);
+        for (id, interval, energy, price) in source.measured((first, last)).await? {
+            let [load, generation, stored] = energy;
+            let energy = MeasuredInterval {
                 interval,
-                (
-                    MeasuredInterval {
-                        interval,
-                        load,
-                        generation,
-                        stored,
-                    },
-                    price,
-                ),
-            );
+                load,
+                generation,
+                stored,
+            };
+            if id == point.id {
+                all.insert(interval, (energy, price));
+            }
         }
-        for (energy, scheduled) in api
-            .ask(move |view| recorded(view.ledger().state(), &own, week))
-            .await?
-        {
-            let price = all
-                .get(&energy.interval)
-                .map_or(scheduled, |(_, price)| *price);
-            all.insert(energy.interval, (energy, price));
+        // The state is read a week at a time, which keeps the event loop responsive.
+        while first <= last {
+            let week = (first, last.min(first.plus(DeliveryInterval::PER_WEEK - 1)));
+            let own = point.clone();
+            let asked = api.ask(move |view| recorded(view.ledger().state(), &own, week));
+            for (energy, scheduled) in asked.await? {
+                all.entry(energy.interval).or_insert((energy, scheduled)).0 = energy;
+            }
+            first = week.1.next();
         }
-        first = week.1.next();
     }
     Ok(all
         .values()
         .filter(|(energy, _)| (from..=to).contains(&energy.interval))
         .copied()
         .collect())
-}
-
-async fn settled(
-    api: &Api,
-    point: &Point,
-    (from, to): (DeliveryInterval, DeliveryInterval),
-) -> Result<Vec<Row>, Failure> {
-    let owner = point.participant;
-    let found = api.ask(move |view| {
-        (
-            view.index.settled(owner, from, to),
-            view.history.open_bundle(),
-        )
-    });
-    let (found, open) = found.await?;
-    let mut days: Map<u64, Vec<u64>> = Map::new();
-    for (at, leaf) in read(found.places())? {
-        days.entry(at - (at - from.0) % DeliveryInterval::PER_DAY)
-            .or_default()
-            .push(leaf);
-    }
-    let key = |day: &u64| format!("profile1/{}/{day}", point.id.0).into_bytes();
-    let (cached, mut all) = (api.sums.get(days.keys().map(key).collect()), Vec::new());
-    for ((day, mut leaves), cached) in days.into_iter().zip(cached) {
-        leaves.sort_unstable();
-        leaves.dedup();
-        let cached =
-            cached.and_then(|bytes| serde_json::from_slice::<(Hash, Vec<Row>)>(&bytes).ok());
-        if let Some((_, rows)) = cached.filter(|(known, _)| *known == mark(&leaves)) {
-            all.extend(rows);
-            continue;
-        }
-        let mut statement = Statement::empty(owner, from, to);
-        for (leaf, fact) in facts(api, &leaves, &open)? {
-            statement.take(leaf, fact, |_| Standing::Only);
-        }
-        let rows = statement
-            .lines
-            .iter()
-            .filter(|line| line.point == point.id)
-            .filter_map(|line| {
-                let own = MeasuredInterval::of(line)?;
-                Some((
-                    own.interval,
-                    [own.load, own.generation, own.stored],
-                    line.retail,
-                ))
-            });
-        let rows: Vec<Row> = rows.collect();
-        let value = serde_json::to_vec(&(mark(&leaves), &rows));
-        let value = value.map_err(|error| Failure::internal("cache a load profile", &error))?;
-        api.sums.put(vec![(key(&day), value)]);
-        all.extend(rows);
-    }
-    Ok(all)
 }
 
 /// Covers only the time in which a meter belonged to the point, never another tenancy.

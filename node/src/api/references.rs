@@ -4,9 +4,9 @@ use super::Api;
 use super::access::Reader;
 use super::extent::extent;
 use super::failure::Failure;
-use super::log::{OpenBundle, leaves};
-use super::market::read;
+use super::history::{Log, indexed};
 use super::query::Named;
+use crate::event_loop::View;
 use axum::Json;
 use axum::extract::State;
 use wattle_client::api::{Referenced, References, reference_hash};
@@ -26,35 +26,28 @@ pub(super) async fn references(
     let hash: Hash = hash
         .parse()
         .map_err(|error| Failure::malformed(format!("invalid reference hash {hash:?}: {error}")))?;
-    let found = api.ask(move |view| {
-        let tail = (view.history.open_bundle(), extent(view));
-        (view.index.reference(&hash), tail)
-    });
-    let (found, (open, log)) = found.await?;
-    let mut moved = Vec::new();
-    for leaf in read(found.leaves())? {
+    let find = move |view: &View| (view.index.reference(&hash), extent(view));
+    api.read(find, move |(found, extent), log| {
         // The index keeps only the hash's beginning.
-        let movement = movement(&api, leaf, &open)?;
         let fits = |text: &str| {
             [text, payment::split(text).0]
                 .map(reference_hash)
                 .contains(&hash)
         };
-        moved.extend(movement.filter(|(reference, _)| fits(reference)));
-    }
-    let moved = moved.into_iter().map(|(_, moved)| moved).collect();
-    Ok(Json(References { moved, log }))
+        let mut moved = Vec::new();
+        for leaf in indexed(found.leaves())? {
+            let own = movement(log, leaf)?.filter(|(reference, _)| fits(reference));
+            moved.extend(own.map(|(_, moved)| moved));
+        }
+        Ok(Json(References { moved, log: extent }))
+    })
+    .await
 }
 
 /// What the leaf of a deposit or withdrawal follows from: the event before it (formats.md), with
 /// the reference.
-pub(super) fn movement(
-    api: &Api,
-    leaf: u64,
-    open: &OpenBundle,
-) -> Result<Option<(String, Referenced)>, Failure> {
-    let event = leaves(api, &[leaf.saturating_sub(1)], open)?.pop();
-    let entry = event.and_then(|bytes| Entry::decode(&bytes).ok());
+pub(super) fn movement(log: &Log, leaf: u64) -> Result<Option<(String, Referenced)>, Failure> {
+    let entry = log.entries(&[leaf.saturating_sub(1)])?.pop();
     let Some(Entry::Event { signed, .. }) = entry else {
         return Ok(None);
     };

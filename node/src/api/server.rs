@@ -8,15 +8,18 @@ use hyper::server::conn::http1;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
 use std::io;
+use std::os::fd::AsFd as _;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 use tokio_rustls::server::TlsStream;
 
 /// Connections at a time; a further one waits to be accepted.
 pub(super) const CONNECTIONS_MAX: usize = 512;
+/// The kernel's buffer for each connection, which Linux doubles.
+const SEND_BUFFER_BYTES: u32 = 128 * 1024;
 /// Headers of one request, together.
 const HEADER_BYTES_MAX: usize = 16 * 1024;
 /// Headers of one request.
@@ -80,6 +83,7 @@ async fn connection(
 ) {
     // It only costs latency where it fails.
     let _ = stream.set_nodelay(true);
+    let _ = limit_send_buffer(&stream);
     let Some(tls) = tls else {
         return answer(stream, router, CONNECTION_TIMEOUT, stop).await;
     };
@@ -96,6 +100,12 @@ async fn connection(
         // Whoever reaches the port can cause it as often as he likes.
         Err(error) => tracing::debug!(%error, "TLS handshake failed"),
     }
+}
+
+/// Otherwise the kernel would take megabytes of each unread response, beyond all of our limits.
+fn limit_send_buffer(stream: &TcpStream) -> io::Result<()> {
+    let same = stream.as_fd().try_clone_to_owned()?;
+    TcpSocket::from_std_stream(same.into()).set_send_buffer_size(SEND_BUFFER_BYTES)
 }
 
 /// How a connection to a port with TLS has begun.
@@ -127,6 +137,8 @@ async fn answer(
     let mut builder = http1::Builder::new();
     builder
         .timer(TokioTimer::new())
+        // A body is then kept, not copied, until it is sent; see `admission`.
+        .writev(true)
         .header_read_timeout(HEADER_TIMEOUT)
         .max_buf_size(HEADER_BYTES_MAX)
         .max_headers(HEADERS_MAX);

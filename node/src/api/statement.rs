@@ -2,16 +2,18 @@
 
 use super::Api;
 use super::access::Reader;
+use super::encoding::Encoding;
 use super::extent::extent;
 use super::failure::Failure;
-use super::log::OpenBundle;
-use super::market::{range, read, standings};
-use super::private::{facts, participant};
+use super::history::{ENTRIES_AT_ONCE, Log, indexed};
+use super::market::{range, standings};
+use super::private::participant;
 use super::query::Parameters;
 use super::references::movement;
+use crate::event_loop::View;
 use crate::index::{Found, FoundIntervals};
-use axum::Json;
 use axum::extract::{RawQuery, State};
+use axum::response::Response;
 use wattle_client::api::{Charge, Funds, SettledLine, Standing, Statement};
 use wattle_formats::derived::Fact;
 use wattle_formats::registration::ParticipantId;
@@ -23,58 +25,69 @@ use wattle_ordered::{Map, Set};
 pub(super) async fn statement(
     State(api): State<Api>,
     reader: Reader,
+    encoding: Encoding,
     RawQuery(query): RawQuery,
-) -> Result<Json<Statement>, Failure> {
+) -> Result<Response, Failure> {
     let parameters = Parameters::parse(query.as_deref(), &["participant", "from", "to"])?;
     let participant = participant(&parameters, reader)?;
-    let statement = statement_of(&api, participant, range(&parameters)?);
-    Ok(Json(statement.await?))
+    let respond = move |statement| {
+        let json = serde_json::to_vec(&statement).expect("a statement is valid JSON");
+        drop(statement);
+        encoding.respond("application/json", json)
+    };
+    with_statement(&api, participant, range(&parameters)?, respond).await
 }
 
-/// A participant's settled intervals, and what else moved his account.
-pub(super) async fn statement_of(
+/// Works on a participant's settled intervals and other account transactions, under the permit.
+pub(super) async fn with_statement<T: Send + 'static>(
     api: &Api,
     participant: ParticipantId,
     (from, to): (DeliveryInterval, DeliveryInterval),
-) -> Result<Statement, Failure> {
-    let (found, standings, (open, log)) = api
-        .ask(move |view| {
-            let settled = view.index.settled(participant, from, to);
-            let settled = (settled, view.index.cleared(from, to));
-            let months = view.index.months_of(participant, from, to);
-            let funds = view.index.funds(participant, from.start(), to.end());
-            let tail = (view.history.open_bundle(), extent(view));
-            let spot = view.ledger().state().registry.spot();
-            let follows = |interval: &u64| spot.at(DeliveryInterval(*interval)).is_some();
-            let estimated: Set<u64> = (from.0..=to.0).filter(follows).collect();
-            let market = view.ledger().state().earlier_market(from, to);
-            let standings = (standings(view, (from, to)), estimated, market);
-            ((settled, months, funds), standings, tail)
-        })
-        .await?;
-    let (standings, estimated, mut market) = standings;
-    let (settled, months, moved) = found;
-    let mut statement = Statement::empty(participant, from, to);
-    statement.log = log;
-    let leaves: Vec<u64> = settlement_leaves(settled)?.into_keys().collect();
-    for (leaf, fact) in facts(api, &leaves, &open)? {
-        let standing = |interval| standings.get(&interval).copied();
-        market.read(&fact);
-        statement.take(leaf, fact, |interval| {
-            standing(interval).unwrap_or(Standing::Only)
-        });
-    }
-    for line in &mut statement.lines {
-        line.correct(&market);
-        let can_change = line.standing == Standing::Provisional;
-        line.is_price_estimated = can_change && estimated.contains(&line.interval.0);
-    }
-    (statement.credit, statement.grid_alone) = sums(&statement);
-    for (leaf, fact) in facts(api, &read(months.leaves())?, &open)? {
-        statement.charges.extend(Charge::of(leaf, &fact));
-    }
-    statement.funds = funds(api, &read(moved.places())?, &open)?;
-    Ok(statement)
+    work: impl FnOnce(Statement) -> T + Send + 'static,
+) -> Result<T, Failure> {
+    let find = move |view: &View| {
+        let (index, state) = (view.index, view.ledger().state());
+        let settled = (
+            index.settled(participant, from, to),
+            index.cleared(from, to),
+        );
+        let months = index.months_of(participant, from, to);
+        let funds = index.funds(participant, from.start(), to.end());
+        let spot = state.registry.spot();
+        let follows = |interval: &u64| spot.at(DeliveryInterval(*interval)).is_some();
+        let estimated: Set<u64> = (from.0..=to.0).filter(follows).collect();
+        let terms = (
+            standings(view, (from, to)),
+            estimated,
+            state.earlier_market(from, to),
+        );
+        ((settled, months, funds), terms, extent(view))
+    };
+    api.read(find, move |(found, terms, extent), log| {
+        let ((settled, months, moved), (standings, estimated, mut market)) = (found, terms);
+        let mut statement = Statement::empty(participant, from, to);
+        statement.log = extent;
+        let leaves: Vec<u64> = settlement_leaves(settled)?.into_keys().collect();
+        let standing = |interval| standings.get(&interval).copied().unwrap_or(Standing::Only);
+        for part in leaves.chunks(ENTRIES_AT_ONCE) {
+            for (leaf, fact) in log.facts(part)? {
+                market.read(&fact);
+                statement.take(leaf, fact, standing);
+            }
+        }
+        for line in &mut statement.lines {
+            line.correct(&market);
+            let can_change = line.standing == Standing::Provisional;
+            line.is_price_estimated = can_change && estimated.contains(&line.interval.0);
+        }
+        (statement.credit, statement.grid_alone) = sums(&statement);
+        for (leaf, fact) in log.facts(&indexed(months.leaves())?)? {
+            statement.charges.extend(Charge::of(leaf, &fact));
+        }
+        statement.funds = funds(log, &indexed(moved.places())?)?;
+        Ok(work(statement))
+    })
+    .await
 }
 
 /// The leaves that settle a participant's points, and the park's leaves with the prices of
@@ -82,10 +95,10 @@ pub(super) async fn statement_of(
 fn settlement_leaves(
     (own, park): (Found, FoundIntervals),
 ) -> Result<Map<u64, DeliveryInterval>, Failure> {
-    let own = read(own.places())?.into_iter();
+    let own = indexed(own.places())?.into_iter();
     let mut leaves: Map<_, _> = own.map(|(at, leaf)| (leaf, DeliveryInterval(at))).collect();
     let intervals: Set<DeliveryInterval> = leaves.values().copied().collect();
-    let park = read(park.places())?.into_iter();
+    let park = indexed(park.places())?.into_iter();
     let park = park.filter(|(interval, _)| intervals.contains(interval));
     leaves.extend(park.map(|(interval, leaf)| (leaf, interval)));
     Ok(leaves)
@@ -101,21 +114,17 @@ fn sums(statement: &Statement) -> (Money, Money) {
     (Money(credit), Money(grid_alone))
 }
 
-pub(super) fn funds(
-    api: &Api,
-    places: &[(u64, u64)],
-    open: &OpenBundle,
-) -> Result<Vec<Funds>, Failure> {
+pub(super) fn funds(log: &Log, places: &[(u64, u64)]) -> Result<Vec<Funds>, Failure> {
     let times: Map<u64, u64> = places.iter().map(|(time, leaf)| (*leaf, *time)).collect();
     let leaves: Vec<u64> = times.keys().copied().collect();
     let mut funds = Vec::new();
-    for (leaf, fact) in facts(api, &leaves, open)? {
+    for (leaf, fact) in log.facts(&leaves)? {
         if let Fact::FundsMoved { amount } = fact {
             funds.push(Funds {
                 leaf,
                 time_ms: Timestamp(times[&leaf]),
                 amount,
-                reference: movement(api, leaf, open)?.map(|(reference, _)| reference),
+                reference: movement(log, leaf)?.map(|(reference, _)| reference),
             });
         }
     }

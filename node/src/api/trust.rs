@@ -1,16 +1,54 @@
-//! `GET /v1/trust`: what clients need to follow the registrar's keys.
+//! The node's TLS: what clients need to follow the registrar's keys, and a new certificate.
 
-use super::Api;
+use super::access::{Identified, active_role};
 use super::failure::Failure;
+use super::query::Parameters;
+use super::{Api, body};
+use crate::tls::Tls;
 use axum::Json;
-use axum::extract::State;
+use axum::extract::{RawQuery, Request, State};
+use axum::http::StatusCode;
+use std::sync::Arc;
 use wattle_client::api::TrustUpdate;
+use wattle_formats::registration::Role;
 
+const CERTIFICATE_BYTES_MAX: usize = 64 * 1024;
+
+fn tls_of(api: &Api) -> Result<Arc<Tls>, Failure> {
+    let missing = || Failure::not_found("this node does not use TLS");
+    api.tls.clone().ok_or_else(missing)
+}
+
+/// `POST /v1/tls-certificate?sha256=HASH`, signed by a registrar.
+pub(super) async fn install(
+    State(api): State<Api>,
+    Identified(key, _): Identified,
+    RawQuery(query): RawQuery,
+    request: Request,
+) -> Result<StatusCode, Failure> {
+    if api.ask(move |view| active_role(view, &key)).await? != Some(Role::Registrar) {
+        return Err(Failure::forbidden("access denied; use a registrar key"));
+    }
+    let (parameters, tls) = (
+        Parameters::parse(query.as_deref(), &["sha256"])?,
+        tls_of(&api)?,
+    );
+    let pem = body::signed(request, &parameters, CERTIFICATE_BYTES_MAX).await?;
+    let pem = pem.ok_or_else(|| Failure::malformed("the certificate is too large"))?;
+    let installer = Arc::clone(&tls);
+    let installed = tokio::task::spawn_blocking(move || installer.install(&pem)).await;
+    let installed = installed.map_err(|_| Failure::stopping())?;
+    installed.map_err(|error| Failure::malformed(format!("{error:#}")))?;
+    tracing::info!(%key, "API certificate installed");
+    if let Err(error) = tls.review_authority(&api.handle, &api.data_dir).await {
+        tracing::warn!("{error:#}");
+    }
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// `GET /v1/trust`.
 pub(super) async fn trust(State(api): State<Api>) -> Result<Json<TrustUpdate>, Failure> {
-    let tls = api
-        .tls
-        .clone()
-        .ok_or_else(|| Failure::not_found("this node does not use TLS"))?;
+    let tls = tls_of(&api)?;
     let update = api.ask(move |view| tls.trust_update(view)).await?;
     update
         .map(Json)

@@ -1,34 +1,37 @@
-//! Reads a participant's settlements on a blocking thread, and caches the totals of each day.
+//! Reads a participant's settlements, and keeps the one cache of days: totals and measured energy.
 //!
-//! The event loop only hands out index cursors, one month at a time. A request that runs out of
-//! time keeps what it has cached, and the browser continues with the next request.
+//! Each read covers at most a month. A request that runs out of time keeps what it has cached, and
+//! the browser continues with the next request.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use tokio::sync::Semaphore;
+use serde::de::DeserializeOwned;
+use wattle_client::api::{MeasuredInterval, SettledLine};
 use wattle_formats::books::{EarlierMarket, Restatement};
 use wattle_formats::hash::{Hash, sha256};
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::DeliveryInterval;
+use wattle_market::point::PointId;
+use wattle_market::units::{Price, WattHours};
 use wattle_reports::usage::{Period, Settled, Span, Totals};
 
 use crate::api::Api;
 use crate::api::books::restatements_of;
 use crate::api::draft::Intervals;
 use crate::api::failure::Failure;
-use crate::api::log::OpenBundle;
-use crate::api::market::read;
-use crate::api::private::facts;
+use crate::api::history::{Log, indexed};
+use crate::event_loop::View;
 use crate::index::FoundIntervals;
 
 /// How long one request may spend on days that are not cached.
 const BUDGET: Duration = Duration::from_secs(4);
-/// Readers take turns, so that pages use at most one core.
-static TURN: Semaphore = Semaphore::const_new(1);
 
 pub(super) type Range = (DeliveryInterval, DeliveryInterval);
+
+/// A point's settled interval without estimates: its load, generation and storage, and its price.
+pub(super) type Measured = (PointId, DeliveryInterval, [WattHours; 3], Price);
 
 /// One participant's settlements, with the changes of a draft.
 #[derive(Clone)]
@@ -42,7 +45,7 @@ impl Source {
     /// The settlements of a range within one day.
     pub(super) async fn settled(&self, range: Range) -> Result<Vec<Settled>, Failure> {
         let day = self.period(Span::Day, range.0);
-        self.read(range, move |mut reader| reader.settled(day))
+        self.read(range, move |mut reader| reader.settled(day, true))
             .await
     }
 
@@ -70,6 +73,12 @@ impl Source {
             first = step.last.next();
         }
         Ok(Some(all))
+    }
+
+    /// The measured intervals of a range within one month, as the ledger has settled them.
+    pub(super) async fn measured(&self, range: Range) -> Result<Vec<Measured>, Failure> {
+        let month = self.period(Span::Month, range.0);
+        self.read(range, move |reader| reader.measured(month)).await
     }
 
     /// The same totals with the true-ups and notes of the range, which are also returned.
@@ -112,22 +121,18 @@ impl Source {
     async fn read<T: Send + 'static>(
         &self,
         range @ (first, last): Range,
-        work: impl FnOnce(Reader) -> Result<T, Failure> + Send + 'static,
+        work: impl FnOnce(Reader<'_>) -> Result<T, Failure> + Send + 'static,
     ) -> Result<T, Failure> {
-        let turn = TURN.acquire().await.map_err(|_| Failure::stopping())?;
         let (source, id) = (self.clone(), self.participant);
-        let found = self.api.ask(move |view| {
+        let find = move |view: &View| {
             (
                 view.index.settled(id, first, last),
                 view.index.cleared(first, last),
-                view.history.open_bundle(),
                 view.ledger().state().earlier_market(first, last),
             )
-        });
-        let (own, cleared, open, market) = found.await?;
-        let task = tokio::task::spawn_blocking(move || {
-            let _turn = turn;
-            let mut own = read(own.places())?;
+        };
+        let read = self.api.read(find, move |(own, cleared, market), log| {
+            let mut own = indexed(own.places())?;
             own.sort_unstable();
             work(Reader {
                 source,
@@ -136,14 +141,14 @@ impl Source {
                 cleared: Some(cleared),
                 park: BTreeSet::new(),
                 market,
-                open,
+                log,
             })
         });
-        task.await.map_err(|_| Failure::stopping())?
+        read.await
     }
 }
 
-struct Reader {
+struct Reader<'a> {
     source: Source,
     range: Range,
     /// The interval and entry of each of the participant's facts, in order.
@@ -153,43 +158,34 @@ struct Reader {
     /// The entries with each interval's prices.
     park: BTreeSet<(DeliveryInterval, u64)>,
     market: EarlierMarket,
-    open: OpenBundle,
+    log: &'a Log,
 }
 
-impl Reader {
+/// A cached day is two lines of JSON, each a version and a value, so that either is parsed alone.
+#[derive(Clone, Copy)]
+enum Part {
+    Totals,
+    Measured,
+}
+
+impl Reader<'_> {
     /// The totals of the days with settlements, and the remaining time.
     fn days(
         mut self,
         month: Period,
         mut budget: Duration,
     ) -> Result<Option<(Vec<Totals>, Duration)>, Failure> {
-        let (sums, id, (first, last)) = (
-            self.source.api.sums.clone(),
-            self.source.participant,
-            self.range,
-        );
-        let days: Vec<_> = month
-            .parts()
-            .filter(|day| first <= day.last && day.first <= last)
-            .collect();
-        let key = |day: &Period| format!("usage3/{id}/{}", day.first.0).into_bytes();
         let mut all = Vec::new();
-        for (day, cached) in days.iter().zip(sums.get(days.iter().map(key).collect())) {
-            let version = self.version(*day);
-            let cached = cached.and_then(|it| serde_json::from_slice::<(Hash, Totals)>(&it).ok());
-            if let Some((_, totals)) = cached.filter(|(known, _)| *known == version) {
+        for (day, cached) in self.cached::<Totals>(month, Part::Totals) {
+            if let Some(totals) = cached {
                 all.push(totals);
                 continue;
             }
             let start = Instant::now();
-            let totals: Totals = Totals::by_interval(&self.settled(*day)?).iter().sum();
-            let value = serde_json::to_vec(&(version, &totals));
-            let value = value.map_err(|error| Failure::internal("cache daily totals", &error))?;
-            sums.put(vec![(key(day), value)]);
-            all.push(totals);
+            all.push(self.calculate(day)?.0);
             budget = budget.saturating_sub(start.elapsed());
             // Without a working cache, the next request would get no further.
-            if budget.is_zero() && sums.get(vec![key(day)])[0].is_some() {
+            if budget.is_zero() && self.source.api.sums.get(vec![self.key(day)])[0].is_some() {
                 return Ok(None);
             }
         }
@@ -197,11 +193,66 @@ impl Reader {
         Ok(Some((all, budget)))
     }
 
-    /// Identifies everything from which a day's totals are calculated.
-    fn version(&self, day: Period) -> Hash {
+    fn measured(mut self, month: Period) -> Result<Vec<Measured>, Failure> {
+        let mut all = Vec::new();
+        for (day, cached) in self.cached::<Vec<Measured>>(month, Part::Measured) {
+            all.extend(cached.map_or_else(|| self.calculate(day).map(|it| it.1), Ok)?);
+        }
+        Ok(all)
+    }
+
+    /// The month's days in the range that have facts, each with its value if that is current.
+    fn cached<T: DeserializeOwned>(&self, month: Period, part: Part) -> Vec<(Period, Option<T>)> {
+        let (first, last) = self.range;
+        let days: Vec<Period> = month
+            .parts()
+            .filter(|day| first <= day.last && day.first <= last)
+            .filter(|day| !self.entries(*day).is_empty() || !self.drafted(*day).is_empty())
+            .collect();
+        let keys = days.iter().map(|day| self.key(*day)).collect();
+        let current = |day: Period, bytes: Vec<u8>| {
+            let line = bytes.splitn(2, |byte| *byte == b'\n').nth(part as usize)?;
+            let (version, value): (Hash, T) = serde_json::from_slice(line).ok()?;
+            (version == self.version(day, part)).then_some(value)
+        };
+        let cached = days.into_iter().zip(self.source.api.sums.get(keys));
+        cached
+            .map(|(day, bytes)| (day, bytes.and_then(|bytes| current(day, bytes))))
+            .collect()
+    }
+
+    /// Calculates a day from its entries, and caches it.
+    fn calculate(&mut self, day: Period) -> Result<(Totals, Vec<Measured>), Failure> {
+        let mut settled = self.settled(day, false)?;
+        let measured: Vec<_> = settled.iter().filter_map(|it| measured(&it.line)).collect();
+        if !self.drafted(day).is_empty() {
+            settled = self.settled(day, true)?;
+        }
+        let totals: Totals = Totals::by_interval(&settled).iter().sum();
+        let failed = |error| Failure::internal("cache a day", &error);
+        let lines = [
+            serde_json::to_vec(&(self.version(day, Part::Totals), &totals)).map_err(failed)?,
+            serde_json::to_vec(&(self.version(day, Part::Measured), &measured)).map_err(failed)?,
+        ];
+        self.source
+            .api
+            .sums
+            .put(vec![(self.key(day), lines.join(&b'\n'))]);
+        Ok((totals, measured))
+    }
+
+    fn key(&self, day: Period) -> Vec<u8> {
+        format!("day4/{}/{}", self.source.participant, day.first.0).into_bytes()
+    }
+
+    /// Identifies everything from which a part of a day is calculated.
+    fn version(&self, day: Period, part: Part) -> Hash {
         let mut numbers = self.entries(day);
         numbers.extend([day.first.max(self.range.0).0, day.last.min(self.range.1).0]);
-        sha256(&[&mark(&numbers).0, &sha256(&self.drafted(day)).0])
+        match part {
+            Part::Totals => sha256(&[&mark(&numbers).0, &sha256(&self.drafted(day)).0]),
+            Part::Measured => mark(&numbers),
+        }
     }
 
     fn entries(&self, day: Period) -> Vec<u64> {
@@ -219,9 +270,9 @@ impl Reader {
             .collect()
     }
 
-    fn settled(&mut self, day: Period) -> Result<Vec<Settled>, Failure> {
+    fn settled(&mut self, day: Period, with_draft: bool) -> Result<Vec<Settled>, Failure> {
         if let Some(cleared) = self.cleared.take() {
-            self.park.extend(read(cleared.places())?);
+            self.park.extend(indexed(cleared.places())?);
         }
         let mut entries = self.entries(day);
         if !entries.is_empty() {
@@ -232,8 +283,8 @@ impl Reader {
             );
         }
         entries.sort_unstable();
-        let mut facts = facts(&self.source.api, &entries, &self.open)?;
-        for packed in self.drafted(day) {
+        let mut facts = self.log.facts(&entries)?;
+        for packed in self.drafted(day).into_iter().filter(|_| with_draft) {
             facts.extend(Intervals::unpack(packed)?.into_iter().map(|fact| (0, fact)));
         }
         facts.iter().for_each(|(_, fact)| self.market.read(fact));
@@ -242,6 +293,12 @@ impl Reader {
         all.retain(|it| (self.range.0..=self.range.1).contains(&it.line.interval));
         Ok(all)
     }
+}
+
+fn measured(line: &SettledLine) -> Option<Measured> {
+    let own = MeasuredInterval::of(line)?;
+    let energy = [own.load, own.generation, own.stored];
+    Some((line.point, own.interval, energy, line.retail))
 }
 
 /// Identifies the entries from which a cached value was calculated.

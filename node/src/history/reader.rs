@@ -3,7 +3,8 @@
 use crate::folder;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
-use wattle_formats::log::tiles::{TILE_WIDTH, TilePath, beginning};
+use wattle_formats::export::{FILE_BYTES_MAX, gzip};
+use wattle_formats::log::tiles::{TILE_WIDTH, TileKind, TilePath, beginning};
 
 /// Times that a folder of partial files is looked at again, because the file that was chosen in
 /// it was replaced by a wider one before it could be read.
@@ -34,12 +35,25 @@ impl HistoryReader {
         note.map(|note| note.filter(|note| !note.is_empty()))
     }
 
+    /// Opens a full bundle, so that parts of it can be read.
+    pub(crate) fn open_bundle(&self, number: u64) -> io::Result<fs::File> {
+        let path =
+            TilePath::new(TileKind::Entries, number, TILE_WIDTH).map_err(io::Error::other)?;
+        fs::File::open(self.folder.join(path.to_string()))
+    }
+
     /// A tile or bundle of any width that the history reaches: a partial file is cut from the
     /// full one or from a wider partial one, so that who copies an older checkpoint is not left
     /// without its files.
     pub fn tile(&self, path: &TilePath) -> io::Result<Option<Vec<u8>>> {
         if let Some(bytes) = folder::read_if_there(&self.folder.join(path.to_string()))? {
             return Ok(Some(bytes));
+        }
+        // A restore reads a backup in the same way.
+        if let Some(name) = path.full().as_ref().and_then(gzip::path_of)
+            && let Some(packed) = folder::read_if_there(&self.folder.join(name))?
+        {
+            return Ok(beginning(gzip::decompress(&packed, FILE_BYTES_MAX)?, path));
         }
         let Some(full) = path.full().filter(|_| !path.is_full()) else {
             return Ok(None);

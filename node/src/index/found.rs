@@ -2,13 +2,13 @@
 //! Files are read by whoever asked, not by the node's loop.
 
 use super::result::{self, Cleared, Outcome};
-use super::row::{Key, Span, leaf_of, when_of};
+use super::row::{Key, Kind, Span, leaf_of, time_of_seal, when_of};
 use super::run::Run;
 use std::io;
 use std::sync::Arc;
 use wattle_client::api::{ClearedInterval, IndexedDay};
 use wattle_formats::codec;
-use wattle_market::interval::DeliveryInterval;
+use wattle_market::interval::{DeliveryInterval, Timestamp};
 
 /// Places that were asked for.
 #[derive(Debug)]
@@ -46,6 +46,23 @@ impl Found {
         let mut leaves: Vec<u64> = places.into_iter().map(|(_, leaf)| leaf).collect();
         leaves.dedup();
         Ok(leaves)
+    }
+}
+
+/// The seals that end beyond some size.
+#[derive(Debug)]
+pub(crate) struct Seals(pub(super) Found);
+
+impl Seals {
+    /// The time of the first seal beyond a size. A file that cannot be read is as good as none.
+    pub(crate) fn after(&self, size: u64) -> Option<Timestamp> {
+        let Found { runs, recent, .. } = &self.0;
+        let span = Span::new(Kind::Seal, 0, size + 1, u64::MAX);
+        let mut runs = runs.iter().filter(|run| run.end > size);
+        let in_files = runs.find_map(|run| run.first_place(&span).ok().flatten());
+        let recent = recent.get(recent.partition_point(|key| *key < span.low));
+        let first = in_files.or(recent.copied());
+        first.map(|key| Timestamp(time_of_seal(&key)))
     }
 }
 

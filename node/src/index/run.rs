@@ -1,12 +1,15 @@
 //! A run: the sorted rows of a stretch of the log, in a file that is written once.
 //!
 //! ```text
-//! "wattle/index/v0\n" ‖ first u64 ‖ end u64 ‖ places u64 ‖ results u64 ‖ SHA-256 of these
-//! ‖ places, 32 bytes each ‖ results, 96 bytes each ‖ SHA-256 of both        little-endian
+//! "wattle/index/v2\n" ‖ first u64 ‖ end u64 ‖ places u64 ‖ results u64 ‖ SHA-256 of these
+//! ‖ places, 32 bytes each ‖ results, 96 bytes each ‖ offsets, a u32 for each leaf
+//! ‖ SHA-256 of all three                                                   little-endian
 //! ```
 //!
-//! A result is its key, the length of its value in a byte, the value, and zeros.
+//! A result is its key, the length of its value in a byte, the value, and zeros. An offset is where
+//! the leaf ends in its bundle. Files of another version are removed and made again.
 
+use super::offsets::BUNDLE_LEAVES;
 use super::row::{KEY_BYTES, Key, Span, VALUE_BYTES, leaf_of};
 use super::segment::Segment;
 use crate::folder;
@@ -17,10 +20,11 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use wattle_formats::hash::{Hash, RunningHash, sha256};
 
-const DOMAIN: &[u8; 16] = b"wattle/index/v1\n";
+const DOMAIN: &[u8; 16] = b"wattle/index/v2\n";
 const HEAD_BYTES: usize = 16 + 4 * 8;
 const DIGEST_BYTES: u64 = 32;
 const RESULT_BYTES: usize = KEY_BYTES + VALUE_BYTES;
+const OFFSET_BYTES: u64 = 4;
 /// Rows that are read at a time where several follow each other.
 const ROWS_TOGETHER: u64 = 64;
 /// What the names of runs end with.
@@ -82,6 +86,9 @@ impl Run {
         for (key, value) in &segment.results {
             writing.push(&result_row(key, value))?;
         }
+        for ends in &segment.offsets {
+            writing.push(ends.map(u32::to_le_bytes).as_flattened())?;
+        }
         writing.end()
     }
 
@@ -97,6 +104,13 @@ impl Run {
         let mut writing = Writing::begin(folder, (first.first, last.end), counts)?;
         merge_rows::<KEY_BYTES>(runs, Run::places_at, |run| run.places, &mut writing)?;
         merge_rows::<RESULT_BYTES>(runs, Run::results_at, |run| run.results, &mut writing)?;
+        for run in runs {
+            let (mut reader, mut ends) = (run.reader(run.offsets_at())?, [0; 4 * BUNDLE_LEAVES]);
+            for _ in (run.first..run.end).step_by(BUNDLE_LEAVES) {
+                reader.read_exact(&mut ends)?;
+                writing.push(&ends)?;
+            }
+        }
         writing.end()
     }
 
@@ -139,6 +153,15 @@ impl Run {
             }
             true
         })
+    }
+
+    /// Where a leaf of this run ends in its bundle, and the leaves after it up to `count`.
+    pub(super) fn ends(&self, leaf: u64, count: usize) -> io::Result<Vec<u32>> {
+        let mut bytes = vec![0; 4 * count];
+        let at = self.offsets_at() + (leaf - self.first) * OFFSET_BYTES;
+        self.file.read_exact_at(&mut bytes, at)?;
+        let ends = bytes.as_chunks().0.iter().copied();
+        Ok(ends.map(u32::from_le_bytes).collect())
     }
 
     /// The first key within a span.
@@ -222,8 +245,12 @@ impl Run {
         self.places_at() + self.places * KEY_BYTES as u64
     }
 
-    fn digest_at(&self) -> u64 {
+    fn offsets_at(&self) -> u64 {
         self.results_at() + self.results * RESULT_BYTES as u64
+    }
+
+    fn digest_at(&self) -> u64 {
+        self.offsets_at() + self.end.saturating_sub(self.first) * OFFSET_BYTES
     }
 
     fn reader(&self, at: u64) -> io::Result<BufReader<File>> {

@@ -4,7 +4,6 @@
 //! length. A log of a billion leaves has some thirty files, and no row of them is in memory.
 
 use super::IndexError;
-use super::row::{Key, Span};
 use super::run::{self, Run};
 use super::segment::Segment;
 use crate::folder;
@@ -113,16 +112,6 @@ impl Runs {
             self.runs.retain(|old| old.end <= run.first);
         }
         self.runs.push(run);
-    }
-
-    /// The first place within a span, of leaves from `after` on.
-    pub(super) fn first_place(&self, span: &Span, after: u64) -> io::Result<Option<Key>> {
-        for run in self.runs.iter().filter(|run| run.end > after) {
-            if let Some(key) = run.first_place(span)? {
-                return Ok(Some(key));
-            }
-        }
-        Ok(None)
     }
 }
 

@@ -1,5 +1,6 @@
 //! Rows of the leaves that are not in a run yet.
 
+use super::offsets::BundleEnds;
 use super::row::{Key, Span, leaf_of};
 use wattle_ordered::{Map, Set};
 
@@ -12,6 +13,8 @@ pub(super) struct Segment {
     pub(super) places: Set<Key>,
     /// Rows with a value.
     pub(super) results: Map<Key, Vec<u8>>,
+    /// The offsets of its full bundles.
+    pub(super) offsets: Vec<BundleEnds>,
 }
 
 impl Segment {

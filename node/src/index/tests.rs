@@ -119,6 +119,18 @@ fn check(index: &Index, log: &Log, size: u64) {
     assert_eq!(index.seal_after(0), Some(Timestamp(60_000)));
     assert_eq!(index.seal_after(last), Some(Timestamp(60_000)));
     assert_eq!(index.seal_after(last + 1), None);
+    let offsets = index.offsets();
+    let bytes = |leaves| -> usize { log.leaves(leaves).iter().map(|leaf| 2 + leaf.len()).sum() };
+    for leaf in (0..size / 256 * 256).step_by(251) {
+        let count = (256 - leaf % 256).min(3);
+        let found = offsets.bytes_of(leaf, count as usize).unwrap();
+        assert_eq!(
+            found.start as usize,
+            bytes(leaf / 256 * 256..leaf),
+            "{leaf}"
+        );
+        assert_eq!(found.len(), bytes(leaf..leaf + count), "{leaf}");
+    }
 }
 
 fn wait_for_runs(index: &mut Index, runs: usize) {

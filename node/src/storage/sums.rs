@@ -20,6 +20,9 @@ const CLOSING: Duration = Duration::from_secs(2);
 /// What the names of threads begin with that may end without the node.
 const THREADS: &str = "sled";
 
+/// The keys of caches that earlier versions kept.
+const RETIRED: [&str; 4] = ["day3/", "usage1/", "usage3/", "profile1/"];
+
 /// The way to the sums; cheap to clone.
 #[derive(Debug, Clone)]
 pub struct Sums(Sender<Request>);
@@ -89,6 +92,11 @@ fn serve(folder: &Path, requests: &Receiver<Request>) -> Result<(), String> {
         .flush_every_ms(None)
         .cache_capacity(CACHE_BYTES);
     let database = settings.open().map_err(|error| error.to_string())?;
+    for prefix in RETIRED {
+        for key in database.scan_prefix(prefix).keys().flatten() {
+            database.remove(key).map_err(|error| error.to_string())?;
+        }
+    }
     for request in requests {
         match request {
             Request::Get(keys, reply) => {

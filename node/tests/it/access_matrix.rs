@@ -47,6 +47,7 @@ fn allowed(path: &str) -> Option<&'static [Class]> {
         _ if path.starts_with("/tile/entries") || path == "/export.zip" => &[Office],
         "/v1/time" | "/v1/entries" | "/v1/reconciliation" | "/v1/references/{hash}" => &[Office],
         "/v1/state" | "/v1/corrections/{hash}" | "/v1/backup/report" => &[Office],
+        "/v1/tls-certificate" => &[Office],
         "/mine" | "/v1/months" => &[Office, Owner, Neighbor],
         "/v1/efficiency/inputs" => &[Owner],
         "/v1/efficiency/temperatures" => &[Office],
@@ -377,6 +378,7 @@ fn every_route_admits_exactly_the_active_keys_of_its_audience() {
                 (Some(_), None) => &[401],
                 (Some(audience), Some(class)) if !audience.contains(&class) => &[403],
                 _ if path == "/v1/time" && !matches!(name, "registrar" | "treasurer") => &[403],
+                _ if path == "/v1/tls-certificate" && name != "registrar" => &[403],
                 _ if path.starts_with("/v1/invitations") && !can_invite(name) => &[403],
                 _ if method == "POST" && path == "/v1/invitations" => &[400],
                 // The empty body is not valid evidence.

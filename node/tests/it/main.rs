@@ -21,6 +21,7 @@ mod market;
 mod membership;
 mod memory;
 mod month_close;
+mod overload;
 mod page;
 mod pages;
 mod park;

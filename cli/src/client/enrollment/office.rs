@@ -191,16 +191,7 @@ pub(crate) fn admit(
         let (api, p2p) = (application.api.clone(), application.p2p.clone());
         roster.insert(application.record.node.id.0, Addresses { api, p2p });
     }
-    let (path, json) = (
-        data.join(ROSTER_FILE),
-        serde_json::to_vec_pretty(&roster).expect("addresses are JSON"),
-    );
-    durable::replace(&path, &json).map_err(|error| Failure::file("write", &path, &error))?;
-    let urls: Vec<String> = roster
-        .values()
-        .map(|it| format!("https://{}", it.api))
-        .collect();
-    settings.with_urls(&urls).save_login()?;
+    save_roster(&roster, settings)?;
     for Applicant {
         application,
         mut channel,
@@ -221,6 +212,29 @@ pub(crate) fn admit(
         }
     }
     Ok(())
+}
+
+/// Records a node's new API address, for this computer's commands and for machines that join.
+pub(crate) fn save_address(node: NodeId, api: &str, settings: &Settings) -> Result<(), Failure> {
+    let mut roster = roster(settings.data_dir()?, settings);
+    let port = roster.get(&node.0).and_then(|it| it.p2p.rsplit_once(':'));
+    let port = port.map_or(P2P_PORT.to_string(), |(_, port)| port.to_owned());
+    let (api, p2p) = (api.to_owned(), format!("{}:{port}", host(api)));
+    roster.insert(node.0, Addresses { api, p2p });
+    save_roster(&roster, settings)
+}
+
+fn save_roster(roster: &BTreeMap<u64, Addresses>, settings: &Settings) -> Result<(), Failure> {
+    let path = settings.data_dir()?.join(ROSTER_FILE);
+    let json = serde_json::to_vec_pretty(roster).expect("addresses are JSON");
+    durable::replace(&path, &json).map_err(|error| Failure::file("write", &path, &error))?;
+    let urls = roster.values().map(|it| format!("https://{}", it.api));
+    settings.with_urls(&urls.collect::<Vec<_>>()).save_login()
+}
+
+/// An address without its port.
+pub(crate) fn host(address: &str) -> &str {
+    address.rsplit_once(':').map_or(address, |(host, _)| host)
 }
 
 fn files_of(node: NodeId, data: &Path) -> Result<BTreeMap<String, String>, Failure> {
@@ -245,10 +259,7 @@ fn roster(data: &Path, settings: &Settings) -> BTreeMap<u64, Addresses> {
             .ok()?
             .node;
         let api = url.split_once("://")?.1.trim_end_matches('/').to_owned();
-        let p2p = format!(
-            "{}:{P2P_PORT}",
-            api.rsplit_once(':').map_or(&*api, |(host, _)| host)
-        );
+        let p2p = format!("{}:{P2P_PORT}", host(&api));
         Some((node.0, Addresses { api, p2p }))
     };
     let saved = saved.and_then(|bytes| serde_json::from_slice(&bytes).ok());

@@ -182,8 +182,13 @@ pub(crate) struct ConfirmTimeArgs {
 pub(crate) struct NodeCertificateArgs {
     /// One file per node: node.json from `wattle node init`, or node-ID.csr from `wattle node
     /// request`
-    #[arg(value_name = "FILE", required = true)]
+    #[arg(value_name = "FILE", required_unless_present = "address")]
     pub(crate) requests: Vec<PathBuf>,
+
+    /// Renew a running node's certificate for this API address, which may be new, and install it
+    /// there, as in 3=10.0.0.13:8080
+    #[arg(long, value_name = "ID=HOST:PORT", value_parser = peer, conflicts_with = "requests")]
+    pub(crate) address: Option<(u64, String)>,
 
     /// Validity period in days; some browsers reject more than 825
     #[arg(long, default_value_t = NODE_DAYS,

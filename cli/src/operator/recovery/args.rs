@@ -15,6 +15,9 @@ pub(crate) struct BackupArgs {
     /// Keep running, and save new entries every 20 seconds
     #[arg(long)]
     pub(crate) follow: bool,
+    /// Store new entries uncompressed, so that any C2SP client can read the directory
+    #[arg(long)]
+    pub(crate) uncompressed: bool,
 }
 
 /// `wattle recovery …`.

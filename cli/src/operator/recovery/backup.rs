@@ -55,12 +55,12 @@ pub(crate) fn run(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let settings = &for_own_node(settings)?;
-    let (out, mut saved_root, mut problem) = (&args.out, None, None);
+    let (mut saved_root, mut problem) = (None, None);
     if !args.follow {
-        return round(out, settings, &mut saved_root)?.map_or(Ok(()), |saved| saved.print(output));
+        return round(args, settings, &mut saved_root)?.map_or(Ok(()), |saved| saved.print(output));
     }
     loop {
-        match round(out, settings, &mut saved_root) {
+        match round(args, settings, &mut saved_root) {
             Ok(_) => problem = None,
             // A conflicting ledger or a damaged copy needs a person.
             Err(Failure::Told(told)) if told.exit == Exit::Verification => {
@@ -92,7 +92,7 @@ fn for_own_node(settings: &Settings) -> Result<Settings, Failure> {
 
 /// Saves the ledger unless `saved_root` is still its root and seal, and reports to every node.
 fn round<'a>(
-    out: &'a Path,
+    args: &'a BackupArgs,
     settings: &Settings,
     saved_root: &mut Option<(Hash, Option<u64>)>,
 ) -> Result<Option<Saved<'a>>, Failure> {
@@ -104,9 +104,12 @@ fn round<'a>(
         park.status.root,
         park.status.sealed.as_ref().map(|sealed| sealed.size),
     );
+    let (out, mut options) = (&args.out, export::Options::default());
+    // After the first round, only the rotating check looks at older files.
+    (options.compresses, options.skips_older) = (!args.uncompressed, saved_root.is_some());
     let is_saved = *saved_root == Some(current) && out.join("checkpoint").exists();
     let saved = (!is_saved)
-        .then(|| save(out, &park.private_client(key.clone())?, &park))
+        .then(|| save((out, options), &park.private_client(key.clone())?, &park))
         .transpose()?;
     *saved_root = Some(current);
     let records = out.join(local::BACKUP_FOLDER);
@@ -124,7 +127,11 @@ fn round<'a>(
     Ok(saved)
 }
 
-fn save<'a>(out: &'a Path, client: &Client, park: &Park<'_>) -> Result<Saved<'a>, Failure> {
+fn save<'a>(
+    (out, options): (&'a Path, export::Options),
+    client: &Client,
+    park: &Park<'_>,
+) -> Result<Saved<'a>, Failure> {
     let (settings, data) = (park.settings, park.settings.data_dir()?);
     folder::create(out)?;
     let place = out
@@ -137,7 +144,7 @@ fn save<'a>(out: &'a Path, client: &Client, park: &Park<'_>) -> Result<Saved<'a>
     let _lock = lock.map_err(|error| Failure::file("write", &state, &error))?;
 
     let earlier = fs::read_to_string(out.join("checkpoint")).ok();
-    let exported = export::export(client, out, |_, _| {});
+    let exported = export::export_with(client, out, options);
     if let Err(export::ExportError::Diverged { .. }) = exported {
         // The cause may be damage to the backup rather than another ledger.
         verify(out, Some(&park.genesis), None)?;
@@ -211,8 +218,9 @@ pub(super) fn verify(
 
 /// Verifies the entries since the run that left `state`, and the next few of the older ones.
 fn verify_increment(path: &Path, genesis: &Genesis, state: &Path) -> Result<Ledger, Failure> {
-    let (directory, _) = open(path, Some(genesis))?;
-    let (resumed, progress) = (verified::read(state)?, state.with_extension("progress"));
+    let (mut directory, _) = open(path, Some(genesis))?;
+    let resumed = verified::resume(&mut directory, Some(state))?;
+    let progress = state.with_extension("progress");
     let kept = fs::read_to_string(&progress)
         .ok()
         .filter(|_| resumed.is_some());

@@ -6,6 +6,7 @@ use tr::tr;
 use wattle_client::Client;
 use wattle_client::api::MonthState;
 use wattle_formats::recovery::Operation;
+use wattle_formats::registration::Role;
 
 use super::args::RequestArgs;
 use super::{propose, signers, state};
@@ -42,6 +43,7 @@ pub(super) fn run(
             .as_ref()
             .map_or(Ok(Vec::new()), |office| changes(office, &park))?;
         meter_file::show(&changes);
+        let browsers = office.as_ref().map_or(Ok(0), office_browsers)?;
         if !yes {
             listed?;
             if !changes.is_empty() {
@@ -50,6 +52,19 @@ pub(super) fn run(
                     tr!("the bills would differ from those before the restore"),
                     tr!(
                         "restore what is missing, on other computers too, or accept them with --yes"
+                    ),
+                ));
+            }
+            if browsers > 0 {
+                return Err(Failure::new(
+                    Exit::Failure,
+                    tr!(
+                        "payments and readings that were entered in the office's browsers after \
+                         the backup are not restored"
+                    ),
+                    tr!(
+                        "finish with --yes, then enter again what each browser's checklist shows, \
+                         or import the bank statement and the reading sheet again"
                     ),
                 ));
             }
@@ -83,6 +98,14 @@ fn changes(office: &Client, park: &Park<'_>) -> Result<Vec<String>, Failure> {
         all.extend(bills::differences(month, park)?.into_iter().flatten());
     }
     Ok(all)
+}
+
+/// The number of office browsers. Their journals cannot be read from this computer.
+fn office_browsers(office: &Client) -> Result<usize, Failure> {
+    let keys = office.keys()?.keys.into_iter();
+    Ok(keys
+        .filter(|it| it.role == Role::Clerk && it.revoked.is_none())
+        .count())
 }
 
 fn is_closing(office: &Client) -> Result<bool, Failure> {

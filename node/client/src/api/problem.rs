@@ -56,3 +56,6 @@ impl Problem {
         }
     }
 }
+
+/// The name of a problem whose response has a `Retry-After` header: too much is being read.
+pub const OVERLOADED: &str = "overloaded";

@@ -37,6 +37,17 @@ pub struct Statement {
     pub log: Extent,
 }
 
+/// `GET /v1/closing-balance?participant=N&interval=N`: private.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ClosingBalance {
+    /// The current balance, less everything on the statements of later intervals.
+    pub balance: Money,
+    /// The ledger position of this response.
+    pub log: Extent,
+}
+
 /// All settlements so far for one point and interval.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

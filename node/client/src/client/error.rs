@@ -1,7 +1,7 @@
 //! What can go wrong between a client and a park.
 
 use super::Proxy;
-use crate::api::{Problem, TLS_ONLY};
+use crate::api::{OVERLOADED, Problem, TLS_ONLY};
 use crate::trust::trouble;
 use tr::tr;
 use wattle_formats::rejection::Rejection;
@@ -173,6 +173,9 @@ impl Failure {
                 }
             }
             (None, 429) => Failure::Elsewhere(ClientError::Busy { detail }),
+            (None, 503) if problem.name == OVERLOADED => {
+                Failure::Elsewhere(ClientError::Busy { detail })
+            }
             (None, 503) => Failure::Elsewhere(ClientError::NoQuorum { detail }),
             (None, 507) => Failure::Final(ClientError::Full {
                 detail: problem.detail,

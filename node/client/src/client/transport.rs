@@ -5,10 +5,12 @@ use super::{Client, ClientError, PAUSE, Proxy};
 use crate::api::{Problem, RESTORED_HEADER, STALE_HEADER};
 use crate::trust::Trust;
 use serde::de::DeserializeOwned;
+use std::cell::Cell;
 use std::io;
 use std::time::{Duration, Instant};
 use ureq::config::ConfigBuilder;
 use ureq::typestate::AgentScope;
+use wattle_formats::export::gzip;
 use wattle_formats::log::note::Note;
 
 /// An answer is at most this long; a longer one is malformed. A full bundle of the longest leaves
@@ -18,6 +20,8 @@ const ANSWER_BYTES_MAX: u64 = 17 * 1024 * 1024;
 /// request of a command would wait for the same unreachable nodes.
 const SEARCH_PAUSE: Duration = Duration::from_secs(2);
 
+/// A longer `Retry-After` is shortened to this.
+const RETRY_AFTER_MAX: Duration = Duration::from_secs(30);
 /// A download that takes longer is given up.
 const DOWNLOAD_MAX: Duration = Duration::from_secs(3_600);
 
@@ -32,6 +36,7 @@ pub(super) struct Response {
     pub(super) body: Vec<u8>,
     pub(super) stale_ms: Option<u64>,
     restored: String,
+    retry_after: Duration,
 }
 
 impl Response {
@@ -53,19 +58,21 @@ impl Response {
 
     fn read(sent: Sent) -> Result<Response, ureq::Error> {
         let (head, body) = sent?.into_parts();
-        let stale = head.headers.get(STALE_HEADER);
-        let restored = head
-            .headers
-            .get(RESTORED_HEADER)
-            .and_then(|value| value.to_str().ok());
+        let text = |name| head.headers.get(name).and_then(|it| it.to_str().ok());
+        let number = |name| text(name)?.parse::<u64>().ok();
+        let mut body = body
+            .into_with_config()
+            .limit(ANSWER_BYTES_MAX)
+            .read_to_vec()?;
+        if text("content-encoding") == Some("gzip") {
+            body = gzip::decompress(&body, ANSWER_BYTES_MAX as usize)?;
+        }
         Ok(Response {
-            restored: restored.unwrap_or_default().to_owned(),
+            restored: text(RESTORED_HEADER).unwrap_or_default().to_owned(),
             status: head.status.as_u16(),
-            stale_ms: stale.and_then(|age| age.to_str().ok()?.parse().ok()),
-            body: body
-                .into_with_config()
-                .limit(ANSWER_BYTES_MAX)
-                .read_to_vec()?,
+            stale_ms: number(STALE_HEADER),
+            retry_after: Duration::from_secs(number("retry-after").unwrap_or(0)),
+            body,
         })
     }
 
@@ -112,7 +119,7 @@ impl Client {
     ) -> Result<T, ClientError> {
         let headers = self.signature("GET", target, private)?;
         self.try_nodes(target, &parse, &|agent, url| {
-            let mut request = agent.get(url);
+            let mut request = agent.get(url).header("accept-encoding", "gzip");
             for (name, value) in &headers {
                 request = request.header(*name, value);
             }
@@ -121,7 +128,6 @@ impl Client {
         })
     }
 
-    /// Posts a body, which the node may take `hold` longer than usual to respond to.
     /// Streams a private response of any length from the last good node.
     pub(super) fn download(
         &self,
@@ -156,6 +162,7 @@ impl Client {
         }
     }
 
+    /// Posts a body, which the node may take `hold` longer than usual to respond to.
     pub(super) fn post<T>(
         &self,
         target: &str,
@@ -199,8 +206,10 @@ impl Client {
         let is_refusal =
             |error: &ClientError| error.may_be_behind() || is_older && error.is_not_found();
         let send = |url: &str| self.send(url, |agent| send(agent, format!("{url}{target}")));
+        let pause = Cell::new(PAUSE);
         let ask = |url: &str| match Response::read(send(url)) {
             Ok(mut response) => {
+                pause.set(pause.get().max(response.retry_after.min(RETRY_AFTER_MAX)));
                 let current = self.check_fence(url, &response.restored);
                 (
                     current.and_then(|()| response.interpret(url, target, parse)),
@@ -218,10 +227,11 @@ impl Client {
             if let Some(result) = self.round(ask, &mut failures) {
                 return result;
             }
-            if failures.iter().all(is_refusal) || start.elapsed() + PAUSE > self.retry_for {
+            let pause = pause.replace(PAUSE);
+            if failures.iter().all(is_refusal) || start.elapsed() + pause > self.retry_for {
                 return Err(ClientError::of_all(failures));
             }
-            std::thread::sleep(PAUSE);
+            std::thread::sleep(pause);
         }
     }
 

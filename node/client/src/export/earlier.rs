@@ -1,6 +1,6 @@
 //! The export that a directory already holds.
 
-use super::{ExportError, Plain, ReadTile, parse, write};
+use super::{ExportError, Plain, ReadTile, parse, stored, write};
 use std::path::Path;
 use std::{fs, io};
 use wattle_formats::export::START_FILE;
@@ -104,7 +104,7 @@ pub(super) fn check_widened(
 
 /// Removes files that the checkpoint does not need. One that stays does no harm.
 pub(super) fn remove(folder: &Path, paths: impl Iterator<Item = TilePath>) {
-    for path in paths.map(|path| folder.join(path.to_string())) {
+    for path in paths.flat_map(|path| stored(folder, &path).collect::<Vec<_>>()) {
         let _ = fs::remove_file(&path);
         let _ = path.parent().map(fs::remove_dir);
     }

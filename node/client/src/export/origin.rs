@@ -2,7 +2,7 @@
 
 use super::older::Scan;
 use super::{
-    ExportError, Exported, Older, Plain, copy, earlier, fetch, files_after, parse, patiently,
+    ExportError, Exported, Options, Plain, copy, earlier, fetch, files_after, parse, patiently,
 };
 use crate::client::{Client, ClientError};
 use std::fs;
@@ -63,7 +63,11 @@ impl Origin<'_> {
         folder: &Path,
         progress: impl FnMut(u64, u64),
     ) -> Result<Exported, ExportError> {
-        copy(self, note, folder, Older::Skip, progress)
+        let options = Options {
+            skips_older: true,
+            ..Options::default()
+        };
+        copy(self, note, folder, options, progress)
     }
 
     /// Passes the files that follow `after` entries to `sink`, ending with the checkpoint.

@@ -1,9 +1,10 @@
 //! A log's files without a node: in a folder, or behind a file server.
 
-use super::{ExportError, fetch, parse};
+use super::{ExportError, fetch, parse, stored};
 use crate::client::{Client, ClientError};
 use std::path::{Path, PathBuf};
 use std::{fs, io};
+use wattle_formats::export::{FILE_BYTES_MAX, gzip};
 use wattle_formats::log::tiles::{TILE_WIDTH, TilePath, beginning, files_of};
 
 /// Older checkpoints of a folder that are tried where a newer one lacks files.
@@ -125,13 +126,19 @@ fn places(path: &TilePath) -> impl Iterator<Item = TilePath> + use<> {
 }
 
 fn is_there(folder: &Path, path: &TilePath) -> bool {
-    places(path).any(|place| folder.join(place.to_string()).is_file())
+    places(path).any(|place| stored(folder, &place).any(|file| file.is_file()))
 }
 
 fn in_folder(folder: &Path, path: &TilePath) -> Result<Option<Vec<u8>>, ExportError> {
     for place in places(path) {
         if let Some(bytes) = read(&folder.join(place.to_string()))? {
             return Ok(Some(bytes));
+        }
+        if let Some(path) = gzip::path_of(&place).map(|name| folder.join(name))
+            && let Some(packed) = read(&path)?
+        {
+            let bytes = gzip::decompress(&packed, FILE_BYTES_MAX).map(Some);
+            return bytes.map_err(|source| ExportError::Read { path, source });
         }
     }
     Ok(None)

@@ -105,7 +105,7 @@ fn account(page: &Home, links: Links) -> Markup {
             Stage::Initial if !page.has_bill => {
                 (tr!("The balance excludes this month's demand charge and fees."))
             }
-            _ => (tr!("The balance includes all usage so far.")),
+            _ => (tr!("The balance includes usage that is not billed yet.")),
         } }
         @if let Some(days) = days {
             p id="days-left" { (badge(if is_low { Tone::Warn } else { Tone::Good }, &days)) }

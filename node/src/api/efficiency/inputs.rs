@@ -14,7 +14,6 @@ use std::{fs, io};
 use wattle_client::durable;
 use wattle_efficiency::inputs::Inputs;
 use wattle_efficiency::limits::UPDATE_BYTES_MAX;
-use wattle_formats::hash::{Hash, sha256};
 use wattle_market::point::PointId;
 
 /// Keeps concurrent updates from overwriting each other.
@@ -72,17 +71,12 @@ pub(in super::super) async fn of_park(
 }
 
 async fn update(parameters: &Parameters, request: Request) -> Result<Inputs, Failure> {
-    let bytes = body::read(request, UPDATE_BYTES_MAX)
+    let bytes = body::signed(request, parameters, UPDATE_BYTES_MAX)
         .await?
         .ok_or_else(|| {
             let detail = format!("the update exceeds {UPDATE_BYTES_MAX} bytes; send fewer days");
             Failure::new(StatusCode::PAYLOAD_TOO_LARGE, "too_large", detail)
         })?;
-    if parameters.required::<Hash>("sha256")? != sha256(&[&bytes]) {
-        return Err(Failure::malformed(
-            "the body does not match the signed hash",
-        ));
-    }
     serde_json::from_slice(&bytes).map_err(|error| Failure::malformed(error.to_string()))
 }
 

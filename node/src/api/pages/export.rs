@@ -9,6 +9,7 @@ use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
 use tokio::sync::{Semaphore, mpsc};
 use wattle_archive::{Writer, pack};
+use wattle_client::api::OVERLOADED;
 use wattle_formats::export::{self, Source};
 use wattle_formats::view::make;
 
@@ -47,7 +48,7 @@ pub(super) async fn view(
     let turn = tokio::time::timeout(VIEW_WAIT, VIEWS.acquire());
     let permit = turn.await.map_err(|_| {
         let detail = "another tenant's view is being prepared; try again in a few minutes";
-        Failure::new(StatusCode::TOO_MANY_REQUESTS, "busy", detail)
+        Failure::new(StatusCode::TOO_MANY_REQUESTS, OVERLOADED, detail)
     })?;
     stream(&api, &format!("-view-{id}"), move |sealed, out| {
         let (_permit, mut zip) = (permit, Writer::new(out));

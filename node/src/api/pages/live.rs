@@ -2,7 +2,8 @@
 //! who keep looking.
 
 use super::super::failure::Failure;
-use super::super::market::{book_of, read};
+use super::super::history::indexed;
+use super::super::market::book_of;
 use super::super::park::status_of;
 use super::super::registry::registry_of;
 use super::super::{Api, green};
@@ -126,7 +127,7 @@ async fn gathered(
     today: &mut Today,
 ) -> Result<park::Park, Failure> {
     let (shared, speed) = (api.clone(), event_loop::speed(&api.clock));
-    let asked = api.ask(move |view| {
+    let find = move |view: &crate::event_loop::View| {
         let state = view.ledger().state();
         let status = status_of(&shared, view);
         let day = day(state, view.now);
@@ -137,10 +138,13 @@ async fn gathered(
             auctions(view),
         );
         (status, day, cleared, seen)
+    };
+    let asked = api.read(find, |(status, mut day, cleared, seen), _| {
+        day.cleared = indexed(cleared.intervals())?;
+        Ok((status, day, seen))
     });
-    let (mut status, mut prices, cleared, (flow, buildings, auctions)) = asked.await?;
+    let (mut status, prices, (flow, buildings, auctions)) = asked.await?;
     status.disk_free_bytes = crate::api::disk::free_bytes(api);
-    prices.cleared = read(cleared.intervals())?;
     today.update(api, status.next_settlement, flow).await?;
     Ok(park::Park {
         flow,

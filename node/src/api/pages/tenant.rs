@@ -8,7 +8,7 @@ pub(super) mod home;
 use super::super::Api;
 use super::super::access::Reader;
 use super::super::failure::Failure;
-use super::super::market::read;
+use super::super::history::indexed;
 use super::super::registry::point_of;
 use super::{Asked, framed};
 use crate::event_loop::View;
@@ -89,7 +89,7 @@ pub(super) async fn ahead(
     first: DeliveryInterval,
 ) -> Result<(Vec<RegisteredPoint>, Ahead), Failure> {
     let before = first.minus(DeliveryInterval::PER_DAY);
-    let asked = api.ask(move |view| {
+    let find = move |view: &crate::event_loop::View| {
         let points = points(view, participant);
         let registry = &view.ledger().state().registry;
         let price = |later| {
@@ -98,10 +98,13 @@ pub(super) async fn ahead(
         };
         let grid: Vec<Option<Price>> = (0..DeliveryInterval::PER_DAY).map(price).collect();
         (points, grid, view.index.cleared(before, first.minus(1)))
+    };
+    let asked = api.read(find, |(points, grid, cleared), _| {
+        Ok((points, grid, indexed(cleared.intervals())?))
     });
     let (points, grid, cleared) = asked.await?;
     let mut market = vec![None; grid.len()];
-    for one in read(cleared.intervals())? {
+    for one in cleared {
         let place = usize::try_from(one.interval.0.saturating_sub(before.0));
         if let Some(price) = place.ok().and_then(|place| market.get_mut(place)) {
             *price = one.price.or(one.pool_price);

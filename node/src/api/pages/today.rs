@@ -7,8 +7,8 @@ use wattle_reports::park::{Audience, ParkDay, Totals};
 
 use crate::api::Api;
 use crate::api::failure::Failure;
-use crate::api::market::read;
-use crate::api::private::facts;
+use crate::api::history::indexed;
+use crate::event_loop::View;
 
 #[derive(Default)]
 pub(super) struct Today {
@@ -70,29 +70,21 @@ async fn settled(
     first: DeliveryInterval,
     last: DeliveryInterval,
 ) -> Result<Vec<(DeliveryInterval, [Totals; 3])>, Failure> {
-    let asked = api.ask(move |view| {
+    let find = move |view: &View| {
         let points = view.ledger().state().registry.points().iter();
         let holders: Map<_, _> = points.map(|(id, point)| (*id, point.participant)).collect();
-        (
-            view.index.cleared(first, last),
-            holders,
-            view.history.open_bundle(),
-        )
-    });
-    let ((cleared, holders, open), api) = (asked.await?, api.clone());
-    let reading = tokio::task::spawn_blocking(move || {
-        let settled = read(cleared.intervals())?
+        (view.index.cleared(first, last), holders)
+    };
+    api.read(find, |(cleared, holders), log| {
+        let settled = indexed(cleared.intervals())?
             .into_iter()
             .filter(|it| it.settled);
         let totals = settled.map(|it| {
             // Each point's contract deliveries and settlement line directly precede the summary.
             let leaves = Vec::from_iter(it.leaf.saturating_sub(2 * holders.len() as u64)..=it.leaf);
-            Ok((
-                it.interval,
-                Totals::of(&it, &facts(&api, &leaves, &open)?, &holders),
-            ))
+            Ok((it.interval, Totals::of(&it, &log.facts(&leaves)?, &holders)))
         });
         totals.collect()
-    });
-    reading.await.map_err(|_| Failure::stopping())?
+    })
+    .await
 }

@@ -68,6 +68,16 @@ pub(super) fn participants() -> Vec<Route> {
             .json::<Statement>(),
         ),
         route(
+            "/v1/closing-balance",
+            get(crate::api::closing_balance::closing_balance),
+            own(
+                "Get a statement's closing balance",
+                "The current balance, less everything on the statements of later intervals.",
+            )
+            .query::<DeliveryInterval>("interval", "The statement's last interval.")
+            .json::<wattle_client::api::ClosingBalance>(),
+        ),
+        route(
             "/v1/days",
             get(days::days),
             own(

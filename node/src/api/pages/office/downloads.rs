@@ -19,7 +19,7 @@ use wattle_words::{html, moment};
 use super::desk::not_found;
 use super::{Desk, Page};
 use crate::api::failure::Failure;
-use crate::api::statement::statement_of;
+use crate::api::statement::with_statement;
 
 const XLSX: &str = "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet";
 
@@ -96,7 +96,12 @@ fn bills(desk: &Desk, customers: &[Customer], draft: &Drafted) -> Result<Vec<Bil
             continue;
         };
         let fetch = || {
-            tokio::runtime::Handle::current().block_on(statement_of(&desk.api, customer.id, period))
+            tokio::runtime::Handle::current().block_on(with_statement(
+                &desk.api,
+                customer.id,
+                period,
+                |it| it,
+            ))
         };
         let lines = source
             .needs_lines()

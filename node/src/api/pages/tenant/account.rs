@@ -5,7 +5,8 @@ use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::DeliveryInterval;
 use wattle_office::Park;
 use wattle_office::plan::documents::BillSource;
-use wattle_pages::tenant::Stage;
+use wattle_pages::frame::Content;
+use wattle_pages::tenant::{Stage, with_draft_time};
 use wattle_reports::account::Customer;
 use wattle_reports::balance::AccountSummary;
 use wattle_reports::invoice::Bill;
@@ -119,6 +120,13 @@ impl Account {
             (Some(open), None) if open <= period.last => Stage::Initial,
             _ => Stage::Final,
         }
+    }
+
+    /// Adds the draft's time to a page, if the account has a draft.
+    pub(super) fn dated(&self) -> impl FnOnce(Content) -> Content + use<> {
+        let time = self.draft.as_ref().map(|draft| draft.calculated_ms);
+        let offset = self.source.api.genesis.body().utc_offset_minutes;
+        move |content| with_draft_time(content, time, offset)
     }
 
     /// All invoices, followed by the drafts.

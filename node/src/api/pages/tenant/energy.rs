@@ -66,7 +66,9 @@ pub(in crate::api::pages) async fn page(
         milligrams_per_kwh: factor.await?,
         ..Energy::new(Links(id), &name, usage)
     };
-    Ok(framed(&api, &asked, Part::Mine, || energy(&page)))
+    Ok(framed(&api, &asked, Part::Mine, || {
+        account.dated()(energy(&page))
+    }))
 }
 
 /// `GET /participants/{participant}/days/2027-01-15`.

@@ -60,6 +60,7 @@ pub(in crate::api::pages) async fn page(
         (meter_kinds(state, &points), measured(state, &points))
     });
     let (kinds, measured) = meters.await?;
+    let dated = account.dated();
     let page = Home {
         summary: account.summary().await?,
         dues: Dues::of(&account.customer, account.today),
@@ -82,7 +83,7 @@ pub(in crate::api::pages) async fn page(
             .any(|it| !it.enrolled && it.scheduled.is_none()),
         customer: account.customer,
     };
-    Ok(framed(&api, &asked, Part::Mine, || home(&page)))
+    Ok(framed(&api, &asked, Part::Mine, || dated(home(&page))))
 }
 
 fn meter_kinds(state: &LedgerState, points: &[Point]) -> Vec<MeterKind> {
