@@ -284,7 +284,8 @@ async fn node(config: Config, version: &'static str) -> anyhow::Result<()> {
         scrub,
         notices: Notices::default(),
         sums: sums.clone(),
-        sessions: Sessions::new(&config.genesis.park(), config.record.id),
+        sessions: Sessions::new(&config.genesis.park(), config.record.id)
+            .stored_in(&config.data_dir),
         live: Live::default(),
         green: api::GreenCache::default(),
         genesis: config.genesis,

@@ -2,13 +2,19 @@
 //!
 //! A signed request gets a ticket, which is good for one minute and once. A browser that opens the
 //! page with it gets a cookie. Both are random; the node keeps their hashes, in memory alone.
+//! Only the session of a tenant's browser key is also stored, and lasts as long as that key.
 
+mod lasting;
+
+use lasting::Lasting;
+use std::path::Path;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 use wattle_formats::hash::{Hash, sha256};
 use wattle_formats::hex;
 use wattle_formats::keys::PublicKey;
 use wattle_formats::registration::NodeId;
+use wattle_market::interval::Timestamp;
 use wattle_ordered::Map;
 
 /// A ticket is used within this time or never.
@@ -37,6 +43,7 @@ pub struct Sessions {
     /// The cookie's name: a browser keeps one for each node, though several may share a machine.
     pub cookie: String,
     given: Mutex<Map<Hash, Given>>,
+    lasting: Lasting,
 }
 
 impl Sessions {
@@ -46,6 +53,20 @@ impl Sessions {
         Sessions {
             cookie: format!("wattle-{}-{node}", &park[..8]),
             given: Mutex::new(Map::new()),
+            lasting: Lasting::default(),
+        }
+    }
+
+    /// Keeps lasting sessions in a data directory.
+    pub(crate) fn stored_in(self, data_dir: &Path) -> Sessions {
+        let lasting = Lasting::open(data_dir.join("sessions.json"));
+        Sessions { lasting, ..self }
+    }
+
+    /// Lets a session last until `expires`, in place of its key's earlier one. It writes a file.
+    pub(crate) fn prolong(&self, session: &str, (now, expires): (Timestamp, Timestamp)) {
+        if let Some(key) = self.key(session) {
+            self.lasting.insert(hash(session), key, (now, expires));
         }
     }
 
@@ -69,14 +90,18 @@ impl Sessions {
 
     /// Whose session it is.
     pub fn key(&self, session: &str) -> Option<PublicKey> {
-        let given = self.lock().get(&hash(session)).copied()?;
-        let is_good = given.kind == Kind::Session && given.ends > Instant::now();
-        is_good.then_some(given.key)
+        let session = hash(session);
+        let given = self.lock().get(&session).copied();
+        let given = given.filter(|it| it.kind == Kind::Session && it.ends > Instant::now());
+        given
+            .map(|it| it.key)
+            .or_else(|| self.lasting.key(&session))
     }
 
     /// Ends a session.
     pub fn close(&self, session: &str) {
         self.lock().remove(&hash(session));
+        self.lasting.remove(&hash(session));
     }
 
     fn give(&self, kind: Kind, key: PublicKey, ends: Instant) -> Option<String> {
@@ -125,6 +150,26 @@ mod tests {
         assert_eq!(sessions.open(&session), None, "a session opens no other");
         sessions.close(&session);
         assert_eq!(sessions.key(&session), None);
+    }
+
+    #[test]
+    fn only_a_keys_latest_prolonged_session_survives_a_restart_until_it_is_closed() {
+        let folder = tempfile::tempdir().unwrap();
+        let start = || Sessions::new(&Hash::ZERO, NodeId(1)).stored_in(folder.path());
+        let (sessions, key) = (start(), SigningKey::from_seed(&[1; 32]).public());
+        let all = [(); 3].map(|()| sessions.open(&sessions.ticket(key).unwrap()).unwrap());
+        for session in &all[..2] {
+            sessions.prolong(session, (Timestamp(0), Timestamp(1)));
+        }
+        let stored = std::fs::read_to_string(folder.path().join("sessions.json")).unwrap();
+        assert!(!stored.contains(&all[1]));
+        let again = start();
+        assert_eq!(
+            all.each_ref().map(|it| again.key(it)),
+            [None, Some(key), None]
+        );
+        again.close(&all[1]);
+        assert_eq!(start().key(&all[1]), None);
     }
 
     #[test]

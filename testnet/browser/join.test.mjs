@@ -1,7 +1,7 @@
 // Joining by QR code, from the invitation to the revocation of a lost phone.
 
 import assert from "node:assert/strict";
-import { createHash } from "node:crypto";
+import { createHash, createPrivateKey, sign as signWith } from "node:crypto";
 import { test } from "node:test";
 import { check, open } from "./browser.mjs";
 import {
@@ -20,6 +20,17 @@ import {
 
 const [BATTERY, COLD_STORE, CAFE, BAKERY] = [4, 5, 7, 8];
 const step = (page, name) => page.waitForSelector(`[data-step=${name}]`);
+/** Removes what Chromium 90 or iOS 15.0 lacks. */
+const OLD_ENGINE = `
+  for (const name of ["generateKey", "sign"]) {
+    SubtleCrypto.prototype[name] = () => Promise.reject(new DOMException("", "NotSupportedError"));
+  }
+  delete Navigator.prototype.locks;
+  delete AbortSignal.timeout;
+  delete HTMLFormElement.prototype.requestSubmit;
+  delete HTMLElement.prototype.inert;
+  delete Array.prototype.at;
+  delete window.BroadcastChannel`;
 const invite = (participant) => json("", "invite", participant);
 
 test("a tenant joins, trades and opens a bill on a phone, and the office revokes it", async () => {
@@ -164,10 +175,60 @@ test("a phone that left before the confirmation signs in by itself, until it sig
   assert.deepEqual(devices(CAFE), []);
 });
 
+test("an old engine in WeChat joins and orders, and reads bills without its storage", async () => {
+  const phone = await open({ ...PHONE, locale: "zh-CN", userAgent: "Android MicroMessenger/8.0" });
+  await phone.addInitScript(OLD_ENGINE);
+  await phone.goto(invite(BAKERY).url);
+  assert.equal(await phone.isVisible("[data-in-app]"), false);
+  await phone.tap("form[data-join] button");
+  cli("", "invite", BAKERY, "--code", await phone.textContent(".code:not(:empty)"), "--days", 90);
+  const home = `${url}/participants/${BAKERY}`;
+  await phone.waitForURL(home);
+  await phone.goto(`${home}/trade`);
+
+  // Ed25519 is deterministic, so OpenSSL must make the same signature from the same seed.
+  const [seed, signature] = await phone.evaluate(async () => {
+    const key = await browserKey();
+    return [hex(key.seed.buffer), await sign(key, "c0ffee")];
+  });
+  const der = Buffer.from(`302e020100300506032b657004220420${seed}`, "hex");
+  const own = createPrivateKey({ key: der, format: "der", type: "pkcs8" });
+  assert.equal(signature, signWith(null, Buffer.from("c0ffee", "hex"), own).toString("hex"));
+
+  await phone.fill("#order [name=day]", "2027-02-19");
+  await phone.selectOption("#order [name=from]", { label: "10:00" });
+  await phone.selectOption("#order [name=until]", { label: "10:15" });
+  await phone.fill("#order [name=quantity]", "2");
+  await phone.fill("#order [name=limit]", "0.55");
+  await submit(phone, "#order button");
+  await submit(phone, "form[data-sign] button");
+  const { orders } = await api(phone, `/v1/orders?participant=${BAKERY}`);
+  assert.deepEqual(
+    orders.map((it) => it.quantity),
+    [2_000],
+  );
+  await submit(phone, "#orders form[data-sign] button");
+  await phone.goto(url);
+  assert.deepEqual(phone.complaints, []);
+
+  // Clearing script storage leaves only the cookie, which ends with the key.
+  const days = async (page) => {
+    const cookie = (await page.context().cookies()).find((it) => it.httpOnly);
+    return Math.round((cookie.expires - Date.now() / 1000) / 86_400);
+  };
+  assert.deepEqual([await days(phone), await days(await enroll("office"))], [90, 0]);
+  const { name } = await phone.evaluate(() => browserKey());
+  await phone.evaluate(() => stored((store) => store.clear()));
+  assert.equal((await phone.goto(`${home}/bills/2026-12`)).status(), 200);
+  assert.equal((await phone.goto(`${url}/participants/${CAFE}/bills`)).status(), 403);
+  cli("", "browser-key", "revoke", name);
+  assert.equal((await phone.goto(`${home}/bills`)).status(), 403);
+});
+
 test("a browser that cannot join says why, and leaves the invitation unused", async () => {
   const link = invite(BATTERY).url;
   for (const [name, script] of [
-    ["unsupported", "SubtleCrypto.prototype.generateKey = () => Promise.reject(new Error())"],
+    ["unsupported", `${OLD_ENGINE}; crypto.getRandomValues = undefined`],
     ["unsupported", "IDBObjectStore.prototype.put = () => { throw new Error(); }"],
     ["insecure", "Object.defineProperty(window, 'isSecureContext', { value: false })"],
   ]) {

@@ -106,6 +106,7 @@ fn the_committed_webassembly_was_built_from_the_current_sources() {
     let lock = fs::read_to_string(root.join("Cargo.lock")).unwrap();
     for required in [
         "verifier.wasm.gz",
+        "signer.wasm",
         "ledger/state/src/lib.rs",
         "package ed25519-dalek",
     ] {

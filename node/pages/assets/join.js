@@ -13,23 +13,33 @@
     }
   };
 
-  /** @returns {Promise<BrowserKey>} */
-  const newKey = async () => {
+    /** @returns {Promise<BrowserKey>} */
+  const protectedKey = async () => {
     const pair = await crypto.subtle.generateKey("Ed25519", false, ["sign", "verify"]);
     return { pair, name: hex(await crypto.subtle.exportKey("raw", pair.publicKey)) };
   };
 
-  /** Some browsers create Ed25519 keys but cannot store them. */
-  const probe = () =>
-    navigator.locks.request("joining", async () => {
-      const key = await newKey();
-      await stored((store) => store.put(key, "probe"));
-      const copy = await stored((store) => store.get("probe"));
-      await stored((store) => store.delete("probe"));
-      await sign(copy, "00");
-    });
+  /** @returns {Promise<BrowserKey>} */
+  const seedKey = async () => {
+    const seed = crypto.getRandomValues(new Uint8Array(32));
+    return { seed, name: (await signInFrame(seed, "")).name };
+  };
 
-  /** The key made for this invitation. @param {HTMLFormElement} form */
+  /** Some browsers create Ed25519 keys but cannot store them. @param {BrowserKey} key */
+  const probed = async (key) => {
+    await stored((store) => store.put(key, "probe"));
+    const copy = await stored((store) => store.get("probe"));
+    await stored((store) => store.delete("probe"));
+    await sign(copy, "00");
+    return key;
+  };
+
+  const newKey = () =>
+    protectedKey()
+      .then(probed)
+      .catch(() => seedKey().then(probed));
+
+/** The key made for this invitation. @param {HTMLFormElement} form */
   const existingKey = async (form) => {
     /** @type {InvitedKey[]} */
     const keys = await stored((store) => store.getAll());
@@ -101,9 +111,9 @@
       if (key) {
         form.label.value = JSON.parse(key.request).label;
         show("start");
-        form.requestSubmit();
+        submitForm(form);
       } else if (!form.closest("[hidden]")) {
-        await probe();
+        await inTurn("joining", newKey);
       }
     } catch {
       show("unsupported");
@@ -115,7 +125,7 @@
     if (current && (await signingContext(current)).header && !confirm(form.dataset.question))
       return;
     navigator.storage?.persist?.();
-    await finish(form, await navigator.locks.request("joining", () => invitedKey(form)));
+    await finish(form, await inTurn("joining", () => invitedKey(form)));
   });
 
   onSubmit("form[data-invite]", async (form) => {

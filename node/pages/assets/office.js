@@ -39,7 +39,7 @@
       content ??= await file?.arrayBuffer();
       // An event whose response was lost must be settled first, or it would be planned again.
       const key = await browserKey();
-      await navigator.locks.request("signing", () => jobFor(key, []));
+      await inTurn("signing", () => jobFor(key, []));
       const form = preview.querySelector("form[data-answers]");
       const fields = form instanceof HTMLFormElement ? [...new FormData(form)] : saved;
       const answers = fields.map(([name, value]) => [name, `${value}`]).filter(([, text]) => text);
@@ -64,11 +64,11 @@
       }
       if (focused) document.getElementsByName(focused)[0]?.focus();
     });
-    onSubmit("form[data-answers]", async () => picker.requestSubmit());
+    onSubmit("form[data-answers]", async () => submitForm(picker));
 
     // Signs only if a fresh preview has the same actions as the one that the user saw.
     onSubmit("form[data-import]", (form) =>
-      navigator.locks.request("import", async () => {
+      inTurn("import", async () => {
         const fresh = await fetchPreview();
         const [seen, current] = [preview, fresh].map((it) => it.querySelector("form[data-sign]"));
         const actions = seen?.getAttribute("data-sign");
@@ -93,12 +93,12 @@
     });
     input.addEventListener("change", () => {
       reset();
-      if (input.files?.length) picker.requestSubmit();
+      if (input.files?.length) submitForm(picker);
     });
 
     preview.addEventListener("change", ({ target }) => {
       const instant = "[data-answers] :is([type=radio], [type=checkbox], [data-choices])";
-      if (target instanceof Element && target.matches(instant)) picker.requestSubmit();
+      if (target instanceof Element && target.matches(instant)) submitForm(picker);
     });
     for (const name of ["pointerdown", "focusin"]) {
       preview.addEventListener(name, ({ target }) => {
@@ -118,7 +118,7 @@
     /** @type {{ hash: string, text: string }[]} */
     const entries = (await stored((store) => store.get("journal"))) ?? [];
     if (!entries.length) return;
-    const restore = (await fetchJson("/v1/status")).recovery?.restores.at(-1)?.id;
+    const restore = (await fetchJson("/v1/status")).recovery?.restores.pop()?.id;
     if (!restore || restore === localStorage.getItem("restore")) return;
     const list = /** @type {HTMLElement} */ (section.querySelector("ul"));
     // A restore discards the newest events, so the first one that it kept ends the search.

@@ -1,7 +1,7 @@
 // Signing, sign-in and live updates. Every page can be read without this file.
 //
 // The node encodes the bytes to be signed, with the same code as the CLI. The private key is
-// created in the browser and cannot be exported.
+// created in the browser and never leaves it. All scripts keep to what Chromium 90 and iOS 15 have.
 
 /** @param {string} text @returns {Uint8Array<ArrayBuffer>} */
 function bytes(text) {
@@ -38,6 +38,13 @@ async function checked(response) {
   throw new Problem(await response.json().catch(() => ({ name: "unconfirmed" })));
 }
 
+/** @param {number} ms */
+function abortAfter(ms) {
+  const controller = new AbortController();
+  setTimeout(() => controller.abort(), ms);
+  return controller.signal;
+}
+
 /** @param {string} target @param {RequestInit} [options] */
 async function fetchJson(target, options) {
   return (await checked(await fetch(target, options))).json();
@@ -45,7 +52,10 @@ async function fetchJson(target, options) {
 
 // --- The browser's key --------------------------------------------------------------------------
 
-/** @typedef {{ pair: CryptoKeyPair, name: string }} BrowserKey */
+/**
+ * WebCrypto holds the `pair` and cannot export it. A browser without its Ed25519 has a `seed`.
+ * @typedef {{ name: string, pair?: CryptoKeyPair, seed?: Uint8Array }} BrowserKey
+ */
 
 /**
  * Runs one request on the store, and resolves when its transaction is on disk.
@@ -68,6 +78,38 @@ function stored(work) {
       opening.result.close();
     };
   });
+}
+
+/** A lock of `inTurn` that is not renewed for this long belongs to a tab that was closed. */
+const LEASE_MS = 15_000;
+
+/**
+ * Runs `work` while no other tab does. Before iOS 15.4, the lock is a lease in the store.
+ * @template T @param {string} name @param {() => Promise<T>} work @returns {Promise<T>}
+ */
+async function inTurn(name, work) {
+  if (navigator.locks) return navigator.locks.request(name, work);
+  const [slot, owner] = [`lease ${name}`, Math.random()];
+  const lease = async (/** @type {number} */ ms) => {
+    let isOwn = false;
+    await stored((store) => {
+      const held = store.get(slot);
+      held.onsuccess = () => {
+        isOwn = held.result?.owner === owner || !(held.result?.until > Date.now());
+        if (isOwn) store.put({ owner, until: Date.now() + ms }, slot);
+      };
+      return held;
+    });
+    return isOwn;
+  };
+  while (!(await lease(LEASE_MS))) await new Promise((resolve) => setTimeout(resolve, 100));
+  const renewal = setInterval(() => lease(LEASE_MS), LEASE_MS / 5);
+  try {
+    return await work();
+  } finally {
+    clearInterval(renewal);
+    await lease(0);
+  }
 }
 
 /**
@@ -103,9 +145,29 @@ async function browserKey() {
   return key;
 }
 
+/** @type {Promise<any> | undefined} The window of signer.js. */
+let signerFrame;
+
+/** The public key and the signature. @param {Uint8Array} seed @param {string} message */
+async function signInFrame(seed, message) {
+  signerFrame ??= new Promise((resolve) => {
+    const frame = document.createElement("iframe");
+    frame.onload = () => resolve(frame.contentWindow);
+    document.body.append(Object.assign(frame, { hidden: true, src: "/pages/signer.html" }));
+  });
+  try {
+    const result = hex(await (await signerFrame).signWithSeed(seed, bytes(message)));
+    return { name: result.slice(0, 64), signature: result.slice(64) };
+  } catch {
+    signerFrame = undefined;
+    throw new TypeError("cannot load the signer");
+  }
+}
+
 /** @param {BrowserKey} key @param {string} message in hexadecimal */
-async function sign(key, message) {
-  return hex(await crypto.subtle.sign("Ed25519", key.pair.privateKey, bytes(message)));
+async function sign({ pair, seed = new Uint8Array() }, message) {
+  if (!pair) return (await signInFrame(seed, message)).signature;
+  return hex(await crypto.subtle.sign("Ed25519", pair.privateKey, bytes(message)));
 }
 
 /** Sends a signed POST request. @param {string} target @param {BodyInit} [body] */
@@ -161,7 +223,7 @@ async function deliver(event) {
   for (let attempt = 0; attempt < 3; attempt++) {
     await new Promise((resolve) => setTimeout(resolve, attempt * 500));
     try {
-      const request = { method: "POST", body: bytes(event), signal: AbortSignal.timeout(20_000) };
+      const request = { method: "POST", body: bytes(event), signal: abortAfter(20_000) };
       const { items } = await fetchJson("/v1/events?wait_ms=8000", request);
       if (!items) continue;
       const { slot, sequence } = position(event);
@@ -200,11 +262,12 @@ async function jobFor(key, actions) {
  * @returns {Promise<Item[]>}
  */
 function submitActions(key, actions, report) {
-  return navigator.locks.request("signing", () => runJob(key, actions, report));
+  return inTurn("signing", () => runJob(key, actions, report));
 }
 
 /** @type {typeof submitActions} */
 async function runJob(key, actions, report) {
+  const began = Date.now();
   const job = await jobFor(key, actions);
   const save = () => stored((store) => store.put({ ...job, time: Date.now() }, "job"));
   while (job.done < actions.length) {
@@ -216,7 +279,13 @@ async function runJob(key, actions, report) {
       // A node that is behind offers a sequence number that is already used.
       if (await isRecorded(header)) throw new Problem({ name: "no_leader" });
       const body = header + actions[job.done];
-      job.event = body + (await sign(key, event + body));
+      const signed = body + (await sign(key, event + body));
+      // A tab that slept through its lease must not replace what another tab has signed since.
+      const last = await stored((store) => store.get("job"));
+      if (!navigator.locks && ((last?.event && last.time > began) || (await isRecorded(header)))) {
+        throw new Problem({ name: "busy" });
+      }
+      job.event = signed;
       await save();
     }
     const items = await deliver(job.event);
@@ -288,9 +357,14 @@ async function signForm(form, source = form) {
 
 const loadedAt = Date.now();
 
+/** Submits a form that `onSubmit` handles. @param {HTMLFormElement} form */
+function submitForm(form) {
+  form.dispatchEvent(new Event("submit", { bubbles: true, cancelable: true }));
+}
+
 /** Opens a page in place of this one. @param {HTMLFormElement} form @param {string} target */
 function leave(form, target) {
-  form.inert = true;
+  form.toggleAttribute("inert", true);
   const next = new URL(target, location.href);
   const isHere = next.pathname + next.search === location.pathname + location.search;
   location.replace(next);
@@ -323,8 +397,8 @@ function onSubmit(selector, work) {
     const form = event.target;
     if (!(form instanceof HTMLFormElement) || !form.matches(selector)) return;
     event.preventDefault();
-    if (form.ariaBusy || form.inert) return;
-    form.ariaBusy = "true";
+    if (form.matches("[aria-busy], [inert]")) return;
+    form.setAttribute("aria-busy", "true");
     const output = form.querySelector("output");
     output?.replaceChildren();
     output?.removeAttribute("data-rejection");
@@ -333,7 +407,7 @@ function onSubmit(selector, work) {
     } catch (error) {
       if (output) await showError(output, error);
     }
-    form.ariaBusy = null;
+    form.removeAttribute("aria-busy");
   });
 }
 
@@ -371,7 +445,7 @@ async function resumeSession() {
   const form = document.querySelector("form[data-sign-in]");
   if (!(form instanceof HTMLFormElement) || !(await stored((store) => store.count()))) return;
   form.hidden = false;
-  if (!hasTried && !localStorage.getItem("signed-out")) form.requestSubmit();
+  if (!hasTried && !localStorage.getItem("signed-out")) submitForm(form);
 }
 
 onSubmit("form[data-sign]", signForm);
@@ -428,7 +502,11 @@ function live() {
     if (html && !isRead && !document.hidden) place.innerHTML = html;
     document.getElementById("silent")?.toggleAttribute("hidden", !isOffline);
   };
-  const tabs = new BroadcastChannel(place.dataset.live ?? "");
+  const name = place.dataset.live ?? "";
+  const alone = () => Object.assign(new EventTarget(), { name, postMessage() {} });
+  const tabs = /** @type {BroadcastChannel} */ (
+    window.BroadcastChannel ? new BroadcastChannel(name) : alone()
+  );
   tabs.onmessage = ({ data }) => data !== "join" && show(data);
   let visit = new AbortController();
   const follow = () => {

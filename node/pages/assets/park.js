@@ -3,7 +3,7 @@
 setInterval(async () => {
   const place = document.getElementById("overview");
   if (!place || document.hidden) return;
-  const text = await fetch(location.href, { signal: AbortSignal.timeout(10_000) })
+  const text = await fetch(location.href, { signal: abortAfter(10_000) })
     .then((response) => response.text())
     .catch(() => "");
   const update = new DOMParser().parseFromString(text, "text/html").getElementById("overview");

@@ -79,7 +79,35 @@ pub const ICON: Asset = Asset {
     text: include_str!("../assets/icon.svg"),
 };
 
-/// All of them.
+/// Calls [`SIGNER_MODULE`] inside the [`signer_frame`].
+const SIGNER: Asset = Asset {
+    name: "signer.js",
+    media: SCRIPT.media,
+    text: include_str!("../assets/signer.js"),
+};
+
+/// The name and bytes of Ed25519 as WebAssembly, which `cli/verifier/make` builds.
+pub const SIGNER_MODULE: (&str, &[u8]) = ("signer.wasm", include_bytes!("../assets/signer.wasm"));
+
+/// The hidden frame in which a browser without WebCrypto's Ed25519 signs.
+pub fn signer_frame() -> String {
+    let (name, module) = SIGNER_MODULE;
+    let version = wattle_formats::hash::sha256(&[module]).to_string();
+    let module = format!("/pages/{name}?v={}", &version[..8]);
+    let frame =
+        maud::html! { (maud::DOCTYPE) script src=(SIGNER.address()) data-module=(module) {} };
+    frame.into_string()
+}
+
+/// An asset's media type and content by its name.
+pub fn find(name: &str) -> Option<(&'static str, &'static [u8])> {
+    let text = ALL.iter().chain([&SIGNER]).find(|asset| asset.name == name);
+    let module = (name == SIGNER_MODULE.0).then_some(("application/wasm", SIGNER_MODULE.1));
+    text.map(|asset| (asset.media, asset.text.as_bytes()))
+        .or(module)
+}
+
+/// All that pages load themselves.
 pub const ALL: [Asset; 13] = [
     crate::office::STYLE,
     crate::office::SCRIPT,

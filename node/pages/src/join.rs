@@ -12,7 +12,7 @@ use wattle_words::text::one_line;
 use crate::assets::{FORMS, JOIN};
 use crate::frame::Content;
 use crate::sign;
-use crate::ui::{Icon, Tone, icon, notice};
+use crate::ui::{Icon, icon};
 
 /// Why a link leads to no invitation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -41,7 +41,6 @@ pub fn join(invitation: &Invitation, tenant: Option<&str>, park: &Hash) -> Conte
                      need no app or password.")),
                 None => (tr!("Enter readings and payments, close months and invite tenants.")),
             } }
-            div data-in-app hidden { (notice(Tone::Warn, html! { p { (open_in_browser()) } })) }
             (form(invitation, park))
         }
         section data-step="code" hidden {

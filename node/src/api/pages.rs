@@ -39,7 +39,11 @@ use wattle_words::language::within;
 
 /// What a page may do: load its own files, speak with its own node, and nothing else.
 const POLICY: &str = "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; \
-                      img-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
+                      img-src 'self'; frame-src 'self'; form-action 'self'; base-uri 'none'; \
+                      frame-ancestors 'none'";
+/// Before Chromium 97 and iOS 16, only `unsafe-eval` allows WebAssembly.
+const SIGNER_POLICY: &str = "default-src 'none'; script-src 'self' 'unsafe-eval'; \
+                             connect-src 'self'; base-uri 'none'; frame-ancestors 'self'";
 /// A problem document is shorter.
 const PROBLEM_BYTES_MAX: usize = 64 * 1024;
 
@@ -213,14 +217,23 @@ async fn verify(State(api): State<Api>, asked: Asked) -> Result<Response, Failur
 
 /// `GET /pages/{name}`: a file that pages load. Its address changes with its content.
 async fn asset(Named(name): Named) -> Result<Response, Failure> {
-    let known = assets::ALL.iter().find(|asset| asset.name == name);
-    let asset = known.ok_or_else(|| Failure::not_found(format!("{name:?} was not found")))?;
+    if name == "signer.html" {
+        let mut frame = assets::signer_frame().into_response();
+        guard(frame.headers_mut());
+        let policy = HeaderValue::from_static(SIGNER_POLICY);
+        frame
+            .headers_mut()
+            .insert(header::CONTENT_SECURITY_POLICY, policy);
+        return Ok(frame);
+    }
+    let missing = || Failure::not_found(format!("{name:?} was not found"));
+    let (media, content) = assets::find(&name).ok_or_else(missing)?;
     let headers = [
-        (header::CONTENT_TYPE, asset.media),
+        (header::CONTENT_TYPE, media),
         (header::CACHE_CONTROL, "public, max-age=31536000, immutable"),
         (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
     ];
-    Ok((headers, asset.text).into_response())
+    Ok((headers, content).into_response())
 }
 
 /// The name of the signed-in reader, for the head of a page.

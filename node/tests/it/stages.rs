@@ -62,7 +62,10 @@ const TABLE: &[(&str, Told)] = &[
     ("/v1/backup", Not("stored outside the ledger")),
     ("/v1/backup/report", Not("stored outside the ledger")),
     ("/v1/tls-certificate", Not("stored outside the ledger")),
-    ("/v1/closing-balance", Log("")),
+    (
+        "/v1/closing-balance",
+        Log("?participant=1&interval=2000000"),
+    ),
     ("/v1/registry", Log("")),
     (
         "/v1/readings",

@@ -1,7 +1,7 @@
 //! Letting a browser in: a signed request gets a ticket, and the ticket a cookie.
 
 use super::super::Api;
-use super::super::access::{Identified, cookie, reader};
+use super::super::access::{Identified, Reader, cookie, expiry_time, reader};
 use super::super::failure::Failure;
 use crate::sessions;
 use axum::Json;
@@ -10,6 +10,8 @@ use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
 use wattle_client::api::SessionTicket;
+use wattle_formats::keys::PublicKey;
+use wattle_market::interval::Timestamp;
 
 /// `POST /v1/sessions`: a ticket for the key that signed the request.
 pub(in super::super) async fn ticket(
@@ -44,17 +46,35 @@ pub(super) async fn open(
         Failure::new(StatusCode::FORBIDDEN, "used_ticket", detail)
     })?;
     // The key may have ended since it requested the ticket.
-    if let Some(key) = api.sessions.key(&session) {
-        reader(&api, key).await?;
+    let mut seconds = sessions::SESSION.as_secs();
+    if let Some(key) = api.sessions.key(&session)
+        && let Reader::Tenant(_) = reader(&api, key).await?
+        && let Some(life @ (now, expires)) = browser_life(&api, key).await?
+    {
+        let (api, session) = (api.clone(), session.clone());
+        let stored = tokio::task::spawn_blocking(move || api.sessions.prolong(&session, life));
+        stored.await.map_err(|_| Failure::stopping())?;
+        seconds = seconds.max(expires.0.saturating_sub(now.0) / 1_000);
     }
     let secure = if api.tls.is_some() { "; Secure" } else { "" };
     let cookie = format!(
-        "{}={session}; Path=/; Max-Age={}; HttpOnly; SameSite=Strict{secure}",
-        api.sessions.cookie,
-        sessions::SESSION.as_secs()
+        "{}={session}; Path=/; Max-Age={seconds}; HttpOnly; SameSite=Strict{secure}",
+        api.sessions.cookie
     );
     let to = opened.to.filter(|to| is_own(to));
     Ok(go(to.as_deref().unwrap_or("/mine"), cookie))
+}
+
+/// The present and the expiry of a browser key. A full key has none, and gets no lasting session.
+async fn browser_life(
+    api: &Api,
+    key: PublicKey,
+) -> Result<Option<(Timestamp, Timestamp)>, Failure> {
+    api.ask(move |view| {
+        let browser = view.ledger().state().browsers.get(&key)?;
+        Some((expiry_time(view), browser.expires()))
+    })
+    .await
 }
 
 /// Whether an address leads to this node and nowhere else.
@@ -67,7 +87,8 @@ fn is_own(address: &str) -> bool {
 /// `POST /close`: the session ends.
 pub(super) async fn close(State(api): State<Api>, headers: HeaderMap) -> Response {
     if let Some(session) = cookie(&headers, &api.sessions.cookie) {
-        api.sessions.close(session);
+        let (api, session) = (api.clone(), session.to_owned());
+        let _ = tokio::task::spawn_blocking(move || api.sessions.close(&session)).await;
     }
     let gone = format!(
         "{}=; Path=/; Max-Age=0; HttpOnly; SameSite=Strict",

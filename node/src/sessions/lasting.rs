@@ -1,0 +1,74 @@
+//! The sessions of tenants' browsers, which outlive a restart and the browser's script storage.
+//!
+//! A session only names a key. The ledger decides on each request whether that key may still read.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use wattle_formats::hash::Hash;
+use wattle_formats::keys::PublicKey;
+use wattle_market::interval::Timestamp;
+
+use crate::folder;
+
+/// By the hash of its cookie, each session's key and the time at which that expires.
+type Rows = BTreeMap<Hash, (PublicKey, Timestamp)>;
+
+#[derive(Debug, Default)]
+pub(super) struct Lasting {
+    path: Option<PathBuf>,
+    rows: Mutex<Rows>,
+    /// Orders the writes, without making readers wait for the disk.
+    writing: Mutex<()>,
+}
+
+impl Lasting {
+    /// Without a readable file, browsers sign in again.
+    pub(super) fn open(path: PathBuf) -> Lasting {
+        let bytes = std::fs::read(&path).unwrap_or_default();
+        Lasting {
+            path: Some(path),
+            rows: Mutex::new(serde_json::from_slice(&bytes).unwrap_or_default()),
+            writing: Mutex::default(),
+        }
+    }
+
+    pub(super) fn key(&self, session: &Hash) -> Option<PublicKey> {
+        self.rows().get(session).map(|(key, _)| *key)
+    }
+
+    pub(super) fn insert(
+        &self,
+        session: Hash,
+        key: PublicKey,
+        (now, expires): (Timestamp, Timestamp),
+    ) {
+        {
+            let mut rows = self.rows();
+            rows.retain(|_, (other, end)| *other != key && *end > now);
+            rows.insert(session, (key, expires));
+        }
+        self.store();
+    }
+
+    pub(super) fn remove(&self, session: &Hash) {
+        if self.rows().remove(session).is_some() {
+            self.store();
+        }
+    }
+
+    fn store(&self) {
+        let (_turn, Some(path)) = (self.writing.lock(), &self.path) else {
+            return;
+        };
+        let bytes = serde_json::to_vec(&*self.rows()).expect("sessions are valid JSON");
+        if let Err(error) = folder::write_durably(path, &bytes) {
+            tracing::warn!(path = %path.display(), %error, "cannot store browser sessions");
+        }
+    }
+
+    fn rows(&self) -> MutexGuard<'_, Rows> {
+        self.rows.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
