@@ -92,7 +92,10 @@ class Estimates:
         if low is None or after is None:
             return self.estimate(meter, interval)
         part, total = self.open_part(meter.id, low, self.read_at(meter.id, after))
-        return self.by_week_before(meter.id, part, max(0, total))[interval]
+        key = (meter.id, part, max(0, total))
+        if key not in self.state.shares:
+            self.state.shares[key] = self.by_week_before(*key)
+        return self.state.shares[key][interval]
 
     def estimate(self, meter, interval):
         """An advance on a register that is not known yet."""

@@ -7,6 +7,8 @@ from . import formats as f
 from .codec import U8, Malformed, decode
 
 EMPTY = bytes(32)
+# The tables from which a meter's measured energy follows.
+REGISTERS = (f.T_METERS, f.T_READINGS, f.T_BREAKS)
 # Tables of which the row at, before or after an interval is looked for; the interval is the last part of the key.
 ORDERED = (
     f.T_TARIFFS,
@@ -124,6 +126,7 @@ class State:
         self.orders_by_interval = {}
         self.orders_by_participant = {}
         self.order_intervals = {}
+        self.shares = {}  # (meter, gap, energy) -> its distribution, until a register changes
 
     def get(self, table, *key):
         """The row's value, or None."""
@@ -136,6 +139,8 @@ class State:
             self._index(table, key, value, True)
             self.places.setdefault((table, group), set()).add(place)
         self.rows[table][key] = value
+        if table in REGISTERS:
+            self.shares.clear()
         self.dirty.add((table, group))
 
     def drop(self, table, *key):
@@ -156,6 +161,8 @@ class State:
     def remove(self, table, key):
         """Removes a row that is there."""
         value = self.rows[table].pop(key)
+        if table in REGISTERS:
+            self.shares.clear()
         self._index(table, key, value, False)
         group, place = group_of(table, key)
         self.places[table, group].remove(place)
