@@ -1,7 +1,10 @@
 //! The process: from a configuration file to a running node, and back to an exit code.
 
+mod allocator;
 mod exit;
 mod log;
+
+pub use allocator::tune_allocator;
 
 use crate::api::{self, Api, Live, Shared, Traffic};
 use crate::clock::{Clock, wall_ms};

@@ -5,5 +5,6 @@ use std::process::ExitCode;
 const VERSION: &str = wattle_version::version!();
 
 fn main() -> ExitCode {
+    wattle_node::daemon::tune_allocator();
     wattle_node::daemon::main(VERSION, std::env::args_os())
 }

@@ -56,7 +56,10 @@ pub fn main(version: &'static str) -> ExitCode {
     // `run` starts this program again for each node and gateway: one binary is a whole park.
     let rest = || std::env::args_os().skip(1);
     match std::env::args_os().nth(1) {
-        Some(first) if first == "node" => return wattle_node::daemon::main(version, rest()),
+        Some(first) if first == "node" => {
+            wattle_node::daemon::tune_allocator();
+            return wattle_node::daemon::main(version, rest());
+        }
         Some(first) if first == "gateway" => return wattle_gateway::program::main(version, rest()),
         _ => {}
     }
