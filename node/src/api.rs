@@ -20,6 +20,7 @@ mod closing_balance;
 mod corrections;
 mod days;
 mod disk;
+mod disputes;
 mod draft;
 mod efficiency;
 mod encoding;

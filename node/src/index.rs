@@ -69,6 +69,8 @@ pub struct Index {
 const OTHER_RECORD: u32 = 0;
 const PUBLIC_RECORD: u32 = 1;
 const CORRECTION_RECORD: u32 = 2;
+/// An answer has this row, by its tenant, in addition to its row as another record.
+const ANSWER_RECORD: u32 = 3;
 
 /// Why the index cannot go on; the node stops.
 #[derive(Debug, thiserror::Error)]
@@ -280,6 +282,17 @@ impl Index {
         self.find(Span::new(Kind::Record, CORRECTION_RECORD, prefix, prefix))
     }
 
+    /// The answers to the disputes of one participant or of all.
+    pub(crate) fn answers(&self, only: Option<ParticipantId>) -> Found {
+        let (from, to) = only.map_or((0, u32::MAX), |id| (id.0, id.0));
+        self.find(Span::new(
+            Kind::Record,
+            ANSWER_RECORD,
+            from.into(),
+            to.into(),
+        ))
+    }
+
     /// The records for everyone, oldest first.
     pub(crate) fn public_records(&self) -> impl Iterator<Item = &Record> {
         self.public_records.values()
@@ -419,6 +432,9 @@ impl Index {
     }
 
     fn take_record(&mut self, record: Record, place: u64) {
+        if let Some((tenant, _)) = record.answer() {
+            self.put(Kind::Record, ANSWER_RECORD, tenant.0.into(), place);
+        }
         if let Some(evidence) = record.correction_evidence() {
             self.put(
                 Kind::Record,

@@ -175,7 +175,7 @@ test("a phone that left before the confirmation signs in by itself, until it sig
   assert.deepEqual(devices(CAFE), []);
 });
 
-test("an old engine in WeChat joins and orders, and reads bills without its storage", async () => {
+test("an old engine in WeChat joins, orders and disputes, and keeps reading without storage", async () => {
   const phone = await open({ ...PHONE, locale: "zh-CN", userAgent: "Android MicroMessenger/8.0" });
   await phone.addInitScript(OLD_ENGINE);
   await phone.goto(invite(BAKERY).url);
@@ -209,14 +209,36 @@ test("an old engine in WeChat joins and orders, and reads bills without its stor
   );
   await submit(phone, "#orders form[data-sign] button");
   await phone.goto(url);
-  assert.deepEqual(phone.complaints, []);
+
+  const [office, bill] = [await enroll("office"), `${home}/bills/2026-12`];
+  await phone.goto(bill);
+  await phone.tap("#disputes summary");
+  await phone.fill("[name=dispute]", "电".repeat(86));
+  assert.equal(await rejection(phone, "#disputes button"), "invalid_input");
+  await phone.fill("[name=dispute]", "<b>12月的读数比往常高一倍</b>");
+  await submit(phone, "#disputes button");
+  const listed = () => office.locator("#reconciliation [data-dispute]").allTextContents();
+  await office.goto(`${url}/office?month=2026-12`);
+  assert.match((await listed()).join(), /<b>12月的读数/);
+  await office.click("#reconciliation [data-dispute] a");
+  await office.fill("[name=answer]", "已现场复核，读数无误。");
+  await check(office, "disputes-en");
+  await submit(office, "[data-dispute] button");
+  await office.goto(`${url}/office?month=2026-12`);
+  assert.deepEqual(await listed(), []);
+  const [{ dispute }] = json(`tenant-${BAKERY}`, "billing", "corrections").answers;
+  cli("", "billing", "dispute", "--answer", dispute.event, "--reason", "照片可到办公室查看。");
+  await phone.goto(bill);
+  assert.match(await phone.innerText("#disputes"), /<b>12月.*读数无误.*照片可到/s);
+  assert.deepEqual(json(`tenant-${CAFE}`, "billing", "corrections").answers, undefined);
+  await check(phone, "dispute-zh");
 
   // Clearing script storage leaves only the cookie, which ends with the key.
   const days = async (page) => {
     const cookie = (await page.context().cookies()).find((it) => it.httpOnly);
     return Math.round((cookie.expires - Date.now() / 1000) / 86_400);
   };
-  assert.deepEqual([await days(phone), await days(await enroll("office"))], [90, 0]);
+  assert.deepEqual([await days(phone), await days(office)], [90, 0]);
   const { name } = await phone.evaluate(() => browserKey());
   await phone.evaluate(() => stored((store) => store.clear()));
   assert.equal((await phone.goto(`${home}/bills/2026-12`)).status(), 200);

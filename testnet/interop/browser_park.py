@@ -98,7 +98,7 @@ class BrowserPark(BillingPark):
         periods = [("A", FIRST, rng.choice((None, at - 9))), ("B", at - rng.randrange(12), None)]
         self.register(f.SET_IDENTIFIERS, (who, rng.randrange(2), periods[: wh % 3], "survey"))
         audience = rng.choice(((0, None), (1, who), (2, None)))
-        self.say("treasurer", f.RECORD, (audience, rng.randrange(2), bytes(wh % 3)))
+        self.say("treasurer", f.RECORD, (audience, rng.choice((0, 1, 4)), bytes(wh % 3)))
         setup = self.setup_of(who)._replace(asset=rng.choice(("A", "B", None)))
         self.register(f.AMEND_METER, (who, at - wh % 20, (1, 1), 400_000, setup, "survey"))
 

@@ -12,7 +12,7 @@ mod terms;
 use tr::tr;
 use wattle_checks::billing::{stage, tasks};
 use wattle_client::api::Registry;
-use wattle_formats::event::Action;
+use wattle_office::plan::dispute;
 use wattle_reports::labels::extent_text;
 use wattle_verdict::corrections;
 use wattle_words::document::{Block, Document};
@@ -62,14 +62,21 @@ pub(crate) fn run(
         BillingCommand::Dispute {
             month,
             note,
+            answer,
             reason,
         } => online(&mut |(park, _)| {
-            let action = Action::Dispute {
-                month: *month,
-                note: *note,
-                reason: reason.clone(),
+            let (key, mut plan) = match (*month, *answer) {
+                (Some(month), _) => (park.key(TENANT_KEY)?, dispute::file(month, *note, reason)?),
+                (None, entry) => {
+                    let key = park.key(crate::client::park::TREASURER_KEY)?;
+                    let all = park.private_client(key.clone())?.disputes(None)?.disputes;
+                    (
+                        key,
+                        dispute::answer(&all, entry.unwrap_or_default(), reason)?,
+                    )
+                }
             };
-            park.submit(&park.key(TENANT_KEY)?, action)?.print(output)
+            park.submit(&key, plan.actions.remove(0))?.print(output)
         }),
         BillingCommand::Terms(args) => online(&mut |park| terms::run(args, park, output)),
         BillingCommand::Contract(command) => {
@@ -102,6 +109,14 @@ fn status((park, registry): Context<'_>, output: &mut Output<'_>) -> Result<(), 
     output.document(&status, &document, PageFormat::Text)
 }
 
+#[derive(serde::Serialize)]
+struct History {
+    #[serde(flatten)]
+    all: wattle_client::api::Corrections,
+    #[serde(rename = "answers", skip_serializing_if = "Vec::is_empty")]
+    threads: Vec<wattle_client::api::DisputeThread>,
+}
+
 fn history(who: &WhoArgs, park: &Park<'_>, output: &mut Output<'_>) -> Result<(), Failure> {
     let (client, participant) = reader(who, park)?;
     let all = client.corrections(participant)?;
@@ -114,6 +129,18 @@ fn history(who: &WhoArgs, park: &Park<'_>, output: &mut Output<'_>) -> Result<()
     );
     let mut document = Document::new(tr!("Corrections, notes and disputes: {}", rows.len()));
     document.push(Block::Fields(rows));
+    let threads = client.disputes(participant)?.disputes;
+    let answers = threads.iter().map(|it| {
+        let label = tr!("Dispute {0} of {1}", it.dispute.event, it.dispute.month);
+        match it.answers.is_empty() {
+            true => (label, tr!("Not answered")),
+            false => (label, it.answers.join(" / ")),
+        }
+    });
+    if !threads.is_empty() {
+        document.heading(tr!("The office's answers"));
+        document.push(Block::Fields(answers.collect()));
+    }
     document.notes([extent_text(&all.log)]);
-    output.document(&all, &document, PageFormat::Text)
+    output.document(&History { all, threads }, &document, PageFormat::Text)
 }

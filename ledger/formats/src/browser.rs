@@ -45,7 +45,8 @@ pub enum Permission {
     Deposits,
     /// Record and reverse utility bills.
     UtilityBills,
-    /// Approve a month, record the reasons for its warnings, and withdraw the approval.
+    /// Approve a month, record the reasons for its warnings, withdraw the approval, and answer
+    /// disputes.
     Approval,
 }
 
@@ -112,7 +113,8 @@ impl Permission {
             Action::ApproveMonth { .. } | Action::WithdrawApproval { .. } => self == Self::Approval,
             Action::Record(record) => matches!(
                 (self, record.kind),
-                (Self::Approval, Record::OVERRIDES) | (Self::Tariffs, Record::BAND_NAMES)
+                (Self::Approval, Record::OVERRIDES | Record::ANSWER)
+                    | (Self::Tariffs, Record::BAND_NAMES)
             ),
             _ => false,
         }

@@ -68,6 +68,16 @@ pub struct Override {
     pub reason: String,
 }
 
+/// The office's answer to a dispute.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[non_exhaustive]
+pub struct Answer {
+    /// The entry of the tenant's event.
+    pub dispute: u64,
+    /// What the office says.
+    pub text: String,
+}
+
 impl Override {
     /// An override under the current limits, still without a reason.
     pub fn new(
@@ -103,6 +113,23 @@ impl Record {
     pub const AVERAGE_PRICE: u16 = 2;
     /// A part of a correction's inputs.
     pub const CORRECTION: u16 = 3;
+    /// An [`Answer`].
+    pub const ANSWER: u16 = 4;
+
+    /// The action that answers a tenant's dispute.
+    pub fn of_answer(tenant: ParticipantId, dispute: u64, text: String) -> Action {
+        let answer = Answer { dispute, text };
+        Record::action(Audience::Participant(tenant), Record::ANSWER, &answer)
+    }
+
+    /// The answer in this record, with the tenant who can see it. Any other answer is ignored.
+    pub fn answer(&self) -> Option<(ParticipantId, Answer)> {
+        let Audience::Participant(tenant) = self.audience else {
+            return None;
+        };
+        let answer = self.read::<Answer>(Record::ANSWER)?;
+        crate::registration::is_text(&answer.text).then_some((tenant, answer))
+    }
 
     /// The actions that record some overrides. A tenant sees only their own.
     pub fn of_overrides(mut overrides: Vec<Override>) -> Vec<Action> {

@@ -36,7 +36,9 @@ mod witness;
 
 pub use account::{AccountHistory, BillDetails, MeterRestart, Occupancy, TrueUp};
 pub use backup::BackupStatus;
-pub use billing::{BillingStatus, Corrections, MonthState, PendingNote, UnclosedMonth};
+pub use billing::{
+    BillingStatus, Corrections, DisputeThread, Disputes, MonthState, PendingNote, UnclosedMonth,
+};
 pub use browser_keys::{BrowserKeys, UnconfirmedDeposits};
 pub use bundle::{Bundles, ClosedBundle, OpenBundle};
 pub use certificate::{

@@ -9,6 +9,7 @@ pub mod contract;
 #[cfg(feature = "correction")]
 pub mod correction;
 pub mod demand;
+pub mod dispute;
 pub mod documents;
 pub(crate) mod history;
 pub mod import;

@@ -13,7 +13,7 @@
     }
   };
 
-    /** @returns {Promise<BrowserKey>} */
+  /** @returns {Promise<BrowserKey>} */
   const protectedKey = async () => {
     const pair = await crypto.subtle.generateKey("Ed25519", false, ["sign", "verify"]);
     return { pair, name: hex(await crypto.subtle.exportKey("raw", pair.publicKey)) };
@@ -39,7 +39,7 @@
       .then(probed)
       .catch(() => seedKey().then(probed));
 
-/** The key made for this invitation. @param {HTMLFormElement} form */
+  /** The key made for this invitation. @param {HTMLFormElement} form */
   const existingKey = async (form) => {
     /** @type {InvitedKey[]} */
     const keys = await stored((store) => store.getAll());

@@ -24,6 +24,7 @@ mod asset;
 pub mod assets;
 mod compat;
 pub mod devices;
+pub mod dispute;
 pub mod efficiency;
 pub mod explained;
 pub mod flow;

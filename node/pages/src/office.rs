@@ -3,6 +3,7 @@
 pub mod bills;
 pub mod checklist;
 mod compat;
+pub mod disputes;
 pub mod draft;
 pub mod entry;
 pub mod meters;

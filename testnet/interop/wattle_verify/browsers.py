@@ -43,7 +43,8 @@ def covers(terms: Any, author: bytes, action: Any) -> Any:
     listed = any(action[0] in ALLOWED[it] for it in terms.limits.permissions)
     if action[0] == f.RECORD:
         tariffs = any(f.SET_TARIFF in ALLOWED[it] for it in terms.limits.permissions)
-        return {0: APPROVAL in terms.limits.permissions, 1: tariffs}.get(action[1].kind, False)
+        approval = APPROVAL in terms.limits.permissions
+        return {0: approval, 1: tariffs, 4: approval}.get(action[1].kind, False)
     return listed or action == (f.REVOKE_DELEGATE, author)
 
 

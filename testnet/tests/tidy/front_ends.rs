@@ -10,7 +10,7 @@ const PLANNED: &str = "SubmitReadings|SubmitBillingReads|SubmitEnergy|CorrectRea
     ReverseUtilityBill|SetGridLines|SetTariff|SetCalendarTariff|SetTerms|SetMonthClose|\
     PlaceOrders|PlaceOrdersWith|PlaceImmediate|PlaceBundle|ChangeOrders|CancelOrders|CancelAll|\
     OfferSupply|AcceptSupply|EndSupply|IssueNote|CountersignNotes|CancelNote|ApproveMonth|\
-    WithdrawApproval";
+    WithdrawApproval|Dispute";
 
 /// A file without its comments and its tests.
 fn code(source: &Source) -> String {

@@ -55,15 +55,19 @@ pub(crate) enum BillingCommand {
     Note(NoteCommand),
     /// List the corrections, notes and disputes that affect your bills
     Corrections(WhoArgs),
-    /// Record an objection to a bill or note, for the office and the regulator
+    /// Record an objection to a bill or note, for the office and the regulator, or answer one
     Dispute {
         /// Billing month, such as 2026-07
         #[arg(long, value_parser = wattle_words::moment::month)]
-        month: LocalMonth,
+        #[arg(required_unless_present = "answer")]
+        month: Option<LocalMonth>,
         /// Note number
         #[arg(long, value_name = "NUMBER")]
         note: Option<u64>,
-        /// What you object to
+        /// Answer the dispute with this number, as the treasurer
+        #[arg(long, value_name = "NUMBER", conflicts_with_all = ["month", "note"])]
+        answer: Option<u64>,
+        /// What you object to, or the answer
         #[arg(long)]
         reason: String,
     },

@@ -36,7 +36,7 @@ pub struct Books {
     itemized_from: Option<DeliveryInterval>,
     receivables: Receivables,
     overrides: BTreeMap<LocalMonth, Vec<Override>>,
-    /// Each with the number of closes that preceded it. A credit note settles a dispute.
+    /// Each with the number of closes that preceded it. An answer or a credit note settles it.
     open_disputes: Vec<(usize, Dispute)>,
 }
 
@@ -90,6 +90,10 @@ impl Books {
             Action::Record(record) => {
                 for one in record.overrides() {
                     self.overrides.entry(one.month).or_default().push(one);
+                }
+                if let Some((tenant, answer)) = record.answer() {
+                    self.open_disputes
+                        .retain(|(_, it)| (it.participant, it.event) != (tenant, answer.dispute));
                 }
             }
             _ => {}

@@ -36,7 +36,7 @@ pub struct Reconciliation {
     pub receivables: Vec<Receivable>,
     /// The payouts of that time. The latest closed month also lists those since its close.
     pub payouts: Vec<Payout>,
-    /// Disputes about the month or filed in that time, unless a credit note followed.
+    /// Disputes about the month or filed in that time, unless an answer or a credit note followed.
     pub open_disputes: Vec<Dispute>,
     /// The checks, by code and subject.
     pub checks: Vec<Check>,

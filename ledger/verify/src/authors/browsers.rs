@@ -96,7 +96,8 @@ impl Browsers {
             }),
             Action::Record(record) => {
                 let has = |permission| own.terms.limits.permissions.contains(&permission);
-                (record.kind == Record::OVERRIDES && has(Permission::Approval))
+                ([Record::OVERRIDES, Record::ANSWER].contains(&record.kind)
+                    && has(Permission::Approval))
                     || (record.kind == Record::BAND_NAMES && has(Permission::Tariffs))
             }
             _ => own

@@ -104,3 +104,32 @@ pub struct Corrections {
     /// The ledger position of this response.
     pub log: Extent,
 }
+
+/// `GET /v1/disputes`: private.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Disputes {
+    /// The disputes, oldest first.
+    pub disputes: Vec<DisputeThread>,
+    /// The ledger position of this response.
+    pub log: Extent,
+}
+
+/// A dispute with the office's answers.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct DisputeThread {
+    /// What the tenant has filed.
+    pub dispute: Dispute,
+    /// The answers, oldest first.
+    pub answers: Vec<String>,
+}
+
+impl From<Dispute> for DisputeThread {
+    fn from(dispute: Dispute) -> DisputeThread {
+        let answers = Vec::new();
+        DisputeThread { dispute, answers }
+    }
+}

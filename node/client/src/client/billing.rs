@@ -20,6 +20,18 @@ impl Client {
         self.if_served("/v1/billing?", of)
     }
 
+    /// The disputes of one participant or of all, with their answers. An older node has none.
+    pub fn disputes(
+        &self,
+        only: Option<ParticipantId>,
+    ) -> Result<crate::api::Disputes, ClientError> {
+        let query = only.map(|id| format!("?participant={id}"));
+        match self.private(&format!("/v1/disputes{}", query.unwrap_or_default())) {
+            Err(error) if error.is_not_found() => Ok(crate::api::Disputes::default()),
+            other => other,
+        }
+    }
+
     /// Corrections, notes and disputes.
     pub fn corrections(&self, of: Option<ParticipantId>) -> Result<Corrections, ClientError> {
         Ok(self.if_served("/v1/corrections?", of)?.unwrap_or_default())

@@ -27,6 +27,7 @@ pub(super) fn card(month: &Reconciliation, park: Park<'_>) -> Markup {
         html! { li.flag data-dispute {
             span { (ui::icon(Icon::Info)) }
             div { p { (name(&text)) } }
+            a.button.secondary.small href=(super::disputes::HERE) { (tr!("Answer")) }
         } }
     });
     let items: Vec<Markup> = failures.chain(disputes).collect();
@@ -42,6 +43,7 @@ pub(super) fn card(month: &Reconciliation, park: Park<'_>) -> Markup {
         (message(tone, &report.verdict()))
         (facts(&report.key_figures()))
         @if !items.is_empty() { (folded(&items, 5)) }
+        p.no-print { a href=(super::disputes::HERE) { (tr!("All disputes and answers")) } }
         details {
             summary { (tr!("Balances, and checks that were not possible")) }
             @for text in report.unchecked() { p.soft { (text) } }

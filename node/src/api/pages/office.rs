@@ -10,7 +10,7 @@ use axum::routing::{MethodRouter, get, post};
 use wattle_office::bills::BillList;
 use wattle_office::directory;
 use wattle_pages::office::checklist::Checklist;
-use wattle_pages::office::{bills, draft, meters, payments, upload};
+use wattle_pages::office::{bills, disputes, draft, meters, payments, upload};
 use wattle_reports::alerts::Kind;
 use wattle_reports::receivables::Receivables;
 
@@ -40,6 +40,7 @@ pub(super) fn routes() -> Vec<(&'static str, String, MethodRouter<Api>)> {
         ("get", "/bills", get(bill_list)),
         ("get", "/bills/download", get(downloads::download)),
         ("get", "/arrears", get(arrears)),
+        ("get", "/disputes", get(dispute_list)),
     ];
     all.map(|(method, path, handler)| (method, format!("/office{path}"), handler))
         .into()
@@ -129,6 +130,12 @@ async fn bill_list(desk: Desk) -> Page {
         Some(bills::list(list.as_ref(), &closed, &drafts, &desk.fields))
     })
     .await
+}
+
+async fn dispute_list(desk: Desk) -> Page {
+    let all = crate::api::disputes::threads(&desk.api, None).await?;
+    desk.page(move |desk| Some(disputes::list(&all, &desk.fields, desk.park())))
+        .await
 }
 
 async fn arrears(desk: Desk) -> Page {

@@ -128,6 +128,7 @@ pub(super) struct Options {
     note: Option<String>,
     month: Option<String>,
     bill: Option<String>,
+    dispute: Option<String>,
 }
 
 fn period(api: &Api, text: &str) -> Result<Period, Failure> {

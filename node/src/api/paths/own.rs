@@ -223,6 +223,12 @@ pub(super) fn offices() -> Vec<Route> {
             .json::<Corrections>(),
         ),
         route(
+            "/v1/disputes",
+            get(crate::api::disputes::disputes),
+            scoped("List disputes", "Each with the office's answers.")
+                .json::<wattle_client::api::Disputes>(),
+        ),
+        route(
             "/v1/draft",
             get(draft::draft),
             scoped(

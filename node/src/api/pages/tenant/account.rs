@@ -122,6 +122,14 @@ impl Account {
         }
     }
 
+    /// Whether an interval is on an itemized bill, which can also be disputed.
+    pub(super) fn is_itemized(&self, at: DeliveryInterval) -> bool {
+        self.registry
+            .billing
+            .as_ref()
+            .is_some_and(|it| it.from <= at)
+    }
+
     /// Adds the draft's time to a page, if the account has a draft.
     pub(super) fn dated(&self) -> impl FnOnce(Content) -> Content + use<> {
         let time = self.draft.as_ref().map(|draft| draft.calculated_ms);

@@ -2,6 +2,7 @@
 
 use axum::extract::{Path, Query, State};
 use axum::response::Response;
+use wattle_pages::dispute::with_disputes;
 use wattle_pages::frame::Part;
 use wattle_pages::tenant::Links;
 use wattle_pages::tenant::bills::{self, Bills};
@@ -16,6 +17,7 @@ use super::account::Account;
 use super::{Options, csv, participant, period, preparing};
 use crate::api::Api;
 use crate::api::access::Reader;
+use crate::api::disputes::threads;
 use crate::api::failure::Failure;
 use crate::api::pages::{Asked, framed};
 
@@ -86,8 +88,15 @@ pub(in crate::api::pages) async fn page(
         }
         _ => {
             let page = all(&account).await?;
+            let disputes = threads(&api, Some(id)).await?;
+            let can_dispute = bill.is_some() && account.is_itemized(month.last);
             framed(&api, &asked, Part::Mine, || {
-                bills::bill(&page, month, bill.as_ref())
+                let content = bills::bill(&page, month, bill.as_ref());
+                let place = (month.month(), &*Links(id).bill(month.month()));
+                match can_dispute {
+                    true => with_disputes(content, place, &disputes, options.dispute.as_deref()),
+                    false => content,
+                }
             })
         }
     })

@@ -105,12 +105,7 @@ pub(in crate::api::pages) async fn interval(
         stage: account.stage(day),
         ..Billing::default()
     };
-    if account
-        .registry
-        .billing
-        .as_ref()
-        .is_some_and(|it| it.from <= interval)
-    {
+    if account.is_itemized(interval) {
         billing.bill = account.bill(day.within(Span::Month)).await?;
     }
     let trades = trades_of(&api, id, (interval, interval)).await?.trades;
