@@ -184,6 +184,7 @@ test("an old engine in WeChat joins, orders and disputes, and keeps reading with
   cli("", "invite", BAKERY, "--code", await phone.textContent(".code:not(:empty)"), "--days", 90);
   const home = `${url}/participants/${BAKERY}`;
   await phone.waitForURL(home);
+  cli("treasurer", "treasurer", "credit", "--participant", BAKERY, "--limit", 200_000);
   await phone.goto(`${home}/trade`);
 
   // Ed25519 is deterministic, so OpenSSL must make the same signature from the same seed.
