@@ -292,7 +292,7 @@ impl Findings {
     }
 
     /// Moves in the failures, stops and difference of checks that ran apart. Of two failures at
-    /// the same entry, this one's stays.
+    /// the same entry, the existing failure is kept.
     pub(crate) fn absorb(&mut self, other: &mut Findings) {
         let other = std::mem::take(other);
         for (claim, (entry, reason)) in other.failed {
