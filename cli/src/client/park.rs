@@ -575,5 +575,5 @@ pub(crate) fn meter_key(meter: MeterId) -> String {
 
 /// An id that was typed, or the one after the greatest in use.
 pub(crate) fn free_id(typed: Option<u32>, used: impl Iterator<Item = u32>) -> u32 {
-    typed.unwrap_or_else(|| used.max().unwrap_or(0).saturating_add(1))
+    typed.unwrap_or_else(|| wattle_office::plan::tenants::next_id(used))
 }
