@@ -24,7 +24,7 @@ use crate::office::metering::args::MeteringCommand;
 use crate::office::metering::reading::args::MeterReadingCommand;
 use crate::office::months::MonthsArgs;
 use crate::office::treasurer::args::TreasurerCommand;
-use crate::office::{browser_keys, invite};
+use crate::office::{browser_keys, invite, sign};
 use crate::operator::node::args::NodeCommand;
 use crate::operator::park::args::ParkCommand;
 use crate::operator::recovery::args::{BackupArgs, RecoveryCommand};
@@ -149,6 +149,12 @@ pub(crate) enum Command {
     /// is safe to repeat.
     #[command(subcommand)]
     Correct(CorrectCommand),
+    /// Show and sign what waits for the registrar or the treasurer
+    ///
+    /// The items are the forms that the office prepared on its pages, deposits that were entered
+    /// in a browser, and notes that need a countersignature. Each form is checked again against the
+    /// current ledger.
+    Sign(sign::SignArgs),
     /// Create, show and rotate your key
     #[command(subcommand)]
     Key(KeyCommand),

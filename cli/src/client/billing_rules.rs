@@ -37,7 +37,7 @@ pub(crate) fn reader(
     let named = who
         .participant
         .as_ref()
-        .map(|name| participant::find(&park.client.registry()?, name));
+        .map(|name| participant::find(&park.registry()?, name));
     Ok((park.private_client(park.reader_key()?)?, named.transpose()?))
 }
 

@@ -4,7 +4,7 @@
 use crate::client::settings::OUTBOX_FOLDER;
 use clap::Args as ClapArgs;
 use tr::tr;
-use wattle_client::api::{EventOutcome, Status};
+use wattle_client::api::{EventOutcome, Registry, Status};
 use wattle_client::outbox::OutboxError;
 use wattle_client::sender::{Progress, SendError, Sent};
 use wattle_client::{Client, ClientError, Credentials, Outbox, Sender, keyfile};
@@ -76,6 +76,9 @@ pub(crate) const REGULATOR_KEY: &str = "regulator.pem";
 pub(crate) const EXPORT_KEYS: [&str; 4] =
     [REGULATOR_KEY, REGISTRAR_KEY, TREASURER_KEY, REGULATOR_KEY];
 
+/// The keys for reading, in the order in which they are tried.
+const READER_KEYS: [&str; 4] = [TREASURER_KEY, REGISTRAR_KEY, REGULATOR_KEY, TENANT_KEY];
+
 /// A park that answered, and is the one of the data folder.
 #[derive(Debug)]
 pub(crate) struct Park<'a> {
@@ -123,14 +126,21 @@ impl<'a> Park<'a> {
     }
 
     /// The park as the office's checks need it.
-    pub(crate) fn office<'b>(
-        &'b self,
-        registry: &'b wattle_client::api::Registry,
-    ) -> wattle_office::Park<'b> {
+    pub(crate) fn office<'b>(&'b self, registry: &'b Registry) -> wattle_office::Park<'b> {
         wattle_office::Park {
             genesis: &self.genesis,
             registry,
             now: DeliveryInterval::containing(self.status.park_time_ms),
+        }
+    }
+
+    /// The registry. If the node hides its names, it is requested again with any key at hand.
+    pub(crate) fn registry(&self) -> Result<Registry, Failure> {
+        let public = self.client.registry()?;
+        let has_key = |name| self.settings.key_path(name).is_ok_and(|it| it.is_file());
+        match public.hides_names() && READER_KEYS.into_iter().any(has_key) {
+            true => Ok(self.private_client(self.reader_key()?)?.registry()?),
+            false => Ok(public),
         }
     }
 
@@ -206,7 +216,7 @@ impl<'a> Park<'a> {
 
     /// The key for reading: `--key`, an administrative key in the data directory, or the tenant's.
     pub(crate) fn reader_key(&self) -> Result<SigningKey, Failure> {
-        self.first_key(&[TREASURER_KEY, REGISTRAR_KEY, REGULATOR_KEY, TENANT_KEY])
+        self.first_key(&READER_KEYS)
     }
 
     /// `--key`, or the first of these keys that exists. The last one is reported as missing.
@@ -283,7 +293,7 @@ impl<'a> Park<'a> {
         who: &WhoArgs,
     ) -> Result<(Client, ParticipantId), Failure> {
         let participant = match &who.participant {
-            Some(name) => participant::find(&self.client.registry()?, name)?,
+            Some(name) => participant::find(&self.registry()?, name)?,
             None => self.holder(&key.public())?,
         };
         Ok((self.private_client(key)?, participant))

@@ -23,7 +23,7 @@ const OFFICE: &str = "\
     treasurer bill record, treasurer bill reverse, registrar lease price, billing status, \
     billing draft, billing approve, billing withdraw, billing bills, billing vouchers, \
     months, billing bank, treasurer deposit, treasurer withdraw, \
-    treasurer deposits list, treasurer deposits confirm, billing payment list, \
+    sign, treasurer deposits list, billing payment list, \
     billing payment correct, billing payment reverse, billing receivables, \
     billing closing, correct, billing note issue, billing note countersign, invite, \
     browser-key revoke";

@@ -67,7 +67,7 @@ pub(crate) fn run(
     let keys = signers(args.office, &park)?;
     let holder = match (&args.participant, keys[0].0) {
         _ if args.office => None,
-        (Some(name), _) => Some(participant::find(&park.client.registry()?, name)?),
+        (Some(name), _) => Some(participant::find(&park.registry()?, name)?),
         (None, Role::Tenant(own)) => Some(own),
         (None, _) => {
             return Err(Failure::usage(
@@ -238,10 +238,7 @@ fn grant(
     park: &Park<'_>,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let (prices, now) = (
-        park.client.registry()?.price_range(),
-        park.status.park_time_ms,
-    );
+    let (prices, now) = (park.registry()?.price_range(), park.status.park_time_ms);
     let (mut lines, mut events) = (Vec::new(), Vec::new());
     for (role, key) in keys {
         let defaults = match (holder, role) {

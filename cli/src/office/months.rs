@@ -63,7 +63,7 @@ pub(crate) fn run(
             tr!("omit --month to list the closed months"),
         ));
     }
-    let registry = park.client.registry()?;
+    let registry = park.registry()?;
     let if_none = match (registry.month_close_from, &registry.billing) {
         (None, _) => {
             tr!("month close is not active; the registrar can run: wattle registrar start")

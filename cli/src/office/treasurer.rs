@@ -44,7 +44,7 @@ pub(crate) fn run(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
-    let registry = park.client.registry()?;
+    let registry = park.registry()?;
     if let TreasurerCommand::Deposits(command) = command {
         return deposits::run(command, settings, (&park, &registry), output);
     }

@@ -44,7 +44,7 @@ pub(crate) fn run(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
-    let registry = park.client.registry()?;
+    let registry = park.registry()?;
     let action = match command {
         RegistrarCommand::Start(args) => {
             return start::run(args, &park, &registry, output);

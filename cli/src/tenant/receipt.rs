@@ -166,7 +166,7 @@ fn fetch(file: &Path, settings: &Settings, output: &mut Output<'_>) -> Result<()
 /// until an export shows it.
 fn nodes(park: &Park<'_>) -> Result<Vec<NodeRecord>, Failure> {
     let mut nodes = park.genesis.body().nodes.clone();
-    for node in park.client.registry()?.nodes {
+    for node in park.registry()?.nodes {
         if nodes.iter().all(|known| known.id != node.id) {
             nodes.push(node.record());
         }
@@ -180,7 +180,7 @@ fn check(proof: &TlogProof, park: &Park<'_>) -> Result<(), Failure> {
     let Err(refused) = verify::check(proof, &park.genesis.policy()) else {
         return Ok(());
     };
-    let mut nodes = park.client.registry()?.nodes;
+    let mut nodes = park.registry()?.nodes;
     nodes.retain(|node| node.standing == Some(NodeStanding::Voter));
     let log_keys: Vec<PublicKey> = nodes.iter().map(|node| node.log).collect();
     let cosigners: Vec<(String, PublicKey)> = nodes

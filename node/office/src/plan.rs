@@ -21,6 +21,7 @@ pub mod payment;
 pub mod payout;
 pub mod prices;
 pub mod reading;
+pub(crate) mod tenancy;
 pub mod tenants;
 pub mod utility_bill;
 

@@ -7,7 +7,7 @@ use wattle_formats::registration::Ratio;
 use wattle_market::units::{Money, Price, WattHours};
 use wattle_words::amount;
 
-const BAND_NAMES: [[&str; 2]; BANDS] = [
+pub(crate) const BAND_NAMES: [[&str; 2]; BANDS] = [
     ["sharp", "尖"],
     ["peak", "峰"],
     ["flat", "平"],

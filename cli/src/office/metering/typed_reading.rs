@@ -105,7 +105,7 @@ pub(super) fn submit(
     park: &Park<'_>,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let (meter, registry) = (MeterId(args.meter), park.client.registry()?);
+    let (meter, registry) = (MeterId(args.meter), park.registry()?);
     let now = park.office(&registry).now;
     let shown_at = args
         .at

@@ -79,7 +79,7 @@ fn register_by_token(
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
     let (key, authority) = (park.key(REGISTRAR_KEY)?, Authority::of_desk(settings)?);
-    let nodes = park.client.registry()?.nodes;
+    let nodes = park.registry()?.nodes;
     let next = nodes.iter().map(|node| node.id.0).max().unwrap_or(0) + 1;
     let applicants = office::gather(listen, [next].into_iter())?;
     let file = applicants[0].application.record.clone();
@@ -111,7 +111,7 @@ fn later_members(park: &Park<'_>) -> Result<Vec<NodeRecord>, Failure> {
     if park.status.edition.is_none() {
         return Ok(Vec::new());
     }
-    let nodes = park.client.registry()?.nodes.into_iter();
+    let nodes = park.registry()?.nodes.into_iter();
     let members =
         nodes.filter(|node| node.standing.is_some() || node.wanted != Some(NodeStanding::Removed));
     Ok(members
@@ -143,7 +143,7 @@ pub(super) fn set(
     let action = Action::SetNodeStanding { node, standing };
     let recorded = park.submit(&park.key(REGISTRAR_KEY)?, action)?;
     if recorded.check().is_ok() {
-        let registry = park.client.registry()?;
+        let registry = park.registry()?;
         for line in lines(&registry) {
             eprintln!("{line}");
         }

@@ -27,7 +27,7 @@ pub(crate) fn run(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
-    let mut registry = park.client.registry()?;
+    let mut registry = park.registry()?;
     let whose = args.participant.as_deref();
     let whose = whose
         .map(|text| participant::find(&registry, text))

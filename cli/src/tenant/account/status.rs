@@ -57,7 +57,7 @@ pub(crate) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Fa
         return Err(failure);
     }
     let park = Park::open(settings)?;
-    let registry = park.client.registry()?;
+    let registry = park.registry()?;
     let key = key(settings)?;
     let role = match &key {
         Some(key) => park.client.key(&key.public()).ok().map(|known| known.role),

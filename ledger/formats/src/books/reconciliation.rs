@@ -24,6 +24,9 @@ use wattle_market::units::{Money, Price, WattHours};
 pub struct Reconciliation {
     /// The month.
     pub month: LocalMonth,
+    /// The park's offset from UTC.
+    #[serde(default)]
+    pub utc_offset_minutes: i16,
     /// Whether it is calculated from a draft.
     pub is_draft: bool,
     /// The utility's bill, if it is recorded.

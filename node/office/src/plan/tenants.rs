@@ -21,6 +21,7 @@ use super::{Doubt, Refusal};
 use crate::Park;
 pub use columns::FIELDS;
 use columns::Line;
+pub(crate) use columns::heading;
 
 /// What the planner needs besides the list and the registry.
 pub trait Sources {

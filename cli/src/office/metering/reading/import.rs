@@ -137,7 +137,7 @@ fn record(
         saved: profile.map.clone(),
     };
     meter_file::show(&drop_idle_exports(&mut file.series, &mapping));
-    let registry = park.client.registry()?;
+    let registry = park.registry()?;
     let mut all = Vec::new();
     for (meter, series) in meters::meters(&file, &mapping, &registry)?
         .into_iter()

@@ -94,7 +94,7 @@ fn meters(
     client: &Client,
     (point, interval): (PointId, DeliveryInterval),
 ) -> Result<Vec<Metered>, Failure> {
-    let registry = park.client.registry()?;
+    let registry = park.registry()?;
     let installed = |id: MeterId| {
         registry
             .billing

@@ -201,6 +201,7 @@ impl<'a> Reconciler<'a> {
         }
         Some(Reconciliation {
             month,
+            utc_offset_minutes: self.inputs.utc_offset_minutes,
             is_draft,
             utility_bill: own.close.utility_bill.clone(),
             energy,

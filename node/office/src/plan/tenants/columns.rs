@@ -338,7 +338,7 @@ fn merge<T: Copy + PartialEq>(first: &mut Option<T>, later: Option<T>) -> bool {
 
 fn read<T>(
     row: &ListRow,
-    name: &'static str,
+    name: &str,
     parse: impl Fn(&str) -> Result<T, String>,
 ) -> Result<Option<T>, Refusal> {
     let field = FIELDS.iter().position(|field| field.name == name);
@@ -414,7 +414,7 @@ fn choice<T: Copy>(text: &str, all: &[(&str, T)]) -> Result<T, String> {
 }
 
 /// A column's heading in the user's language.
-pub(super) fn heading(name: &'static str) -> &'static str {
+pub(crate) fn heading(name: &str) -> &str {
     let aliases = FIELDS
         .iter()
         .filter(|it| it.name == name)

@@ -156,9 +156,7 @@ impl<'a> Plan<'a> {
             }),
             setup,
         ) {
-            (Some(meter), None) => self
-                .push(line.line, what, Action::RegisterMeter(meter))
-                .into(),
+            (Some(meter), None) => self.push(line.line, what, Action::RegisterMeter(meter)),
             (Some(meter), Some(setup)) => pending = Some((what, meter, setup)),
             (None, setup) => {
                 let main = BoundaryMeter {
