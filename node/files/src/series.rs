@@ -95,6 +95,16 @@ impl Series {
         })
     }
 
+    /// The participant and building of its metering point. In a file that names only buildings or
+    /// meters, each is a participant in a building of its own.
+    #[must_use]
+    pub fn point(&self) -> (&str, &str) {
+        let names = [&self.participant, &self.building, &self.meter];
+        let participant = names.into_iter().flatten().next();
+        let participant = participant.map_or("tenant", String::as_str);
+        (participant, self.building.as_deref().unwrap_or(participant))
+    }
+
     /// Whether both series come from the same meter, in either direction.
     #[must_use]
     pub fn is_same_meter(&self, other: &Series) -> bool {

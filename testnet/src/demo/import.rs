@@ -27,16 +27,13 @@ use std::path::{Path, PathBuf};
 
 use thiserror::Error;
 use wattle_files::limits::FILE_BYTES_MAX;
-use wattle_files::{FileError, Flag, ReadOptions, Reason};
+use wattle_files::{FileDays, FileError, Flag, ReadOptions, Reason};
 
 use crate::harness::profile::ParkProfile;
 
-mod calendar;
 pub mod gaps;
 mod meters;
 mod numbering;
-
-use calendar::Calendar;
 
 /// The most days that a file may cover.
 pub const DAYS_MAX: usize = 400;
@@ -152,19 +149,22 @@ pub fn read(
     let mut file = wattle_files::read(bytes.as_ref(), options)?;
     // A year of readings is large, and its text even more so.
     drop(bytes);
-    let calendar = Calendar::of(&file)?;
-    let available = calendar.settled_days();
+    let calendar =
+        FileDays::of(&file, DAYS_MAX).map_err(|error| ImportError::TooLong { days: error.days })?;
+    // The first day serves the forecasts if there is a second.
+    let bounds = &calendar.bounds()[usize::from(calendar.bounds().len() > 2)..];
+    let available = (bounds.len() as u64 - 1).max(1);
     if let Some(wanted) = days.filter(|wanted| *wanted > available) {
         return Err(ImportError::TooFewDays { available, wanted });
     }
-    let settled = calendar.settled(days.unwrap_or(available));
-    let mut flags = file.gaps(calendar.start()..settled.end);
+    let settled = bounds[0]..bounds[days.unwrap_or(available) as usize];
+    let mut flags = file.gaps(calendar.period().start..settled.end);
     flags.append(&mut file.flags);
     let how = std::mem::take(&mut file.how);
     let readings_cut_off = calendar.readings_after(&file);
     let mut notes = Vec::new();
     let meters = meters::meters(file, options.spread, &mut notes)?;
-    let mut profile = numbering::number(meters, source, calendar.start()..calendar.end());
+    let mut profile = numbering::number(meters, source, calendar.period());
     profile.first_interval = settled.start;
     profile.intervals = settled.end.0 - settled.start.0;
     Ok(Imported {
