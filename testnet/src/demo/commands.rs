@@ -33,6 +33,11 @@ pub(crate) struct ProfileArgs {
     #[arg(long, value_enum, requires = "data")]
     pub(crate) stamps: Option<StampsArg>,
 
+    /// Invent orders for the tenants of the data file, to exercise the auction [default: only the
+    /// surplus pool trades]
+    #[arg(long, requires = "data")]
+    pub(crate) orders: bool,
+
     /// How many days to settle [default: 1 of the bundled park, all of a data file]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=400))]
     pub(crate) days: Option<u64>,

@@ -17,6 +17,9 @@
 //! says what takes its place. It is put in here and not at settlement, so that the replay and a
 //! recorded ledger settle the same energies.
 //!
+//! # Orders
+//! Nobody places any, unless [`Imported::invent_orders`] is called.
+//!
 //! # Rated power
 //! The file has none. Rated is a meter's greatest quarter hour times four, rounded up to a whole
 //! kilowatt, at least one.
@@ -30,6 +33,7 @@ use wattle_files::limits::FILE_BYTES_MAX;
 use wattle_files::{FileDays, FileError, Flag, ReadOptions, Reason};
 
 use crate::harness::profile::ParkProfile;
+use crate::harness::strategy::Strategy;
 
 pub mod gaps;
 mod meters;
@@ -99,6 +103,24 @@ pub struct Imported {
     pub notes: Vec<String>,
     /// Readings of a last day that had hardly begun.
     pub readings_cut_off: u64,
+}
+
+impl Imported {
+    /// Lets each point order 70% of its previous day's energy. Limit prices follow a cycle of five
+    /// in the order of the tenants' names, so that the book has more than one price.
+    pub fn invent_orders(&mut self) {
+        for (point, step) in self.profile.points.iter_mut().zip((0..5).cycle()) {
+            point.strategy = Strategy {
+                sell_share_per_mille: 700,
+                ask_per_mille: 100 + 100 * step,
+                buy_share_per_mille: 700,
+                bid_per_mille: 950 - 50 * step,
+            };
+        }
+        let note = "orders are invented, and their prices depend on the tenants' names; use \
+                    wattle study to estimate savings";
+        self.notes.push(note.to_owned());
+    }
 }
 
 /// Reads a data file. `days` limits how many days are settled; all if `None`.
