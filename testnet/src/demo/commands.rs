@@ -3,6 +3,7 @@
 pub(crate) mod audit;
 pub(crate) mod billing;
 pub(crate) mod devices;
+pub(crate) mod readings;
 pub(crate) mod replay;
 pub(crate) mod run;
 pub(crate) mod scenario;
