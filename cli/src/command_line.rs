@@ -29,6 +29,7 @@ use crate::operator::node::args::NodeCommand;
 use crate::operator::park::args::ParkCommand;
 use crate::operator::recovery::args::{BackupArgs, RecoveryCommand};
 use crate::operator::registrar::args::RegistrarCommand;
+use crate::operator::study::args::StudyArgs;
 use crate::regulator::carbon::args::CarbonCommand;
 use crate::regulator::checkpoint::CheckpointCommand;
 use crate::regulator::evidence::EvidenceCommand;
@@ -99,6 +100,11 @@ pub(crate) enum Command {
     /// A partial export (`wattle log cut`) is verified from its first entry. Earlier entries are
     /// reported as not checked.
     Verify(VerifyArgs),
+    /// Estimate who gains from Wattle, more solar or a battery, from a meter file
+    ///
+    /// Needs no node or keys. Writes a printable report with pages for the landlord and one page
+    /// for each tenant. Accepts the same files as `wattle reading import`.
+    Study(Box<StudyArgs>),
     /// Initialize a park and list its registrations
     #[command(subcommand)]
     Park(ParkCommand),

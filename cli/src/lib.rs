@@ -66,6 +66,7 @@ fn speak(language: Language) {
     wattle_agent::set_translator(language::Spoken);
     wattle_client::set_translator(language::Spoken);
     wattle_office::speaks_here();
+    wattle_pages::speak();
     wattle_region::speaks_here();
     wattle_reports::speaks_here();
     wattle_efficiency::speaks_here();

@@ -16,7 +16,7 @@ const TENANT: &str = "\
     billing contract offer, billing contract accept, billing contract end, \
     billing contract list, billing corrections, billing dispute, certificate list, \
     certificate transfer, certificate cancel, carbon own, efficiency report, \
-    efficiency record, agent backtest, agent plan, agent run, key new, key rotate, \
+    efficiency record, agent plan, agent run, key new, key rotate, \
     delegate add, outbox resend";
 const OFFICE: &str = "\
     reading import, reading watch, metering read, metering demand, metering losses, \
@@ -28,7 +28,7 @@ const OFFICE: &str = "\
     billing closing, correct, billing note issue, billing note countersign, invite, \
     browser-key revoke";
 const OPERATOR: &str = "\
-    node init, park init, registrar start, registrar import, park list, doctor, \
+    study, node init, park init, registrar start, registrar import, park list, doctor, \
     registrar participant, registrar point, registrar point-end, registrar key add, \
     registrar key revoke, registrar lease set, registrar lease list, \
     registrar tariff set, registrar calendar, \

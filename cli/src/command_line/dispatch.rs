@@ -12,7 +12,7 @@ use crate::client::settings::Settings;
 use crate::office::metering::{self, reading};
 use crate::office::{billing, browser_keys, invite, months, sign, treasurer};
 use crate::operator::recovery::{self, backup};
-use crate::operator::{doctor, gateway, registrar};
+use crate::operator::{doctor, gateway, registrar, study};
 use crate::operator::{node, park};
 use crate::regulator::carbon;
 use crate::regulator::log;
@@ -39,6 +39,7 @@ pub(crate) fn run(
         Command::Orders(args) => order::list(args, &Park::open(settings)?, output),
         Command::Cancel(args) => order::cancel(args, &Park::open(settings)?, output),
         Command::Commands { all } => catalog::run(*all, output),
+        Command::Study(args) => study::run(args, output),
         Command::Park(command) => park::run(command, settings, output),
         Command::Doctor => doctor::run(settings, output),
         Command::Backup(args) => backup::run(args, settings, output),
