@@ -53,6 +53,14 @@ impl Desk {
         self.run(&format!("{options} --json")).succeeded().json()
     }
 
+    /// Returns the error, which follows the description of the file and must contain `name`.
+    #[track_caller]
+    fn refused(&self, options: &str, name: &str) -> String {
+        let mut ended = self.run(options);
+        ended.stderr.drain(..ended.stderr.find("error: ").unwrap());
+        ended.failed(2, name).stderr
+    }
+
     fn read(&self, name: &str) -> String {
         fs::read_to_string(self.0.path().join(name)).unwrap()
     }
@@ -227,7 +235,7 @@ fn a_battery_earns_the_spread_of_the_tariff_less_its_losses() {
 fn a_tenants_page_is_escaped_and_shows_nothing_of_the_neighbors() {
     let columns: [Column; 3] = [
         ("roof pv", |_, hour| noon(hour, 100.0)),
-        ("<b>mill</b> load", |_, _| 25.0),
+        ("<b>mill load", |_, _| 25.0),
         ("bakery load", |day, hour| {
             if (day, hour) == (1, 3) { f64::NAN } else { 7.0 }
         }),
@@ -244,8 +252,7 @@ fn a_tenants_page_is_escaped_and_shows_nothing_of_the_neighbors() {
         };
         assert!(details.contains("bakery") && mill.contains("&lt;b&gt;mill"));
         assert!(bakery.contains("bakery") && roof.contains("123,456"));
-        desk.run(&format!("{options} --tenant <b>mill</b>"))
-            .succeeded();
+        desk.run(&format!("{options} --tenant <b>mill")).succeeded();
         let alone = desk.read("study.html");
         // The bakery uses 1,344 kWh, and the park 6,144.
         for secret in ["bakery", "roof", "123,456", "77 kW", "1,344", "6,144"] {
@@ -303,6 +310,30 @@ fn gaps_are_filled_and_stated() {
 }
 
 #[test]
+fn hourly_values_and_registers_cover_their_own_days() {
+    let desk = Desk::new(0, &[]);
+    let stamp = |hour: usize| format!("2026-06-{:02} {:02}:00", 1 + hour / 24, hour % 24);
+    let energies = (0..48).map(|hour| format!("\n{},{}", stamp(hour), 10 + hour % 2 * 20));
+    let registers = (0..=48).map(|hour| format!("\n{},{}", stamp(hour), 500 + 20 * hour));
+    for (rows, kind) in [
+        (energies.collect::<String>(), "energy"),
+        (registers.collect(), "register"),
+    ] {
+        fs::write(
+            desk.0.path().join("park.csv"),
+            format!("time,mill load (kWh){rows}"),
+        )
+        .unwrap();
+        desk.refused(&format!("--as {kind}"), "--as spread");
+        let study = desk.json(&format!("--as {kind} --as spread"));
+        assert_eq!(study["days"], 2);
+        assert_eq!(study["parties"][1]["energy"]["used"], 960_000);
+        assert_eq!(note_kinds(&study), ["spread"]);
+        assert_eq!(study["notes"][0]["minutes"], 60);
+    }
+}
+
+#[test]
 fn waste_is_that_of_the_efficiency_reports_together() {
     // Both leave their equipment running on every third night.
     fn office(day: usize, hour: usize) -> f64 {
@@ -351,13 +382,13 @@ fn mistakes_are_named() {
         ("--demand 4480", "--demand"),
         ("--uniform 0.8 --days tariff.toml", "--days"),
     ] {
-        desk.run(options).failed(2, name);
+        desk.refused(options, name);
     }
     assert_eq!(desk.read("park.csv"), readings);
 
     let nothing = |day, _| if day == 1 { f64::NAN } else { 5.0 };
     let desk = Desk::new(3, &[("mill load", nothing)]);
-    desk.run("").failed(2, "--yes");
+    desk.refused("", "--yes");
     desk.run("--yes").succeeded();
 }
 
@@ -369,7 +400,7 @@ fn a_main_meter_is_not_taken_for_a_tenant() {
         ("M1 load", |_, hour| 1.03 * (25.0 + hour as f64)),
     ];
     let desk = Desk::new(1, &columns);
-    let error = desk.run("").failed(2, "skip=").stderr;
+    let error = desk.refused("", "skip=");
     let skip = error.split('\'').nth(1).unwrap();
     let mut wattle = command(desk.0.path());
     wattle.current_dir(desk.0.path());

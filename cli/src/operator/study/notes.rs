@@ -3,6 +3,7 @@
 use serde::Serialize;
 use tr::tr;
 use wattle_formats::registration::MeterKind;
+use wattle_market::interval::DeliveryInterval;
 
 #[derive(Debug, Clone, Serialize)]
 pub(super) struct Note {
@@ -50,11 +51,16 @@ impl Note {
 
     pub(super) fn text(&self) -> String {
         let text = match &self.kind {
+            NoteKind::Estimated { intervals } if *intervals as u64 > DeliveryInterval::PER_WEEK => {
+                tr!(
+                    "{} missing intervals are copied from the nearest day. Those more than a week \
+                 outside the meter's readings count as zero.",
+                    intervals
+                )
+            }
             NoteKind::Estimated { intervals } => tr!(
                 "{} missing interval is copied from the nearest day."
-                    | "{} missing intervals are copied from the nearest day. Those more than a week \
-                       outside the meter's readings count as zero."
-                        % *intervals,
+                    | "{} missing intervals are copied from the nearest day." % *intervals,
                 intervals
             ),
             NoteKind::Missing { intervals } => {

@@ -8,7 +8,7 @@ use std::ops::Range;
 
 use tr::tr;
 use wattle_defaults::park::OPERATOR_NAME;
-use wattle_files::{FileDays, FlagKind, MeterFile, Series, Zone};
+use wattle_files::{FileDays, FlagKind, MeterFile, Series, Values, Zone};
 use wattle_market::interval::DeliveryInterval;
 use wattle_words::shown;
 
@@ -101,7 +101,7 @@ impl Park {
             meters.entry(series.point()).or_default().push(series);
         }
         let mut park = Park {
-            period: days.period(),
+            period: period(&file, &days),
             parties: Vec::new(),
             points: Vec::new(),
             notes: general_notes(&file, &days, args.offset()),
@@ -173,6 +173,18 @@ pub(super) fn unknown(name: &str, choices: &[impl AsRef<str>]) -> Failure {
         tr!("the file has no participant {}", format!("{name:?}")),
         tr!("choose one of: {}", choices.join(", ")),
     )
+}
+
+/// The days from the first energy on. An opening register at midnight only ends the day before.
+fn period(file: &MeterFile, days: &FileDays) -> Range<DeliveryInterval> {
+    let first = |series: &Series| match &series.values {
+        Values::Energy(readings) => readings.first(),
+        Values::Register(readings) => readings.first().map(DeliveryInterval::next),
+    };
+    let (first, all) = (file.series.iter().filter_map(first).min(), days.period());
+    let starts = days.bounds().iter().copied();
+    let mut starts = starts.filter(|start| Some(*start) <= first && *start < all.end);
+    starts.next_back().unwrap_or(all.start)..all.end
 }
 
 fn general_notes(file: &MeterFile, days: &FileDays, offset_minutes: i16) -> Vec<Note> {

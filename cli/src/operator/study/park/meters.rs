@@ -1,7 +1,7 @@
 //! Combines the meters of one point into its load, generation and battery flows.
 
 use tr::tr;
-use wattle_files::Series;
+use wattle_files::{Readings, Series};
 use wattle_formats::registration::MeterKind::{
     self, Charge, Discharge, Export, Generation, Import, Load,
 };
@@ -94,9 +94,10 @@ fn energies(
     is_read: &mut [bool],
 ) -> Result<(Vec<i64>, Vec<bool>), Failure> {
     let energies = series.energies().map_err(meter_file::failure)?;
-    // A reading sheet can have a single row for a whole month.
-    let per_reading = energies.len() / series.values.readings().len().max(1);
-    let step = series.values.usual_step().max(per_reading as u64);
+    let step = match series.values.usual_step() {
+        1 if may_spread => spread_step(&energies),
+        step => step,
+    };
     let is_hourly = step <= DeliveryInterval::PER_HOUR;
     let is_credit = matches!(kind_of(series), Generation | Discharge | Export);
     if step > 1 {
@@ -140,4 +141,20 @@ fn energies(
     }
     let filled = wattle_files::with_estimates(kind_of(series), &readings, park.period.clone());
     Ok((filled.into_iter().map(|it| it.0).collect(), is_measured))
+}
+
+/// The intervals over which the reader has divided each value: a day, an hour, half an hour or one.
+fn spread_step(energies: &Readings) -> u64 {
+    let pairs = energies.iter().zip(energies.iter().skip(1));
+    // The parts of one value differ by at most a watt-hour.
+    let changes = pairs.filter(|(before, after)| before.1.0.abs_diff(after.1.0) > 1);
+    let changes: Vec<u64> = changes.map(|(_, (at, _))| at.0).collect();
+    let fits = |step: &u64| {
+        changes.len() > 2
+            && changes
+                .iter()
+                .all(|at| (at - changes[0]).is_multiple_of(*step))
+    };
+    let steps = [DeliveryInterval::PER_DAY, DeliveryInterval::PER_HOUR, 2];
+    steps.into_iter().find(fits).unwrap_or(1)
 }

@@ -14,15 +14,18 @@ const MONTH_TICKS_MAX: usize = 4;
 
 /// The energy of these parties together. They are drawn from nothing else.
 pub(super) fn charts(study: &Study, parties: &[Party]) -> Block {
-    let hours = (0..24).map(|hour| {
+    let hours = (0..24).map(|hour: usize| {
         let title = format!("{hour:02}:00");
         let energy: Energy = parties.iter().map(|party| party.hours[hour]).sum();
-        (slot(title, hour % 6 == 0), energy)
+        (slot(title, hour.is_multiple_of(6)), energy)
     });
     let every = study.utility.len().div_ceil(MONTH_TICKS_MAX);
     let months = study.utility.iter().enumerate().map(|(index, it)| {
         let energy: Energy = parties.iter().map(|party| party.months[index].energy).sum();
-        (slot(it.month.to_string(), index % every == 0), energy)
+        (
+            slot(it.month.to_string(), index.is_multiple_of(every)),
+            energy,
+        )
     });
     // An hour's watt-hours per day are its mean power in watts.
     let day = (Unit::Power, study.days.max(1) as i64);
