@@ -65,6 +65,7 @@ pub fn main(version: &'static str) -> ExitCode {
 fn speak(language: Language) {
     wattle_agent::set_translator(language::Spoken);
     wattle_client::set_translator(language::Spoken);
+    wattle_defaults::speaks_here();
     wattle_office::speaks_here();
     wattle_region::speaks_here();
     wattle_reports::speaks_here();

@@ -16,8 +16,10 @@ use wattle_formats::limits::EVENT_BYTES_MAX;
 use wattle_formats::registration::{MeterId, ParticipantId, Role};
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::{DeliveryInterval, LocalQuarter};
+use wattle_reports::labels::role_name;
 use wattle_reports::payment::Date;
 use wattle_state::joint::BEFORE_DAY_MS;
+use wattle_words::language::translated;
 
 use crate::client::failure::{Exit, Failure};
 use crate::client::output::Output;
@@ -294,7 +296,7 @@ impl<'a> Park<'a> {
         match self.role_of(key)? {
             Role::Tenant(participant) | Role::Delegate(participant) => Ok(participant),
             role => Err(Failure::usage(
-                tr!("this key's role ({}) has no account", role),
+                tr!("this key's role ({}) has no account", role_name(role)),
                 tr!("specify a participant with --participant"),
             )),
         }
@@ -389,7 +391,7 @@ impl<'a> Park<'a> {
     fn again(&self) -> Result<String, Failure> {
         let folder = self.settings.data_dir()?;
         Ok(tr!(
-            "wattle --data-dir {} outbox resend (the signed event is saved, and is never applied \
+            "wattle --data-dir {} outbox resend (the submission is saved, and is never applied \
              twice)",
             folder.display()
         ))
@@ -403,8 +405,8 @@ impl<'a> Park<'a> {
                 let failure = Failure::from(ClientError::Refused(refusal));
                 match is_overtaken {
                     true => failure.with_next(tr!(
-                        "run any command that signs with this key, which first signs and sends \
-                         this event again"
+                        "run any command that signs with this key, which first sends this \
+                         submission again"
                     )),
                     false => failure,
                 }
@@ -503,9 +505,10 @@ fn outcome_text(outcome: &EventOutcome) -> String {
 fn tell(progress: &Progress<'_>, again: &str) {
     match progress {
         Progress::Earlier(event) => {
-            let (name, sequence) = (event.body().action.name(), event.body().sequence);
+            let name = translated(event.body().action.name());
+            let sequence = event.body().sequence;
             let text = tr!(
-                "resending an earlier unconfirmed event (sequence {0}, {1})",
+                "resending an earlier unconfirmed submission (number {0}, {1})",
                 sequence,
                 name
             );
@@ -514,7 +517,7 @@ fn tell(progress: &Progress<'_>, again: &str) {
         Progress::EarlierRecorded(outcome) => {
             eprintln!("  {} ({})", outcome_text(outcome), outcome_stage(outcome));
             if let Some((_, item)) = outcome.first_refusal() {
-                eprintln!("  {}", wattle_words::language::translated(&item.sentence));
+                eprintln!("  {}", translated(&item.sentence));
             }
         }
         Progress::EarlierRefused(refusal) => eprintln!("  {refusal}"),
@@ -522,7 +525,7 @@ fn tell(progress: &Progress<'_>, again: &str) {
             eprintln!(
                 "{}",
                 tr!(
-                    "the park was restored from a backup; events to resend: {}",
+                    "the park was restored from a backup; submissions to resend: {}",
                     count
                 )
             );
@@ -530,7 +533,7 @@ fn tell(progress: &Progress<'_>, again: &str) {
         Progress::Behind(_) => {
             eprintln!(
                 "{}",
-                tr!("this event is signed and queued behind the earlier one")
+                tr!("this submission is signed and queued behind the earlier one")
             );
         }
         Progress::Slow(_) => {
@@ -550,7 +553,9 @@ fn tell(progress: &Progress<'_>, again: &str) {
         Progress::NoReceipt(_) => {
             eprintln!(
                 "{}",
-                tr!("the node returned an invalid receipt for this event, so it was not saved")
+                tr!(
+                    "the node returned an invalid receipt for this submission, so it was not saved"
+                )
             );
         }
         _ => {}

@@ -13,6 +13,7 @@ use wattle_formats::keys::SigningKey;
 use wattle_formats::registration::{ParticipantId, Role};
 use wattle_market::interval::Timestamp;
 use wattle_market::units::{Money, Price};
+use wattle_reports::labels::role_name;
 use wattle_words::amount;
 use wattle_words::moment::minute_text;
 use wattle_words::terminal::line;
@@ -263,7 +264,7 @@ fn grant(
         lines.push(tr!(
             "{0} is authorized by {1} until {2}: {3}",
             printable(&request.label),
-            role,
+            role_name(*role),
             until,
             recorded.staged_text()
         ));

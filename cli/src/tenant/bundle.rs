@@ -154,7 +154,7 @@ fn worst_case(
              undelivered and bought back at the shortfall price, including wheeling charges on \
              purchases",
                 legs_text(legs),
-                collateral
+                collateral = shown::amount(collateral)
             ),
         )
     })?;

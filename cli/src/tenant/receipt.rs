@@ -20,6 +20,7 @@ use wattle_formats::log::{Checkpoint, Note, TlogProof};
 use wattle_formats::nodes::{NodeRecord, NodeStanding, seal_quorum};
 use wattle_formats::receipt::{Promise, Receipt};
 use wattle_formats::registration::NodeId;
+use wattle_words::language::translated;
 use wattle_words::table::Table;
 use wattle_words::terminal::line;
 
@@ -98,7 +99,7 @@ fn list(settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
     for (file, promise) in promises {
         let row = Promised::of(file, &promise);
         table.row(vec![
-            row.action.to_owned(),
+            translated(row.action),
             row.sequence.to_string(),
             nodes_text(&row.nodes),
             wattle_words::moment::minute_text(promise.receipts[0].body().deadline, offset),
@@ -142,7 +143,9 @@ fn fetch(file: &Path, settings: &Settings, output: &mut Output<'_>) -> Result<()
         else {
             eprintln!(
                 "{}",
-                tr!("the node returned an invalid receipt for this event, so it was not saved")
+                tr!(
+                    "the node returned an invalid receipt for this submission, so it was not saved"
+                )
             );
             continue;
         };
