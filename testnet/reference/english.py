@@ -20,8 +20,8 @@ VERBATIM = re.compile(
     | --[a-z-]+(\ [!-~]+)?                              # flags
     | [!-~]*[a-z][/_=.@:-][!-~]+                        # paths, addresses and names
     | (?<!\.)\b[0-9a-f]{8,}\b                           # keys and hashes
-    | ^(bytes\ to\ root|(log|author)\ signatures        # the names of a verification's checks
-        |key\ validity|energy\ balance)\ {2}
+    | bytes\ to\ root|(log|author)\ signatures          # the names of a verification's checks
+    | key\ validity|energy\ balance
     """,
     re.ASCII | re.DOTALL | re.MULTILINE | re.VERBOSE,
 )
