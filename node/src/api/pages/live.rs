@@ -132,9 +132,14 @@ async fn gathered(
         let status = status_of(&shared, view);
         let day = day(state, view.now);
         let cleared = view.index.cleared(day.first, day.first.plus(95));
+        let mut buildings = flow::buildings(state, view.now, speed);
+        // All visitors share this overview, including anonymous ones.
+        if shared.hide_names {
+            buildings.iter_mut().for_each(|it| it.names.clear());
+        }
         let seen = (
             flow::flow(state, view.now, published),
-            flow::buildings(state, view.now, speed),
+            buildings,
             auctions(view),
         );
         (status, day, cleared, seen)
