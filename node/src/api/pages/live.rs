@@ -103,7 +103,10 @@ impl Live {
             Some(known) => known,
             None => {
                 let shared = api.clone();
-                let made = api.ask(move |view| registry_of(&shared, view)).await?;
+                let mut made = api.ask(move |view| registry_of(&shared, view)).await?;
+                if api.hide_names {
+                    made.hide_names();
+                }
                 (Instant::now(), Arc::new(made))
             }
         };
