@@ -24,11 +24,12 @@ use crate::office::metering::args::MeteringCommand;
 use crate::office::metering::reading::args::MeterReadingCommand;
 use crate::office::months::MonthsArgs;
 use crate::office::treasurer::args::TreasurerCommand;
-use crate::office::{browser_keys, invite};
+use crate::office::{browser_keys, invite, sign};
 use crate::operator::node::args::NodeCommand;
 use crate::operator::park::args::ParkCommand;
 use crate::operator::recovery::args::{BackupArgs, RecoveryCommand};
 use crate::operator::registrar::args::RegistrarCommand;
+use crate::operator::study::args::StudyArgs;
 use crate::regulator::carbon::args::CarbonCommand;
 use crate::regulator::checkpoint::CheckpointCommand;
 use crate::regulator::evidence::EvidenceCommand;
@@ -99,6 +100,11 @@ pub(crate) enum Command {
     /// A partial export (`wattle log cut`) is verified from its first entry. Earlier entries are
     /// reported as not checked.
     Verify(VerifyArgs),
+    /// Estimate who gains from Wattle, more solar or a battery, from a meter file
+    ///
+    /// Needs no node or keys. Writes a printable report with pages for the landlord and one page
+    /// for each tenant. Accepts the same files as `wattle reading import`.
+    Study(Box<StudyArgs>),
     /// Initialize a park and list its registrations
     #[command(subcommand)]
     Park(ParkCommand),
@@ -149,6 +155,12 @@ pub(crate) enum Command {
     /// is safe to repeat.
     #[command(subcommand)]
     Correct(CorrectCommand),
+    /// Show and sign what waits for the registrar or the treasurer
+    ///
+    /// The items are the forms that the office prepared on its pages, deposits that were entered
+    /// in a browser, and notes that need a countersignature. Each form is checked again against the
+    /// current ledger.
+    Sign(sign::SignArgs),
     /// Create, show and rotate your key
     #[command(subcommand)]
     Key(KeyCommand),

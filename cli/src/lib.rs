@@ -65,7 +65,9 @@ pub fn main(version: &'static str) -> ExitCode {
 fn speak(language: Language) {
     wattle_agent::set_translator(language::Spoken);
     wattle_client::set_translator(language::Spoken);
+    wattle_defaults::speaks_here();
     wattle_office::speaks_here();
+    wattle_pages::speak();
     wattle_region::speaks_here();
     wattle_reports::speaks_here();
     wattle_efficiency::speaks_here();

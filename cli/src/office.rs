@@ -5,4 +5,5 @@ pub(crate) mod browser_keys;
 pub(crate) mod invite;
 pub(crate) mod metering;
 pub(crate) mod months;
+pub(crate) mod sign;
 pub(crate) mod treasurer;

@@ -24,6 +24,7 @@ mod it {
     mod rules;
     mod settled;
     mod statement;
+    mod study;
     mod tls;
     mod usage;
     mod verification;

@@ -53,6 +53,7 @@ mod reconciliation;
 mod recovery;
 mod references;
 mod registry;
+mod requests;
 mod server;
 mod statement;
 mod traffic;
@@ -120,6 +121,8 @@ pub struct Shared {
     pub display_name: Option<String>,
     /// The address for links that leave the node, without a trailing slash.
     pub public_url: Option<String>,
+    /// Whether anonymous visitors get no names and asset numbers.
+    pub hide_names: bool,
     /// Delivers alerts.
     pub webhooks: Arc<Webhooks>,
     /// This node.

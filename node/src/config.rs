@@ -61,6 +61,9 @@ pub struct RawConfig {
     /// The address at which browsers reach this node, for invitations and alerts.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub public_url: Option<String>,
+    /// Whether anonymous visitors get no tenant names and meter asset numbers.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub hide_names: bool,
     /// A publicly trusted certificate for that address.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub public_tls: Option<RawPublicTls>,
@@ -211,6 +214,8 @@ pub struct Config {
     pub tls: Option<Tls>,
     /// The address at which browsers reach this node, without a trailing slash.
     pub public_url: Option<String>,
+    /// Whether anonymous visitors get no tenant names and meter asset numbers.
+    pub hide_names: bool,
     /// Destinations for alerts.
     pub webhooks: Vec<Arc<Webhook>>,
     /// Where peers are listened for.
@@ -430,6 +435,7 @@ impl RawConfig {
             api_listen,
             tls,
             public_url,
+            hide_names: self.hide_names,
             webhooks,
             p2p_listen,
             peers: peers

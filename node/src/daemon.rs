@@ -294,6 +294,7 @@ async fn node(config: Config, version: &'static str) -> anyhow::Result<()> {
         genesis: config.genesis,
         display_name: config.display_name,
         public_url: config.public_url,
+        hide_names: config.hide_names,
         webhooks: Arc::clone(&webhooks),
         traffic: Arc::clone(&traffic),
         version,

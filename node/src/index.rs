@@ -33,6 +33,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use wattle_client::api::reference_hash;
 use wattle_formats::batch::SignedHeader;
+use wattle_formats::books::Change;
 use wattle_formats::derived::{BillingFact, BundleState, Fact};
 use wattle_formats::entry::Entry;
 use wattle_formats::event::{Action, SignedEvent, event_hash};
@@ -71,6 +72,10 @@ const PUBLIC_RECORD: u32 = 1;
 const CORRECTION_RECORD: u32 = 2;
 /// An answer has this row, by its tenant, in addition to its row as another record.
 const ANSWER_RECORD: u32 = 3;
+/// Requests and decisions have only this row.
+const REQUEST_RECORD: u32 = 4;
+/// The changes that a reconciliation may list share the rows of records.
+const CHANGE: u32 = 5;
 
 /// Why the index cannot go on; the node stops.
 #[derive(Debug, thiserror::Error)]
@@ -271,9 +276,19 @@ impl Index {
         self.find(Span::all(Kind::ParkMonth))
     }
 
-    /// The events with records that are neither for everyone nor parts of corrections.
+    /// The events with records that no other lookup finds, and with answers.
     pub(crate) fn records(&self) -> Found {
         self.find(Span::new(Kind::Record, OTHER_RECORD, 0, 0))
+    }
+
+    /// The records of requests and decisions.
+    pub(crate) fn requests(&self) -> Found {
+        self.find(Span::new(Kind::Record, REQUEST_RECORD, 0, 0))
+    }
+
+    /// The events that change tenancies, meters and prices.
+    pub(crate) fn changes(&self) -> Found {
+        self.find(Span::new(Kind::Record, CHANGE, 0, 0))
     }
 
     /// The records that may be parts of a correction.
@@ -409,6 +424,10 @@ impl Index {
                     if let Some(record) = accepted_record(&event, &outcome) {
                         self.take_record(record, place);
                     }
+                    let body = event.body();
+                    if outcome == [0] && Change::of(body.author, &body.action).is_some() {
+                        self.put(Kind::Record, CHANGE, 0, place);
+                    }
                 }
                 self.last_event = signed;
             }
@@ -442,6 +461,8 @@ impl Index {
                 hash_prefix(&evidence),
                 place,
             );
+        } else if [Record::REQUEST, Record::DECISION].contains(&record.kind) {
+            self.put(Kind::Record, REQUEST_RECORD, 0, place);
         } else if record.audience == Audience::Everyone {
             self.put(Kind::Record, PUBLIC_RECORD, 0, place);
             self.public_records.insert(place, record);

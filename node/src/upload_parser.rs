@@ -25,6 +25,9 @@ pub(crate) struct Job {
     /// The file is a bank statement
     #[arg(long)]
     bank: bool,
+    /// The file is a tenant list
+    #[arg(long)]
+    tenants: bool,
     /// Write messages in Chinese
     #[arg(long)]
     chinese: bool,
@@ -50,6 +53,7 @@ pub(crate) fn parse(kind: Kind, request: &[u8], offset: i16) -> io::Result<Parse
         .args(prefix)
         .args(["parse-upload", &format!("--offset={offset}")])
         .args((kind == Kind::Bank).then_some("--bank"))
+        .args((kind == Kind::Tenants).then_some("--tenants"))
         .args((language::spoken() == Language::Chinese).then_some("--chinese"))
         .env_clear();
     let output = output(&mut command, request, PARSER_TIMEOUT)?;
@@ -110,15 +114,12 @@ impl Job {
         }
         let mut request = Vec::new();
         io::stdin().read_to_end(&mut request)?;
-        let parsed = Parsed::of(
-            if self.bank {
-                Kind::Bank
-            } else {
-                Kind::Readings
-            },
-            &request,
-            self.offset,
-        );
+        let kind = match (self.bank, self.tenants) {
+            (true, _) => Kind::Bank,
+            (_, true) => Kind::Tenants,
+            _ => Kind::Readings,
+        };
+        let parsed = Parsed::of(kind, &request, self.offset);
         Ok(io::stdout().write_all(&serde_json::to_vec(&parsed)?)?)
     }
 }

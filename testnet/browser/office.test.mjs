@@ -2,30 +2,12 @@
 // a park of their own, because any other order would change the independently calculated bills.
 
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
-import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
-import { createInterface } from "node:readline";
-import { after, test } from "node:test";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { startPark } from "./own-park.mjs";
 
-const out = mkdtempSync(join(tmpdir(), "wattle-office-"));
-const park = spawn("../reference/run", ["--month-end", "--out", out], {
-  env: { ...process.env, PROGRAMS: dirname(process.env.WATTLE) },
-  stdio: ["pipe", "pipe", "inherit"],
-});
-after(() => park.kill());
-const lines = createInterface(park.stdout)[Symbol.asyncIterator]();
-
-async function printed(pattern) {
-  for (let line = await lines.next(); !line.done; line = await lines.next()) {
-    if (pattern.test(line.value)) return line.value.match(pattern);
-  }
-  throw new Error(`the park stopped before printing ${pattern}`);
-}
-
-process.env.REFERENCE = join(out, "month-end");
-process.env.REFERENCE_URL = (await printed(/WATTLE_URL=(\S+)/))[1];
+const { park, printed } = await startPark("month-end");
 const { check, open } = await import("./browser.mjs");
 const { cli, enroll, HOME, ignoreStatus, json, rejection, signIn, submit, url } = await import(
   "./reference.mjs"

@@ -13,7 +13,8 @@ from billing_park import FIRST, BillingPark
 from exports import write_export
 from strange_park import TARIFF
 from wattle_verify import formats as f
-from wattle_verify.browsers import GRANTABLE, INVITATIONS, proof_message
+from wattle_verify.browsers import GRANTABLE, INVITATIONS, proof_message, unowned_prefix
+from wattle_verify.ed25519 import key_accepted
 from wattle_verify.rules import DAY, QUARTER
 
 YUAN = 10**9
@@ -36,9 +37,9 @@ class BrowserPark(BillingPark):
 
     def limits(self, role: int) -> Any:
         rng = self.rng
-        odds = [0.9 if it in GRANTABLE[role] else 0.01 for it in range(11)]
+        odds = [0.9 if it in GRANTABLE[role] else 0.01 for it in range(12)]
         return (
-            [it for it in range(11) if rng.random() < odds[it]],
+            [it for it in range(12) if rng.random() < odds[it]],
             rng.choice((60, 200)) * YUAN,
             rng.choice((150, 300, 300, 9000)) * YUAN,
             rng.choice((0, 0, 450_000)),
@@ -98,18 +99,48 @@ class BrowserPark(BillingPark):
         periods = [("A", FIRST, rng.choice((None, at - 9))), ("B", at - rng.randrange(12), None)]
         self.register(f.SET_IDENTIFIERS, (who, rng.randrange(2), periods[: wh % 3], "survey"))
         audience = rng.choice(((0, None), (1, who), (2, None)))
-        self.say("treasurer", f.RECORD, (audience, rng.choice((0, 1, 4)), bytes(wh % 3)))
+        self.say("treasurer", f.RECORD, (audience, rng.choice((0, 1, 4, 5, 6)), bytes(wh % 3)))
         setup = self.setup_of(who)._replace(asset=rng.choice(("A", "B", None)))
         self.register(f.AMEND_METER, (who, at - wh % 20, (1, 1), 400_000, setup, "survey"))
+
+    def meter_key(self, meter: int, replaced: int | None) -> Any:
+        if self.rng.random() < 0.3:
+            return self.public(f"device {meter} {replaced}")
+        keys = (unowned_prefix(meter, replaced) + end.to_bytes(2) for end in range(2**16))
+        return next(key for key in keys if key_accepted(key))
+
+    def move(self) -> None:
+        """A tenant moves in and out, now, in the past or too far ahead."""
+        rng = self.rng
+        self.counts["moves"] += 1
+        n, now = 20 + self.counts["moves"], self.interval()
+        at = now + rng.choice((-5, 3, 3, 63 * DAY))
+        kind = rng.choice((f.LOAD, f.LOAD, f.GENERATION))
+        meter = (n, n, kind, self.meter_key(n, None), at, 0, 9_000)
+        other = rng.choice((n, n, 3, 9))
+        self.register(f.REGISTER_PARTICIPANT, (n, f"tenant {n}"))
+        for action in (
+            (f.REGISTER_POINT, (n, n, 1, TARIFF, 9_000, 9_000, 0, at)),
+            rng.choice(
+                ((f.REGISTER_METER, meter), (f.INSTALL_METER, (meter, (2, 1), self.setup_of(1))))
+            ),
+            (f.SET_LEASE, (n, at, None)),
+            (f.END_POINT, (n, at + 2)),
+            (f.ASSIGN_METER, (rng.choice((n, 9)), 1, at + 2)),
+        ):
+            self.register(*(action if at > now else (f.BACKDATE, (f.ACTION.write(action), "late"))))
+        self.register(f.REPLACE_METER, (other, at, -1, 0, (1, 1), self.meter_key(other, at)))
 
     def live(self) -> None:
         self.set_up()
         acts: list[Any] = [BrowserPark.grant, BrowserPark.pay, BrowserPark.adjust, BrowserPark.act]
         acts += [billing_acts.trades, billing_acts.contracts, billing_acts.accounts]
-        for _ in range(400):
+        for step in range(400):
             self.time += self.rng.randrange(3) * QUARTER
             for act in self.rng.choices(acts, (3, 3, 2, 2, 2, 1, 1), k=2):
                 act(self)
+            if step % 25 == 24:
+                self.move()
             self.batch()
         self.time += QUARTER
         super().say("registrar", f.REVOKE_KEY, self.public("treasurer"))
@@ -122,7 +153,7 @@ def main() -> None:
     write_export(str(out / "export"), park.origin, park.leaves, park.voters(), park.time // 1000)
     (out / "policy").write_text(park.policy(), encoding="utf-8")
     actions = [("action", it) for it in range(f.GRANT_BROWSER_KEY, f.RECORD + 1)]
-    missing = [it for it in (*actions, 700, 701, *range(703, 710)) if not park.counts[it]]
+    missing = [it for it in (*actions, 700, 701, *range(703, 710), 711) if not park.counts[it]]
     assert not missing, f"this seed does not exercise {missing}"
 
 

@@ -35,6 +35,8 @@ enum Command {
     Chaos(lab::ChaosArgs),
     /// Settle a park's days in a single process and print the results
     Replay(demo::ReplayArgs),
+    /// Print a year of the bundled park's meter readings as CSV (docs/guides/study.md)
+    Readings,
     /// Run scenario files and check their expected results (docs/internals/scenarios.md)
     Scenario(demo::ScenarioArgs),
     /// Simulate random days and check all invariants
@@ -74,6 +76,7 @@ pub fn main(version: &'static str) -> ExitCode {
         Command::Load(args) => lab::load::run(&args),
         Command::Chaos(args) => lab::chaos::run(&args),
         Command::Replay(args) => demo::replay::run(&args),
+        Command::Readings => demo::readings::run(),
         Command::Nightly(args) => lab::nightly::run(&args),
         Command::Scenario(args) => demo::scenario::run(&args),
         Command::Doctor(args) => lab::doctor::run(&args),

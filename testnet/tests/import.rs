@@ -105,6 +105,19 @@ fn two_whole_days_give_one_to_settle_and_one_to_forecast_from() {
 }
 
 #[test]
+fn nobody_places_orders_unless_they_are_invented() {
+    let sold = |imported: &Imported| {
+        let report = replay(&imported.profile, &ParkPrices::bundled()).unwrap();
+        let forward = report.total(|point| point.sold_forward);
+        (forward.0 > 0, report.total(|point| point.sold_pool).0 > 0)
+    };
+    let mut imported = import(&days(2));
+    assert_eq!(sold(&imported), (false, true));
+    imported.invent_orders();
+    assert_eq!(sold(&imported), (true, true));
+}
+
+#[test]
 fn a_participant_in_two_buildings_has_two_points() {
     let mut lines = days(1);
     lines.extend((0..96).map(|quarter| format!("mill,South,load,{},500", stamp(8, quarter))));
@@ -271,7 +284,8 @@ fn days_are_counted_on_the_clock_the_file_is_written_in() {
 /// a gap in the generation and a spike.
 #[test]
 fn what_is_printed_is_what_is_recorded() {
-    let whole = import(&days(3)).profile;
+    let mut whole = import(&days(3));
+    whole.invent_orders();
     let mut lines = days(3);
     let is_lost = |line: &String| {
         let load = (32..56).any(|quarter| line.contains(&format!("load,{}", stamp(10, quarter))));
@@ -284,7 +298,8 @@ fn what_is_printed_is_what_is_recorded() {
         .find(|line| line.starts_with(&spike))
         .unwrap();
     *line = format!("{spike},64000000");
-    let imported = import(&lines);
+    let mut imported = import(&lines);
+    imported.invent_orders();
     let expected = [FlagKind::Gap, FlagKind::Gap, FlagKind::Gap, FlagKind::Spike];
     assert_eq!(kinds(&imported), expected);
     let profile = imported.profile;
@@ -304,7 +319,7 @@ fn what_is_printed_is_what_is_recorded() {
     let paid = printed.total_money(|point| point.paid);
     assert_eq!(recorded.total_money(|tenant| tenant.paid_ncny), paid);
     // Every day is the same here, so that estimates are what was lost.
-    let expected = replay(&whole, &prices).unwrap();
+    let expected = replay(&whole.profile, &prices).unwrap();
     assert_eq!(paid, expected.total_money(|point| point.paid));
 }
 

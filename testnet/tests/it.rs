@@ -37,6 +37,7 @@ mod replay_command;
 mod scenarios;
 mod small_park;
 mod strategy;
+mod study;
 mod surveillance;
 mod tenant;
 mod tidy;

@@ -432,7 +432,8 @@ fn every_answer_says_what_holds(fixture: &Fixture) {
         let text = String::from_utf8_lossy(&output.stdout);
         let stderr = String::from_utf8_lossy(&output.stderr);
         assert!(output.status.success(), "{line}: {stderr}");
-        let is_said = text.contains("sealed") || text.contains("committed");
+        let words = text.split_whitespace().collect::<Vec<_>>().join(" ");
+        let is_said = words.contains("signed by the nodes");
         assert!(is_said, "{line}: {text}");
     }
     let statement = format!("statement {of} {period} --format csv");

@@ -118,4 +118,8 @@ fn a_data_file_with_flaws_runs_and_shows_them() {
     );
     wording::check_with(text(&output.stderr), "Wh 15");
     wording::assert_values(wording::last_line(shown), "PASS 96");
+
+    let ordered = run(&["replay", "--orders", "--data", path.to_str().unwrap()]);
+    let has_note = |shown: &str| shown.contains("wattle study");
+    assert!(has_note(text(&ordered.stdout)) && !has_note(shown));
 }

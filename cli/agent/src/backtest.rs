@@ -10,14 +10,11 @@ mod outage;
 use thiserror::Error;
 use tr::tr;
 use wattle_market::interval::DeliveryInterval;
-use wattle_market::units::WattHours;
 
-use crate::clock::Clock;
 use crate::controller::{Controller, History};
 use crate::days::Days;
 use crate::forecast::{Forecast, ForecastError, Weather};
 use crate::optimum::{Known, Period};
-use crate::peak;
 use crate::plan::{self, PlanError};
 use crate::prices::{Prices, yuan_of};
 use crate::reserve;
@@ -41,7 +38,7 @@ pub enum Strategy {
     Greedy,
     /// It follows the tariff, each month with the settings that were best in the weeks before.
     Clock,
-    /// It follows plans made from forecasts.
+    /// It follows plans made from forecasts, or the timer where they cannot be expected to beat it.
     Agent,
     /// The optimum of each billing month, computed from its actual readings and prices.
     Foresight,
@@ -111,12 +108,9 @@ enum Decider<'a> {
 struct Run<'a> {
     decider: Decider<'a>,
     controller: Controller<'a>,
-    clock: Clock,
     /// What the last plan says for the quarter hours from one on.
     planned: (DeliveryInterval, Vec<Setpoint>),
     held: f64,
-    /// The timer's import limit.
-    peak: WattHours,
 }
 
 impl<'a> Backtest<'a> {
@@ -181,17 +175,15 @@ impl<'a> Backtest<'a> {
             days: self.days,
         };
         let mut controller = Controller::new(self.site, history);
-        controller.until = self.until;
+        (controller.from, controller.until) = (self.from, self.until);
         let mut run = Run {
             controller,
             decider,
-            clock: Clock::default(),
             planned: (self.from, Vec::new()),
             held: match decider {
                 Decider::Strategy(Strategy::Nothing) => 0.0,
                 _ => half,
             },
-            peak: WattHours::ZERO,
         };
         let mut months: Vec<Month> = Vec::new();
         for interval in (self.from.0..self.until.0).map(DeliveryInterval) {
@@ -202,7 +194,9 @@ impl<'a> Backtest<'a> {
             let name = self.days.month(interval);
             if months.last().is_none_or(|month| month.month != name) {
                 months.push(Month::new(name, run.held));
-                self.begin_month(&mut run, interval);
+                if let Decider::Strategy(Strategy::Foresight) = decider {
+                    run.planned = (interval, self.optimum(interval, run.held));
+                }
             }
             let month = months.last_mut().expect("a month was begun");
             if interval == self.from || self.days.quarter(interval) == 0 {
@@ -246,19 +240,6 @@ impl<'a> Backtest<'a> {
     /// The prices that who decides goes by.
     fn known(&self) -> &'a Prices {
         self.expected.unwrap_or(self.prices)
-    }
-
-    fn begin_month(&self, run: &mut Run<'_>, now: DeliveryInterval) {
-        match run.decider {
-            Decider::Strategy(Strategy::Clock) => {
-                run.clock = Clock::best(self.site, self.load, self.sun, self.known(), now);
-                run.peak = peak::attainable(self.site, self.load, self.sun, now);
-            }
-            Decider::Strategy(Strategy::Foresight) => {
-                run.planned = (now, self.optimum(now, run.held))
-            }
-            _ => {}
-        }
     }
 
     /// The optimal setpoints from `now` to the end of its billing month.
@@ -311,19 +292,19 @@ impl<'a> Backtest<'a> {
         };
         let age = now.0 - run.planned.0.0;
         let planned = run.planned.1.get(age as usize).copied();
+        let timed = |run: &mut Run<'_>, month: &Month| {
+            let timer = run.controller.timer(now);
+            timer.setpoint(self.site, self.known(), now, month.greatest)
+        };
         Ok(match strategy {
             Strategy::Nothing => Setpoint::IDLE,
             Strategy::Greedy => Setpoint::GREEDY,
-            Strategy::Clock => {
-                let mut setpoint = run.clock.setpoint(self.site, self.known(), now);
-                if self.site.demand_charge.is_some() {
-                    // An engineer lets the battery make no new peak.
-                    let most = month.greatest.max(run.peak);
-                    setpoint.import_most = setpoint.import_most.into_iter().chain([most]).min();
-                }
-                setpoint
-            }
+            Strategy::Clock => timed(run, month),
             Strategy::Foresight => planned.unwrap_or(Setpoint::IDLE),
+            Strategy::Agent if run.controller.follows_timer(now) => {
+                month.followed_timer = true;
+                timed(run, month)
+            }
             Strategy::Agent => {
                 // A new billing month or a new peak makes the import limit obsolete.
                 let is_current = |setpoint: &Setpoint| {

@@ -1,8 +1,11 @@
 //! The timer that every battery has: it fills in cheap hours and gives in dear ones.
 
 use wattle_market::interval::DeliveryInterval;
+use wattle_market::units::WattHours;
 
+use crate::controller::History;
 use crate::limits::HORIZON;
+use crate::peak;
 use crate::prices::{Prices, Rate, yuan};
 use crate::series::{Series, watt_hours};
 use crate::setpoint::Setpoint;
@@ -114,5 +117,39 @@ impl Clock {
             worth.before(site, &hour);
         }
         self.leave_room(site, worth.setpoint(site, rate, 0.0, TIE))
+    }
+}
+
+/// A timer as it runs for a month: its schedule, and its import limit under a demand charge.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Timer {
+    pub(crate) clock: Clock,
+    pub(crate) limit: Option<WattHours>,
+}
+
+impl Timer {
+    /// The settings that the four weeks before `now` suggest.
+    pub(crate) fn fit(site: &Site, history: &History, now: DeliveryInterval) -> Timer {
+        let (load, sun) = (history.load, history.sun);
+        Timer {
+            clock: Clock::best(site, load, sun, history.prices, now),
+            limit: site
+                .demand_charge
+                .map(|_| peak::attainable(site, load, sun, now)),
+        }
+    }
+
+    /// The setpoint of an interval. Imports up to the month's peak so far cost no demand charge.
+    pub(crate) fn setpoint(
+        &self,
+        site: &Site,
+        prices: &Prices,
+        now: DeliveryInterval,
+        month_peak: WattHours,
+    ) -> Setpoint {
+        let mut setpoint = self.clock.setpoint(site, prices, now);
+        let limit = self.limit.map(|limit| limit.max(month_peak));
+        setpoint.import_most = setpoint.import_most.into_iter().chain(limit).min();
+        setpoint
     }
 }

@@ -5,9 +5,10 @@
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
 
-use crate::clock::Clock;
+use crate::clock::{Clock, Timer};
 use crate::days::Days;
 use crate::forecast::{Forecast, ForecastError, Weather};
+use crate::headroom;
 use crate::optimum::{Known, Period};
 use crate::plan::Situation;
 use crate::prices::{Prices, yuan_of};
@@ -17,7 +18,7 @@ use crate::site::Site;
 const DAY: u64 = DeliveryInterval::PER_DAY;
 const WEEK: u64 = DeliveryInterval::PER_WEEK;
 /// Search steps for a week's best import limit, which locate it within 0.5% of the range.
-const SEARCH_STEPS: usize = 10;
+pub(crate) const SEARCH_STEPS: usize = 10;
 
 /// What the controller knows. It never looks at readings from the planned interval onward.
 #[derive(Clone, Copy, Debug)]
@@ -34,15 +35,29 @@ pub struct History<'a> {
     pub days: &'a Days,
 }
 
+impl History<'_> {
+    /// An interval's net load and prices, if it has both.
+    pub(crate) fn known(&self, at: DeliveryInterval) -> Option<Known> {
+        let net = self.load.value(at) - self.sun.map_or(0.0, |sun| sun.value(at));
+        Some(Known {
+            rate: self.prices.at(at).filter(|_| net.is_finite())?,
+            net,
+            reserve: 0.0,
+        })
+    }
+}
+
 /// Turns a site's history into the inputs of a plan.
 #[derive(Clone, Debug)]
 pub struct Controller<'a> {
     site: &'a Site,
     history: History<'a>,
-    /// Where a backtest cuts the last billing month short.
+    /// Where a backtest cuts the first and the last billing month short.
+    pub(crate) from: DeliveryInterval,
     pub(crate) until: DeliveryInterval,
     /// Cached settings, with the interval for which they were fitted.
-    clock: Option<(DeliveryInterval, Clock)>,
+    timer: Option<(DeliveryInterval, Timer)>,
+    follows_timer: Option<(DeliveryInterval, bool)>,
     target: Option<(DeliveryInterval, WattHours)>,
 }
 
@@ -56,6 +71,8 @@ pub struct Outlook<'a> {
     prices: &'a Prices,
     clock: Clock,
     target: WattHours,
+    /// The timer's import limit, if the battery should follow the timer.
+    timer_limit: Option<WattHours>,
 }
 
 impl Outlook<'_> {
@@ -66,6 +83,7 @@ impl Outlook<'_> {
         situation.sun = self.sun.as_ref();
         situation.clock = self.clock;
         situation.peak = month_peak.max(self.target);
+        situation.timer_limit = self.timer_limit.map(|limit| limit.max(month_peak));
         situation
     }
 }
@@ -94,8 +112,10 @@ impl<'a> Controller<'a> {
         Controller {
             site,
             history,
+            from: DeliveryInterval(0),
             until: DeliveryInterval(u64::MAX),
-            clock: None,
+            timer: None,
+            follows_timer: None,
             target: None,
         }
     }
@@ -113,58 +133,68 @@ impl<'a> Controller<'a> {
             days,
         } = self.history;
         let today = now.minus(days.quarter(now) as u64);
-        // The timer is fitted monthly, and daily during a site's first four weeks.
-        let fitted = month_start(days, now).max(load.first().plus(4 * WEEK).min(today));
-        let clock = match self.clock {
-            Some((at, clock)) if at == fitted => clock,
-            _ => Clock::best(self.site, load, sun, prices, fitted),
-        };
+        let timer = self.timer(now);
+        let timer_limit = timer.limit.filter(|_| self.follows_timer(now));
         let target = match self.target {
             Some((at, target)) if at == today => target,
             _ => self.peak_target(today),
         };
-        (self.clock, self.target) = (Some((fitted, clock)), Some((today, target)));
+        self.target = Some((today, target));
         Ok(Outlook {
             load: Forecast::load(load, now, days)?,
             sun: sun
                 .map(|sun| Forecast::sun(sun, weather, now))
                 .transpose()?,
             prices,
-            clock,
+            clock: timer.clock,
             target,
+            timer_limit,
         })
+    }
+
+    /// The timer's settings at `now`.
+    pub(crate) fn timer(&mut self, now: DeliveryInterval) -> Timer {
+        let fitted = self.fitted(now);
+        let timer = match self.timer {
+            Some((at, timer)) if at == fitted => timer,
+            _ => Timer::fit(self.site, &self.history, fitted),
+        };
+        self.timer = Some((fitted, timer));
+        timer
+    }
+
+    /// Whether optimizing promises too little, so that the battery follows the timer at `now`.
+    pub(crate) fn follows_timer(&mut self, now: DeliveryInterval) -> bool {
+        let (fitted, timer) = (self.fitted(now), self.timer(now));
+        let follows = match self.follows_timer {
+            Some((at, follows)) if at == fitted => follows,
+            _ => headroom::is_too_small(self.site, &self.history, &timer, fitted),
+        };
+        self.follows_timer = Some((fitted, follows));
+        follows
+    }
+
+    /// When the timer was last fitted: monthly, and daily during a site's first four weeks.
+    fn fitted(&self, now: DeliveryInterval) -> DeliveryInterval {
+        let (load, days) = (self.history.load, self.history.days);
+        let today = now.minus(days.quarter(now) as u64);
+        month_start(days, now)
+            .max(self.from)
+            .max(load.first().plus(4 * WEEK).min(today))
     }
 
     /// The import limit worth paying for if the rest of the month resembles the last measured week.
     fn peak_target(&self, today: DeliveryInterval) -> WattHours {
-        let (
-            site,
-            History {
-                load,
-                sun,
-                prices,
-                days,
-                ..
-            },
-        ) = (self.site, self.history);
+        let (site, days) = (self.site, self.history.days);
         let Some(charge) = site.demand_charge else {
             return WattHours::ZERO;
         };
         let later = (1..31).map(|day| today.plus(day * DAY));
         let later = later.filter(|day| *day < self.until && days.month(*day) == days.month(today));
         let remaining = (later.count() + 1) as f64 * DAY as f64;
-        let known = |at: DeliveryInterval| {
-            let net = load.value(at) - sun.map_or(0.0, |sun| sun.value(at));
-            let rate = prices.at(at).filter(|_| net.is_finite())?;
-            Some(Known {
-                rate,
-                net,
-                reserve: 0.0,
-            })
-        };
         let of_week = |back: u64| {
             let week = (0..WEEK).map(|later| today.minus(back * WEEK).plus(later));
-            let intervals: Vec<Known> = week.filter_map(known).collect();
+            let intervals: Vec<Known> = week.filter_map(|at| self.history.known(at)).collect();
             let held = site.battery.capacity.0 as f64 / 2.0;
             let price = yuan_of(charge) * intervals.len() as f64 / remaining;
             let period = Period {

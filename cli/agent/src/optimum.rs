@@ -3,6 +3,8 @@
 //! For a given import limit, dynamic programming ([`Worth`]) solves the dispatch exactly. The total
 //! cost is convex in that limit, so a golden-section search finds the optimum.
 
+use wattle_market::units::WattHours;
+
 use crate::peak;
 use crate::prices::{Rate, yuan};
 use crate::series::watt_hours;
@@ -34,7 +36,7 @@ impl Period<'_> {
         let nets: Vec<f64> = self.intervals.iter().map(|known| known.net).collect();
         let mut low = peak::lowest(&self.site.battery, &nets, self.held, 0.0);
         let mut high = nets.iter().copied().fold(0.0, f64::max) + self.site.battery.power();
-        let trial = |limit: f64| (limit, self.cost(limit, cny_per_kw));
+        let trial = |limit: f64| (limit, self.cost_at(limit, cny_per_kw));
         let mut left = trial(high - GOLDEN * (high - low));
         let mut right = trial(low + GOLDEN * (high - low));
         for _ in 0..steps {
@@ -75,14 +77,29 @@ impl Period<'_> {
         last.map_or(0.0, |known| yuan(known.rate.buy)) / self.site.battery.charge_efficiency
     }
 
-    fn cost(&self, limit: f64, cny_per_kw: f64) -> f64 {
-        let (mut held, mut cost, mut peak) = (self.held, 0.0, limit);
-        for (known, setpoint) in self.intervals.iter().zip(self.setpoints(Some(limit))) {
+    /// The cost of the optimal dispatch under an import limit, all of which is charged for.
+    pub(crate) fn cost_at(&self, limit: f64, cny_per_kw: f64) -> f64 {
+        let setpoints = self.setpoints(Some(limit));
+        let (energy, peak) = self.dispatch(|at, _| setpoints[at]);
+        energy + 4.0 * cny_per_kw * peak.max(limit)
+    }
+
+    /// The cost of following the setpoints that a rule gives for an index and the peak so far.
+    pub(crate) fn cost(&self, cny_per_kw: f64, rule: impl Fn(usize, WattHours) -> Setpoint) -> f64 {
+        let (energy, peak) = self.dispatch(rule);
+        energy + 4.0 * cny_per_kw * peak
+    }
+
+    /// The energy cost and the peak import that a rule leads to.
+    fn dispatch(&self, rule: impl Fn(usize, WattHours) -> Setpoint) -> (f64, f64) {
+        let (mut held, mut cost, mut peak) = (self.held, 0.0, 0.0);
+        for (at, known) in self.intervals.iter().enumerate() {
+            let setpoint = rule(at, watt_hours(peak));
             let flow = self.site.follow(&setpoint, held, known.net, 0.0);
             cost += yuan(known.rate.buy) * flow.bought - yuan(known.rate.sell) * flow.sold;
             cost += yuan(self.site.battery.wear) * flow.given;
             (held, peak) = (flow.held, peak.max(flow.bought));
         }
-        cost - self.closing_value() * held + 4.0 * cny_per_kw * peak
+        (cost - self.closing_value() * held, peak)
     }
 }

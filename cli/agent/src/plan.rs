@@ -58,6 +58,8 @@ pub struct Situation<'a> {
     pub movable: &'a [Movable],
     /// How long the plan may take. Without it a plan is the same on each machine.
     pub time_most: Option<Duration>,
+    /// The import limit of the timer, if the controller has chosen to follow it.
+    pub(crate) timer_limit: Option<WattHours>,
 }
 
 impl<'a> Situation<'a> {
@@ -73,6 +75,7 @@ impl<'a> Situation<'a> {
             clock: Clock::default(),
             movable: &[],
             time_most: None,
+            timer_limit: None,
         }
     }
 }
@@ -143,6 +146,9 @@ pub enum Trouble {
     /// The program was not solved at all.
     #[error("{}", tr!("optimization failed, so the battery follows a time-of-use schedule"))]
     Unsolved,
+    /// Optimizing promises too little for the risk of a higher demand charge.
+    #[error("{}", tr!("optimization cannot be expected to beat the timer this month, so the battery follows the timer"))]
+    NoGain,
 }
 
 /// What to do in the next hours.
@@ -198,7 +204,12 @@ impl Plan {
     /// # Errors
     /// [`PlanError`]. If the program fails or is late, that is no error: [`Plan::trouble`] says it.
     pub fn make(site: &Site, situation: &Situation) -> Result<Plan, PlanError> {
-        let draft = Draft::new(site, situation)?;
+        let mut draft = Draft::new(site, situation)?;
+        // The timer cannot schedule flexible loads.
+        if let (Some(limit), []) = (situation.timer_limit, situation.movable) {
+            draft.limit = Some(limit.0 as f64);
+            return Ok(rule::plan(&draft, Trouble::NoGain));
+        }
         match draft.program().solve(situation.time_most) {
             Ok(solved) => {
                 // Only flexible loads, which the forecast excludes, can require a higher limit.

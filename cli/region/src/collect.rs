@@ -258,7 +258,7 @@ impl Collector {
     }
 
     fn action(&mut self, author: PublicKey, action: &Action) {
-        self.books.read_action(action);
+        self.books.read_action(author, action);
         self.identifiers.read((self.last_event, self.now), action);
         match action {
             Action::ActivateRules {

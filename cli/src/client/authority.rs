@@ -250,7 +250,12 @@ impl Certified {
         let Certified {
             node, names, until, ..
         } = self;
-        format!("node {node} ({}), valid until {until}", names.join(", "))
+        tr!(
+            "node {node} ({0}), valid until {until}",
+            names.join(", "),
+            node,
+            until
+        )
     }
 }
 

@@ -37,7 +37,7 @@ pub(crate) fn reader(
     let named = who
         .participant
         .as_ref()
-        .map(|name| participant::find(&park.client.registry()?, name));
+        .map(|name| participant::find(&park.registry()?, name));
     Ok((park.private_client(park.reader_key()?)?, named.transpose()?))
 }
 
@@ -67,8 +67,8 @@ pub(crate) fn load(
     options.default_zone = Some(Zone::fixed(park.offset()));
     let file = meter_file::read(path, &options)?;
     let [series] = &file.series[..] else {
-        let what = format!("the file has {} meters", file.series.len());
-        return Err(Failure::usage(what, "give a file with one meter"));
+        let what = tr!("the file has {} meters", file.series.len());
+        return Err(Failure::usage(what, tr!("give a file with one meter")));
     };
     let now = DeliveryInterval::containing(park.status.park_time_ms);
     let recorded = client.registers(meter.meter, now.minus(READING_AGE_INTERVALS_MAX), now)?;

@@ -300,7 +300,7 @@ impl From<OutboxError> for Failure {
         match error {
             OutboxError::Client(error) => error.into(),
             other => {
-                let next = tr!("check the pending events: wattle outbox list");
+                let next = tr!("check the pending submissions: wattle outbox list");
                 Failure::of(Exit::Failure, &other, &next)
             }
         }

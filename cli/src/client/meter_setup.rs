@@ -29,7 +29,7 @@ pub(crate) fn install(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let meter = meter(args, park.next_open(args.from)?, registry);
-    let named = format!("meter {} at {}", meter.id, meter.point);
+    let named = tr!("meter {0} at point {1}", meter.id, meter.point.0);
     let action = if *args.setup == SetupArgs::default() {
         Action::RegisterMeter(meter)
     } else {

@@ -4,7 +4,7 @@
 use crate::client::settings::OUTBOX_FOLDER;
 use clap::Args as ClapArgs;
 use tr::tr;
-use wattle_client::api::{EventOutcome, Status};
+use wattle_client::api::{EventOutcome, Registry, Status};
 use wattle_client::outbox::OutboxError;
 use wattle_client::sender::{Progress, SendError, Sent};
 use wattle_client::{Client, ClientError, Credentials, Outbox, Sender, keyfile};
@@ -16,8 +16,10 @@ use wattle_formats::limits::EVENT_BYTES_MAX;
 use wattle_formats::registration::{MeterId, ParticipantId, Role};
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::{DeliveryInterval, LocalQuarter};
+use wattle_reports::labels::role_name;
 use wattle_reports::payment::Date;
 use wattle_state::joint::BEFORE_DAY_MS;
+use wattle_words::language::translated;
 
 use crate::client::failure::{Exit, Failure};
 use crate::client::output::Output;
@@ -76,6 +78,9 @@ pub(crate) const REGULATOR_KEY: &str = "regulator.pem";
 pub(crate) const EXPORT_KEYS: [&str; 4] =
     [REGULATOR_KEY, REGISTRAR_KEY, TREASURER_KEY, REGULATOR_KEY];
 
+/// The keys for reading, in the order in which they are tried.
+const READER_KEYS: [&str; 4] = [TREASURER_KEY, REGISTRAR_KEY, REGULATOR_KEY, TENANT_KEY];
+
 /// A park that answered, and is the one of the data folder.
 #[derive(Debug)]
 pub(crate) struct Park<'a> {
@@ -123,14 +128,21 @@ impl<'a> Park<'a> {
     }
 
     /// The park as the office's checks need it.
-    pub(crate) fn office<'b>(
-        &'b self,
-        registry: &'b wattle_client::api::Registry,
-    ) -> wattle_office::Park<'b> {
+    pub(crate) fn office<'b>(&'b self, registry: &'b Registry) -> wattle_office::Park<'b> {
         wattle_office::Park {
             genesis: &self.genesis,
             registry,
             now: DeliveryInterval::containing(self.status.park_time_ms),
+        }
+    }
+
+    /// The registry. If the node hides its names, it is requested again with any key at hand.
+    pub(crate) fn registry(&self) -> Result<Registry, Failure> {
+        let public = self.client.registry()?;
+        let has_key = |name| self.settings.key_path(name).is_ok_and(|it| it.is_file());
+        match public.hides_names() && READER_KEYS.into_iter().any(has_key) {
+            true => Ok(self.private_client(self.reader_key()?)?.registry()?),
+            false => Ok(public),
         }
     }
 
@@ -206,7 +218,7 @@ impl<'a> Park<'a> {
 
     /// The key for reading: `--key`, an administrative key in the data directory, or the tenant's.
     pub(crate) fn reader_key(&self) -> Result<SigningKey, Failure> {
-        self.first_key(&[TREASURER_KEY, REGISTRAR_KEY, REGULATOR_KEY, TENANT_KEY])
+        self.first_key(&READER_KEYS)
     }
 
     /// `--key`, or the first of these keys that exists. The last one is reported as missing.
@@ -283,7 +295,7 @@ impl<'a> Park<'a> {
         who: &WhoArgs,
     ) -> Result<(Client, ParticipantId), Failure> {
         let participant = match &who.participant {
-            Some(name) => participant::find(&self.client.registry()?, name)?,
+            Some(name) => participant::find(&self.registry()?, name)?,
             None => self.holder(&key.public())?,
         };
         Ok((self.private_client(key)?, participant))
@@ -294,7 +306,7 @@ impl<'a> Park<'a> {
         match self.role_of(key)? {
             Role::Tenant(participant) | Role::Delegate(participant) => Ok(participant),
             role => Err(Failure::usage(
-                tr!("this key's role ({}) has no account", role),
+                tr!("this key's role ({}) has no account", role_name(role)),
                 tr!("specify a participant with --participant"),
             )),
         }
@@ -389,7 +401,7 @@ impl<'a> Park<'a> {
     fn again(&self) -> Result<String, Failure> {
         let folder = self.settings.data_dir()?;
         Ok(tr!(
-            "wattle --data-dir {} outbox resend (the signed event is saved, and is never applied \
+            "wattle --data-dir {} outbox resend (the submission is saved, and is never applied \
              twice)",
             folder.display()
         ))
@@ -403,8 +415,8 @@ impl<'a> Park<'a> {
                 let failure = Failure::from(ClientError::Refused(refusal));
                 match is_overtaken {
                     true => failure.with_next(tr!(
-                        "run any command that signs with this key, which first signs and sends \
-                         this event again"
+                        "run any command that signs with this key, which first sends this \
+                         submission again"
                     )),
                     false => failure,
                 }
@@ -503,9 +515,10 @@ fn outcome_text(outcome: &EventOutcome) -> String {
 fn tell(progress: &Progress<'_>, again: &str) {
     match progress {
         Progress::Earlier(event) => {
-            let (name, sequence) = (event.body().action.name(), event.body().sequence);
+            let name = translated(event.body().action.name());
+            let sequence = event.body().sequence;
             let text = tr!(
-                "resending an earlier unconfirmed event (sequence {0}, {1})",
+                "resending an earlier unconfirmed submission (number {0}, {1})",
                 sequence,
                 name
             );
@@ -514,7 +527,7 @@ fn tell(progress: &Progress<'_>, again: &str) {
         Progress::EarlierRecorded(outcome) => {
             eprintln!("  {} ({})", outcome_text(outcome), outcome_stage(outcome));
             if let Some((_, item)) = outcome.first_refusal() {
-                eprintln!("  {}", wattle_words::language::translated(&item.sentence));
+                eprintln!("  {}", translated(&item.sentence));
             }
         }
         Progress::EarlierRefused(refusal) => eprintln!("  {refusal}"),
@@ -522,7 +535,7 @@ fn tell(progress: &Progress<'_>, again: &str) {
             eprintln!(
                 "{}",
                 tr!(
-                    "the park was restored from a backup; events to resend: {}",
+                    "the park was restored from a backup; submissions to resend: {}",
                     count
                 )
             );
@@ -530,7 +543,7 @@ fn tell(progress: &Progress<'_>, again: &str) {
         Progress::Behind(_) => {
             eprintln!(
                 "{}",
-                tr!("this event is signed and queued behind the earlier one")
+                tr!("this submission is signed and queued behind the earlier one")
             );
         }
         Progress::Slow(_) => {
@@ -550,7 +563,9 @@ fn tell(progress: &Progress<'_>, again: &str) {
         Progress::NoReceipt(_) => {
             eprintln!(
                 "{}",
-                tr!("the node returned an invalid receipt for this event, so it was not saved")
+                tr!(
+                    "the node returned an invalid receipt for this submission, so it was not saved"
+                )
             );
         }
         _ => {}
@@ -575,5 +590,5 @@ pub(crate) fn meter_key(meter: MeterId) -> String {
 
 /// An id that was typed, or the one after the greatest in use.
 pub(crate) fn free_id(typed: Option<u32>, used: impl Iterator<Item = u32>) -> u32 {
-    typed.unwrap_or_else(|| used.max().unwrap_or(0).saturating_add(1))
+    typed.unwrap_or_else(|| wattle_office::plan::tenants::next_id(used))
 }

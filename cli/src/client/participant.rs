@@ -1,10 +1,10 @@
 //! Participants as people write them: by name, or by id. Money goes where this says.
 
 use tr::tr;
-use unicode_normalization::UnicodeNormalization as _;
 pub(crate) use wattle_checks::participant::Whose;
 use wattle_client::api::Registry;
 use wattle_formats::registration::{Participant, ParticipantId};
+pub(crate) use wattle_office::plan::tenants::check_new;
 
 use crate::client::failure::Failure;
 
@@ -36,33 +36,6 @@ pub(crate) fn among(all: &[Participant], text: &str) -> Result<ParticipantId, Fa
     found
         .map(|known| known.id)
         .ok_or_else(|| unknown(all, text))
-}
-
-/// A name without the differences that people overlook.
-pub(crate) fn normalized(name: &str) -> String {
-    let words: Vec<&str> = name.split_whitespace().collect();
-    words.join(" ").nfkc().collect::<String>().to_lowercase()
-}
-
-/// Refuses a name that is there, or that people would take for one that is there.
-pub(crate) fn check_new(known: &[Participant], name: &str) -> Result<(), (String, String)> {
-    let wanted = normalized(name);
-    match known.iter().find(|known| normalized(&known.name) == wanted) {
-        Some(same) if same.name == name => Err((
-            tr!("{name} is already registered as #{0}", same.id, name),
-            tr!("choose another name"),
-        )),
-        Some(like) => Err((
-            tr!(
-                "{name} is too similar to {0} (#{1})",
-                like.name,
-                like.id,
-                name
-            ),
-            tr!("choose a more distinct name"),
-        )),
-        None => Ok(()),
-    }
 }
 
 fn ambiguous(text: &str, named: &Participant, numbered: &Participant) -> Failure {

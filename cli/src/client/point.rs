@@ -24,7 +24,7 @@ pub(crate) fn point_of(
     }
     let park = Park::open(settings)?;
     let (_, participant) = park.private_of(who)?;
-    let points = park.client.registry()?.points;
+    let points = park.registry()?.points;
     let (open, closed): (Vec<_>, Vec<_>) = points
         .iter()
         .filter(|known| known.point.participant == participant)

@@ -54,16 +54,18 @@ pub(crate) fn calendar(
 /// Warns on standard error if a table is applied to a month other than its own.
 pub(crate) fn warn_of_other_month(table: &PublishedTariff, tariff: TariffId, month: LocalMonth) {
     if let Some(warning) = table.month_warning(month) {
-        eprintln!("warning: {warning}; {}", update_advice(tariff, month));
+        let advice = update_advice(tariff, month);
+        eprintln!("{}", tr!("warning: {0}; {1}", warning, advice));
     }
 }
 
 /// How to set a month's own table.
 pub(crate) fn update_advice(tariff: TariffId, month: LocalMonth) -> String {
-    format!(
-        "set the grid company's table for {month}: wattle registrar tariff set {} --published \
+    tr!(
+        "set the grid company's table for {month}: wattle registrar tariff set {0} --published \
          TABLE/VOLTAGE --tables FILE",
-        tariff.0
+        tariff.0,
+        month
     )
 }
 
@@ -75,18 +77,14 @@ pub(crate) fn formula_2023(flat: Price) -> Result<Tariff, TariffError> {
 
 /// The monthly charges that the utility bills in addition to a table's energy prices.
 pub(crate) fn monthly_charges(table: &PublishedTariff) -> Option<String> {
+    let [demand, capacity] = [table.demand, table.capacity].map(|price| price.map(shown::price));
     let charges = [
-        (table.demand, "kW of peak demand"),
-        (table.capacity, "kVA of capacity"),
+        demand.map(|price| tr!("{} CNY/kW of peak demand", price)),
+        capacity.map(|price| tr!("{} CNY/kVA of capacity", price)),
     ];
-    let text =
-        |(price, unit): (Option<Price>, _)| Some(format!("{} CNY/{unit}", shown::price(price?)));
-    let charges = charges
-        .into_iter()
-        .filter_map(text)
-        .collect::<Vec<_>>()
-        .join(" or ");
-    (!charges.is_empty()).then(|| format!("the utility also bills {charges} per month"))
+    let charges: Vec<String> = charges.into_iter().flatten().collect();
+    let charges = charges.join(&tr!(" or "));
+    (!charges.is_empty()).then(|| tr!("the utility also bills {charges} per month", charges))
 }
 
 /// The tariffs that apply at `now` or are scheduled for later.
@@ -137,7 +135,12 @@ pub(crate) fn calendar_conflicts(
             })
             .count();
         let (name, province) = (table.province(), table.holidays.unwrap_or(NATIONAL));
-        let what = format!("the {year} calendar misprices the {name} tariff on {wrong} day(s)");
+        let what = tr!(
+            "the {year} calendar misprices the {name} tariff on {wrong} day(s)",
+            year,
+            name,
+            wrong
+        );
         let fix = format!("wattle registrar calendar {year} --province {province}");
         (wrong > 0).then(|| Problem::new(what, fix))
     };

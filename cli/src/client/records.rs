@@ -6,14 +6,16 @@ use tr::tr;
 use wattle_client::api::{ClosedMonth, DraftMonth, MeterRegisters, Registry};
 use wattle_client::{Client, ClientError};
 use wattle_formats::event::{Action, Reading};
-use wattle_formats::keys::SigningKey;
+use wattle_formats::keys::{PublicKey, SigningKey};
 use wattle_formats::metering::MeteringChange;
-use wattle_formats::registration::{MeterId, Role};
+use wattle_formats::registration::{MeterId, ParticipantId, Role};
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::LocalMonth;
 use wattle_market::point::PointId;
 use wattle_office::{Period, Records};
+use wattle_reports::account::Customer;
 
+use crate::client::accounts;
 use crate::client::failure::{Exit, Failure};
 use crate::client::park::{Park, parts};
 
@@ -34,7 +36,7 @@ pub(crate) fn served<T>(response: Result<T, ClientError>) -> Result<T, Failure> 
 pub(crate) fn with_records<T>(
     (park, registry): (&Park<'_>, &Registry),
     key: &SigningKey,
-    plan: impl FnOnce(&dyn Records) -> T,
+    plan: impl FnOnce(&mut dyn Records) -> T,
 ) -> Result<T, Failure> {
     with_client((park, registry), &park.private_client(key.clone())?, plan)
 }
@@ -43,16 +45,16 @@ pub(crate) fn with_records<T>(
 pub(crate) fn with_client<T>(
     (park, registry): (&Park<'_>, &Registry),
     client: &Client,
-    plan: impl FnOnce(&dyn Records) -> T,
+    plan: impl FnOnce(&mut dyn Records) -> T,
 ) -> Result<T, Failure> {
     let failure = RefCell::new(None);
-    let records = NodeRecords {
+    let mut records = NodeRecords {
         park,
         registry,
         client,
         failure,
     };
-    let planned = plan(&records);
+    let planned = plan(&mut records);
     records
         .failure
         .into_inner()
@@ -146,6 +148,15 @@ impl Records for NodeRecords<'_> {
     fn draft(&self, month: LocalMonth) -> Option<DraftMonth> {
         let draft = self.fetch(|client| client.draft(None))??;
         draft.months.into_iter().find(|it| it.status.month == month)
+    }
+
+    fn customer(&self, id: ParticipantId) -> Option<Customer> {
+        self.fetch(|client| accounts::customer(client, id, self.park.office(self.registry)))
+    }
+
+    fn keys(&self) -> Vec<(PublicKey, Role)> {
+        let all = self.fetch(Client::keys).into_iter().flat_map(|it| it.keys);
+        all.map(|it| (it.key, it.role)).collect()
     }
 
     /// The CLI has no copy of the ledger, and reports the ledger's own outcome instead.

@@ -303,10 +303,7 @@ fn remedy(recorded: &Recorded, park: &Park<'_>, registry: &Registry) -> Option<S
 
 /// Backdates an action if it starts in the past.
 pub(crate) fn dated(action: Action, reason: &str, park: &Park<'_>) -> Action {
-    match action.effective_from() {
-        Some(from) if from < park.status.next_open() => action.backdate(reason),
-        _ => action,
-    }
+    wattle_office::plan::tenants::dated(action, reason, park.status.next_open())
 }
 
 /// Signs actions in order, up to the first that is rejected. Returns the last outcome.

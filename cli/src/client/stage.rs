@@ -1,4 +1,4 @@
-//! How far the log is committed and sealed, in words.
+//! Whether an entry is committed or sealed, in words for clerks and tenants.
 
 use tr::tr;
 use wattle_client::api::EventOutcome;
@@ -6,8 +6,8 @@ use wattle_client::api::EventOutcome;
 /// What holds of an event's entry.
 pub(crate) fn outcome_stage(outcome: &EventOutcome) -> String {
     match outcome.sealed {
-        Some(size) => tr!("sealed at checkpoint {}", size),
-        None => tr!("committed, not sealed yet"),
+        Some(_) => tr!("signed by the nodes"),
+        None => tr!("saved, not yet signed by the nodes"),
     }
 }
 
@@ -20,7 +20,7 @@ mod tests {
     #[test]
     fn what_is_not_sealed_is_said() {
         let of = |committed, sealed| extent_text(&Extent { committed, sealed });
-        assert_eq!(of(9, 9), "as of entry 8, all sealed");
-        assert!(of(9, 4).contains("entries after 3 are committed but not yet sealed"));
+        assert_eq!(of(9, 9), "as of entry 8, all signed by the nodes");
+        assert!(of(9, 4).contains("entries after 3 are saved but not yet signed by the nodes"));
     }
 }

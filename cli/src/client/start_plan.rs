@@ -9,6 +9,7 @@ use wattle_formats::registration::RuleSet;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::tariff::{CalendarTariff, Tariff};
 use wattle_market::units::Price;
+use wattle_words::language::translated;
 use wattle_words::shown;
 
 use crate::client::failure::{Exit, Failure};
@@ -100,20 +101,20 @@ pub(crate) fn is_essential(action: &Action) -> bool {
 
 pub(crate) fn describe(action: &Action) -> String {
     match action {
-        Action::ActivateRules { rules, .. } => format!("rules {}", RulesArg::name(*rules)),
+        Action::ActivateRules { rules, .. } => tr!("rules {}", RulesArg::name(*rules)),
         &Action::SetPriceBounds { floor, cap, .. } => {
-            format!("price bounds {}", bounds_text(PriceBounds { floor, cap }))
+            tr!("price bounds {}", bounds_text(PriceBounds { floor, cap }))
         }
-        Action::RegisterParticipant(operator) => format!("account {}", operator.name),
-        Action::SetMonthClose { terms, .. } => format!(
-            "invoice terms (demand charge {} CNY/kW, fee {} CNY, VAT {}%)",
+        Action::RegisterParticipant(operator) => tr!("account {}", operator.name),
+        Action::SetMonthClose { terms, .. } => tr!(
+            "invoice terms (demand charge {0} CNY/kW, fee {1} CNY, VAT {2}%)",
             shown::price(Price(terms.prices.demand)),
             shown::yuan(terms.prices.fee.0.into()),
             f64::from(terms.prices.vat_basis_points) / 100.0
         ),
-        Action::SetCalendar(calendar) => format!("holiday calendar {}", calendar.year),
-        Action::SetCalendarTariff { .. } => "weekend and holiday prices".to_owned(),
-        other => other.name().replace('_', " "),
+        Action::SetCalendar(calendar) => tr!("holiday calendar {}", calendar.year),
+        Action::SetCalendarTariff { .. } => tr!("weekend and holiday prices"),
+        other => translated(other.name()).replace('_', " "),
     }
 }
 

@@ -14,6 +14,7 @@ use wattle_market::units::Price;
 use wattle_office::plan::prices::Prices;
 use wattle_ordered::Map;
 use wattle_words::amount;
+use wattle_words::language::translated;
 
 use crate::client::failure::{Exit, Failure};
 use crate::client::park::Park;
@@ -71,7 +72,7 @@ pub(crate) fn tariff_prices(
         for wrong in
             published::calendar_conflicts(&prices, &registry.calendars, from, park.offset())
         {
-            eprintln!("warning: {}; run {}", wrong.what, wrong.mend);
+            eprintln!("{}", tr!("warning: {0}; run {1}", wrong.what, wrong.mend));
         }
         let lowest = prices.price_min();
         (lowest, Prices::CalendarTariff(tariff, prices))
@@ -105,12 +106,16 @@ fn calendar_tariff(args: &TariffPrices, month: LocalMonth) -> Result<CalendarTar
     }
     let name = args.published.as_deref().unwrap_or_default();
     let table = published::tariff(name, args.tables.as_deref())?;
-    eprintln!("{} prices of {}", table.class, table.source);
+    let class = translated(&table.class);
+    eprintln!("{}", tr!("{0} prices of {1}", class, table.source));
     if table.is_class_assumed {
-        eprintln!("warning: the table has no class; for 单一制 add class = \"single-part\"");
+        eprintln!(
+            "{}",
+            tr!("warning: the table has no class; for 单一制 add class = \"single-part\"")
+        );
     }
     if let Some(charges) = published::monthly_charges(&table) {
-        eprintln!("note: {charges}");
+        eprintln!("{}", tr!("note: {}", charges));
     }
     published::warn_of_other_month(&table, TariffId(args.tariff), month);
     Ok(table.prices)

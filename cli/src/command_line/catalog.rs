@@ -16,19 +16,19 @@ const TENANT: &str = "\
     billing contract offer, billing contract accept, billing contract end, \
     billing contract list, billing corrections, billing dispute, certificate list, \
     certificate transfer, certificate cancel, carbon own, efficiency report, \
-    efficiency record, agent backtest, agent plan, agent run, key new, key rotate, \
+    efficiency record, agent plan, agent run, key new, key rotate, \
     delegate add, outbox resend";
 const OFFICE: &str = "\
     reading import, reading watch, metering read, metering demand, metering losses, \
     treasurer bill record, treasurer bill reverse, registrar lease price, billing status, \
     billing draft, billing approve, billing withdraw, billing bills, billing vouchers, \
     months, billing bank, treasurer deposit, treasurer withdraw, \
-    treasurer deposits list, treasurer deposits confirm, billing payment list, \
+    sign, treasurer deposits list, billing payment list, \
     billing payment correct, billing payment reverse, billing receivables, \
     billing closing, correct, billing note issue, billing note countersign, invite, \
     browser-key revoke";
 const OPERATOR: &str = "\
-    node init, park init, registrar start, registrar import, park list, doctor, \
+    study, node init, park init, registrar start, registrar import, park list, doctor, \
     registrar participant, registrar point, registrar point-end, registrar key add, \
     registrar key revoke, registrar lease set, registrar lease list, \
     registrar tariff set, registrar calendar, \

@@ -1,16 +1,18 @@
 //! Runs the command group that a command line names.
 
+use clap::Parser as _;
+use tr::tr;
 use wattle_market::order::Side;
 
-use super::{Command, catalog};
+use super::{Args, Command, catalog};
 use crate::client::failure::Failure;
 use crate::client::output::Output;
 use crate::client::park::Park;
 use crate::client::settings::Settings;
 use crate::office::metering::{self, reading};
-use crate::office::{billing, browser_keys, invite, months, treasurer};
+use crate::office::{billing, browser_keys, invite, months, sign, treasurer};
 use crate::operator::recovery::{self, backup};
-use crate::operator::{doctor, gateway, registrar};
+use crate::operator::{doctor, gateway, registrar, study};
 use crate::operator::{node, park};
 use crate::regulator::carbon;
 use crate::regulator::log;
@@ -37,6 +39,7 @@ pub(crate) fn run(
         Command::Orders(args) => order::list(args, &Park::open(settings)?, output),
         Command::Cancel(args) => order::cancel(args, &Park::open(settings)?, output),
         Command::Commands { all } => catalog::run(*all, output),
+        Command::Study(args) => study::run(args, output),
         Command::Park(command) => park::run(command, settings, output),
         Command::Doctor => doctor::run(settings, output),
         Command::Backup(args) => backup::run(args, settings, output),
@@ -59,6 +62,7 @@ pub(crate) fn run(
         Command::Metering(command) => metering::run(command, settings, output),
         Command::Billing(command) => billing::run(command, settings, output),
         Command::Correct(command) => billing::correct::run(command, settings, output),
+        Command::Sign(args) => sign::run(args, settings, &|words| nested(words, settings), output),
         Command::Book(args) => book::run(args, settings, output),
         Command::Trades(args) => trades::run(args, settings, output),
         Command::Statement(args) => statement::run(args, settings, output),
@@ -81,6 +85,25 @@ pub(crate) fn run(
         Command::Evidence(command) => evidence::run(command, settings, output),
         Command::Outbox(command) => outbox::run(command, settings, output),
     }
+}
+
+/// Runs a command for another one, with the same settings. Its output counts as messages.
+fn nested(words: &[String], settings: &Settings) -> Result<(), Failure> {
+    let line = ["wattle"]
+        .into_iter()
+        .chain(words.iter().map(String::as_str));
+    let args = Args::try_parse_from(line).map_err(|error| {
+        let text = error.to_string();
+        Failure::usage(
+            text.lines().next().unwrap_or_default(),
+            tr!("correct the arguments"),
+        )
+    })?;
+    run(
+        args.command.as_ref(),
+        settings,
+        &mut Output::new(false, std::io::stderr()),
+    )
 }
 
 /// Sentences that reports have in JSON too, where they stay English.

@@ -34,6 +34,8 @@ pub(crate) const EXAMPLES: &[&str] = &[
     "wattle carbon green --export export --policy policy --year 2026",
     "wattle region sync --roster roster.toml --store store --key regulator.pem",
     "wattle region publish --roster roster.toml --store store --out site",
+    "wattle study park.csv --published zhejiang-2026-10/10kV",
+    "wattle study park.csv --solar 300kW --at mill --cost 900000",
     "wattle node init --id 1 --building 1 --data-dir node-1",
     "wattle park init --name 临港园区 --node node-1/node.json",
     "wattle park list points",

@@ -6,9 +6,9 @@ use std::path::Path;
 use clap::CommandFactory as _;
 use wattle_formats::rejection::Rejection;
 use wattle_words::language::pattern::taken_apart;
-use wattle_words::language::{catalog, texts};
+use wattle_words::language::{catalog, key_in_context, texts};
 
-/// String literals at the front of `tr!(…)`: the text itself, or its plural.
+/// String literals at the front of `tr!(…)`: the text itself or its plural, in its context.
 fn spoken_in(source: &str) -> Vec<String> {
     literals_behind("tr!(", source)
 }
@@ -17,10 +17,17 @@ fn literals_behind(call: &str, source: &str) -> Vec<String> {
     let mut found = Vec::new();
     let source = source.replace("include_str!(", "");
     for call in source.split(call).skip(1) {
-        let (mut rest, mut last) = (call.trim_start(), None);
+        let (mut rest, mut context, mut last) = (call.trim_start(), None, None);
         while let Some((text, behind)) = rest.strip_prefix('"').map(literal) {
-            last = Some(text);
             rest = behind.trim_start();
+            if let Some(message) = rest.strip_prefix("=>") {
+                (context, rest) = (Some(text), message.trim_start());
+                continue;
+            }
+            last = Some(match &context {
+                Some(context) => key_in_context(context, &text),
+                None => text,
+            });
             match rest.strip_prefix('|') {
                 Some(plural) => rest = plural.trim_start(),
                 None => break,
@@ -141,6 +148,7 @@ fn every_text_is_there_in_chinese_with_the_same_figures() {
         "src",
         "../node/archive/src",
         "../node/checks/src",
+        "../node/defaults/src",
         "../node/words/src",
         "agent/src",
         "../node/files/src",
@@ -191,6 +199,8 @@ fn literals_are_read_as_the_compiler_reads_them() {
     let source =
         "a(tr!(\"one {}\\n\", 1), tr!(\n  \"{n} day\" | \"{n} \\\n   days\" % 3), tr!(text))";
     assert_eq!(spoken_in(source), ["one {}\n", "{n} days"]);
+    let in_context = spoken_in("tr!(\"column\" => \"due\"), tr!(\"column\" => name)");
+    assert_eq!(in_context, [key_in_context("column", "due")]);
     assert_eq!(places("{} of {}"), places("{1} 中的 {0}"));
 }
 
@@ -202,4 +212,15 @@ fn only_national_certificates_are_called_green_certificates_in_chinese() {
             "{chinese}"
         );
     }
+}
+
+/// A tenant's bill is a 结算单. 账单 occurs only in the terms for a statement and the utility bill.
+#[test]
+fn bills_have_the_names_of_the_glossary_in_chinese() {
+    let has_other_name = |text: &&String| {
+        let rest = text.replace("对账单", "").replace("电网电费账单", "");
+        rest.contains("账单")
+    };
+    let wrong: Vec<&String> = texts().values().filter(has_other_name).collect();
+    assert!(wrong.is_empty(), "use 结算单 or 电网电费账单: {wrong:#?}");
 }

@@ -34,7 +34,7 @@ pub(crate) fn run(
 ) -> Result<(), Failure> {
     let online = |run: &mut dyn FnMut(Context<'_>) -> Result<(), Failure>| {
         let park = Park::open(settings)?;
-        let registry = park.client.registry()?;
+        let registry = park.registry()?;
         rules(&registry)?;
         run((&park, &registry))
     };

@@ -55,7 +55,7 @@ pub(crate) fn run(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
-    let registry = park.client.registry()?;
+    let registry = park.registry()?;
     let (signer, name) = match command {
         BrowserKeyCommand::List { participant } => (park.reader_key()?, participant),
         BrowserKeyCommand::Revoke(args) => (

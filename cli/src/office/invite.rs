@@ -13,6 +13,7 @@ use wattle_formats::keys::SigningKey;
 use wattle_formats::registration::{ParticipantId, Role};
 use wattle_market::interval::Timestamp;
 use wattle_market::units::{Money, Price};
+use wattle_reports::labels::role_name;
 use wattle_words::amount;
 use wattle_words::moment::minute_text;
 use wattle_words::terminal::line;
@@ -67,7 +68,7 @@ pub(crate) fn run(
     let keys = signers(args.office, &park)?;
     let holder = match (&args.participant, keys[0].0) {
         _ if args.office => None,
-        (Some(name), _) => Some(participant::find(&park.client.registry()?, name)?),
+        (Some(name), _) => Some(participant::find(&park.registry()?, name)?),
         (None, Role::Tenant(own)) => Some(own),
         (None, _) => {
             return Err(Failure::usage(
@@ -238,10 +239,7 @@ fn grant(
     park: &Park<'_>,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let (prices, now) = (
-        park.client.registry()?.price_range(),
-        park.status.park_time_ms,
-    );
+    let (prices, now) = (park.registry()?.price_range(), park.status.park_time_ms);
     let (mut lines, mut events) = (Vec::new(), Vec::new());
     for (role, key) in keys {
         let defaults = match (holder, role) {
@@ -263,7 +261,7 @@ fn grant(
         lines.push(tr!(
             "{0} is authorized by {1} until {2}: {3}",
             printable(&request.label),
-            role,
+            role_name(*role),
             until,
             recorded.staged_text()
         ));

@@ -24,7 +24,7 @@ pub(crate) fn run(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
-    let registry = park.client.registry()?;
+    let registry = park.registry()?;
     let billing = || rules(&registry);
     let action = match command {
         MeteringCommand::Install(args) => return install(args, &park, &registry, output),

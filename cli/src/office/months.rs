@@ -63,7 +63,7 @@ pub(crate) fn run(
             tr!("omit --month to list the closed months"),
         ));
     }
-    let registry = park.client.registry()?;
+    let registry = park.registry()?;
     let if_none = match (registry.month_close_from, &registry.billing) {
         (None, _) => {
             tr!("month close is not active; the registrar can run: wattle registrar start")
@@ -174,7 +174,7 @@ fn energy_table(report: &MonthsReport) -> Table {
         &tr!(">exported"),
         &tr!(">points"),
         &tr!(">losses"),
-        &tr!("missing"),
+        &tr!("column" => "missing"),
     ]);
     for month in &report.billed.months {
         let restated = report.restated.iter().find(|it| it.month == month.month);
@@ -211,10 +211,10 @@ fn margin_table(months: &[ClosedMonth], restated: &[MonthTotals]) -> Table {
             month.month.to_string(),
             yuan(totals.bills),
             yuan(totals.notes),
-            month
-                .bill
-                .as_ref()
-                .map_or_else(|| tr!("pending"), |bill| yuan(bill.amount)),
+            month.bill.as_ref().map_or_else(
+                || tr!("utility bill" => "pending"),
+                |bill| yuan(bill.amount),
+            ),
             totals.margin.map_or_else(String::new, yuan),
             yuan(totals.own_use),
             totals.failed_checks.to_string(),
@@ -235,10 +235,10 @@ fn grid_table(months: &[ClosedMonth]) -> Table {
         table.row(vec![
             month.month.to_string(),
             yuan(month.collected),
-            month
-                .bill
-                .as_ref()
-                .map_or_else(|| tr!("pending"), |bill| yuan(bill.amount)),
+            month.bill.as_ref().map_or_else(
+                || tr!("utility bill" => "pending"),
+                |bill| yuan(bill.amount),
+            ),
             month.residue.map_or_else(String::new, yuan),
         ]);
     }

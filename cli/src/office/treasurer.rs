@@ -11,6 +11,7 @@ use wattle_checks::participant::Whose;
 use wattle_client::api::EventOutcome;
 use wattle_formats::event::Action;
 use wattle_formats::registration::ParticipantId;
+use wattle_words::shown;
 use wattle_words::text::printable;
 
 use crate::client::failure::Failure;
@@ -44,7 +45,7 @@ pub(crate) fn run(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
-    let registry = park.client.registry()?;
+    let registry = park.registry()?;
     if let TreasurerCommand::Deposits(command) = command {
         return deposits::run(command, settings, (&park, &registry), output);
     }
@@ -102,7 +103,7 @@ fn posting(
     let (actions, description, name) = match command {
         TreasurerCommand::Deposit(args) => (
             treasury.deposit(args, output)?.actions,
-            tr!("deposit of {}", args.amount),
+            tr!("deposit of {}", shown::amount(args.amount)),
             &args.participant,
         ),
         TreasurerCommand::Withdraw {
@@ -112,7 +113,7 @@ fn posting(
             let plan = treasury.payout(args, *allow_unbilled, output)?;
             (
                 plan.actions,
-                tr!("withdrawal of {}", args.amount),
+                tr!("withdrawal of {}", shown::amount(args.amount)),
                 &args.participant,
             )
         }
@@ -121,7 +122,11 @@ fn posting(
                 participant: find(participant)?,
                 limit: *limit,
             };
-            (vec![action], tr!("credit limit of {}", limit), participant)
+            (
+                vec![action],
+                tr!("credit limit of {}", shown::amount(*limit)),
+                participant,
+            )
         }
         TreasurerCommand::Month(command) => {
             return month::posting(command, treasury, output);

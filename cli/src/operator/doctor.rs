@@ -18,6 +18,7 @@ use wattle_client::api::{Registry, Status};
 use wattle_formats::hash::Hash;
 use wattle_market::interval::Timestamp;
 use wattle_words::language::translated;
+use wattle_words::terminal::padded;
 use wattle_words::text::printable;
 
 use crate::client::failure::{Exit, Failure};
@@ -25,6 +26,9 @@ use crate::client::output::Output;
 use crate::client::park;
 use crate::client::settings::Settings;
 use crate::client::trust::{GENESIS_FILE, read_genesis};
+
+/// The width of the column that holds a check's result.
+const LEVEL_COLUMNS: usize = 9;
 
 /// Secret files of a node that have no ending of their own.
 const SECRET_FILES: [&str; 2] = ["network.key", "pass"];
@@ -79,14 +83,20 @@ pub(crate) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Fa
         for check in &checks {
             let name = translated(check.name);
             if !check.checked {
-                writeln!(writer, "unknown  {name}: {}", tr!("no data from any node"))?;
+                let level = padded(&tr!("unknown"), LEVEL_COLUMNS);
+                writeln!(writer, "{level}{name}: {}", tr!("no data from any node"))?;
             } else if check.problems.is_empty() && check.warnings.is_empty() {
-                writeln!(writer, "ok       {name}")?;
+                writeln!(
+                    writer,
+                    "{}{name}",
+                    padded(&tr!("health" => "ok"), LEVEL_COLUMNS)
+                )?;
             }
-            let problems = check.problems.iter().map(|one| ("PROBLEM", one));
-            let warnings = check.warnings.iter().map(|one| ("warning", one));
+            let problems = check.problems.iter().map(|one| (tr!("PROBLEM"), one));
+            let warnings = check.warnings.iter().map(|one| (tr!("warning"), one));
             for (level, problem) in problems.chain(warnings) {
-                writeln!(writer, "{level}  {}: {}", name, printable(&problem.what))?;
+                let level = padded(&level, LEVEL_COLUMNS);
+                writeln!(writer, "{level}{name}: {}", printable(&problem.what))?;
                 writeln!(
                     writer,
                     "         {}",

@@ -7,6 +7,8 @@ use std::os::unix::process::CommandExt as _;
 use std::path::PathBuf;
 use std::process::Command;
 
+use tr::tr;
+
 use crate::client::failure::{Exit, Failure};
 
 const PROGRAM: &str = "wattle-gateway";
@@ -15,14 +17,16 @@ pub(crate) fn run(arguments: &[OsString]) -> Failure {
     let error = Command::new(program()).args(arguments).exec();
     let next = match error.kind() {
         ErrorKind::NotFound => {
-            "install it in the same directory as wattle, or on PATH: cargo install --path \
-             node/gateway"
+            tr!(
+                "install it in the same directory as wattle, or on PATH: cargo install --path \
+                 node/gateway"
+            )
         }
-        _ => "check the binary and its permissions",
+        _ => tr!("check the binary and its permissions"),
     };
     Failure::new(
         Exit::Failure,
-        format!("cannot start {PROGRAM}: {error}"),
+        tr!("cannot start {PROGRAM}: {error}", PROGRAM, error),
         next,
     )
 }

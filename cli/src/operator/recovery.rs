@@ -226,7 +226,7 @@ fn payout(
     }
     let (key, participant) = (
         park.key(TREASURER_KEY)?,
-        participant::find(&park.client.registry()?, name)?,
+        participant::find(&park.registry()?, name)?,
     );
     park.send_waiting(&key)?;
     let booked = park

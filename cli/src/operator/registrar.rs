@@ -44,7 +44,7 @@ pub(crate) fn run(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
-    let registry = park.client.registry()?;
+    let registry = park.registry()?;
     let action = match command {
         RegistrarCommand::Start(args) => {
             return start::run(args, &park, &registry, output);
@@ -149,16 +149,20 @@ fn review_args(command: &RegistrarCommand) -> Option<&ReviewArgs> {
 /// What was registered, by the id that later commands need.
 fn named(action: &Action, park: &Park<'_>) -> Option<String> {
     match action {
-        Action::RegisterParticipant(participant) => Some(format!(
-            "participant {}: {}",
-            participant.id, participant.name
+        Action::RegisterParticipant(participant) => Some(tr!(
+            "participant {0}: {1}",
+            participant.id,
+            participant.name
         )),
-        Action::RegisterPoint(point) => {
-            Some(format!("{} of participant {}", point.id, point.participant))
-        }
-        Action::RegisterBoundaryMeter(meter) => Some(format!("main meter {}", meter.id)),
-        Action::SetContract { point, from, watts } => Some(format!(
-            "{point}: contracted capacity {} kW, effective {}",
+        Action::RegisterPoint(point) => Some(tr!(
+            "point {0} of participant {1}",
+            point.id.0,
+            point.participant
+        )),
+        Action::RegisterBoundaryMeter(meter) => Some(tr!("main meter {}", meter.id)),
+        Action::SetContract { point, from, watts } => Some(tr!(
+            "point {0}: contracted capacity {1} kW, effective {2}",
+            point.0,
             shown::kwh((*watts).into()),
             park.interval_text(*from)
         )),
@@ -224,13 +228,27 @@ fn calendar(args: &CalendarArgs, needed: Option<&str>) -> Result<Action, Failure
     let (calendar, source) = match (args.province.as_deref(), needed) {
         (None, Some(province)) => lookup(needed).or_else(|missing| {
             let general = lookup(None).map_err(|_| missing)?;
-            eprintln!("warning: this calendar must list only {province}'s deep-valley holidays");
+            eprintln!(
+                "{}",
+                tr!(
+                    "warning: this calendar must list only {province}'s deep-valley holidays",
+                    province
+                )
+            );
             Ok::<_, Failure>(general)
         })?,
         (chosen, _) => lookup(chosen)?,
     };
     let days = calendar.holidays.len();
-    eprintln!("{days} holidays in {}, source: {source}", args.year);
+    eprintln!(
+        "{}",
+        tr!(
+            "{days} holidays in {0}, source: {source}",
+            args.year,
+            days,
+            source
+        )
+    );
     Ok(Action::SetCalendar(calendar))
 }
 

@@ -49,17 +49,24 @@ pub(crate) fn run(
 }
 
 fn table(followed: &FollowedLogs, offset: i16) -> Table {
-    let header = [
-        "log", ">size", "recorded", ">entry", "stage", ">by node", "state",
-    ];
-    let mut table = Table::new(&header);
+    let mut table = Table::of([
+        tr!("log"),
+        tr!(">size"),
+        tr!("time" => "recorded"),
+        tr!(">entry"),
+        tr!("stage"),
+        tr!(">by node"),
+        tr!("state"),
+    ]);
     for log in &followed.logs {
         let state = match &log.contradiction {
             None if log.latest.is_none() => "-".to_owned(),
-            None => "consistent".to_owned(),
-            Some(found) => format!(
-                "CONFLICT at size {}: entries {} and {}",
-                found.size, found.leaf, found.other_leaf
+            None => tr!("consistent"),
+            Some(found) => tr!(
+                "CONFLICT at size {0}: entries {1} and {2}",
+                found.size,
+                found.leaf,
+                found.other_leaf
             ),
         };
         let mut row = vec![log.origin.clone()];
@@ -123,15 +130,15 @@ fn failure(error: FollowError) -> Failure {
             let mut failure = Failure::from(source);
             if let Failure::Told(told) = &mut failure {
                 told.chain
-                    .insert(0, format!("cannot fetch the other ledger's {what}"));
+                    .insert(0, tr!("cannot fetch the other ledger's {what}", what));
             }
-            failure.with_next("check --from")
+            failure.with_next(tr!("check --from"))
         }
         FollowError::Refused { .. } => Failure::of(
             Exit::Verification,
             &error,
-            "keep that checkpoint, try another node of that park, and contact its operator",
+            tr!("keep that checkpoint, try another node of that park, and contact its operator"),
         ),
-        other => Failure::of(Exit::Failure, &other, "try another node of that park"),
+        other => Failure::of(Exit::Failure, &other, tr!("try another node of that park")),
     }
 }

@@ -92,7 +92,11 @@ fn init(
 ) -> Result<(), Failure> {
     let data_dir = settings.data_dir()?;
     check_name(name).map_err(|error| {
-        Failure::of(Exit::Usage, &error, "use a name such as witness.example/w1")
+        Failure::of(
+            Exit::Usage,
+            &error,
+            tr!("use a name such as witness.example/w1"),
+        )
     })?;
     let read = policies.iter().map(|path| read_policy(path));
     let texts = read.collect::<Result<Vec<_>, Failure>>()?;
@@ -123,7 +127,7 @@ fn init(
         logs: LOGS_FOLDER.into(),
     };
     let text = toml::to_string(&config)
-        .map_err(|error| Failure::of(Exit::Failure, &error, "use UTF-8 paths"))?;
+        .map_err(|error| Failure::of(Exit::Failure, &error, tr!("use UTF-8 paths")))?;
     let text =
         format!("# Witness configuration. Paths are relative to this file's directory.\n{text}");
     let path = data_dir.join(CONFIG_FILE);
@@ -137,15 +141,22 @@ fn init(
     output.print(&made, |writer| writeln!(writer, "{}", made.vkey))?;
     if made.logs.is_empty() {
         eprintln!(
-            "No ledger is configured yet. Add each park's policy to {} as a *.policy file.",
-            logs.display()
+            "{}",
+            tr!(
+                "No ledger is configured yet. Add each park's policy to {} as a *.policy file.",
+                logs.display()
+            )
         );
     }
     eprintln!(
-        "Start the witness: wattle witness run --config {}\nThen add this to node.toml on each \
-         park's nodes:\n\n[[witness]]\nurl = \"http://{listen}\"\nvkey = \"{}\"",
-        path.display(),
-        made.vkey
+        "{}",
+        tr!(
+            "Start the witness: wattle witness run --config {0}\nThen add this to node.toml on \
+             each park's nodes:\n\n[[witness]]\nurl = \"http://{listen}\"\nvkey = \"{1}\"",
+            path.display(),
+            made.vkey,
+            listen
+        )
     );
     Ok(())
 }
@@ -194,15 +205,20 @@ fn serve(path: &Path) -> Result<(), Failure> {
     }
     let watched = reload::watch(config, server.witness());
     watched.map_err(|error| {
-        let what = format!("cannot watch the policies: {error}");
-        Failure::new(Exit::Failure, what, "raise the process's thread limit")
+        let what = tr!("cannot watch the policies: {error}", error);
+        Failure::new(Exit::Failure, what, tr!("raise the process's thread limit"))
     })?;
     server.run()
 }
 
 fn status(url: &str, settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
     let status = client(url, settings)?.status().map_err(failure)?;
-    let mut table = Table::new(&["log", ">size", "cosigned", ">contradictions"]);
+    let mut table = Table::of([
+        tr!("log"),
+        tr!(">size"),
+        tr!("time" => "cosigned"),
+        tr!(">contradictions"),
+    ]);
     for log in &status.logs {
         let or_none = |text: Option<String>| text.unwrap_or_else(|| "never".to_owned());
         table.row(vec![
@@ -215,7 +231,7 @@ fn status(url: &str, settings: &Settings, output: &mut Output<'_>) -> Result<(),
     }
     output.print(&status, |writer| {
         writeln!(writer, "{}", status.vkey)?;
-        table.write(writer, "no ledger is configured")
+        table.write(writer, &tr!("no ledger is configured"))
     })
 }
 
@@ -280,8 +296,12 @@ fn fetch(
     output.print(&fetched, |writer| {
         writeln!(
             writer,
-            "the witness has cosigned {size} entries; written to {}",
-            out.display()
+            "{}",
+            tr!(
+                "the witness has cosigned {size} entries; written to {0}",
+                out.display(),
+                size
+            )
         )
     })
 }

@@ -54,7 +54,7 @@ pub(crate) fn run(
     }
     let park = Park::open(settings)?;
     let (client, participant) = park.reader_of(&args.who)?;
-    let registry = park.client.registry()?;
+    let registry = park.registry()?;
     let office = park.office(&registry);
     let customer = accounts::customer(&client, participant, office)?;
     let draft = args

@@ -68,12 +68,7 @@ fn place(
     };
     let legs = leg::spread(&typed, park.clock())?;
     let point = own_point(args.point, settings)?;
-    let mut plan = block(
-        point,
-        &legs,
-        args.limit,
-        park.office(&park.client.registry()?),
-    )?;
+    let mut plan = block(point, &legs, args.limit, park.office(&park.registry()?))?;
     review::plan(&plan, park, args.yes, output)?;
     if args.dry_run {
         return worst_case(&legs, args.limit, park, output);
@@ -132,7 +127,7 @@ fn worst_case(
     park: &Park<'_>,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let registry = park.client.registry()?;
+    let registry = park.registry()?;
     let schedule = registry.price_schedule(&park.genesis);
     let collateral =
         bundle_collateral(legs, limit, |at| schedule.collateral(at)).ok_or_else(|| {
@@ -154,7 +149,7 @@ fn worst_case(
              undelivered and bought back at the shortfall price, including wheeling charges on \
              purchases",
                 legs_text(legs),
-                collateral
+                collateral = shown::amount(collateral)
             ),
         )
     })?;

@@ -42,7 +42,7 @@ pub(crate) fn run(
             to,
             quantity,
         } => {
-            let registry = Park::open(settings)?.client.registry()?;
+            let registry = Park::open(settings)?.registry()?;
             Action::TransferCertificates(vec![TransferItem {
                 certificate: *certificate,
                 to: participant::find(&registry, to)?,

@@ -90,6 +90,7 @@ fn record(
         park.offset(),
     )?;
     update.remove.clone_from(&args.remove);
+    update.opening_hours = args.opening_hours;
     let (client, site) = if args.all_tenants {
         (park.private_client(park.key(REGISTRAR_KEY)?)?, None)
     } else {

@@ -39,12 +39,7 @@ pub(crate) fn run(
     match command {
         OrderCommand::Place(args) => {
             let items = items(args, &park, settings)?;
-            place(
-                &items,
-                &args.options,
-                (&park, &park.client.registry()?),
-                output,
-            )
+            place(&items, &args.options, (&park, &park.registry()?), output)
         }
         OrderCommand::Cancel(args) => cancel(args, &park, output),
         OrderCommand::Change(args) => change::change(args, &park, output),
@@ -70,7 +65,7 @@ pub(crate) fn trade(
     let point = own_point(args.options.point, settings)?;
     let park = Park::open(settings)?;
     let first = park.next_open(args.at.map(|at| at.start))?;
-    let registry = park.client.registry()?;
+    let registry = park.registry()?;
     let suggested = |at| {
         planner::suggested_limit(point, at, side, park.office(&registry))
             .ok_or(Rejection::UnknownPoint)

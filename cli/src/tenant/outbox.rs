@@ -8,6 +8,7 @@ use wattle_formats::event::SignedEvent;
 use wattle_formats::hash::Hash;
 use wattle_formats::keys::PublicKey;
 use wattle_formats::rejection::Rejection;
+use wattle_words::language::translated;
 use wattle_words::table::Table;
 
 use crate::client::failure::Failure;
@@ -83,14 +84,14 @@ fn list(settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
     ]);
     for row in &rows {
         table.row(vec![
-            row.action.to_owned(),
+            translated(row.action),
             row.sequence.to_string(),
             row.key.to_string(),
             row.event.to_string(),
         ]);
     }
     output.print(&rows, |writer| {
-        table.write(writer, &tr!("the outbox is empty"))
+        table.write(writer, &tr!("nothing is waiting to be sent"))
     })
 }
 
@@ -110,7 +111,7 @@ fn resend(dismiss: bool, settings: &Settings, output: &mut Output<'_>) -> Result
         let (outcome, error) = match result {
             None => (
                 None,
-                Some(tr!("queued behind an earlier event from the same key")),
+                Some(tr!("queued behind an earlier submission from the same key")),
             ),
             Some(Ok(outcome)) => (Some(outcome), None),
             Some(Err(failure)) => {
@@ -149,7 +150,7 @@ fn resend(dismiss: bool, settings: &Settings, output: &mut Output<'_>) -> Result
         };
         let state = row.outcome.as_ref().map(outcome_stage);
         table.row(vec![
-            row.event.action.to_owned(),
+            translated(row.event.action),
             row.event.sequence.to_string(),
             told,
             state.unwrap_or_else(|| "-".to_owned()),
@@ -158,7 +159,7 @@ fn resend(dismiss: bool, settings: &Settings, output: &mut Output<'_>) -> Result
     output.print(&rows, |writer| {
         match first_failure.is_some() && rows.is_empty() {
             true => Ok(()),
-            false => table.write(writer, &tr!("the outbox is empty")),
+            false => table.write(writer, &tr!("nothing is waiting to be sent")),
         }
     })?;
     match first_failure {

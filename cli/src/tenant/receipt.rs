@@ -20,6 +20,7 @@ use wattle_formats::log::{Checkpoint, Note, TlogProof};
 use wattle_formats::nodes::{NodeRecord, NodeStanding, seal_quorum};
 use wattle_formats::receipt::{Promise, Receipt};
 use wattle_formats::registration::NodeId;
+use wattle_words::language::translated;
 use wattle_words::table::Table;
 use wattle_words::terminal::line;
 
@@ -98,7 +99,7 @@ fn list(settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
     for (file, promise) in promises {
         let row = Promised::of(file, &promise);
         table.row(vec![
-            row.action.to_owned(),
+            translated(row.action),
             row.sequence.to_string(),
             nodes_text(&row.nodes),
             wattle_words::moment::minute_text(promise.receipts[0].body().deadline, offset),
@@ -142,7 +143,9 @@ fn fetch(file: &Path, settings: &Settings, output: &mut Output<'_>) -> Result<()
         else {
             eprintln!(
                 "{}",
-                tr!("the node returned an invalid receipt for this event, so it was not saved")
+                tr!(
+                    "the node returned an invalid receipt for this submission, so it was not saved"
+                )
             );
             continue;
         };
@@ -166,7 +169,7 @@ fn fetch(file: &Path, settings: &Settings, output: &mut Output<'_>) -> Result<()
 /// until an export shows it.
 fn nodes(park: &Park<'_>) -> Result<Vec<NodeRecord>, Failure> {
     let mut nodes = park.genesis.body().nodes.clone();
-    for node in park.client.registry()?.nodes {
+    for node in park.registry()?.nodes {
         if nodes.iter().all(|known| known.id != node.id) {
             nodes.push(node.record());
         }
@@ -180,7 +183,7 @@ fn check(proof: &TlogProof, park: &Park<'_>) -> Result<(), Failure> {
     let Err(refused) = verify::check(proof, &park.genesis.policy()) else {
         return Ok(());
     };
-    let mut nodes = park.client.registry()?.nodes;
+    let mut nodes = park.registry()?.nodes;
     nodes.retain(|node| node.standing == Some(NodeStanding::Voter));
     let log_keys: Vec<PublicKey> = nodes.iter().map(|node| node.log).collect();
     let cosigners: Vec<(String, PublicKey)> = nodes

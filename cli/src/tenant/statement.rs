@@ -37,7 +37,7 @@ pub(crate) fn run(
         None => park.period(&args.range.period)?,
     };
     let (client, participant) = park.reader_of(&args.range.who)?;
-    let registry = park.client.registry()?;
+    let registry = park.registry()?;
     let known = registry
         .participants
         .into_iter()

@@ -247,3 +247,16 @@ fn savings_are_verified_from_hourly_and_daily_files() {
         assert!((cny - 10.0 * 24.0 * 28.0 * 0.5).abs() < 50.0, "{cny}");
     }
 }
+
+#[test]
+fn a_report_names_the_closed_hours_that_were_stated() {
+    let folder = tempfile::tempdir().unwrap();
+    let file = readings(folder.path(), 21);
+    let report = |hours: &str| {
+        let words = ["efficiency", "report", &file, "--opening-hours", hours];
+        wattle(folder.path(), &words)
+    };
+    let text = report("Mon-Sat 7:30-21").succeeded().stdout;
+    assert!(text.contains("00:00-07:00, 21:00-24:00"), "{text}");
+    report("9-5").failed(2, "Mon-Fri 08:00-18:00");
+}

@@ -2,19 +2,21 @@
 //! (docs/reference/rules/browser-keys.md).
 
 use crate::event::Action;
-use crate::hash::Hash;
+use crate::hash::{Hash, sha256};
 use crate::keys::{PublicKey, Signature};
 use crate::limits::TREASURY_AMOUNT_MAX;
 use crate::record::Record;
-use crate::registration::{ParticipantId, Role};
+use crate::registration::{MeterId, ParticipantId, Role};
 use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
-use wattle_market::interval::Timestamp;
+use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_market::limits::PRICE_MAX;
 use wattle_market::units::{Money, Price};
 
 /// Prefix of the message that a new browser key signs.
 pub const BROWSER_KEY_DOMAIN: &[u8] = b"wattle/browser-key/v0\n";
+/// Prefix of the hash from which an [`unowned_key`] is made.
+const UNOWNED_KEY_DOMAIN: &[u8] = b"wattle/unowned-key/v0\n";
 /// How the reference of a payment's reversal begins. The payment's entry index follows.
 pub const REVERSAL: &str = "reversal of entry ";
 
@@ -48,6 +50,9 @@ pub enum Permission {
     /// Approve a month, record the reasons for its warnings, withdraw the approval, and answer
     /// disputes.
     Approval,
+    /// Register and end tenancies, hand over, replace and amend their consumption meters, and set
+    /// future leases.
+    Tenancies,
 }
 
 impl Permission {
@@ -60,7 +65,12 @@ impl Permission {
         Self::Devices,
     ];
     /// What the registrar can grant to an office browser.
-    pub const REGISTRAR: &[Permission] = &[Self::Readings, Self::Tariffs, Self::Invitations];
+    pub const REGISTRAR: &[Permission] = &[
+        Self::Readings,
+        Self::Tariffs,
+        Self::Invitations,
+        Self::Tenancies,
+    ];
     /// What the treasurer can grant to an office browser.
     pub const TREASURER: &[Permission] = &[Self::Deposits, Self::UtilityBills, Self::Approval];
 
@@ -78,6 +88,7 @@ impl Permission {
             Self::Deposits => "deposits",
             Self::UtilityBills => "utility_bills",
             Self::Approval => "approval",
+            Self::Tenancies => "tenancies",
         }
     }
 
@@ -115,7 +126,26 @@ impl Permission {
                 (self, record.kind),
                 (Self::Approval, Record::OVERRIDES | Record::ANSWER)
                     | (Self::Tariffs, Record::BAND_NAMES)
+                    | (
+                        Self::Tenancies | Self::Approval,
+                        Record::REQUEST | Record::DECISION
+                    )
             ),
+            Action::RegisterParticipant(_)
+            | Action::RegisterPoint(_)
+            | Action::RegisterMeter(_)
+            | Action::InstallMeter { .. }
+            | Action::EndPoint { .. }
+            | Action::AssignMeter { .. }
+            | Action::ReplaceMeter { .. }
+            | Action::AmendMeter(_)
+            | Action::SetLease { .. } => self == Self::Tenancies,
+            // A lease is a price, and a browser cannot change prices retroactively.
+            Action::Backdate { .. } => {
+                let is_covered =
+                    |it: Action| !matches!(it, Action::SetLease { .. }) && self.covers(&it);
+                self == Self::Tenancies && action.backdated().is_some_and(is_covered)
+            }
             _ => false,
         }
     }
@@ -344,6 +374,33 @@ pub fn browser_key_message(
         &crate::codec::encode(&participant),
     ]
     .concat()
+}
+
+/// A key whose secret nobody knows, for a meter whose readings the office enters. `replaced` is
+/// the interval in which the device was replaced, if it was.
+pub fn unowned_key(meter: MeterId, replaced: Option<DeliveryInterval>) -> PublicKey {
+    let mut keys = (0..=u8::MAX).flat_map(|high| (0..=u8::MAX).map(move |low| [low, high]));
+    let start = unowned_prefix(meter, replaced);
+    let valid = keys.find_map(|end| {
+        let mut key = PublicKey([0; 32]);
+        key.0[..30].copy_from_slice(&start);
+        key.0[30..].copy_from_slice(&end);
+        key.check().is_ok().then_some(key)
+    });
+    valid.expect("about one in sixteen candidates is a valid key")
+}
+
+/// Whether all but two bytes of a key come from a hash, so that nobody can have chosen its secret.
+pub fn is_unowned_key(key: &PublicKey, meter: MeterId, replaced: Option<DeliveryInterval>) -> bool {
+    key.0.starts_with(&unowned_prefix(meter, replaced))
+}
+
+fn unowned_prefix(meter: MeterId, replaced: Option<DeliveryInterval>) -> [u8; 30] {
+    let hash = sha256(&[
+        UNOWNED_KEY_DOMAIN,
+        &crate::codec::encode(&(meter, replaced)),
+    ]);
+    *hash.0.first_chunk().expect("a hash has 32 bytes")
 }
 
 /// The payment that a reference reverses. A value date may follow the index, after " @".

@@ -5,6 +5,7 @@
 //! counts as edition 0.
 
 use crate::bill::LineKind;
+use crate::browser::{BrowserTerms, Permission};
 use crate::codec::{self, CodecError};
 use crate::event::{Action, EVENT_DOMAIN, EVENT_VERSION, EventBody, SignedEvent};
 use crate::hash::Hash;
@@ -88,6 +89,9 @@ impl Editions {
             {
                 self.of_rules(RuleSet::Leases)
             }
+            Action::GrantBrowserKey(ref grant) if names_tenancies(&grant.terms) => {
+                self.of_rules(RuleSet::Leases)
+            }
             // The ledger rejects these, but older nodes cannot even decode the role.
             Action::AddKey {
                 role: Role::Clerk, ..
@@ -107,6 +111,12 @@ impl Editions {
         let first = first.expect("the newest edition knows all that this program does");
         u32::try_from(first).expect("releases are few")
     }
+}
+
+fn names_tenancies(terms: &BrowserTerms) -> bool {
+    let ceiling = terms.ceiling.iter().map(|it| &it.limits);
+    let mut all = ceiling.chain([&terms.limits]);
+    all.any(|it| it.permissions.contains(&Permission::Tenancies))
 }
 
 fn names_clerk(item: &Registration) -> bool {

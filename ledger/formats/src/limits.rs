@@ -113,7 +113,9 @@ pub const BROWSER_KEYS_MAX: usize = 16;
 pub const KEYS_WITH_BROWSERS_MAX: usize = 3 * REGISTRATIONS_MAX;
 /// The notice period in days of a contract signed in a browser; a longer one is rejected.
 pub const BROWSER_NOTICE_DAYS_MAX: u16 = 92;
-/// How many days ahead a tariff set in a browser may start; a later one is rejected.
+/// With this many participants, points or meters, a browser cannot register another of them.
+pub const BROWSER_REGISTRATIONS_MAX: usize = REGISTRATIONS_MAX / 2;
+/// How many days ahead a tariff or tenancy set in a browser may start; a later one is rejected.
 pub const BROWSER_TARIFF_DAYS_MAX: u16 = 62;
 /// Deposits that await confirmation; the next one from a browser is rejected.
 pub const UNCONFIRMED_DEPOSITS_MAX: usize = 10_000;

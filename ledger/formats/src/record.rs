@@ -6,9 +6,11 @@
 
 mod correction;
 mod prices;
+mod request;
 
 pub use correction::CORRECTION_BYTES_MAX;
 pub use prices::{AverageInputs, AveragePrice, BandNames};
+pub use request::{Decision, Request};
 
 use crate::codec;
 use crate::event::Action;
@@ -115,6 +117,10 @@ impl Record {
     pub const CORRECTION: u16 = 3;
     /// An [`Answer`].
     pub const ANSWER: u16 = 4;
+    /// A [`Request`].
+    pub const REQUEST: u16 = 5;
+    /// A [`Decision`].
+    pub const DECISION: u16 = 6;
 
     /// The action that answers a tenant's dispute.
     pub fn of_answer(tenant: ParticipantId, dispute: u64, text: String) -> Action {

@@ -233,6 +233,15 @@ const BROWSERS: &str = "\
 [Tariffs] set_calendar_tariff
 [Invitations] revoke_delegate
 [Invitations] grant_browser_key
+[Tenancies] register_participant
+[Tenancies] register_point
+[Tenancies] register_meter
+[Tenancies] replace_meter
+[Tenancies] end_point
+[Tenancies] assign_meter
+[Tenancies] install_meter
+[Tenancies] amend_meter
+[Tenancies] set_lease
 [Deposits] deposit
 [Deposits] reverse_payment
 [UtilityBills] record_utility_bill

@@ -213,14 +213,15 @@ fn quorums_text(voters: &VoterReport) -> Reason {
         ),
         None => "no earlier checkpoint in the export meets the trust policy's quorum".into(),
     };
-    reason!(
+    let mut text = reason!(
         "; the voting nodes have since changed: {0} of the ledger's {1} current voters signed \
-         ({2} required), and {3}",
+         ({2} required), and ",
         voters.cosigned.len(),
         voters.voters.len(),
-        voters.quorum,
-        vouched
-    )
+        voters.quorum
+    );
+    text.append(vouched);
+    text
 }
 
 /// An export is stricter than a note: a line by a key that neither the policy nor the park's

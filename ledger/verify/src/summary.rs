@@ -360,7 +360,7 @@ impl Summary {
                 {
                     let (action, now) =
                         (&event.body().action, DeliveryInterval::containing(self.now));
-                    self.books.read_action(action);
+                    self.books.read_action(event.body().author, action);
                     self.identifiers.read((leaf.index, now), action);
                 }
             }

@@ -3,7 +3,9 @@
 use tr::tr;
 use wattle_client::api::{Registry, Sealing, Status};
 use wattle_market::interval::{DeliveryInterval, LocalQuarter, Timestamp};
+use wattle_words::language::translated;
 use wattle_words::moment::{self, interval_text};
+use wattle_words::text::cause_and_remedy;
 
 use crate::participant::Whose;
 pub use crate::problem::Problem;
@@ -127,11 +129,10 @@ pub fn certificate(status: &Status, days: i64) -> Option<Problem> {
 pub fn connections(status: &Status) -> impl Iterator<Item = Problem> {
     status.unreached.iter().map(|missing| {
         let (from, to) = (status.node, missing.node);
-        let cause = missing.cause.as_deref();
-        let cause = cause.unwrap_or("still connecting; check again shortly");
-        let (cause, next) = cause
-            .split_once("; ")
-            .unwrap_or((cause, "check the node's logs"));
+        let cause = missing.cause.as_deref().map(translated);
+        let cause = cause.unwrap_or_else(|| tr!("still connecting; check again shortly"));
+        let check_logs = tr!("check the node's logs");
+        let (cause, next) = cause_and_remedy(&cause).unwrap_or((&cause, &check_logs));
         Problem::new(
             tr!("node {0} cannot reach node {1}: {2}", from, to, cause),
             match status.leader {

@@ -37,7 +37,8 @@ mod witness;
 pub use account::{AccountHistory, BillDetails, MeterRestart, Occupancy, TrueUp};
 pub use backup::BackupStatus;
 pub use billing::{
-    BillingStatus, Corrections, DisputeThread, Disputes, MonthState, PendingNote, UnclosedMonth,
+    BillingStatus, Corrections, DisputeThread, Disputes, MonthState, PendingNote, Requests,
+    UnclosedMonth, WaitingRequest,
 };
 pub use browser_keys::{BrowserKeys, UnconfirmedDeposits};
 pub use bundle::{Bundles, ClosedBundle, OpenBundle};

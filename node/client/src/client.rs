@@ -263,9 +263,13 @@ impl Client {
         }
     }
 
-    /// What is registered.
+    /// What is registered. A node may hide names from a client without credentials.
     pub fn registry(&self) -> Result<Registry, ClientError> {
-        self.json("/v1/registry")
+        let public: Registry = self.json("/v1/registry")?;
+        match public.hides_names() && self.credentials.is_some() {
+            true => self.private("/v1/registry"),
+            false => Ok(public),
+        }
     }
 
     /// What became of an event.
@@ -362,7 +366,7 @@ impl Client {
 
     /// The externally issued identifiers of meters and plants.
     pub fn identifiers(&self) -> Result<RegisteredIdentifiers, ClientError> {
-        self.json("/v1/identifiers")
+        self.private("/v1/identifiers")
     }
 
     /// A key's role and next sequence.

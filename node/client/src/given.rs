@@ -4,6 +4,8 @@ use std::fs::{self, File};
 use std::io::{self, Read as _};
 use std::path::Path;
 
+use tr::tr;
+
 /// Reads a whole file of at most so many bytes.
 ///
 /// # Errors
@@ -20,7 +22,7 @@ pub fn read(path: &Path, bytes_max: u64) -> io::Result<Vec<u8>> {
     file.take(bytes_max.saturating_add(1))
         .read_to_end(&mut bytes)?;
     if bytes.len() as u64 > bytes_max {
-        let reason = format!("the file exceeds the limit of {bytes_max} bytes");
+        let reason = tr!("the file exceeds the limit of {bytes_max} bytes", bytes_max);
         return Err(io::Error::new(io::ErrorKind::FileTooLarge, reason));
     }
     Ok(bytes)

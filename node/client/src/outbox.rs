@@ -452,7 +452,7 @@ fn recorded(
     match client.submit(event, CATCH_UP) {
         Ok(Outcome::Committed(outcome)) => Ok(Some(outcome)),
         Ok(Outcome::Pending(_)) => Err(ClientError::NoQuorum {
-            detail: "the node is still syncing".to_owned(),
+            detail: tr!("the node is still syncing"),
         }),
         Err(ClientError::Refused(refusal)) if refusal.is_overtaken() => Ok(None),
         Err(error) => Err(error),

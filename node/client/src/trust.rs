@@ -240,10 +240,15 @@ pub(crate) fn trouble(error: &ureq::Error) -> Option<String> {
     let text = match error {
         rustls::Error::InvalidCertificate(error) => of_certificate(error),
         rustls::Error::InvalidMessage(InvalidMessage::InvalidContentType) => {
-            "the server does not use TLS; check that the port matches api_listen, or use http://"
-                .to_owned()
+            tr!(
+                "the server does not use TLS; check that the port matches api_listen, or use \
+                 http://"
+            )
         }
-        error => format!("TLS error: {error}; ask the operator to check the node's log"),
+        error => tr!(
+            "TLS error: {error}; ask the operator to check the node's log",
+            error
+        ),
     };
     Some(text)
 }
@@ -252,28 +257,40 @@ fn of_certificate(error: &CertificateError) -> String {
     match error {
         // A bad signature is that of another authority with the same name.
         CertificateError::UnknownIssuer | CertificateError::BadSignature => {
-            "the certificate was issued by an untrusted certificate authority (CA); check the \
-             URL, or supply the CA certificate with --ca FILE"
+            tr!(
+                "the certificate was issued by an untrusted certificate authority (CA); check the \
+                 URL, or supply the CA certificate with --ca FILE"
+            )
         }
         CertificateError::Expired | CertificateError::ExpiredContext { .. } => {
-            "the certificate has expired; ask the operator to renew it: wattle node certificate"
+            tr!(
+                "the certificate has expired; ask the operator to renew it: wattle node \
+                 certificate"
+            )
         }
         CertificateError::NotValidYet | CertificateError::NotValidYetContext { .. } => {
-            "the certificate is not valid yet; check this machine's clock"
+            tr!("the certificate is not valid yet; check this machine's clock")
         }
         CertificateError::NotValidForName => {
-            "the certificate is for a different address; use that address, or ask the operator \
-             to add this one: wattle node request --api-name"
+            tr!(
+                "the certificate is for a different address; use that address, or ask the operator \
+                 to add this one: wattle node request --api-name"
+            )
         }
         CertificateError::NotValidForNameContext { presented, .. } => {
             let names: Vec<&str> = presented.iter().map(|name| bare(name)).collect();
-            return format!(
+            return tr!(
                 "the certificate is only valid for {}; use a listed address, or ask the operator \
                  to add this one: wattle node request --api-name",
                 names.join(", ")
             );
         }
-        error => return format!("invalid certificate: {error}; contact the node's operator"),
+        error => {
+            return tr!(
+                "invalid certificate: {error}; contact the node's operator",
+                error
+            );
+        }
     }
     .to_owned()
 }

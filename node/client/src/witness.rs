@@ -199,7 +199,7 @@ impl WitnessClient {
     pub fn status(&self) -> Result<WitnessStatus, WitnessError> {
         let answer = self.get("v1/witness")?;
         if answer.status != 200 {
-            return Err(self.malformed("/v1/witness was not found"));
+            return Err(self.malformed(&tr!("/v1/witness was not found")));
         }
         serde_json::from_str(&answer.body).map_err(|error| self.malformed(&error.to_string()))
     }
@@ -229,7 +229,7 @@ impl WitnessClient {
         Ok(Answer {
             status: response.status().as_u16(),
             content_type,
-            body: String::from_utf8(body).map_err(|_| self.malformed("not UTF-8"))?,
+            body: String::from_utf8(body).map_err(|_| self.malformed(&tr!("not UTF-8")))?,
         })
     }
 
@@ -240,7 +240,9 @@ impl WitnessClient {
         let size = size.and_then(|line| line.parse().ok());
         match size {
             Some(size) if answer.content_type.starts_with("text/x.tlog.size") => Ok(size),
-            _ => Err(self.malformed("the conflict response is missing the witness's tree size")),
+            _ => Err(self.malformed(&tr!(
+                "the conflict response is missing the witness's tree size"
+            ))),
         }
     }
 
@@ -257,10 +259,10 @@ impl WitnessClient {
         let mut own = lines.filter(|line| vkey.is_named_by(line));
         let line = own
             .next()
-            .ok_or_else(|| self.malformed(&format!("no cosignature from {}", vkey.name())))?;
+            .ok_or_else(|| self.malformed(&tr!("no cosignature from {}", vkey.name())))?;
         match vkey.verify(note.text(), &line) {
             Ok(_) => Ok(line),
-            Err(error) => Err(self.malformed(&format!("invalid cosignature: {error}"))),
+            Err(error) => Err(self.malformed(&tr!("invalid cosignature: {error}", error))),
         }
     }
 

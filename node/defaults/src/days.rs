@@ -7,6 +7,7 @@ use wattle_market::calendar::DayKind;
 use wattle_market::tariff::{CalendarTariff, PriceRange};
 use wattle_market::units::Price;
 use wattle_words::amount;
+use wattle_words::language::tr;
 
 const QUARTERS_PER_DAY: u8 = 96;
 
@@ -50,7 +51,7 @@ pub(crate) fn tariff(
                 let cell = usize::from(month)
                     .checked_sub(1)
                     .and_then(|month| months[*kind as usize].get_mut(month))
-                    .ok_or_else(|| format!("invalid month {month}: expected 1 to 12"))?;
+                    .ok_or_else(|| tr!("invalid month {month}: expected 1 to 12", month))?;
                 *cell = Some(place);
             }
         }
@@ -60,7 +61,7 @@ pub(crate) fn tariff(
         for (month, day) in days.iter().enumerate() {
             named[*kind as usize][month] = day.ok_or_else(|| {
                 let name = toml::Value::try_from(kind).expect("a day type is a string");
-                format!("month {} has no prices for {name}", month + 1)
+                tr!("month {0} has no prices for {name}", month + 1, name)
             })?;
         }
     }
@@ -80,11 +81,14 @@ fn ranges(
     let mut starts = BTreeMap::new();
     for (time, text) in prices {
         if starts.insert(quarter(time)?, text).is_some() {
-            return Err(format!("a day has two prices for {time:?}"));
+            return Err(tr!(
+                "a day has two prices for {time}",
+                time = format!("{time:?}")
+            ));
         }
     }
     if !starts.contains_key(&0) {
-        return Err("the first price of a day must start at \"00:00\"".to_owned());
+        return Err(tr!("the first price of a day must start at \"00:00\""));
     }
     let ends = starts.keys().skip(1).copied();
     let ranges = ends.chain([QUARTERS_PER_DAY]).zip(starts.values());
@@ -104,7 +108,12 @@ fn ranges(
 /// # Errors
 /// If the text is not a time on a 15-minute boundary.
 pub fn quarter(text: &str) -> Result<u8, String> {
-    let wrong = || format!("invalid time {text:?}: expected 00:00 to 24:00 in 15-minute steps");
+    let wrong = || {
+        tr!(
+            "invalid time {text}: expected 00:00 to 24:00 in 15-minute steps",
+            text = format!("{text:?}")
+        )
+    };
     let padded = format!("{:0>5}", amount::plain(text));
     let (hour, minute) = padded.split_once(':').ok_or_else(wrong)?;
     let is_number = |part: &str| part.len() == 2 && part.bytes().all(|b| b.is_ascii_digit());

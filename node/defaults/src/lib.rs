@@ -27,3 +27,8 @@ pub mod days;
 pub mod park;
 pub mod published;
 pub mod start;
+
+/// Lets this package's messages be translated.
+pub fn speaks_here() {
+    wattle_words::language::set_translator!(wattle_words::language::Spoken);
+}

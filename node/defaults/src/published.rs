@@ -16,6 +16,7 @@ use wattle_market::interval::LocalMonth;
 use wattle_market::tariff::{CalendarTariff, Tariff};
 use wattle_market::units::Price;
 use wattle_words::amount;
+use wattle_words::language::tr;
 
 /// The class of customers who pay a demand or capacity charge in addition to energy (两部制).
 pub const TWO_PART: &str = "two-part";
@@ -56,8 +57,10 @@ impl Table {
     fn price(&self, key: &str, voltage: &str) -> Result<Option<Price>, String> {
         let price = self.prices.get(key).map(|value| {
             let text = value.get(voltage).unwrap_or(value).as_str();
-            amount::price(text.ok_or(format!(
-                "invalid {key}: expected a quoted price for {voltage}"
+            amount::price(text.ok_or(tr!(
+                "invalid {key}: expected a quoted price for {voltage}",
+                key,
+                voltage
             ))?)
         });
         price.transpose()
@@ -71,7 +74,7 @@ impl Table {
         let mut sum = 0i64;
         for part in parts.iter().map(AsRef::as_ref) {
             let price = self.price(part, voltage)?;
-            sum = sum.saturating_add(price.ok_or(format!("missing {part} or {key}"))?.0);
+            sum = sum.saturating_add(price.ok_or(tr!("missing {part} or {key}", part, key))?.0);
         }
         Ok(Price(sum))
     }
@@ -83,14 +86,19 @@ impl Table {
             .keys()
             .find(|key| !known.contains(&key.as_str()))
         {
-            return Err(format!(
-                "invalid key {key:?}: expected {}",
-                known.join(", ")
+            return Err(tr!(
+                "invalid key {key}: expected {0}",
+                known.join(", "),
+                key = format!("{key:?}")
             ));
         }
         if !self.voltages().contains(&voltage) {
             let known = self.voltages().join(", ");
-            return Err(format!("invalid voltage {voltage:?}: expected {known}"));
+            return Err(tr!(
+                "invalid voltage {voltage}: expected {known}",
+                voltage = format!("{voltage:?}"),
+                known
+            ));
         }
         // In version 0.1, a table of components was always Shanghai's and named no periods.
         let implied = (!self.prices.contains_key("flat")).then_some("shanghai");
@@ -98,7 +106,7 @@ impl Table {
             .periods
             .as_deref()
             .or(implied)
-            .ok_or("missing periods")?;
+            .ok_or(tr!("missing periods"))?;
         let class = self.class.as_deref().unwrap_or(TWO_PART);
         let periods = Periods::of(province, class)?;
         let flat = self.total("flat", &COMPONENTS, voltage)?;
@@ -128,7 +136,7 @@ pub fn tariff(name: &str, tables: Option<&str>) -> Result<PublishedTariff, Strin
     let (table, voltage) = name.split_once('/').unwrap_or((name, ""));
     let found = tables.remove(table).ok_or_else(|| {
         let known: Vec<&str> = tables.keys().map(String::as_str).collect();
-        format!("available tables: {}", known.join(", "))
+        tr!("available tables: {}", known.join(", "))
     })?;
     let found: Table = found.try_into().map_err(|error| error.to_string())?;
     found.tariff(table, voltage)
@@ -192,13 +200,13 @@ pub fn calendar(
     calendars: Option<&str>,
 ) -> Result<(Calendar, String), String> {
     let name = province.map_or_else(|| year.to_string(), |province| format!("{year}-{province}"));
-    let wrong = |what: String| format!("cannot load calendar {name}: {what}");
+    let wrong = |what: String| tr!("cannot load calendar {name}: {what}", name, what);
     let years: BTreeMap<String, Days> =
         toml::from_str(calendars.unwrap_or(CALENDARS)).map_err(|error| wrong(error.to_string()))?;
     let days = years.get(&name);
     let days = days.ok_or_else(|| {
         let known: Vec<&str> = years.keys().map(String::as_str).collect();
-        wrong(format!("available calendars: {}", known.join(", ")))
+        wrong(tr!("available calendars: {}", known.join(", ")))
     })?;
     let list = |ranges: &[String]| {
         let ranges = ranges.iter().map(|range| days_of(range));
@@ -226,8 +234,9 @@ pub fn calendars() -> Vec<Calendar> {
 /// `10-01`, or `10-01..10-07` within one month.
 fn days_of(range: &str) -> Result<Vec<CalendarDay>, String> {
     let wrong = || {
-        format!(
-            "invalid date {range:?}; use 10-01, or a range within one month such as 10-01..10-07"
+        tr!(
+            "invalid date {range}; use 10-01, or a range within one month such as 10-01..10-07",
+            range = format!("{range:?}")
         )
     };
     let day = |text: &str| {

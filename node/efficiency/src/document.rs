@@ -8,6 +8,7 @@ use crate::alerts::{WasteAlert, WasteKind};
 use crate::chart::Chart;
 use crate::demand_basis::DemandBasis;
 use crate::findings::{Finding, FindingKind};
+use crate::hours::{HoursSource, Schedule};
 use crate::report::{EfficiencyReport, MeasureResult};
 use crate::savings::{SavingsEstimate, SavingsStatus};
 
@@ -29,13 +30,18 @@ impl EfficiencyReport {
         for (rank, finding) in self.findings.iter().enumerate() {
             let (title, action) = advice(finding);
             document.heading(format!("{}. {title}", rank + 1));
-            document.text(tr!(
-                "Potential: {0} kWh and {1} CNY a year.",
-                whole(finding.kwh_per_year),
-                whole(finding.cny_per_year)
-            ));
-            draw(&mut document, &finding.chart);
+            if !matches!(finding.kind, FindingKind::IdleLoad { .. }) {
+                document.text(tr!(
+                    "Potential: {0} kWh and {1} CNY a year.",
+                    whole(finding.kwh_per_year),
+                    whole(finding.cny_per_year)
+                ));
+                draw(&mut document, &finding.chart);
+            }
             document.text(action);
+        }
+        if let Some(schedule) = &self.schedule {
+            closed_hours(&mut document, schedule);
         }
         for result in &self.measures {
             measure(&mut document, result, draw);
@@ -141,6 +147,22 @@ impl EfficiencyReport {
     }
 }
 
+fn closed_hours(document: &mut Document, schedule: &Schedule) {
+    document.heading(tr!("Hours treated as closed"));
+    document.push(Block::Fields(schedule.closed_rows()));
+    document.notes([match schedule.source {
+        HoursSource::Stated => tr!("These hours follow the opening hours that you stated."),
+        HoursSource::Inferred => tr!(
+            "These hours are inferred from your readings, so regular evening and weekend load \
+             may pass for work. State your opening hours to have it checked."
+        ),
+        HoursSource::Assumed => tr!(
+            "Your load is too even to show when you are open, so these hours are assumed. State \
+             your opening hours to correct them."
+        ),
+    }]);
+}
+
 fn draw(document: &mut Document, chart: &Chart) {
     chart
         .blocks()
@@ -205,9 +227,9 @@ fn advice(finding: &Finding) -> (String, String) {
         FindingKind::OutOfHours => (
             tr!("Out-of-hours load"),
             tr!(
-                "You already reach the lower level on one comparable day in four. Put air \
-                 conditioning, ventilation and lighting on timers, and check them at \
-                 closing time."
+                "You already reach the lower level on your best days or in other closed hours. \
+                 Ordinary variation is not counted. Put air conditioning, ventilation and \
+                 lighting on timers, and check them at closing time."
             ),
         ),
         FindingKind::IdleLoad {
@@ -218,9 +240,9 @@ fn advice(finding: &Finding) -> (String, String) {
             tr!("Idle load"),
             tr!(
                 "About {0} kW stays on outside operating hours, which takes {1} kWh and \
-                 {2} CNY a year. The potential counts only what you already avoid on your \
-                 best days. Look for compressed air leaks, idling pumps and equipment on \
-                 standby.",
+                 {2} CNY a year. Readings cannot show how much of it you need, so it is not \
+                 counted as potential. Look for compressed air leaks, idling pumps and \
+                 equipment on standby.",
                 format!("{kw:.1}"),
                 whole(total_kwh_per_year),
                 whole(total_cny_per_year)

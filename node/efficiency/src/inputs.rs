@@ -1,4 +1,4 @@
-//! What a user adds to the readings: measures, temperatures, production and shutdown days.
+//! What a user adds to the readings: measures, conditions and opening hours.
 
 use std::collections::BTreeMap;
 use std::str::FromStr;
@@ -9,6 +9,7 @@ use wattle_words::text::is_unseen;
 
 use crate::date::Date;
 use crate::day::{Daily, Day};
+use crate::hours::OpeningHours;
 use crate::limits::{INPUT_DAYS_MAX, MEASURES_MAX, NAME_CHARS_MAX, TEMPERATURES};
 
 /// An energy conservation measure.
@@ -40,6 +41,9 @@ pub struct Inputs {
     pub production: Daily,
     /// Whether the site is closed, by date, in addition to the calendar's holidays.
     pub holidays: BTreeMap<Date, bool>,
+    /// The opening hours, which replace the recorded ones. `auto` removes those.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub opening_hours: Option<OpeningHours>,
 }
 
 impl FromStr for Measure {
@@ -90,6 +94,7 @@ impl Inputs {
         extend(&mut self.temperature, update.temperature);
         extend(&mut self.production, update.production);
         extend(&mut self.holidays, update.holidays);
+        self.opening_hours = update.opening_hours.or(self.opening_hours);
         Ok(self)
     }
 

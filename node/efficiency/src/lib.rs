@@ -1,7 +1,7 @@
 //! Finds wasted energy in meter data and verifies savings (IPMVP Option C).
 //!
 //! # Layout
-//! * [`date`], [`day`] and [`inputs`]: measured days, and what the user adds to them.
+//! * [`date`], [`day`], [`hours`] and [`inputs`]: measured days, and what the user adds to them.
 //! * [`baseline`]: expected consumption by time of week, temperature, holidays and production.
 //! * [`findings`], [`demand`], [`alerts`] and [`solar`]: savings opportunities and new waste.
 //! * [`savings`]: the effect of a measure, with its confidence interval.
@@ -30,6 +30,7 @@ pub mod demand;
 mod demand_basis;
 mod document;
 pub mod findings;
+pub mod hours;
 pub mod inputs;
 pub mod limits;
 pub mod report;

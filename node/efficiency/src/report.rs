@@ -9,6 +9,7 @@ use crate::date::Date;
 use crate::day::{Daily, Day, between};
 use crate::demand::DemandTerms;
 use crate::findings::{self, Finding};
+use crate::hours::Schedule;
 use crate::inputs::{Inputs, Measure};
 use crate::savings::{self, SavingsEstimate, SavingsStatus};
 use crate::solar;
@@ -41,6 +42,9 @@ pub struct EfficiencyReport {
     pub measured_days: usize,
     /// Whether the readings are at least hourly.
     pub hourly: bool,
+    /// The hours treated as open and closed; null without 14 days of hourly readings.
+    #[serde(default)]
+    pub schedule: Option<Schedule>,
     /// Progress toward a 10% reduction.
     pub progress: EfficiencyProgress,
     /// The baseline model; null with less than four weeks of readings.
@@ -110,7 +114,10 @@ impl EfficiencyReport {
         inputs.apply(&mut site.days);
         let end = site.days.last().map_or(Date(0), |day| day.date.plus(1));
         let year = between(&site.days, end.plus(-365), end);
-        let mut findings = findings::outside_operation(year);
+        let schedule = Schedule::of(year, inputs.opening_hours);
+        let mut findings = schedule
+            .as_ref()
+            .map_or_else(Vec::new, |hours| findings::outside_operation(year, hours));
         findings.extend(site.demand.and_then(|terms| terms.finding(&site.peaks)));
         let mut alerts = alerts::night(year);
         let losses = solar::losses(&site.generation, &site.neighbors);
@@ -136,6 +143,7 @@ impl EfficiencyReport {
             period: year.first().map(|first| [first.date, end.plus(-1)]),
             measured_days: year.len(),
             hourly: year.iter().all(|day| day.kwh.len() == 24),
+            schedule,
             progress: EfficiencyProgress {
                 target_kwh_per_year: 0.1 * 365.0 * mean(reference.iter().map(Day::total)),
                 identified_kwh_per_year: findings

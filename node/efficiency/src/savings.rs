@@ -12,6 +12,8 @@ use crate::statistics::{dot, mean, rms};
 
 const BASELINE_DAYS_MIN: usize = 56;
 const REPORTING_DAYS_MIN: usize = 21;
+/// The length from which a baseline period covers all seasons, even if it has gaps.
+const YEAR_DAYS_MIN: i32 = 330;
 /// The highest acceptable daily CV(RMSE).
 const ERROR_MAX: f64 = 0.25;
 /// Turns the standard error into a 90% interval. Calibrated on the development buildings, as are
@@ -21,7 +23,7 @@ const COVERAGE: f64 = 1.7;
 const DRIFT: f64 = 0.03;
 /// The error per °C outside the baseline's temperature range.
 const PER_DEGREE: f64 = 0.02;
-/// The uncertain share of the weather and calendar adjustment.
+/// The uncertain share of the adjustment from the baseline's most similar season.
 const ADJUSTMENT: f64 = 0.3;
 
 /// The result of verification. With any but the first two, savings cannot be determined.
@@ -125,15 +127,16 @@ pub fn estimate(before: &[Day], after: &[Day]) -> Result<SavingsEstimate, Saving
     let count = after.len() as f64;
     let elapsed = f64::from(after[after.len() - 1].date.0 - before[before.len() - 1].date.0);
     // Errors partly cancel once the baseline covers all seasons. Until then, they grow with time.
-    let (horizon, reference) = match before.len() >= 330 {
-        true => (28.0 / count, &before[..]),
-        false => ((elapsed / 28.0).max(1.0), &before[before.len() - 28..]),
+    let span = before[before.len() - 1].date.0 - before[0].date.0 + 1;
+    let horizon = match span >= YEAR_DAYS_MIN {
+        true => 28.0 / count,
+        false => (elapsed / 28.0).max(1.0),
     };
     let errors = [
         forecast_error(&before, drivers) * horizon.powf(0.25),
         DRIFT * expected,
         PER_DEGREE * degrees * expected,
-        ADJUSTMENT * (expected - mean(reference.iter().map(Day::total))),
+        ADJUSTMENT * (expected - same_season(&before, &after)),
     ];
     let value =
         |day: &Day| Some(dot(&model.predict(day)?, &day.prices) - dot(&day.kwh, &day.prices));
@@ -146,6 +149,17 @@ pub fn estimate(before: &[Day], after: &[Day]) -> Result<SavingsEstimate, Saving
         baseline_days: before.len(),
         days: after.len(),
     })
+}
+
+/// The mean consumption of the four baseline weeks that are closest in the year to each reporting
+/// day. A seasonal swing that the baseline has measured is not an uncertain adjustment.
+fn same_season(before: &[Day], after: &[Day]) -> f64 {
+    let mut days: Vec<(i32, f64)> = before.iter().map(|day| (day.date.0, day.total())).collect();
+    mean(after.iter().map(|day| {
+        let distance = |date: i32| ((day.date.0 - date + 182).rem_euclid(365) - 182).abs();
+        days.select_nth_unstable_by_key(28, |(date, _)| (distance(*date), *date));
+        mean(days[..28].iter().map(|(_, kwh)| *kwh))
+    }))
 }
 
 /// The RMS bias, in kWh a day, of forecasting each fortnight from the days before it.

@@ -19,6 +19,15 @@ pub(crate) fn quantile(mut values: Vec<f64>, share: f64) -> f64 {
     at(place) + (at(place.ceil()) - at(place)) * place.fract()
 }
 
+/// Hourly values in which no single hour stands above or below both of its neighbors.
+pub(crate) fn without_spikes(values: [f64; 24]) -> [f64; 24] {
+    std::array::from_fn(|hour| {
+        let middle = hour.clamp(1, 22);
+        let [a, b, c] = [middle - 1, middle, middle + 1].map(|hour| values[hour]);
+        b.max(a.min(c)).min(a.max(c))
+    })
+}
+
 pub(crate) fn dot(left: &[f64], right: &[f64]) -> f64 {
     left.iter()
         .zip(right)

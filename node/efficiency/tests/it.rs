@@ -1,6 +1,11 @@
 //! Synthetic sites whose waste and savings are known by construction.
 #![allow(clippy::unwrap_used)]
 
+#[path = "it/hours.rs"]
+mod hours;
+#[path = "it/potential.rs"]
+mod potential;
+
 use wattle_efficiency::date::Date;
 use wattle_efficiency::day::{Daily, Day, Sample};
 use wattle_efficiency::demand::{DemandBasis, DemandTerms};
@@ -88,6 +93,24 @@ fn a_cooler_period_is_no_saving_but_a_real_one_is_verified() {
         report(10.0, 120).measures[0].status,
         SavingsStatus::ShortReporting
     );
+}
+
+#[test]
+fn a_seasonal_swing_that_the_baseline_has_seen_does_not_hide_a_saving() {
+    // Cooling doubles the load in summer. The reporting period is the second summer.
+    let celsius = |day| 17.0 + 12.0 * (f64::from(day + 45) / 58.13).sin() + 4.0 * noise(day);
+    let status = |share: f64| {
+        let load = |day, hour| {
+            let kw = office(day, hour) + 4.0 * (celsius(day) - 18.0).max(0.0);
+            kw * (0.95 + 0.1 * noise(day + 7)) * if day < 365 { 1.0 } else { share }
+        };
+        let mut site = site(449, load);
+        // A gap of six weeks does not make it a shorter baseline.
+        site.days.drain(200..242);
+        EfficiencyReport::new(site, &measures(&[365], daily(449, celsius))).measures[0].status
+    };
+    assert_eq!(status(0.9), SavingsStatus::Verified);
+    assert_eq!(status(1.0), SavingsStatus::NotSignificant);
 }
 
 #[test]

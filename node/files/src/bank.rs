@@ -201,7 +201,10 @@ impl<'a> Layout<'a> {
             };
             ranked.extend(found.map(|(field, rank)| (rank, at, field)));
             let role = match found {
-                Some((field, _)) => FIELDS[field].name.to_owned(),
+                Some((field, _)) => {
+                    let name = FIELDS[field].name;
+                    tr!("bank column" => name)
+                }
                 None if unknown.last() == Some(&at) => {
                     tr!("checked only for a payer, purpose or status")
                 }

@@ -89,7 +89,10 @@ fn columns(
         }
         [at, ..] => {
             let reason = Reason::choice(
-                format!("exactly one column can have a value role, which is {role:?}"),
+                tr!(
+                    "exactly one column can have a value role, which is {role}",
+                    role = format!("{role:?}")
+                ),
                 frame.option(at, role),
             );
             return Err(FileError::from(reason).into());
@@ -142,7 +145,7 @@ fn intervals(
             .filter_map(|own| own.series.label.clone())
             .collect();
         let question = tr!("the table contains {0} series", raw.series.len());
-        return Err(FileError::from(Reason::choice(question, filters.join(" or "))).into());
+        return Err(FileError::from(Reason::choice(question, filters.join(&tr!(" or ")))).into());
     }
     let (series, times) = raw.series.pop().zip(raw.ends).ok_or(PriceError::NoPrices)?;
     let mut points = series.points;

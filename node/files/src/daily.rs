@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use tr::tr;
+
 use crate::clock::DAY;
 use crate::error::{FileError, Reason, shown};
 use crate::list::{ListRow, list_as};
@@ -150,12 +152,12 @@ impl DailyTable {
                     .and_then(|number| number.shifted(6)),
             };
             let Some(millionths) = millionths else {
-                let question = format!(
-                    "invalid number {:?} in column {:?}",
-                    shown(cell),
-                    shown(header)
+                let question = tr!(
+                    "invalid number {0} in column {1}",
+                    format!("{:?}", shown(cell)),
+                    format!("{:?}", shown(header))
                 );
-                return Err(Reason::choice(question, "a number or an empty cell").at(line));
+                return Err(Reason::choice(question, tr!("a number or an empty cell")).at(line));
             };
             let sum = sums.entry(date).or_default();
             *sum = (sum.0 + millionths as f64 / 1e6, sum.1 + 1.0);

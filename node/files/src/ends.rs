@@ -36,18 +36,18 @@ pub(crate) fn find(raw: &Raw, options: &ReadOptions, times: [(i64, i64); 2], ste
         (Some(stamps), ..) => known(stamps, None),
         (None, Some(Stamps::Start), _) if raw.has_24 => known(
             Stamps::End,
-            flag(
-                "the header says interval start, but 24:00 suggests interval ends; use \
-                 --as end or --as start"
-                    .to_owned(),
-            ),
+            flag(tr!(
+                "the header says interval start, but 24:00 suggests interval ends; use --as end or \
+                 --as start"
+            )),
         ),
         (None, None, _) if raw.has_24 => known(Stamps::End, None),
         (None, Some(Stamps::Start), Some(Stamps::End)) => known(
             Stamps::Start,
-            flag(format!(
-                "the header says interval start, but times from {first} to midnight \
-                 suggest interval ends; use --as end or --as start"
+            flag(tr!(
+                "the header says interval start, but times from {first} to midnight suggest \
+                 interval ends; use --as end or --as start",
+                first
             )),
         ),
         (None, Some(stamps), _) | (None, None, Some(stamps)) => known(stamps, None),

@@ -25,17 +25,10 @@ impl std::error::Error for FileError {}
 
 impl fmt::Display for FileError {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let reason = match &self.reason {
-            Reason::Choice { question, words } => tr!(
-                "{0}; use {1}",
-                question,
-                words.replace(" or --", &tr!(" or --"))
-            ),
-            other => translated(&other.to_string()),
-        };
+        let reason = &self.reason;
         match &self.place {
             Some(place) => write!(formatter, "{place}: {reason}"),
-            None => formatter.write_str(&reason),
+            None => write!(formatter, "{reason}"),
         }
     }
 }
@@ -70,40 +63,51 @@ impl fmt::Display for Place {
 #[non_exhaustive]
 pub enum Reason {
     /// It is too large.
-    #[error("the file is larger than {} MiB; split it into shorter periods", FILE_BYTES_MAX >> 20)]
+    #[error("{}", tr!(
+        "the file is larger than {} MiB; split it into shorter periods",
+        FILE_BYTES_MAX >> 20
+    ))]
     TooLarge,
     /// It is a workbook that unpacks to too much.
-    #[error(
+    #[error("{}", tr!(
         "the workbook expands to more than {} MiB or 100 times its size; save the sheet as CSV",
         UNPACKED_BYTES_MAX >> 20
-    )]
+    ))]
     UnpacksTooLarge,
     /// It is a workbook that cannot be opened.
-    #[error("the workbook cannot be read ({0}); save it again as XLSX or CSV")]
+    #[error("{}", tr!("the workbook cannot be read ({0}); save it again as XLSX or CSV", _0))]
     Workbook(String),
     /// A kind of file that is not read.
-    #[error("unsupported format: {0}; save the table as XLSX or CSV")]
+    #[error("{}", tr!("unsupported format: {0}; save the table as XLSX or CSV", translated(_0)))]
     Foreign(&'static str),
     /// No XML, or none with readings.
-    #[error("invalid Green Button file: {0}; export the readings again, preferably as CSV")]
+    #[error("{}", tr!(
+        "invalid Green Button file: {0}; export the readings again, preferably as CSV",
+        _0
+    ))]
     GreenButton(String),
     /// The text's encoding is not known.
     #[error("{0}")]
     Encoding(String),
     /// There are no readings.
-    #[error("the file contains no readings; provide a header and one row per meter and interval")]
+    #[error("{}", tr!(
+        "the file contains no readings; provide a header and one row per meter and interval"
+    ))]
     Empty,
     /// It is a list without a row.
-    #[error("the file has no header row; put the column names in the first row")]
+    #[error("{}", tr!("the file has no header row; put the column names in the first row"))]
     NoRows,
     /// It is a list that is too large.
-    #[error("the table is larger than {} MiB; split it into several files", LIST_BYTES_MAX >> 20)]
+    #[error("{}", tr!(
+        "the table is larger than {} MiB; split it into several files",
+        LIST_BYTES_MAX >> 20
+    ))]
     ListTooLarge,
     /// No line names the columns.
     #[error("{0}")]
     Header(String),
     /// Two ways to read the file are possible, and it matters.
-    #[error("{question}; use {words}")]
+    #[error("{}", tr!("{0}; use {1}", question, words))]
     Choice {
         /// What is not clear.
         question: String,
@@ -121,10 +125,13 @@ pub enum Reason {
         problem: String,
     },
     /// More energy than any park has.
-    #[error(
-        "{column} {value:?} exceeds {WATT_HOURS_MAX} Wh per interval; use \
-         --as register if it is a lifetime counter, and otherwise check the unit"
-    )]
+    #[error("{}", tr!(
+        "{column} {value} exceeds {WATT_HOURS_MAX} Wh per interval; use --as register if it is a \
+         lifetime counter, and otherwise check the unit",
+        column,
+        value = format!("{value:?}"),
+        WATT_HOURS_MAX
+    ))]
     Enormous {
         /// The name of its column.
         column: String,
@@ -132,7 +139,12 @@ pub enum Reason {
         value: String,
     },
     /// A line has fields without a column.
-    #[error("found {found} fields, expected {expected}; {hint}")]
+    #[error("{}", tr!(
+        "found {found} fields, expected {expected}; {hint}",
+        found,
+        expected,
+        hint = translated(hint)
+    ))]
     Fields {
         /// How many there are.
         found: usize,
@@ -145,29 +157,32 @@ pub enum Reason {
     #[error("{0}")]
     Step(String),
     /// One column too many.
-    #[error(
-        "the table has more than {COLUMNS_MAX} columns; remove empty columns, \
-         or use one row per reading"
-    )]
+    #[error("{}", tr!(
+        "the table has more than {COLUMNS_MAX} columns; remove empty columns, or use one row per \
+         reading",
+        COLUMNS_MAX
+    ))]
     TooManyColumns,
     /// One meter too many.
-    #[error("the file has more than {} meters; split it by meter", METERS_MAX)]
+    #[error("{}", tr!("the file has more than {} meters; split it by meter", METERS_MAX))]
     TooManyMeters,
     /// One reading too many.
-    #[error("the file has more than {READINGS_MAX} readings; split it into shorter periods")]
+    #[error("{}", tr!(
+        "the file has more than {READINGS_MAX} readings; split it into shorter periods",
+        READINGS_MAX
+    ))]
     TooManyReadings,
     /// The cells exceed a limit on their decoded size.
-    #[error(
-        "the table is too large once its cells are decoded; delete unused \
-         columns and long texts, or split the file"
-    )]
+    #[error("{}", tr!(
+        "the table is too large once its cells are decoded; delete unused columns and long texts, \
+         or split the file"
+    ))]
     DecodesTooLarge,
     /// A formula has no stored result.
-    #[error(
-        "a formula has not been calculated; recalculate and save the workbook \
-         in Excel or WPS, or use --as cached-formulas if its stored results are \
-         correct"
-    )]
+    #[error("{}", tr!(
+        "a formula has not been calculated; recalculate and save the workbook in Excel or WPS, or \
+         use --as cached-formulas if its stored results are correct"
+    ))]
     Uncalculated,
     /// A warning must be resolved before the readings are signed.
     #[error("{1}")]

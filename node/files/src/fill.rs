@@ -60,7 +60,7 @@ pub(crate) fn fill(series: &mut Series, options: &ReadOptions, clock: &Clock) ->
     series.values = Values::Energy(filled);
     let text = tr!(
         "{0}: {1} missing interval(s) filled as requested",
-        series.title(),
+        series.shown_title(),
         intervals
     );
     (intervals > 0).then(|| Flag {

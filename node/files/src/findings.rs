@@ -61,7 +61,7 @@ pub(crate) fn mended(
     options: &ReadOptions,
     clock: &Clock,
 ) -> Vec<Flag> {
-    let title = series.title();
+    let title = series.shown_title();
     let conflict = match (options.resolves_conflicts, options.repeated) {
         (_, Repeated::Last) => ", the last value is used",
         (true, _) => ", the first value is used",
@@ -160,7 +160,7 @@ pub(crate) fn total(all: &[Series]) -> Option<Flag> {
     let is_sum = readings
         .iter()
         .all(|(at, own)| sum(at).abs_diff(2 * own.0) <= own.0.unsigned_abs() / 200);
-    let title = largest.title();
+    let title = largest.shown_title();
     let text = tr!(
         "{0} equals the sum of the other meters; use --as 'skip={1}' if it is \
          their total",
@@ -200,7 +200,7 @@ pub(crate) fn zeros(place: usize, series: &Series, clock: &Clock) -> Option<Flag
     let text = tr!(
         "{0}: exactly 0 for {1} interval(s){2}, from {3}; kept, but data may be \
          missing",
-        series.title(),
+        series.shown_title(),
         intervals,
         places(runs.len()),
         at(clock, first)
@@ -243,7 +243,7 @@ pub(crate) fn gap(
     let first = DeliveryInterval(first);
     let text = tr!(
         "{0}: no reading for {1} interval(s){2} from {3} to {4}",
-        series.title(),
+        series.shown_title(),
         intervals,
         places(runs.len()),
         clock.time(first),
@@ -257,11 +257,15 @@ pub(crate) fn unread(headers: &[String]) -> Option<Flag> {
     let first = headers.first()?;
     let more = match headers.len() {
         1 => String::new(),
-        many => format!(" and {} more column(s)", many - 1),
+        many => tr!(" and {} more column(s)", many - 1),
     };
     Some(Flag::note(
         FlagKind::Empty,
-        format!("no readings in column {:?}{more}; ignored", shown(first)),
+        tr!(
+            "no readings in column {0}{more}; ignored",
+            format!("{:?}", shown(first)),
+            more
+        ),
     ))
 }
 
@@ -291,12 +295,13 @@ pub(crate) fn generation(place: usize, all: &[Series], clock: &Clock) -> Option<
         }
         if same >= 4 && same * 2 > count {
             let first = first?;
-            let text = format!(
-                "{}: equals the battery discharge in {same} of {count} interval(s), \
-                 from {}; select the PV column so that discharge is not counted as \
-                 generation",
-                series.title(),
-                at(clock, first)
+            let text = tr!(
+                "{0}: equals the battery discharge in {same} of {count} interval(s), from {1}; \
+                 select the PV column so that discharge is not counted as generation",
+                series.shown_title(),
+                at(clock, first),
+                same,
+                count
             );
             return Some(Flag::of(FlagKind::Discharge, place, (first, same), text));
         }
@@ -323,7 +328,7 @@ fn night(place: usize, series: &Series, readings: &Readings) -> Option<Flag> {
     let text = tr!(
         "{0}: shows generation at night; check whether the column includes a \
          battery or load",
-        series.title()
+        series.shown_title()
     );
     let first = readings.first()?;
     Some(Flag::of(
@@ -349,11 +354,12 @@ pub(crate) fn small(all: &[Series], has_parts: bool) -> Result<Option<Flag>, Rea
     let greatest = greatest.map_or(0, |energy| energy.0);
     if has_parts && greatest <= SMALL_WITH_PARTS {
         return Err(Reason::Choice {
-            question: format!(
-                "the Wh values have decimals and never exceed {greatest} per interval, \
-                 so they may be kWh"
+            question: tr!(
+                "the Wh values have decimals and never exceed {greatest} per interval, so they may \
+                 be kWh",
+                greatest
             ),
-            words: "--as kWh, or --as Wh to confirm the unit".to_owned(),
+            words: tr!("--as kWh, or --as Wh to confirm the unit"),
         });
     }
     if greatest == 0 || greatest > SMALL {

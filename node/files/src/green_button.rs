@@ -6,6 +6,7 @@
 
 use quick_xml::Reader;
 use quick_xml::events::Event;
+use tr::tr;
 use wattle_formats::registration::MeterKind;
 
 use crate::error::{FileError, Place, Reason, shown};
@@ -108,7 +109,7 @@ pub(crate) fn read(text: &str, options: &ReadOptions) -> Result<Raw, FileError> 
                 let reason = Reason::Value {
                     column: "start".to_owned(),
                     value: start.to_string(),
-                    problem: "is not a full minute in the years 2000 to 2100".to_owned(),
+                    problem: tr!("is not a full minute in the years 2000 to 2100"),
                 };
                 return Err(at(*line, reason));
             }
@@ -130,12 +131,13 @@ fn unit(kind: &Type, options: &ReadOptions) -> Result<Unit, Reason> {
         (Some(unit), _) => Ok(unit),
         (None, Some(72)) => Ok(Unit::WattHours),
         (None, Some(38)) => Ok(Unit::Watts),
-        (None, Some(uom)) => Err(Reason::GreenButton(format!(
-            "unit code {uom} is unsupported, expected Wh (72) or W (38)"
+        (None, Some(uom)) => Err(Reason::GreenButton(tr!(
+            "unit code {uom} is unsupported, expected Wh (72) or W (38)",
+            uom
         ))),
         (None, None) => Err(Reason::Choice {
-            question: "no ReadingType names the unit".to_owned(),
-            words: "--as Wh or --as kWh".to_owned(),
+            question: tr!("no ReadingType names the unit"),
+            words: tr!("--as Wh or --as kWh"),
         }),
     }
 }
@@ -214,7 +216,7 @@ fn feed(text: &str) -> Result<Feed, FileError> {
                 entry.link(&name, &element);
                 if path.len() == DEPTH_MAX {
                     let line = line_at(text, position, &mut lines);
-                    let deep = "elements are nested too deeply".to_owned();
+                    let deep = tr!("elements are nested too deeply");
                     return Err(at(line, Reason::GreenButton(deep)));
                 }
                 path.push(name);
@@ -243,7 +245,7 @@ fn feed(text: &str) -> Result<Feed, FileError> {
         path.is_empty(),
         feed.blocks.iter().all(|block| block.readings.is_empty()),
     ) {
-        (false, _) => Err(Reason::GreenButton("the file is truncated".to_owned()).into()),
+        (false, _) => Err(Reason::GreenButton(tr!("the file is truncated")).into()),
         (true, true) => Err(Reason::Empty.into()),
         (true, false) => Ok(feed),
     }
@@ -310,7 +312,7 @@ impl Entry {
                 let reason = Reason::Value {
                     column: name.to_owned(),
                     value: shown(text),
-                    problem: "is not an integer".to_owned(),
+                    problem: tr!("is not an integer"),
                 };
                 at(line, reason)
             })
@@ -321,7 +323,7 @@ impl Entry {
             ("IntervalReading", "value") => 2,
             (_, "IntervalReading") => {
                 let [Some(start), duration, Some(value)] = self.reading else {
-                    let missing = "a reading has no start time or value".to_owned();
+                    let missing = tr!("a reading has no start time or value");
                     return Err(at(line, Reason::GreenButton(missing)));
                 };
                 let reading = (start, duration.unwrap_or(900), value, self.line);

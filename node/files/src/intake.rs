@@ -43,11 +43,11 @@ pub(crate) fn read(
         let (mut raw, open) = pass(table, layout, options)?;
         if let Some(open) = open {
             flags.extend(open::settle(open, table, layout, options)?);
-            how[0] += match (open, options.decimals, options.dates) {
-                (Open::Decimals, Some(DecimalSign::Comma), _) => ", decimal comma",
-                (Open::Decimals, ..) => ", decimal point",
-                (Open::Dates, _, Some(DateOrder::MonthFirst)) => ", month before day",
-                (Open::Dates, ..) => ", day before month",
+            how[0] += &match (open, options.decimals, options.dates) {
+                (Open::Decimals, Some(DecimalSign::Comma), _) => tr!(", decimal comma"),
+                (Open::Decimals, ..) => tr!(", decimal point"),
+                (Open::Dates, _, Some(DateOrder::MonthFirst)) => tr!(", month before day"),
+                (Open::Dates, ..) => tr!(", day before month"),
             };
             continue;
         }
@@ -317,7 +317,7 @@ impl Intake<'_> {
             );
             return Err(Reason::choice(
                 question,
-                "--as zone=Asia/Shanghai, or the meters' own time zone",
+                tr!("--as zone=Asia/Shanghai, or the meters' own time zone"),
             ));
         }
         // Workbooks store a date as its midnight.

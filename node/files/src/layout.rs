@@ -180,7 +180,7 @@ impl Layout {
                 let [first, second] = [first, second].map(|at| self.frame.option(at, "ignore"));
                 return Err(Reason::choice(
                     "several columns contain a multiplier",
-                    format!("{first} or {second}"),
+                    tr!("{first} or {second}", first, second),
                 ));
             }
         }
@@ -200,8 +200,8 @@ impl Layout {
             for ratio in after.skip(1).map_while(multiplier::parse) {
                 if *self.multiplier.get_or_insert(ratio) != ratio {
                     return Err(Reason::choice(
-                        "the rows above the header state different multipliers",
-                        "--as multiplier=RATIO and import one column at a time",
+                        tr!("the rows above the header state different multipliers"),
+                        tr!("--as multiplier=RATIO and import one column at a time"),
                     ));
                 }
             }
@@ -239,18 +239,16 @@ impl Layout {
             .values
             .binary_search_by_key(&column, |value| value.column)
         {
-            return self
-                .plain
-                .map_or_else(|| self.values[at].role(), str::to_owned);
+            return self.plain.map_or_else(|| self.values[at].role(), role_name);
         }
         if let Some((_, reason)) = self.ignored.iter().find(|(at, _)| *at == column) {
             return tr!("ignored ({0})", translated(reason));
         }
         let role = self.frame.roles[column];
         let is_used = match role {
-            _ if self.frame.when.uses(column) => return "time".to_owned(),
-            _ if self.kind == Some(column) => return "kind".to_owned(),
-            _ if self.labels.contains(&column) => return "label".to_owned(),
+            _ if self.frame.when.uses(column) => return role_name("time"),
+            _ if self.kind == Some(column) => return role_name("kind"),
+            _ if self.labels.contains(&column) => return role_name("label"),
             None | Some(Role::Other) => false,
             Some(Role::Meter | Role::Asset | Role::Account | Role::PreviousTime) => {
                 self.plain.is_none()
@@ -258,8 +256,13 @@ impl Layout {
             Some(_) => self.keys().contains(&column),
         };
         let name = ROLES.iter().find(|(_, own)| is_used && Some(*own) == role);
-        name.map_or_else(|| tr!("ignored"), |(name, _)| (*name).to_owned())
+        name.map_or_else(|| tr!("ignored"), |(name, _)| role_name(name))
     }
+}
+
+/// Translates a word of `--as column:NAME=ROLE` for a description of the file.
+pub(crate) fn role_name(word: &str) -> String {
+    tr!("column role" => word)
 }
 
 impl ValueColumn {
@@ -268,15 +271,15 @@ impl ValueColumn {
             Some(Part::Previous) => "previous register",
             Some(Part::Stated) => "consumption, checked against the registers",
             Some(Part::Demand) => "maximum demand",
-            Some(Part::Band(band)) => BANDS[band],
+            Some(Part::Band(band)) => &role_name(BANDS[band]),
             _ if self.measure.unit.is_none() && self.measure.quantity.is_none() => "value",
             _ => self.measure.resolved().name(),
         };
         let what = translated(what);
         let parts = [
-            self.measure.kind.map(kind_name),
-            Some(&what),
-            self.participant.as_deref(),
+            self.measure.kind.map(|kind| role_name(kind_name(kind))),
+            Some(what),
+            self.participant.clone(),
         ];
         parts.into_iter().flatten().collect::<Vec<_>>().join(", ")
     }

@@ -8,6 +8,7 @@
 //! `layout` gives each column a role, and `intake` reads the rows.
 //! * [`read`] returns a [`MeterFile`] with one [`Series`] per meter and direction. Call
 //!   [`MeterFile::check`] before signing it.
+//! * [`FileDays`] and [`with_estimates`] turn those into whole days for a simulation.
 //! * [`prices_as`] and [`weather()`] return one value per interval.
 //! * [`daily()`] returns temperature, production, holidays and consumption by date.
 //! * [`records()`] returns named fields, and [`list()`] raw cells.
@@ -23,8 +24,10 @@ mod bank;
 mod clock;
 mod curve;
 mod daily;
+mod days;
 mod ends;
 mod error;
+mod estimates;
 mod fill;
 mod findings;
 mod flag;
@@ -63,7 +66,9 @@ use wattle_market::interval::DeliveryInterval;
 pub use bank::{BankStatement, Objection, Transaction, bank_statement};
 pub use clock::Clock;
 pub use daily::{DailyColumn, DailyTable, daily};
+pub use days::{FileDays, TooManyDays};
 pub use error::{FileError, Place, Reason};
+pub use estimates::with_estimates;
 pub use flag::{Flag, FlagKind};
 pub use header_key::layout_key;
 pub use list::{ListRow, list, list_as};

@@ -16,6 +16,14 @@ pub struct ListRow {
     pub cells: Vec<String>,
 }
 
+impl ListRow {
+    /// A row that was typed instead of read.
+    #[must_use]
+    pub fn new(line: u64, cells: Vec<String>) -> ListRow {
+        ListRow { line, cells }
+    }
+}
+
 /// Reads the rows of a text with separators, or of the first visible sheet that has any.
 ///
 /// ```

@@ -231,19 +231,29 @@ fn is_digit(byte: u8) -> bool {
 #[non_exhaustive]
 pub enum UnknownWord {
     /// There is no such word.
-    #[error("invalid --as option {word:?}; use {WORDS}")]
+    #[error("{}", tr!(
+        "invalid --as option {0}; use {1}",
+        format!("{word:?}"),
+        WORDS.replace(" or ", &tr!(" or "))
+    ))]
     Word {
         /// What was said.
         word: String,
     },
     /// There is no such clock.
-    #[error("unknown time zone {name:?}; use a name such as Europe/Vienna, or +08:00")]
+    #[error("{}", tr!(
+        "unknown time zone {name}; use a name such as Europe/Vienna, or +08:00",
+        name = format!("{name:?}")
+    ))]
     Zone {
         /// What was said.
         name: String,
     },
     /// There is no such encoding.
-    #[error("unknown encoding {name:?}; use a name such as gb18030 or windows-1252")]
+    #[error("{}", tr!(
+        "unknown encoding {name}; use a name such as gb18030 or windows-1252",
+        name = format!("{name:?}")
+    ))]
     Encoding {
         /// What was said.
         name: String,
@@ -410,7 +420,7 @@ fn select(name: &str, headers: &[String]) -> Result<Vec<usize>, Reason> {
                     format!("{name:?}"),
                     format!("{:?}", shown(&headers.join(",")))
                 ),
-                "the column's header, or its position such as #3",
+                tr!("the column's header, or its position such as #3"),
             )
         })
 }

@@ -33,7 +33,7 @@ pub(crate) fn meters(
         .map(|own| (own, Details::new()))
         .collect();
     for part in parts {
-        let (kind, title) = (part.series.kind, part.series.title());
+        let (kind, title) = (part.series.kind, part.series.shown_title());
         let is_export = |kind| kind == Some(MeterKind::Export);
         let owners = meters.iter_mut().filter(|(own, _)| {
             own.series.is_same_meter(&part.series) && is_export(own.series.kind) == is_export(kind)
@@ -53,10 +53,12 @@ pub(crate) fn meters(
             }
             None if options.skip.iter().any(|name| part.series.is_named(name)) => {}
             None => {
-                let text = format!(
-                    "{title} has partial values, such as single phases or bands, but no \
-                     total; add the total, use --as 'skip={title}', or read the parts as \
-                     meters with --as 'column:NAME=label'"
+                let text = tr!(
+                    "{title} has partial values, such as single phases or bands, but no total; add \
+                     the total, use --as 'skip={name}', or read the parts as meters with --as \
+                     'column:NAME=label'",
+                    title,
+                    name = part.series.title()
                 );
                 raw.flags.push(Flag::blocking(FlagKind::Unexplained, text));
             }
@@ -75,7 +77,7 @@ pub(crate) fn meters(
     meters.retain(|(own, _)| {
         let is_skipped = options.skip.iter().any(|name| own.series.is_named(name));
         if is_skipped {
-            how.push(tr!("{0}: ignored as requested", own.series.title()));
+            how.push(tr!("{0}: ignored as requested", own.series.shown_title()));
         }
         !is_skipped
     });
@@ -114,7 +116,7 @@ fn attach(
             Some((_, other)) if *other != value && !options.resolves_conflicts => {
                 let text = tr!(
                     "{0}: conflicting time-of-use or demand values; use --as first or --as last",
-                    total.series.title()
+                    total.series.shown_title()
                 );
                 return Some(Flag {
                     line: Some(point.line.into()),
@@ -149,7 +151,7 @@ fn add_opening(own: &mut RawSeries, details: &Details, raw: &mut Raw, options: &
         };
         let used = multiplier::apply(point.value / 1_000 - previous.0, own.series.multiplier);
         let problem = match detail(details, point.line, Part::Stated) {
-            _ if used < 0 => "the current reading is below the previous one".to_owned(),
+            _ if used < 0 => tr!("the current reading is below the previous one"),
             // Sheets round consumption to whole kilowatt-hours.
             Some(stated) if stated.0.abs_diff(used) > 1_000 => tr!(
                 "the sheet states {0}, but the readings and multiplier give {1}",
@@ -161,7 +163,7 @@ fn add_opening(own: &mut RawSeries, details: &Details, raw: &mut Raw, options: &
         let text = tr!(
             "{0}: {1}; correct the row, or drop the wrong column with --as \
              'column:NAME=ignore'",
-            own.series.title(),
+            own.series.shown_title(),
             translated(&problem)
         );
         raw.flags.push(Flag {
@@ -179,10 +181,10 @@ fn add_opening(own: &mut RawSeries, details: &Details, raw: &mut Raw, options: &
         && let Ok(minute) = u32::try_from(minute)
     {
         if minute >= first.minute {
-            let text = format!(
-                "{}: the previous reading is not dated before the current one; correct \
-                 the date or --as since",
-                own.series.title()
+            let text = tr!(
+                "{}: the previous reading is not dated before the current one; correct the date or \
+                 --as since",
+                own.series.shown_title()
             );
             raw.flags.push(Flag::blocking(FlagKind::Consumption, text));
         }
@@ -280,11 +282,16 @@ fn split_directions(
             ..*own
         };
         let (forward, reverse) = (side(forward, sign), side(reverse, -sign));
-        let which = if sign > 0 { "negative" } else { "positive" };
-        how.push(format!(
-            "{}: {which} values are read as {}",
-            own.series.title(),
-            reverse.series.title()
+        let which = if sign > 0 {
+            tr!("values" => "negative")
+        } else {
+            tr!("values" => "positive")
+        };
+        how.push(tr!(
+            "{0}: {which} values are read as {1}",
+            own.series.shown_title(),
+            reverse.series.shown_title(),
+            which
         ));
         *own = forward;
         added.push((reverse, Details::new()));

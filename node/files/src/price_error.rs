@@ -2,6 +2,7 @@
 
 use crate::error::FileError;
 use thiserror::Error;
+use tr::tr;
 
 /// Why a table of prices cannot be read.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
@@ -11,10 +12,14 @@ pub enum PriceError {
     #[error(transparent)]
     File(#[from] FileError),
     /// No row has a time and a price.
-    #[error("no row has a date, a time and a price")]
+    #[error("{}", tr!("no row has a date, a time and a price"))]
     NoPrices,
     /// Several columns hold numbers.
-    #[error("line {line}: cannot determine the price column; use --column with one of {columns}")]
+    #[error("{}", tr!(
+        "line {line}: cannot determine the price column; use --column with one of {columns}",
+        line,
+        columns
+    ))]
     Columns {
         /// The line.
         line: u64,
@@ -22,7 +27,11 @@ pub enum PriceError {
         columns: String,
     },
     /// A cell is no price.
-    #[error("line {line}: invalid price {cell:?}; enter a number or leave the cell empty")]
+    #[error("{}", tr!(
+        "line {line}: invalid price {cell}; enter a number or leave the cell empty",
+        line,
+        cell = format!("{cell:?}")
+    ))]
     NoPrice {
         /// The line.
         line: u64,
@@ -30,16 +39,20 @@ pub enum PriceError {
         cell: String,
     },
     /// Times lie at no distance that prices have.
-    #[error("the prices are {minutes} minutes apart; provide one every 15, 30 or 60 minutes")]
+    #[error("{}", tr!(
+        "the prices are {minutes} minutes apart; provide one every 15, 30 or 60 minutes",
+        minutes
+    ))]
     Distance {
         /// The least distance.
         minutes: i64,
     },
     /// One interval has two prices.
-    #[error(
-        "line {line} conflicts with an earlier price for the same interval; \
-         use --as first or --as last"
-    )]
+    #[error("{}", tr!(
+        "line {line} conflicts with an earlier price for the same interval; use --as first or --as \
+         last",
+        line
+    ))]
     Twice {
         /// The line.
         line: u64,

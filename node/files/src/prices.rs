@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use tr::tr;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::Price;
 
@@ -76,9 +77,11 @@ pub fn prices_as(
     let curve = curve::read(bytes, all, "price", |_, _| {}, &choose)?;
     if curve.doubt.is_some() {
         let question = "the times could mark the start or the end of each interval";
-        return Err(
-            FileError::from(Reason::choice(question, "--times start or --times end")).into(),
-        );
+        return Err(FileError::from(Reason::choice(
+            question,
+            tr!("--times start or --times end"),
+        ))
+        .into());
     }
     let divisor = divisor(&curve, options).map_err(FileError::from)?;
     let rounded = |value: i64| Price(value.saturating_add(value.signum() * divisor / 2) / divisor);
@@ -145,13 +148,13 @@ fn divisor(curve: &Curve, options: &ReadOptions) -> Result<i64, Reason> {
     let ask = |question| {
         Err(Reason::choice(
             question,
-            "--as MWh for CNY/MWh, or --as kWh for CNY/kWh",
+            tr!("--as MWh for CNY/MWh, or --as kWh for CNY/kWh"),
         ))
     };
     match options.unit {
         Some(Unit::MegawattHours) => return Ok(1_000),
         Some(Unit::KilowattHours) => return Ok(1),
-        Some(_) => return ask("prices cannot have this unit"),
+        Some(_) => return ask(tr!("prices cannot have this unit")),
         None => {}
     }
     let (layout, frame) = (&curve.layout, &curve.layout.frame);
@@ -193,8 +196,8 @@ fn divisor(curve: &Curve, options: &ReadOptions) -> Result<i64, Reason> {
         {
             Ok(1)
         }
-        (None, []) => ask("the prices have no unit and are too high for CNY/kWh"),
-        (None, _) => ask("the table states several units"),
+        (None, []) => ask(tr!("the prices have no unit and are too high for CNY/kWh")),
+        (None, _) => ask(tr!("the table states several units")),
     }
 }
 

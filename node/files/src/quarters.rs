@@ -85,7 +85,7 @@ pub(crate) fn series(
             "{0} has dates but no times of day, so its values are not 15-minute \
              readings; export interval data, or use --as register if they are \
              register readings",
-            series.title()
+            series.shown_title()
         );
         return Err(at(&points[0], Reason::Step(problem)));
     }
@@ -218,10 +218,12 @@ fn check_changes(step: i64, points: &[Point], series: &Series) -> Result<(), Fil
         count = if found == other { count + 1 } else { 1 };
         other = found;
         if other != step && count >= MANY {
-            let problem = format!(
-                "{} has a reading every {step} minutes, but every {other} minutes near \
-                 this line; split the file where the interval changes",
-                series.title()
+            let problem = tr!(
+                "{0} has a reading every {step} minutes, but every {other} minutes near this line; \
+                 split the file where the interval changes",
+                series.shown_title(),
+                step,
+                other
             );
             return Err(at(&pair[0], Reason::Step(problem)));
         }
@@ -259,10 +261,10 @@ pub(crate) fn to_utc(
     let converted = Wall::new(zone).convert(&mut times, ends_after);
     converted.map_err(|(place, _)| {
         let reason = Reason::Choice {
-            question: "this local time does not exist because daylight saving time began"
-                .to_owned(),
-            words: "a fixed offset such as --as zone=+01:00 if the meter stays on standard time"
-                .to_owned(),
+            question: tr!("this local time does not exist because daylight saving time began"),
+            words: tr!(
+                "a fixed offset such as --as zone=+01:00 if the meter stays on standard time"
+            ),
         };
         at(&points[place], reason)
     })?;
@@ -311,9 +313,9 @@ fn registers(
         let minute = i64::from(point.minute);
         if point.value < 0 {
             let reason = Reason::Value {
-                column: "the register".to_owned(),
+                column: tr!("the register"),
                 value: (point.value / 1_000).to_string(),
-                problem: "is negative; correct the reading".to_owned(),
+                problem: tr!("is negative; correct the reading"),
             };
             return Err(at(point, reason));
         }
@@ -342,7 +344,7 @@ fn usual_step(
     if QUARTER % step == 0 {
         return Ok(step);
     }
-    let title = series.title();
+    let title = series.shown_title();
     let problem = match step {
         30 | 60 if options.spread => return Ok(step),
         30 | 60 => tr!(
@@ -357,9 +359,11 @@ fn usual_step(
                 title
             )
         }
-        step => format!(
-            "{title} has a reading every {step} minutes, which cannot be \
-             converted; export 15-minute data"
+        step => tr!(
+            "{title} has a reading every {step} minutes, which cannot be converted; export \
+             15-minute data",
+            title,
+            step
         ),
     };
     let reason = Reason::Step(problem);
@@ -391,12 +395,14 @@ fn negative(point: &Point, series: &Series, quantity: Quantity) -> FileError {
     };
     let question = tr!(
         "{0} is negative ({1} {2})",
-        series.title(),
+        series.shown_title(),
         point.value as f64 / 1e6,
         unit
     );
-    let words = "--as signed if negative values are export, --as signed-export if \
-        positive values are, or --as pv for generation";
+    let words = tr!(
+        "--as signed if negative values are export, --as signed-export if positive values are, or \
+         --as pv for generation"
+    );
     at(point, Reason::choice(question, words))
 }
 

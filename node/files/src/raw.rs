@@ -132,11 +132,11 @@ impl Raw {
             if self.series[*place].series.multiplier != series.multiplier {
                 let question = tr!(
                     "the multiplier of {0} changes or is missing here",
-                    series.title()
+                    series.shown_title()
                 );
                 return Err(Reason::choice(
                     question,
-                    "--as multiplier=RATIO, or one file for each multiplier",
+                    tr!("--as multiplier=RATIO, or one file for each multiplier"),
                 ));
             }
             return Ok(*place);

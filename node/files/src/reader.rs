@@ -90,9 +90,9 @@ fn finish(
     let (Some(ends), Some((first, _))) = (raw.ends, meters.first()) else {
         file.check()?;
         return Err(match raw.skipped.first_key_value() {
-            Some((reason, _)) => Reason::Header(format!(
-                "no readings remain after ignoring rows ({reason}); check the file and \
-                 the --as options"
+            Some((reason, _)) => Reason::Header(tr!(
+                "no readings remain after ignoring rows ({}); check the file and the --as options",
+                translated(reason)
             )),
             None => Reason::Empty,
         }
@@ -218,7 +218,7 @@ fn summary(file: &MeterFile) -> Vec<String> {
         let watts = most.0 * 4;
         lines.push(tr!(
             "peak: {0} with {1}.{2} kW",
-            series.title(),
+            series.shown_title(),
             watts / 1_000,
             watts / 100 % 10
         ));
@@ -235,7 +235,7 @@ fn summary(file: &MeterFile) -> Vec<String> {
             .map(|ratio| tr!(" (multiplier {0})", ratio_text(ratio)));
         tr!(
             "total of {0}: {1}{2}",
-            series.title(),
+            series.shown_title(),
             series.total(),
             ratio.unwrap_or_default()
         )

@@ -5,6 +5,7 @@ use unicode_normalization::UnicodeNormalization;
 
 use crate::error::{FileError, Reason, shown};
 use crate::frame::ROLES;
+use crate::layout::role_name;
 use crate::list::{self, ListRow};
 use crate::options::{DecimalSign, ReadOptions, column_option};
 use crate::table::UNCALCULATED;
@@ -302,7 +303,7 @@ fn columns(
             how.push(tr!(
                 "column {0}: {1}",
                 format!("{name:?}"),
-                found.map_or_else(|| tr!("ignored"), |found| fields[found].name.to_owned())
+                found.map_or_else(|| tr!("ignored"), |found| role_name(fields[found].name))
             ));
         }
     }

@@ -9,6 +9,7 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
 
 use crate::error::{FileError, Reason};
+use crate::layout::role_name;
 use crate::multiplier;
 
 /// One meter of a file. What the file does not say is `None`.
@@ -73,6 +74,22 @@ impl Series {
         self.title_with(self.kind, &self.meter)
     }
 
+    /// The title in the reader's language. [`Series::title`] is the name for options and profiles.
+    #[must_use]
+    pub fn shown_title(&self) -> String {
+        let mut title = role_name(self.kind.map_or("meter", kind_name));
+        for name in [&self.meter, &self.label].into_iter().flatten() {
+            title = format!("{title} {name}");
+        }
+        if let Some(participant) = &self.participant {
+            title = tr!("{title} of {participant}", title, participant);
+        }
+        match &self.building {
+            Some(building) => tr!("{title} in {building}", title, building),
+            None => title,
+        }
+    }
+
     /// Whether a name is the series' title or one of its numbers. The title may use any of those
     /// numbers or none, and `meter` in place of `import`.
     #[must_use]
@@ -87,12 +104,23 @@ impl Series {
             self.kind,
             self.kind.filter(|kind| *kind != MeterKind::Import),
         ];
-        numbers.any(|number| {
-            number.as_deref() == Some(name)
-                || kinds
-                    .iter()
-                    .any(|kind| self.title_with(*kind, &number) == name)
-        })
+        self.shown_title() == name
+            || numbers.any(|number| {
+                number.as_deref() == Some(name)
+                    || kinds
+                        .iter()
+                        .any(|kind| self.title_with(*kind, &number) == name)
+            })
+    }
+
+    /// The participant and building of its metering point. In a file that names only buildings or
+    /// meters, each is a participant in a building of its own.
+    #[must_use]
+    pub fn point(&self) -> (&str, &str) {
+        let names = [&self.participant, &self.building, &self.meter];
+        let participant = names.into_iter().flatten().next();
+        let participant = participant.map_or("tenant", String::as_str);
+        (participant, self.building.as_deref().unwrap_or(participant))
     }
 
     /// Whether both series come from the same meter, in either direction.
@@ -140,7 +168,7 @@ impl Series {
         if has_previous && self.values.readings().len() == 1 {
             let question = tr!(
                 "{0} used {1}, but the date of its previous reading is missing",
-                self.title(),
+                self.shown_title(),
                 self.total()
             );
             return Err(Reason::choice(question, "--as since=YYYY-MM-DD --as spread").into());

@@ -88,7 +88,7 @@ fn choose(
             .take(12)
             .map(|name| format!("--as 'sheet={}'", shown(name)))
             .collect();
-        Err(Reason::choice(question, words.join(" or ")).into())
+        Err(Reason::choice(question, words.join(&tr!(" or "))).into())
     };
     match (&options.sheet, &sheets[..]) {
         (Some(name), _) if all.contains(&name) => return Ok(name.clone()),
@@ -117,7 +117,7 @@ fn choose(
     }
     match (&found[..], first) {
         (&[name], _) | (&[], Some(name)) => Ok(name.clone()),
-        ([], None) => ask("no visible sheet contains data".to_owned(), &all),
+        ([], None) => ask(tr!("no visible sheet contains data"), &all),
         _ => ask(tr!("{0} sheets contain data", found.len()), &found),
     }
 }

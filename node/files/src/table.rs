@@ -108,9 +108,9 @@ impl<'a> Table<'a> {
     pub(crate) fn form(&self) -> String {
         match self {
             Table::Lines { separator, .. } => match separator {
-                b'\t' => "tab-separated".to_owned(),
-                b';' => "semicolon-separated".to_owned(),
-                b'|' => "bar-separated".to_owned(),
+                b'\t' => tr!("tab-separated"),
+                b';' => tr!("semicolon-separated"),
+                b'|' => tr!("bar-separated"),
                 _ => tr!("comma-separated"),
             },
             Table::Sheet(_) => tr!("workbook"),
@@ -256,9 +256,9 @@ fn quoted<'a>(
                     line: *line,
                 });
                 let reason = Reason::Value {
-                    column: "the field".to_owned(),
+                    column: tr!("the field"),
                     value: shown(first),
-                    problem: "has an unclosed quotation mark; close or remove it".to_owned(),
+                    problem: tr!("has an unclosed quotation mark; close or remove it"),
                 };
                 return Err(FileError { place, reason });
             }

@@ -115,9 +115,9 @@ fn legacy(bytes: &[u8], first_bad: usize) -> Result<Text<'_>, FileError> {
         .position(|byte| is_line_end(*byte));
     let end = end.map_or(bytes.len(), |end| first_bad + end);
     if has_utf8_letters(bytes) {
-        let message = format!(
-            "{:?} is not UTF-8, but other lines are; retype the line and save the file as UTF-8",
-            shown(&String::from_utf8_lossy(&bytes[start..end]))
+        let message = tr!(
+            "{} is not UTF-8, but other lines are; retype the line and save the file as UTF-8",
+            format!("{:?}", shown(&String::from_utf8_lossy(&bytes[start..end])))
         );
         return Err(at(line, message));
     }
@@ -130,9 +130,9 @@ fn legacy(bytes: &[u8], first_bad: usize) -> Result<Text<'_>, FileError> {
         let label = encoding.name().to_lowercase();
         readings.push(format!("{:?} (--as encoding={label})", shown(&text)));
     }
-    let message = format!(
+    let message = tr!(
         "the text is not UTF-8 and could be {}; specify the encoding, or save the file as UTF-8",
-        readings.join(" or ")
+        readings.join(&tr!(" or "))
     );
     Err(at(line, message))
 }

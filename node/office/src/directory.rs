@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use tr::tr;
 use wattle_client::api::RegisteredPoint;
 use wattle_formats::event::Reading;
-use wattle_formats::registration::{MeterId, MeterKind, ParticipantId};
+use wattle_formats::registration::{MeterId, MeterKind, ParticipantId, Point};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_words::moment::of_month;
@@ -64,6 +64,26 @@ pub fn meters(park: Park<'_>, records: &dyn Records) -> BTreeMap<MeterId, Listed
     all.collect()
 }
 
+/// The meters of a point in an interval.
+pub fn meters_of(point: PointId, at: DeliveryInterval, park: Park<'_>) -> Vec<MeterId> {
+    let is_here = |id: &MeterId| point_at(*id, at, park).is_some_and(|it| it.point.id == point);
+    devices(park).map(|it| it.0).filter(is_here).collect()
+}
+
+/// A point's building and ID.
+pub fn place(point: &Point) -> String {
+    tr!("Building {0}, point {1}", point.building.0, point.id.0)
+}
+
+/// A point's tenant, building and ID.
+pub(crate) fn point_label(point: &Point, park: Park<'_>) -> String {
+    format!(
+        "{} · {}",
+        park.name(point.participant).unwrap_or_default(),
+        place(point)
+    )
+}
+
 /// The tenant whom a meter bills in an interval, or "Main meter".
 pub(crate) fn owner(meter: MeterId, at: DeliveryInterval, park: Park<'_>) -> String {
     let name = tenant(meter, at, park).and_then(|id| park.name(id));
@@ -84,7 +104,8 @@ pub(crate) fn label(meter: MeterId, at: DeliveryInterval, park: Park<'_>) -> Str
     format!("{} · {}", owner(meter, at, park), details(meter, at, park))
 }
 
-fn details(meter: MeterId, at: DeliveryInterval, park: Park<'_>) -> String {
+/// A meter's asset number, ID and direction.
+pub fn details(meter: MeterId, at: DeliveryInterval, park: Park<'_>) -> String {
     let asset = park.installed(meter).and_then(|it| it.setup(at).asset);
     let kind = devices(park)
         .find(|it| it.0 == meter)
@@ -94,7 +115,9 @@ fn details(meter: MeterId, at: DeliveryInterval, park: Park<'_>) -> String {
 }
 
 /// Tenants' meters with the points where they were registered, and the main meters.
-fn devices(park: Park<'_>) -> impl Iterator<Item = (MeterId, MeterKind, Option<PointId>)> {
+pub(crate) fn devices(
+    park: Park<'_>,
+) -> impl Iterator<Item = (MeterId, MeterKind, Option<PointId>)> {
     let own = park
         .registry
         .meters
@@ -108,7 +131,11 @@ fn devices(park: Park<'_>) -> impl Iterator<Item = (MeterId, MeterKind, Option<P
     )
 }
 
-fn point_at(meter: MeterId, at: DeliveryInterval, park: Park<'_>) -> Option<&RegisteredPoint> {
+pub(crate) fn point_at(
+    meter: MeterId,
+    at: DeliveryInterval,
+    park: Park<'_>,
+) -> Option<&RegisteredPoint> {
     let assigned = park.installed(meter).and_then(|it| it.point(at));
     let id = assigned.or_else(|| devices(park).find(|it| it.0 == meter)?.2)?;
     park.registry.points.iter().find(|row| row.point.id == id)

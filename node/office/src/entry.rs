@@ -4,12 +4,12 @@ pub mod demand;
 pub mod payment;
 pub mod read;
 pub mod tariff;
+pub mod task;
 pub mod utility_bill;
 
 use crate::plan::{DoubtCode, Plan};
 use tr::tr;
 use wattle_formats::event::Action;
-use wattle_formats::registration::Role;
 use wattle_formats::rejection::Rejection;
 use wattle_market::units::Money;
 use wattle_words::amount::{kw, kwh};
@@ -86,6 +86,10 @@ pub struct Review {
     pub notes: Vec<String>,
     /// The actions, in order.
     pub actions: Vec<Action>,
+    /// The arguments of the `wattle` command that does the work, if there are no actions.
+    pub command: Vec<String>,
+    /// Whether the last action only puts the form on the waiting list.
+    pub is_waiting: bool,
 }
 
 impl Form {
@@ -183,12 +187,14 @@ impl Input {
 
 impl Review {
     /// Accepts a plan if the ledger would accept all its actions.
-    fn of(plan: Plan, role: Role, records: &mut dyn Records) -> Result<Review, String> {
+    fn of(plan: Plan, records: &mut dyn Records) -> Result<Review, String> {
         if let Some(obstacle) = plan.obstacle {
             return Err(obstacle.what);
         }
         for action in &plan.actions {
-            records.rehearse(role, action).map_err(rejected)?;
+            records
+                .rehearse(task::signer(action), action)
+                .map_err(rejected)?;
         }
         let (codes, doubts) = plan.doubts.into_iter().map(|it| (it.code, it.text)).unzip();
         Ok(Review {
@@ -197,6 +203,7 @@ impl Review {
             codes,
             notes: plan.notes,
             actions: plan.actions,
+            ..Review::default()
         })
     }
 }

@@ -10,7 +10,7 @@
 //! # Layout
 //! * [`plan`] has one planner for each task that ends in a signature.
 //! * [`readings`], [`bank`] and [`utility_bill`] compare inputs with the ledger.
-//! * [`layout`] collects the questions about a file.
+//! * [`layout`] collects the questions about a file, and [`values`] parses typed values.
 //! * [`upload`] previews a file from a browser, and [`entry`] reviews a form.
 //! * [`checklist`], [`bills`] and [`directory`] are the models of the office's lists.
 //! * [`documents`] and [`xlsx`] prepare a month's files.
@@ -33,6 +33,7 @@ pub mod plan;
 pub mod readings;
 pub mod upload;
 pub mod utility_bill;
+pub mod values;
 pub mod xlsx;
 
 pub use fields::Fields;

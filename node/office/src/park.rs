@@ -3,10 +3,12 @@
 use wattle_client::api::{ClosedMonth, DraftMonth, InstalledMeter, MeterRegisters, Registry};
 use wattle_formats::event::{Action, Reading};
 use wattle_formats::genesis::Genesis;
+use wattle_formats::keys::PublicKey;
 use wattle_formats::registration::{MeterId, ParticipantId, Point, Role};
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::point::PointId;
+use wattle_reports::account::Customer;
 use wattle_reports::payment::Date;
 use wattle_words::moment;
 
@@ -33,6 +35,23 @@ impl<'a> Park<'a> {
     /// The start of an interval in park time.
     pub fn time(self, at: DeliveryInterval) -> String {
         moment::plain_text(at, self.offset())
+    }
+
+    /// The first interval whose gate is certain to be open when a form has been signed.
+    pub(crate) fn next_open(self) -> DeliveryInterval {
+        self.now.plus(2)
+    }
+
+    /// The interval that contains a typed date or time.
+    pub(crate) fn interval(self, text: &str) -> Result<DeliveryInterval, String> {
+        let time = moment::standardized(text)
+            .parse::<jiff::civil::DateTime>()
+            .ok();
+        let at = time.and_then(|time| {
+            let day = moment::first_of_day(&time.date().to_string(), self.offset())?;
+            Some(day.plus((time.hour() * 4 + time.minute() / 15).unsigned_abs().into()))
+        });
+        at.ok_or_else(|| tr::tr!("expected a date such as 2027-01-05"))
     }
 
     /// The current day.
@@ -92,6 +111,14 @@ pub trait Records {
     /// An open month's draft, if it is available.
     fn draft(&self, _month: LocalMonth) -> Option<DraftMonth> {
         None
+    }
+    /// A participant's account, if it is available.
+    fn customer(&self, _id: ParticipantId) -> Option<Customer> {
+        None
+    }
+    /// All registered keys.
+    fn keys(&self) -> Vec<(PublicKey, Role)> {
+        Vec::new()
     }
     /// Tries an action before anyone signs it, if there is a copy of the ledger to try it on.
     fn rehearse(&mut self, role: Role, action: &Action) -> Result<(), Rejection>;

@@ -21,6 +21,8 @@ pub mod payment;
 pub mod payout;
 pub mod prices;
 pub mod reading;
+pub(crate) mod tenancy;
+pub mod tenants;
 pub mod utility_bill;
 
 pub use history::Usage;
@@ -167,6 +169,12 @@ impl Refusal {
             remedy: Some(remedy),
             rule: None,
         }
+    }
+
+    /// Prefixes it with a file's line.
+    pub(crate) fn on_line(self, line: u64) -> Refusal {
+        let what = format!("{}: {}", tr::tr!("line {}", line), self.what);
+        Refusal { what, ..self }
     }
 
     pub(crate) fn with_remedy(self, remedy: String) -> Refusal {

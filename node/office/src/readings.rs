@@ -272,9 +272,10 @@ impl<'a> Import<'a> {
             problems.push(Problem::new(what, Cause::Unconnected(meter, at)));
         }
         if self.series.multiplier.is_some() && known.ratio(park.now).is_none() {
-            notes.push(format!(
-                "warning: this node does not report the transformer ratio of meter \
-                 {meter}, so the multiplier was not checked"
+            notes.push(tr!(
+                "warning: this node does not report the transformer ratio of meter {meter}, so the \
+                 multiplier was not checked",
+                meter
             ));
         }
         let events = billing::events(&plan.registers, Action::SubmitReadings, |item| {

@@ -14,7 +14,8 @@ use wattle_files::{FileError, Series, Transaction, Zone};
 
 use crate::Fields;
 use crate::layout::{self, Attempt};
-use crate::limits::{READINGS_MAX, TRANSACTIONS_MAX};
+use crate::limits::{READINGS_MAX, TENANT_ROWS_MAX, TRANSACTIONS_MAX};
+use crate::plan::tenants::FIELDS;
 use question::Question;
 
 /// The value of a row's field that leaves the row out.
@@ -27,6 +28,8 @@ pub enum Kind {
     Readings,
     /// A bank statement.
     Bank,
+    /// A tenant list.
+    Tenants,
 }
 
 /// The content of a file.
@@ -36,6 +39,8 @@ pub struct Parsed {
     pub series: Vec<Series>,
     /// Its bank transactions.
     pub transactions: Vec<Transaction>,
+    /// The lines and cells of its tenant list.
+    pub rows: Vec<(u64, Vec<String>)>,
     /// How each sheet and column was used.
     pub how: Vec<String>,
     /// What is unusual about it.
@@ -110,6 +115,14 @@ impl Parsed {
                         Ok(Attempt::new(file.how, file.transactions))
                     }))?;
                 (self.transactions.len(), TRANSACTIONS_MAX)
+            }
+            Kind::Tenants => {
+                let rows = self.content(layout::read(bytes.len(), &options, |options| {
+                    let file = wattle_files::records(bytes, &FIELDS, options)?;
+                    Ok(Attempt::new(file.how, file.rows))
+                }))?;
+                self.rows = rows.into_iter().map(|it| (it.line, it.cells)).collect();
+                (self.rows.len(), TENANT_ROWS_MAX)
             }
             Kind::Readings => {
                 options.default_zone = Some(Zone::fixed(offset));

@@ -1,8 +1,9 @@
-//! A point's efficiency report, with a form for recording a measure.
+//! A point's efficiency report, with forms for recording a measure and opening hours.
 
 use maud::{Markup, html};
 use tr::tr;
 use wattle_efficiency::chart::{Chart, Quantity};
+use wattle_efficiency::hours::OpeningHours;
 use wattle_efficiency::limits::NAME_CHARS_MAX;
 use wattle_efficiency::report::EfficiencyReport;
 use wattle_formats::registration::ParticipantId;
@@ -25,17 +26,26 @@ pub struct EfficiencyPage {
     pub point: PointId,
     /// All points of the tenant.
     pub points: Vec<PointId>,
-    /// The analysis, including a previewed measure.
+    /// The analysis, including a previewed record.
     pub report: EfficiencyReport,
-    /// A measure that is not saved yet.
+    /// A record that is not saved yet.
     pub preview: Option<Preview>,
 }
 
-/// The request that saves a measure.
+/// What a form records.
+#[derive(Debug)]
+pub enum Record {
+    /// A measure, as `NAME=DATE`.
+    Measure(String),
+    /// The opening hours.
+    OpeningHours(OpeningHours),
+}
+
+/// The request that saves a record.
 #[derive(Debug)]
 pub struct Preview {
-    /// The measure, as `NAME=DATE`.
-    pub measure: String,
+    /// The record.
+    pub record: Record,
     /// The path and query.
     pub target: String,
     /// The JSON body.
@@ -48,6 +58,7 @@ pub fn efficiency(page: &EfficiencyPage) -> Content {
         page.report.document_with(draw),
         format!("/participants/{}", page.participant),
     );
+    let hours = page.report.schedule.as_ref().map(|schedule| schedule.open);
     let body = html! {
         h1 { (document.title) }
         p {
@@ -70,6 +81,18 @@ pub fn efficiency(page: &EfficiencyPage) -> Content {
             }
             label { (tr!("Date")) input type="date" name="date" required; }
             button { (tr!("Preview savings")) }
+        }
+        h2 { (tr!("State your opening hours")) }
+        form.ticket {
+            input type="hidden" name="point" value=(page.point.0);
+            label {
+                (tr!("Opening hours"))
+                input name="hours" required value=[hours];
+            }
+            button { (tr!("Preview findings")) }
+        }
+        p.soft {
+            (tr!("For example: Mon-Fri 08:00-18:00; Sat 08:00-12:00. Enter auto to infer them."))
         }
         p.soft {
             (tr!("To add temperatures, production volumes or shutdown days, run:")) " "
@@ -113,18 +136,32 @@ fn draw(document: &mut Document, chart: &Chart) {
 }
 
 fn save(preview: &Preview, point: PointId, base: &str) -> Markup {
+    let (title, button, flag, value) = match &preview.record {
+        Record::Measure(measure) => (
+            tr!("This measure is not saved yet"),
+            tr!("Save measure"),
+            "--measure",
+            measure.clone(),
+        ),
+        Record::OpeningHours(hours) => (
+            tr!("These opening hours are not saved yet"),
+            tr!("Save opening hours"),
+            "--opening-hours",
+            hours.to_string(),
+        ),
+    };
     html! { section {
-        h2 { (tr!("This measure is not saved yet")) }
+        h2 { (title) }
         form data-post=(preview.target) data-body=(preview.body)
             data-then={ "?point=" (point.0) } {
-            button { (tr!("Save measure")) } " " (crate::sign::status())
+            button { (button) } " " (crate::sign::status())
         }
         p {
             a href={ (base) "/devices" } { (tr!("Saving requires an authorized browser.")) } " "
             (tr!("You can also run:")) " "
             code {
                 "wattle efficiency record --point " (point.0)
-                " --measure " (shown::argument(&preview.measure))
+                " " (flag) " " (shown::argument(&value))
             }
         }
     } }

@@ -119,6 +119,9 @@ fn office_tabs() -> Vec<(&'static str, String)> {
         ("/office/bills", tr!("Bills")),
         ("/office/arrears", tr!("Arrears")),
         ("/office/meters", tr!("Meters")),
+        ("/office/tenants", tr!("Tenants")),
+        ("/office/corrections", tr!("Corrections")),
+        ("/office/waiting", tr!("To sign")),
         ("/office/invitations", tr!("Invitations")),
     ]
 }

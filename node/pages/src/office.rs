@@ -9,7 +9,9 @@ pub mod entry;
 pub mod meters;
 pub mod payments;
 mod reconciliation;
+pub mod tenants;
 pub mod upload;
+pub mod waiting;
 mod warnings;
 
 use maud::{Markup, html};
@@ -80,6 +82,19 @@ fn facts(rows: &[(String, String)]) -> Markup {
 
 fn amount(symbol: Icon, color: &str, label: &str, nano: i128) -> Markup {
     ui::stat(symbol, color, label, &shown::yuan(nano), &tr!("CNY"), "")
+}
+
+/// A link with a count, as an item of `ul.rows`.
+fn counter((address, symbol, label, count): &(&str, Icon, String, usize)) -> Markup {
+    let tone = if *count > 0 {
+        Tone::Warn
+    } else {
+        Tone::Neutral
+    };
+    html! { li { a href=(address) {
+        (ui::icon(*symbol)) div { (label) }
+        (ui::badge(tone, &count.to_string())) (ui::icon(Icon::Right))
+    } } }
 }
 
 fn hidden(fields: &Fields) -> Markup {

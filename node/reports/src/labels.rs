@@ -3,7 +3,8 @@
 use tr::tr;
 use wattle_client::api::{ChargeKind, Extent};
 use wattle_formats::bill::LineKind;
-use wattle_formats::registration::MeterKind;
+use wattle_formats::registration::{MeterKind, Role};
+use wattle_market::point::PointId;
 use wattle_market::settlement::PostingKind;
 
 /// What a posting is for, in a word.
@@ -30,14 +31,36 @@ pub fn meter_name(kind: MeterKind) -> String {
     }
 }
 
+/// The name of a key's role.
+pub fn role_name(role: Role) -> String {
+    match role {
+        Role::Registrar => tr!("registrar"),
+        Role::Treasurer => tr!("treasurer"),
+        Role::Regulator => tr!("regulator"),
+        Role::Clerk => tr!("office browser"),
+        Role::Meter(meter) => tr!("meter {meter}", meter),
+        Role::Tenant(participant) => tr!("tenant {}", participant),
+        Role::Delegate(participant) => tr!("delegate of tenant {}", participant),
+        Role::Node(node) => tr!("node {node}", node),
+    }
+}
+
+/// A metering point, as in `point 3`.
+pub fn point_name(point: PointId) -> String {
+    tr!("point {}", point.0)
+}
+
 /// What stands under an answer that was read from the state.
 pub fn extent_text(log: &Extent) -> String {
     let Extent { committed, sealed } = *log;
     if sealed == committed {
-        return tr!("as of entry {}, all sealed", committed.saturating_sub(1));
+        return tr!(
+            "as of entry {}, all signed by the nodes",
+            committed.saturating_sub(1)
+        );
     }
     tr!(
-        "as of entry {0}; entries after {1} are committed but not yet sealed",
+        "as of entry {0}; entries after {1} are saved but not yet signed by the nodes",
         committed.saturating_sub(1),
         sealed.saturating_sub(1)
     )

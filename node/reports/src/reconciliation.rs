@@ -1,17 +1,19 @@
 //! A month's reconciliation as the office and the regulator read it.
 
 mod balances;
+mod picture;
 mod sentences;
 
 use std::collections::BTreeMap;
 
 use tr::tr;
-use wattle_formats::books::{Check, CheckOutcome, Reconciliation};
+use wattle_formats::books::{Change, ChangeKind, Check, CheckOutcome, Reconciliation};
 use wattle_formats::registration::{Participant, ParticipantId};
 use wattle_words::document::{Block, Document};
-use wattle_words::shown;
 use wattle_words::table::Table;
+use wattle_words::{moment, shown};
 
+pub use picture::{Picture, Share};
 pub use sentences::{remedy, title};
 
 /// A reconciliation with the names of its participants.
@@ -145,6 +147,35 @@ impl<'a> ReconciliationReport<'a> {
         .collect()
     }
 
+    /// One line for each change that an office browser signed.
+    pub fn browser_changes(&self) -> Vec<String> {
+        let line = |change: &Change| {
+            let kind = match change.kind {
+                ChangeKind::Tenant => tr!("New tenant"),
+                ChangeKind::MoveIn => tr!("Move-in"),
+                ChangeKind::MoveOut => tr!("Move-out"),
+                ChangeKind::Meter => tr!("New meter"),
+                ChangeKind::Handover => tr!("Meter handover"),
+                ChangeKind::Replacement => tr!("Meter replacement"),
+                ChangeKind::Amendment => tr!("Corrected meter details"),
+                ChangeKind::Readings => tr!("Corrected readings"),
+                ChangeKind::Lease => tr!("Lease"),
+                ChangeKind::Prices => tr!("New prices"),
+            };
+            let from = change
+                .from
+                .map(|it| moment::plain_text(it, self.month.utc_offset_minutes));
+            let parts = [
+                Some(kind),
+                change.participant.map(|id| self.name(id)),
+                change.meter.map(|id| tr!("Meter {}", id)),
+                from,
+            ];
+            Vec::from_iter(parts.into_iter().flatten()).join(" · ")
+        };
+        self.month.browser_changes.iter().map(line).collect()
+    }
+
     fn about(&self, participant: Option<ParticipantId>, text: String) -> String {
         match participant {
             Some(id) => format!("[{}] {text}", self.name(id)),
@@ -182,6 +213,13 @@ impl<'a> ReconciliationReport<'a> {
         }
         if !self.month.payouts.is_empty() {
             document.table(self.payouts());
+        }
+        if !self.month.browser_changes.is_empty() {
+            let mut table = Table::of([tr!("Changes made in a browser")]);
+            self.browser_changes().into_iter().for_each(|it| {
+                table.row([it]);
+            });
+            document.table(table);
         }
         document.notes(self.unchecked());
     }

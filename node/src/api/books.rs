@@ -73,7 +73,9 @@ pub(super) async fn with_park_books<T: Send + 'static>(
         let ids = || state.registry.participants().iter().map(|(id, _)| *id);
         let months =
             ids().map(|id| index.months_of(id, DeliveryInterval(0), DeliveryInterval(u64::MAX)));
-        let documents: Vec<_> = months.chain([index.months(), index.records()]).collect();
+        let documents: Vec<_> = months
+            .chain([index.months(), index.records(), index.changes()])
+            .collect();
         let funds: Vec<_> = ids()
             .map(|id| index.funds(id, Timestamp(0), Timestamp(u64::MAX)))
             .collect();

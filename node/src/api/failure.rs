@@ -44,6 +44,11 @@ impl Failure {
         Failure::new(StatusCode::FORBIDDEN, "forbidden", detail)
     }
 
+    /// Whether the request lacks an active key.
+    pub(super) fn is_denial(&self) -> bool {
+        matches!(self.0.status, 401 | 403)
+    }
+
     /// The node ends.
     pub(super) fn stopping() -> Failure {
         let detail = "the node is shutting down; try another node";

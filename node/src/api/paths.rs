@@ -189,11 +189,21 @@ fn registry() -> Vec<Route> {
             get(registry::registry),
             Operation::get(
                 "List participants, metering points, meters, nodes and prices",
-                "Prices and terms apply to the interval with the next gate closure.",
+                "Prices and terms apply to the interval with the next gate closure. With \
+                 `hide_names`, an unsigned request gets `#ID` for each name, and no asset numbers.",
             )
             .json::<Registry>(),
         ),
-route("/v1/identifiers", get(registry::identifiers), Operation::get("List external identifiers", "Asset numbers of meters and codes of plants, with their periods of validity.").json::<RegisteredIdentifiers>()),
+route(
+            "/v1/identifiers",
+            get(registry::identifiers),
+            Operation::get(
+                "List external identifiers",
+                "Asset numbers of meters and codes of plants, with their periods of validity.",
+            )
+            .json::<RegisteredIdentifiers>()
+            .refuses(401, "The node has `hide_names`, and the request is not signed."),
+        ),
         route(
             "/v1/keys",
             get(registry::keys),

@@ -1,13 +1,15 @@
 //! Who and what is registered, and the keys that sign.
 
 use super::Api;
-use super::access;
+use super::access::{self, Reader};
 use super::extent::extent;
 use super::failure::Failure;
 use super::query::Named;
 use crate::event_loop::View;
 use axum::Json;
-use axum::extract::State;
+use axum::extract::{FromRequestParts, State};
+use axum::http::StatusCode;
+use axum::http::request::Parts;
 use wattle_client::api::{
     KeyStatus, PriceBounds, RegisteredCapacity, RegisteredCapacityPrices, RegisteredContract,
     RegisteredGridTerms, RegisteredIdentifiers, RegisteredKey, RegisteredKeys,
@@ -81,10 +83,36 @@ pub(super) async fn key(
     }))
 }
 
+/// Whether a request may see names and asset numbers.
+pub(super) struct Names(bool);
+
+impl FromRequestParts<Api> for Names {
+    type Rejection = Failure;
+
+    async fn from_request_parts(parts: &mut Parts, api: &Api) -> Result<Names, Failure> {
+        if !api.hide_names {
+            return Ok(Names(true));
+        }
+        match Reader::from_request_parts(parts, api).await {
+            Err(failure) if failure.is_denial() => Ok(Names(false)),
+            reader => reader.map(|_| Names(true)),
+        }
+    }
+}
+
 /// `GET /v1/identifiers`.
 pub(super) async fn identifiers(
     State(api): State<Api>,
+    Names(is_shown): Names,
 ) -> Result<Json<RegisteredIdentifiers>, Failure> {
+    if !is_shown {
+        let detail = "this node shows identifiers only to registered keys; sign the request";
+        return Err(Failure::new(
+            StatusCode::UNAUTHORIZED,
+            "unauthorized",
+            detail,
+        ));
+    }
     let found = api.ask(|view| RegisteredIdentifiers {
         identifiers: view.ledger().state().identifiers(),
         log: extent(view),
@@ -93,9 +121,16 @@ pub(super) async fn identifiers(
 }
 
 /// `GET /v1/registry`.
-pub(super) async fn registry(State(api): State<Api>) -> Result<Json<Registry>, Failure> {
+pub(super) async fn registry(
+    State(api): State<Api>,
+    Names(is_shown): Names,
+) -> Result<Json<Registry>, Failure> {
     let shared = api.clone();
-    Ok(Json(api.ask(move |view| registry_of(&shared, view)).await?))
+    let mut registry = api.ask(move |view| registry_of(&shared, view)).await?;
+    if !is_shown {
+        registry.hide_names();
+    }
+    Ok(Json(registry))
 }
 
 pub(super) fn registry_of(api: &Api, view: &View) -> Registry {

@@ -4,6 +4,7 @@ use crate::market::{BUYER, SELLER, meter, meter_key, point, register, tenant};
 use crate::park::{FIRST, Park, participant, submit, wait_for};
 use wattle_efficiency::date::Date;
 use wattle_efficiency::findings::FindingKind;
+use wattle_efficiency::inputs::Inputs;
 use wattle_efficiency::report::EfficiencyReport;
 use wattle_formats::event::{Action, Reading};
 use wattle_formats::registration::{MeterId, MeterKind, ParticipantId};
@@ -77,6 +78,15 @@ fn a_tenant_sees_a_solar_loss_and_only_measured_days() {
         .1
         .unwrap();
 
+    let state = |hours: &str| {
+        let update = format!(r#"{{"opening_hours":"{hours}"}}"#);
+        own.update_efficiency(Some(site), update.as_bytes())
+            .remove(0)
+            .1
+    };
+    assert!(state("Mon-Fri").is_err());
+    state("周一至周六 8-18").unwrap();
+
     node.terminate();
     let node = park.start(1);
     let own = node
@@ -90,6 +100,8 @@ fn a_tenant_sees_a_solar_loss_and_only_measured_days() {
         (report.measured_days, &report.measures[0].measure.name[..]),
         (19, "LED")
     );
+    let schedule = report.schedule.as_ref().unwrap();
+    assert_eq!(schedule.open.to_string(), "Mon-Sat 08:00-18:00");
     assert_eq!(
         report.findings[0].kind,
         FindingKind::SolarLoss {
@@ -98,6 +110,13 @@ fn a_tenant_sees_a_solar_loss_and_only_measured_days() {
         }
     );
     assert!((report.findings[0].kwh_per_year - 0.2 * 96.0 * 365.0).abs() < 1e-6);
+}
+
+#[test]
+fn records_without_opening_hours_keep_their_format() {
+    let stored = r#"{"measures":[],"remove":[],"temperature":{},"production":{},"holidays":{}}"#;
+    let inputs: Inputs = serde_json::from_str(stored).unwrap();
+    assert_eq!(serde_json::to_string(&inputs).unwrap(), stored);
 }
 
 #[test]

@@ -215,6 +215,7 @@ fn configs(nodes: u64, clock: ClockSettings) -> Vec<RawConfig> {
         tls: None,
         allow_http: false,
         public_url: None,
+        hide_names: false,
         public_tls: None,
         webhooks: None,
     };

@@ -97,6 +97,7 @@ const TABLE: &[(&str, Told)] = &[
     ("/v1/billing", Log("")),
     ("/v1/corrections", Log("")),
     ("/v1/disputes", Log("")),
+    ("/v1/requests", Log("")),
     ("/v1/corrections/{hash}", Not(BYTES)),
     ("/v1/state", Not("a snapshot, which includes its own size")),
     ("/v1/draft", Own("", &["pending", "draft"])),

@@ -3,6 +3,9 @@
 //! `tr!` looks up a message by its English source text. Code that runs in the browser verifier uses
 //! [`message!`](crate::message) with an ID instead, which keeps its wording out of the WebAssembly
 //! file. A test in the CLI lists missing translations.
+//!
+//! A text with two meanings takes a context, as in `tr!("column" => "enrolled")`, and has an entry
+//! with that `msgctxt` in the catalog.
 
 pub mod pattern;
 
@@ -10,6 +13,8 @@ use std::borrow::Cow;
 use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::sync::OnceLock;
+
+pub use tr::{set_translator, tr};
 
 /// A language.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -73,6 +78,11 @@ fn lookup(key: &str) -> &str {
     catalog().get(key).map_or(key, String::as_str)
 }
 
+/// The catalog's key for a text in a context, as in gettext's compiled catalogs.
+pub fn key_in_context(context: &str, text: &str) -> String {
+    format!("{context}\u{4}{text}")
+}
+
 /// Formats the message with this ID in the current language.
 #[macro_export]
 macro_rules! message {
@@ -106,7 +116,13 @@ fn built_in() -> Catalog {
     let parsed = polib::po_file::parse_from_reader(file.as_bytes()).expect("a test parses both");
     let messages = parsed.messages().filter(|message| message.is_translated());
     messages
-        .filter_map(|it| Some((it.msgid().to_owned(), it.msgstr().ok()?.to_owned())))
+        .filter_map(|it| {
+            let key = match it.msgctxt() {
+                Some(context) => key_in_context(context, it.msgid()),
+                None => it.msgid().to_owned(),
+            };
+            Some((key, it.msgstr().ok()?.to_owned()))
+        })
         .collect()
 }
 
@@ -120,8 +136,13 @@ fn built_in() -> Catalog {
 pub struct Spoken;
 
 impl tr::Translator for Spoken {
-    fn translate<'a>(&'a self, text: &'a str, _context: Option<&'a str>) -> Cow<'a, str> {
-        Cow::Borrowed(lookup(text))
+    fn translate<'a>(&'a self, text: &'a str, context: Option<&'a str>) -> Cow<'a, str> {
+        Cow::Borrowed(match context {
+            Some(context) => catalog()
+                .get(&key_in_context(context, text))
+                .map_or(text, String::as_str),
+            None => lookup(text),
+        })
     }
 
     /// Chinese has no plural; its text stands under the English one.
@@ -136,5 +157,18 @@ impl tr::Translator for Spoken {
             (Language::English, 1) => Cow::Borrowed(singular),
             _ => self.translate(plural, context),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_context_selects_the_meaning() {
+        crate::speaks_here();
+        let both = || [tr!("column" => "enrolled"), tr!("enrolled")];
+        assert_eq!(both(), ["enrolled", "enrolled"]);
+        assert_eq!(within(Language::Chinese, both), ["是否加入", "已加入"]);
     }
 }

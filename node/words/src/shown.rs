@@ -1,5 +1,5 @@
-//! Amounts as people read them. Money is rounded to the hundredth of a yuan here and nowhere else:
-//! JSON, CSV and `statement explain` have all that the ledger has.
+//! Amounts as people read them. Money is rounded here and nowhere else: JSON and CSV have all that
+//! the ledger has.
 
 use crate::message;
 use wattle_market::units::{Money, Price, WattHours};
@@ -61,7 +61,17 @@ pub fn money(nano: i128) -> String {
     message!("unit.cny", yuan(nano))
 }
 
-/// All nine decimals, where an amount is taken apart.
+/// Four decimals, for the small amounts of a single interval.
+pub fn detailed_yuan(nano: i128) -> String {
+    decimal(nano, 1_000_000_000, 4)
+}
+
+/// The same with its unit.
+pub fn detailed(nano: i128) -> String {
+    message!("unit.cny", detailed_yuan(nano))
+}
+
+/// All nine decimals, for a discrepancy that rounding could hide.
 pub fn exact_yuan(nano: i128) -> String {
     decimal(nano, 1_000_000_000, 9)
 }
@@ -152,6 +162,7 @@ mod tests {
             assert_eq!(yuan(nano), expected);
         }
         assert_eq!(amount(Money(-55_500_000_000)), "-55.50 CNY");
+        assert_eq!(detailed(-16_801_187_500), "-16.8012 CNY");
         assert_eq!(exact(-16_801_187_500), "-16.801187500 CNY");
     }
 

@@ -11,6 +11,11 @@ pub fn width(text: &str) -> usize {
     text.width()
 }
 
+/// Appends spaces until the text takes at least `columns` columns of a terminal.
+pub fn padded(text: &str, columns: usize) -> String {
+    text.to_owned() + &" ".repeat(columns.saturating_sub(width(text)))
+}
+
 /// A text in so many columns of a terminal at most; what is cut off leaves a mark.
 pub fn shortened(text: &str, columns: usize) -> String {
     if width(text) <= columns {

@@ -22,6 +22,13 @@ pub fn one_line(text: &str) -> String {
     printable(text).replace('\n', "\u{fffd}")
 }
 
+/// Splits a message at its first semicolon, in either language.
+pub fn cause_and_remedy(message: &str) -> Option<(&str, &str)> {
+    message
+        .split_once("; ")
+        .or_else(|| message.split_once('；'))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

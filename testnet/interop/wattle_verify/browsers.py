@@ -1,18 +1,29 @@
 """Browser keys and unconfirmed deposits (rules.md, section 31)."""
 
+import hashlib
 import re
 from typing import Any
 
 from . import formats as f
 from .billing import LedgerPart
-from .codec import Option
+from .codec import Malformed, Option, decode
 from .ed25519 import key_accepted, signature_holds
-from .rules import DAY, MAX_DELEGATES, MAX_PRICE, QUARTER, name_valid, require, text_valid
+from .rules import (
+    DAY,
+    MAX_DELEGATES,
+    MAX_PRICE,
+    QUARTER,
+    REGISTRY_LIMIT,
+    name_valid,
+    require,
+    text_valid,
+)
 from .supply import offer_valid
 
 DAY_MS = DAY * QUARTER
 PLACING = (f.PLACE_ORDERS, f.PLACE_ORDERS_WITH, f.PLACE_IMMEDIATE, f.CHANGE_ORDERS, f.PLACE_BUNDLE)
 UTILITY_BILLS = (f.RECORD_UTILITY_BILL, f.REVERSE_UTILITY_BILL, f.SET_GRID_LINES)
+MOVES = (f.REGISTER_POINT, f.REGISTER_METER, f.INSTALL_METER, f.END_POINT, f.ASSIGN_METER)
 # The actions of each permission.
 ALLOWED = (
     (*PLACING, f.CANCEL_ORDERS, f.CANCEL_ALL, f.CANCEL_BUNDLE),
@@ -26,9 +37,10 @@ ALLOWED = (
     (f.DEPOSIT, f.REVERSE_PAYMENT),
     UTILITY_BILLS,
     (f.APPROVE_MONTH, f.WITHDRAW_APPROVAL),
+    (*MOVES, f.REGISTER_PARTICIPANT, f.REPLACE_METER, f.AMEND_METER, f.SET_LEASE),
 )
-INVITATIONS, APPROVAL = 7, 10
-GRANTABLE = {f.TENANT: {0, 1, 2, 3, 4}, f.REGISTRAR: {5, 6, 7}, f.TREASURER: {8, 9, 10}}
+INVITATIONS, APPROVAL, TENANCIES = 7, 10, 11
+GRANTABLE = {f.TENANT: {0, 1, 2, 3, 4}, f.REGISTRAR: {5, 6, 7, 11}, f.TREASURER: {8, 9, 10}}
 
 
 def proof_message(park: bytes, key: bytes, holder: Any) -> Any:
@@ -39,12 +51,29 @@ def registered_role(holder: Any) -> Any:
     return (f.CLERK if holder is None else f.DELEGATE_ROLE, holder)
 
 
+def unwrapped(action: Any) -> Any:
+    """The action inside a Backdate, or any other action itself."""
+    try:
+        return decode(f.ACTION, action[1][0]) if action[0] == f.BACKDATE else action
+    except Malformed:
+        return action
+
+
+def unowned_prefix(meter: int, replaced: int | None) -> bytes:
+    subject = f.METER_ID.write(meter) + Option(f.INTERVAL).write(replaced)
+    return hashlib.sha256(b"wattle/unowned-key/v0\n" + subject).digest()[:30]
+
+
 def covers(terms: Any, author: bytes, action: Any) -> Any:
     listed = any(action[0] in ALLOWED[it] for it in terms.limits.permissions)
     if action[0] == f.RECORD:
         tariffs = any(f.SET_TARIFF in ALLOWED[it] for it in terms.limits.permissions)
         approval = APPROVAL in terms.limits.permissions
-        return {0: approval, 1: tariffs, 4: approval}.get(action[1].kind, False)
+        requests = approval or TENANCIES in terms.limits.permissions
+        kinds = {0: approval, 1: tariffs, 4: approval, 5: requests, 6: requests}
+        return kinds.get(action[1].kind, False)
+    if action[0] == f.BACKDATE:
+        return TENANCIES in terms.limits.permissions and unwrapped(action)[0] in MOVES
     return listed or action == (f.REVOKE_DELEGATE, author)
 
 
@@ -148,6 +177,7 @@ class Browsers(LedgerPart):
         role, limits = grants[0].role, grants[0].terms.limits
         self.check_tenant_terms(limits, role[1], *event.action)
         self.check_office_terms(limits, *event.action)
+        self.check_tenancy_terms(*unwrapped(event.action))
         values = list(self.item_values(limits, role[1], *event.action))
         total = sum(values)
         require(total <= limits.event_amount, 704)
@@ -231,6 +261,36 @@ class Browsers(LedgerPart):
             if number != f.REVERSE_UTILITY_BILL:
                 amounts = detail if number == f.SET_GRID_LINES else [detail.amount]
                 require(max(map(abs, amounts)) <= limits.day_amount, 704)
+
+    def check_tenancy_terms(self, number: int, fields: Any) -> None:
+        if number == f.INSTALL_METER:
+            number, fields = f.REGISTER_METER, fields[0]
+        place_of_start = {
+            f.REGISTER_POINT: 7,
+            f.REGISTER_METER: 4,
+            f.END_POINT: 1,
+            f.ASSIGN_METER: 2,
+            f.SET_LEASE: 1,
+        }
+        if number in place_of_start:
+            require(fields[place_of_start[number]] <= self.interval_now() + 62 * DAY, 706)
+        tables = {
+            f.REGISTER_PARTICIPANT: f.T_PARTICIPANTS,
+            f.REGISTER_POINT: f.T_POINTS,
+            f.REGISTER_METER: f.T_METERS,
+        }
+        if number in tables:
+            require(len(self.state.rows[tables[number]]) < REGISTRY_LIMIT // 2, 706)
+        credit = (f.GENERATION, f.DISCHARGE, f.EXPORT)
+        if number == f.REGISTER_METER:
+            require(fields.kind not in credit, 711)
+            require(fields.key[:30] == unowned_prefix(fields.id, None), 711)
+        elif number in (f.REPLACE_METER, f.ASSIGN_METER, f.AMEND_METER):
+            meter = self.state.get(f.T_METERS, fields[0])
+            require(not self.state.get(f.T_BOUNDARY, fields[0]), 711)
+            require(meter is None or meter.kind not in credit, 711)
+        if number == f.REPLACE_METER:
+            require(fields.key[:30] == unowned_prefix(fields.meter, fields.interval), 711)
 
     def unconfirmed(self, entry: int, participant: int, amount: int) -> Any:
         row = self.state.get(f.T_UNCONFIRMED, participant, entry)

@@ -365,7 +365,7 @@ REQUEST = Struct(
 )
 BROWSER_LIMITS = Struct(
     "BrowserLimits",
-    ("permissions", List(Choice(11, grows="Permission"))),
+    ("permissions", List(Choice(12, grows="Permission"))),
     ("event_amount", MONEY),
     ("day_amount", MONEY),
     ("min_price", PRICE),

@@ -3,6 +3,7 @@
 pub(crate) mod audit;
 pub(crate) mod billing;
 pub(crate) mod devices;
+pub(crate) mod readings;
 pub(crate) mod replay;
 pub(crate) mod run;
 pub(crate) mod scenario;
@@ -32,6 +33,11 @@ pub(crate) struct ProfileArgs {
     /// or --as end
     #[arg(long, value_enum, requires = "data")]
     pub(crate) stamps: Option<StampsArg>,
+
+    /// Invent orders for the tenants of the data file, to exercise the auction [default: only the
+    /// surplus pool trades]
+    #[arg(long, requires = "data")]
+    pub(crate) orders: bool,
 
     /// How many days to settle [default: 1 of the bundled park, all of a data file]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=400))]

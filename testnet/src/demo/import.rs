@@ -17,6 +17,9 @@
 //! says what takes its place. It is put in here and not at settlement, so that the replay and a
 //! recorded ledger settle the same energies.
 //!
+//! # Orders
+//! Nobody places any, unless [`Imported::invent_orders`] is called.
+//!
 //! # Rated power
 //! The file has none. Rated is a meter's greatest quarter hour times four, rounded up to a whole
 //! kilowatt, at least one.
@@ -27,16 +30,14 @@ use std::path::{Path, PathBuf};
 
 use thiserror::Error;
 use wattle_files::limits::FILE_BYTES_MAX;
-use wattle_files::{FileError, Flag, ReadOptions, Reason};
+use wattle_files::{FileDays, FileError, Flag, ReadOptions, Reason};
 
 use crate::harness::profile::ParkProfile;
+use crate::harness::strategy::Strategy;
 
-mod calendar;
 pub mod gaps;
 mod meters;
 mod numbering;
-
-use calendar::Calendar;
 
 /// The most days that a file may cover.
 pub const DAYS_MAX: usize = 400;
@@ -104,6 +105,24 @@ pub struct Imported {
     pub readings_cut_off: u64,
 }
 
+impl Imported {
+    /// Lets each point order 70% of its previous day's energy. Limit prices follow a cycle of five
+    /// in the order of the tenants' names, so that the book has more than one price.
+    pub fn invent_orders(&mut self) {
+        for (point, step) in self.profile.points.iter_mut().zip((0..5).cycle()) {
+            point.strategy = Strategy {
+                sell_share_per_mille: 700,
+                ask_per_mille: 100 + 100 * step,
+                buy_share_per_mille: 700,
+                bid_per_mille: 950 - 50 * step,
+            };
+        }
+        let note = "orders are invented, and their prices depend on the tenants' names; use \
+                    wattle study to estimate savings";
+        self.notes.push(note.to_owned());
+    }
+}
+
 /// Reads a data file. `days` limits how many days are settled; all if `None`.
 ///
 /// # Errors
@@ -152,19 +171,22 @@ pub fn read(
     let mut file = wattle_files::read(bytes.as_ref(), options)?;
     // A year of readings is large, and its text even more so.
     drop(bytes);
-    let calendar = Calendar::of(&file)?;
-    let available = calendar.settled_days();
+    let calendar =
+        FileDays::of(&file, DAYS_MAX).map_err(|error| ImportError::TooLong { days: error.days })?;
+    // The first day serves the forecasts if there is a second.
+    let bounds = &calendar.bounds()[usize::from(calendar.bounds().len() > 2)..];
+    let available = (bounds.len() as u64 - 1).max(1);
     if let Some(wanted) = days.filter(|wanted| *wanted > available) {
         return Err(ImportError::TooFewDays { available, wanted });
     }
-    let settled = calendar.settled(days.unwrap_or(available));
-    let mut flags = file.gaps(calendar.start()..settled.end);
+    let settled = bounds[0]..bounds[days.unwrap_or(available) as usize];
+    let mut flags = file.gaps(calendar.period().start..settled.end);
     flags.append(&mut file.flags);
     let how = std::mem::take(&mut file.how);
     let readings_cut_off = calendar.readings_after(&file);
     let mut notes = Vec::new();
     let meters = meters::meters(file, options.spread, &mut notes)?;
-    let mut profile = numbering::number(meters, source, calendar.start()..calendar.end());
+    let mut profile = numbering::number(meters, source, calendar.period());
     profile.first_interval = settled.start;
     profile.intervals = settled.end.0 - settled.start.0;
     Ok(Imported {

@@ -18,6 +18,8 @@ use crate::harness::profile::{
 pub mod park;
 pub mod simbench;
 
+use simbench::year::Year;
+
 use park::Tenant;
 
 /// The day that is settled if nobody names another: a workday in July with sun and clouds, of which
@@ -100,11 +102,32 @@ pub fn bundled(first_day: Date, days: u64) -> Result<ParkProfile, BundledError> 
     let rows = first_row_day * simbench::INTERVALS_PER_DAY
         ..(first_row_day + row_days) * simbench::INTERVALS_PER_DAY;
     let first_row_interval = DeliveryInterval(first_interval.0 - DeliveryInterval::PER_DAY);
+    let column = |name: &str| Some(span.column(name)?[rows.clone()].to_vec());
     let meters = park::TENANTS
         .iter()
-        .flat_map(|tenant| meters_of(tenant, span, rows.clone(), first_row_interval))
+        .flat_map(|tenant| meters_of(tenant, &column, first_row_interval))
         .collect();
     Ok(profile(meters, first_interval, days))
+}
+
+/// The bundled park in all of 2016. Load meters lack the hour that the German clock skipped.
+pub(crate) fn bundled_year() -> ParkProfile {
+    let year = Year::bundled();
+    let first = first_interval_of(jiff::civil::date(2016, 1, 1)).expect("2016 is after 1970");
+    let column = |name: &str| {
+        let values = year.column(name)?.into_iter();
+        Some(values.map(Option::unwrap_or_default).collect())
+    };
+    let mut meters = Vec::new();
+    for tenant in &park::TENANTS {
+        let mut own = meters_of(tenant, &column, first);
+        let load = year.column(tenant.load.column).unwrap_or_default();
+        for (at, _) in (first.0..).zip(load).filter(|(_, value)| value.is_none()) {
+            own[0].energy.remove(&DeliveryInterval(at));
+        }
+        meters.append(&mut own);
+    }
+    profile(meters, first, 366)
 }
 
 /// The bundled park with these meters.
@@ -146,18 +169,15 @@ fn point_of(tenant: &Tenant) -> PointProfile {
     }
 }
 
-/// A tenant's meters over some rows of a span, the battery's by the dispatch rule.
+/// A tenant's meters from per-unit columns, the battery's by the dispatch rule.
 fn meters_of(
     tenant: &Tenant,
-    span: &simbench::Span,
-    rows: std::ops::Range<usize>,
+    column: &impl Fn(&str) -> Option<Vec<i64>>,
     first: DeliveryInterval,
 ) -> Vec<MeterProfile> {
-    let series = |column: &str, rated_kilowatts: u32| -> Vec<WattHours> {
-        let values = span
-            .column(column)
-            .expect("the park names columns of the extract");
-        values[rows.clone()]
+    let series = |name: &str, rated_kilowatts: u32| -> Vec<WattHours> {
+        column(name)
+            .expect("the park names columns of the extract")
             .iter()
             .map(|per_unit| simbench::energy(*per_unit, i64::from(rated_kilowatts) * 1_000))
             .collect()

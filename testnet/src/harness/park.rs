@@ -381,6 +381,7 @@ pub(crate) fn node_config(
         tls: None,
         allow_http: false,
         public_url: None,
+        hide_names: false,
         public_tls: None,
         webhooks: None,
     })

@@ -35,6 +35,8 @@ pub struct Month {
     pub plans: u32,
     /// How many of them followed the simple rule.
     pub troubles: u32,
+    /// Whether the agent followed the timer because it could not expect to beat it.
+    pub followed_timer: bool,
     /// What outages would have come to, if a critical load was named.
     pub outages: Option<Outages>,
     #[serde(skip)]
@@ -74,6 +76,7 @@ impl Month {
             gaps: 0,
             plans: 0,
             troubles: 0,
+            followed_timer: false,
             outages: None,
             sums: Sums {
                 held_first: held,

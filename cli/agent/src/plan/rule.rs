@@ -6,6 +6,7 @@ use wattle_market::units::Price;
 use super::{Draft, Movable, Plan, Reason, Step, Trouble};
 use crate::prices::{Rate, money, yuan};
 use crate::series::watt_hours;
+use crate::setpoint::Setpoint;
 use crate::site::{Flow, Site};
 
 pub(super) fn plan(draft: &Draft, trouble: Trouble) -> Plan {
@@ -41,7 +42,7 @@ pub(super) fn plan(draft: &Draft, trouble: Trouble) -> Plan {
         let (buy, sell) = (yuan(rate.buy), yuan(rate.sell));
         bill += (buy * flow.bought - sell * flow.sold) / 1e3;
         bill_without += (buy * (load - sun).max(0.0) - sell * (sun - load).max(0.0)) / 1e3;
-        let (reason, price) = reason(&flow, held, site, *rate);
+        let (reason, price) = reason(&flow, held, site, &setpoint, *rate);
         held = flow.held;
         steps.push(Step {
             from: interval,
@@ -75,10 +76,12 @@ fn run(load: &Movable, left: &mut f64, interval: DeliveryInterval) -> f64 {
     energy
 }
 
-fn reason(flow: &Flow, held: f64, site: &Site, rate: Rate) -> (Reason, Price) {
+fn reason(flow: &Flow, held: f64, site: &Site, setpoint: &Setpoint, rate: Rate) -> (Reason, Price) {
+    let is_withheld = held <= setpoint.give_down_to.0 as f64;
     match flow.charged > flow.given {
         true if flow.bought > 0.0 => (Reason::FillsInCheapHours, rate.buy),
         true => (Reason::StoresSun, rate.sell),
+        false if flow.given > 0.0 && is_withheld => (Reason::CutsPeak, rate.buy),
         false if flow.given > 0.0 => (Reason::ServesDearHours, rate.buy),
         false if held >= site.battery.capacity.0 as f64 => (Reason::Full, rate.buy),
         false if held <= 0.0 => (Reason::Empty, rate.buy),

@@ -1,6 +1,8 @@
 use super::*;
 use proptest::prelude::{prop, prop_assert, proptest};
 use wattle_agent::backtest::BacktestError;
+use wattle_agent::controller::{Controller, History};
+use wattle_agent::plan::Trouble;
 
 fn cost(months: &[Month]) -> f64 {
     months.iter().map(|month| month.cost().0 as f64 / 1e9).sum()
@@ -98,6 +100,65 @@ fn a_demand_charge_makes_the_agent_cut_the_month_s_peak() {
     assert_eq!(agent.troubles, 0);
 }
 
+/// Savings of the timer and the agent in the fifth week, and whether the agent followed the timer.
+fn against_the_timer(energy: impl Fn(i64) -> i64) -> (f64, f64, bool) {
+    let load = series(JULY.plus(3 * 96), (0..35 * 96).map(energy));
+    let day = prices(|hour| (if hour % 24 < 8 { 300 } else { 900 }, 0));
+    let rate = |at: DeliveryInterval| day.at(JULY.plus((at.0 - JULY.0) % 96));
+    let prices = Prices::by(JULY, load.end().plus(192), rate).unwrap();
+    let (mut site, days) = (site(), days());
+    site.demand_charge = Some(Money(40 * Money::YUAN.0));
+    let august = JULY.plus(31 * 96);
+    let test = Backtest::new(&site, &load, &prices, &days, august..load.end());
+    let [nothing, timer, agent] =
+        [Strategy::Nothing, Strategy::Clock, Strategy::Agent].map(|way| test.run(way).unwrap());
+    // A live plan makes the same choice, and tells the battery the same.
+    let history = History {
+        load: &load,
+        sun: None,
+        weather: None,
+        prices: &prices,
+        days: &days,
+    };
+    let outlook = Controller::new(&site, history).outlook(august).unwrap();
+    let plan = Plan::make(
+        &site,
+        &outlook.situation(WattHours(50_000), WattHours::ZERO),
+    )
+    .unwrap();
+    assert_eq!(
+        plan.trouble == Some(Trouble::NoGain),
+        agent[0].followed_timer
+    );
+    if agent[0].followed_timer {
+        let limit = wattle_agent::peak::attainable(&site, &load, None, august);
+        assert_eq!(plan.steps[0].setpoint.import_most, Some(limit));
+    }
+    let saved = |months: &[Month]| cost(&nothing) - cost(months);
+    (saved(&timer), saved(&agent), agent[0].followed_timer)
+}
+
+#[test]
+fn the_agent_follows_a_timer_that_it_cannot_expect_to_beat() {
+    // Steady sites with some noise, whose load stays, falls or rises after the four weeks.
+    for percent in [100, 70, 130] {
+        let (timer, agent, followed) = against_the_timer(|at| {
+            let energy = if at % 96 < 32 { 20_000 } else { 40_000 } + at * at * 37 % 101 * 5;
+            energy * if at < 28 * 96 { 100 } else { percent } / 100
+        });
+        assert!(followed);
+        assert_eq!(agent, timer);
+    }
+}
+
+#[test]
+fn the_agent_optimizes_where_the_timer_is_empty_before_each_peak() {
+    let (timer, agent, followed) =
+        against_the_timer(|at| if at % 96 / 4 == 20 { 40_000 } else { 20_000 });
+    assert!(!followed);
+    assert!(agent > 1.2 * timer, "{agent} {timer}");
+}
+
 #[test]
 fn foresight_uses_a_late_peak_for_the_whole_month() {
     // 20 kW, with 100 kW once on the last day. The battery cuts that to 60 kW, which leaves room to
@@ -120,7 +181,6 @@ fn foresight_uses_a_late_peak_for_the_whole_month() {
 
 #[test]
 fn a_controller_restarted_for_every_plan_matches_the_backtest() {
-    use wattle_agent::controller::{Controller, History};
     let energy = |at: i64| 4_000 + at * at * 37 % 101 * if at % 96 > 40 { 150 } else { 20 };
     let load = series(JULY, (0..384).map(energy));
     let prices = prices(|hour| (if hour % 24 < 8 { 300 } else { 900 }, 0));
@@ -140,10 +200,9 @@ fn a_controller_restarted_for_every_plan_matches_the_backtest() {
         let outlook = Controller::new(&site, history)
             .outlook(known.end())
             .unwrap();
-        let setpoint = Plan::make(&site, &outlook.situation(held, peak))
-            .unwrap()
-            .steps[0]
-            .setpoint;
+        let plan = Plan::make(&site, &outlook.situation(held, peak)).unwrap();
+        assert_eq!(plan.trouble, None);
+        let setpoint = plan.steps[0].setpoint;
         let after = site.held_after(&setpoint, held, (WattHours(energy(at)), WattHours::ZERO));
         let gain = after.0 - held.0;
         (held, peak) = (

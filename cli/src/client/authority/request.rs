@@ -66,8 +66,8 @@ impl Request {
     pub(crate) fn parse(pem: &str) -> Result<Request, Failure> {
         let wrong = |reason: &str| {
             Failure::usage(
-                format!("invalid certificate request: {reason}"),
-                "create a new request on the node's host: wattle --data-dir DATA node request",
+                tr!("invalid certificate request: {reason}", reason),
+                tr!("create a new request on the node's host: wattle --data-dir DATA node request"),
             )
         };
         let request = CertificateSigningRequestParams::from_pem(pem)
@@ -78,13 +78,13 @@ impl Request {
             _ => "",
         };
         let node = name.strip_prefix(NODE).and_then(|id| id.parse().ok());
-        let node = node.ok_or_else(|| wrong("it has no node ID"))?;
+        let node = node.ok_or_else(|| wrong(&tr!("it has no node ID")))?;
         let names = &request.params.subject_alt_names;
         let is_name = |name: &SanType| matches!(name, SanType::DnsName(_) | SanType::IpAddress(_));
         if names.is_empty() || !names.iter().all(is_name) {
-            return Err(wrong(
-                "it must list one or more host names or IP addresses, and nothing else",
-            ));
+            return Err(wrong(&tr!(
+                "it must list one or more host names or IP addresses, and nothing else"
+            )));
         }
         let key = request.public_key.subject_public_key_info();
         Ok(Request {

@@ -9,6 +9,7 @@ use wattle_formats::hash::Hash;
 use wattle_formats::keys::PublicKey;
 use wattle_formats::registration::{NodeId, Role};
 use wattle_ordered::Map;
+use wattle_reports::labels::role_name;
 use wattle_words::language::translated;
 use wattle_words::terminal::line;
 use wattle_words::text::printable;
@@ -116,7 +117,7 @@ impl Told {
             } => {
                 let role = role.map_or_else(
                     || tr!("owner not stated in the file"),
-                    |role| tr!("registered as {role}", role),
+                    |role| tr!("registered as {role}", role = role_name(role)),
                 );
                 line(
                     writer,

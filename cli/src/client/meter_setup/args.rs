@@ -1,25 +1,17 @@
 //! Arguments that describe a meter's setup.
 
 use clap::{Args as ClapArgs, ValueEnum};
-use tr::tr;
-use wattle_defaults::days::quarter;
 use wattle_formats::keys::PublicKey;
-use wattle_formats::metering::{BANDS, BandWindow, LoadProfile};
+use wattle_formats::metering::{BandWindow, LoadProfile};
 use wattle_formats::registration::{MeterKind, Ratio};
 use wattle_market::units::WattHours;
+use wattle_office::values::window;
+pub(crate) use wattle_office::values::{all_bands, band_register, profile};
 use wattle_words::amount;
 
 use crate::client::review::ReviewArgs;
 use crate::client::time_argument::Moment;
 use crate::client::values::ratio;
-
-const BAND_NAMES: [[&str; 2]; BANDS] = [
-    ["sharp", "尖"],
-    ["peak", "峰"],
-    ["flat", "平"],
-    ["valley", "谷"],
-    ["deep-valley", "深谷"],
-];
 
 #[derive(Debug, Default, PartialEq, ClapArgs)]
 pub(crate) struct SetupArgs {
@@ -74,106 +66,6 @@ pub(crate) struct AmendArgs {
     /// The reason, which tenants and the regulator see
     #[arg(long)]
     pub(crate) reason: String,
-}
-
-/// Presets average about 20, so that occupants with different profiles share a period fairly.
-pub(crate) fn profile(text: &str) -> Result<LoadProfile, String> {
-    let hours = |weight: fn(usize) -> u8| (0..48).map(weight).collect::<Vec<_>>();
-    let (name, weights) = match text {
-        "flat" => (text, hours(|_| 20)),
-        "day-shift" => (
-            text,
-            hours(|hour| if (8..18).contains(&hour) { 44 } else { 11 }),
-        ),
-        "night-shift" => (
-            text,
-            hours(|hour| {
-                if (6..22).contains(&(hour % 24)) {
-                    10
-                } else {
-                    40
-                }
-            }),
-        ),
-        "daylight" => (
-            text,
-            [
-                &[0; 7][..],
-                &[11, 33, 55, 66, 77, 77, 66, 55, 33, 11],
-                &[0; 7],
-            ]
-            .concat()
-            .repeat(2),
-        ),
-        _ => {
-            let weights: Result<Vec<u8>, _> = text.split(',').map(str::parse).collect();
-            ("custom", weights.unwrap_or_default())
-        }
-    };
-    match weights.as_chunks() {
-        (&[workday, rest_day], []) => Ok(LoadProfile {
-            name: name.to_owned(),
-            workday,
-            rest_day,
-        }),
-        _ => Err(tr!(
-            "expected flat, day-shift, night-shift, daylight or 48 weights of 0-255"
-        )),
-    }
-}
-
-pub(crate) fn band(text: &str) -> Result<(usize, &str), String> {
-    let (name, rest) = text.split_once('=').unwrap_or_default();
-    let index = BAND_NAMES.iter().position(|names| names.contains(&name));
-    Ok((
-        index.ok_or_else(|| tr!("expected sharp=, peak=, flat=, valley= or deep-valley="))?,
-        rest,
-    ))
-}
-
-pub(crate) fn band_register(text: &str) -> Result<(usize, WattHours), String> {
-    let (index, register) = band(text)?;
-    Ok((index, amount::energy(register)?))
-}
-
-/// All time-of-use registers if any is given. The others are zero.
-pub(crate) fn all_bands(given: &[(usize, WattHours)]) -> Option<[WattHours; BANDS]> {
-    let mut all = [WattHours::ZERO; BANDS];
-    given
-        .iter()
-        .for_each(|(band, register)| all[*band] = *register);
-    (!given.is_empty()).then_some(all)
-}
-
-pub(crate) fn window(text: &str) -> Result<BandWindow, String> {
-    let (index, rest) = band(text)?;
-    let (times, filters) = rest.split_once('@').unwrap_or((rest, ""));
-    let (from, until) = times
-        .split_once('-')
-        .ok_or_else(|| tr!("expected times such as 08:00-11:00"))?;
-    let (from_quarter, until_quarter) = (quarter(from)?, quarter(until)?);
-    if from_quarter >= until_quarter {
-        return Err(tr!("expected a window within one day; split it at 24:00"));
-    }
-    let (mut months, mut days) = (0, 0);
-    let kinds = ["workday", "weekend", "holiday", "worked-weekend"];
-    for filter in filters.split_terminator(',') {
-        match (
-            filter.parse::<u8>(),
-            kinds.iter().position(|kind| *kind == filter),
-        ) {
-            (Ok(month @ 1..=12), _) => months |= 1 << (month - 1),
-            (_, Some(kind)) => days |= 1 << kind,
-            _ => return Err(tr!("expected a month or one of {}", kinds.join(", "))),
-        }
-    }
-    Ok(BandWindow {
-        band: index as u8,
-        months: if months == 0 { 0xfff } else { months },
-        days: if days == 0 { 0xf } else { days },
-        from_quarter,
-        until_quarter,
-    })
 }
 
 /// `wattle registrar meter`.

@@ -242,12 +242,9 @@ impl Replay<'_> {
             return other(reason);
         }
         let action = match action.effective_from() {
-            Some(_) if !matches!(action, Action::Backdate { .. }) => review::backdated(
-                action,
-                BACKDATING_REASON,
-                self.park,
-                &self.park.client.registry()?,
-            ),
+            Some(_) if !matches!(action, Action::Backdate { .. }) => {
+                review::backdated(action, BACKDATING_REASON, self.park, &self.park.registry()?)
+            }
             _ => action,
         };
         let outcome = match self.park.submit_dated(&key, action.clone(), date) {

@@ -31,7 +31,7 @@ pub(crate) fn run(
         return check::run(args, output);
     }
     let park = Park::open(settings)?;
-    let registry = park.client.registry()?;
+    let registry = park.registry()?;
     rules(&registry)?;
     correct(command, (&park, &registry), output)
 }

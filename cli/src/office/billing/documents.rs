@@ -54,7 +54,7 @@ struct Books<'a> {
 
 impl<'a> Books<'a> {
     fn fetch(park: &'a Park<'a>, key: SigningKey) -> Result<Books<'a>, Failure> {
-        let (client, registry) = (park.private_client(key)?, park.client.registry()?);
+        let (client, registry) = (park.private_client(key)?, park.registry()?);
         let customers = crate::client::accounts::customers(&client, park.office(&registry))?;
         Ok(Books {
             park,

@@ -3,6 +3,7 @@
 use std::io::Write as _;
 use std::path::Path;
 
+use tr::tr;
 use wattle_client::api::Registry;
 use wattle_market::interval::DeliveryInterval;
 use wattle_office::plan::import::revision;
@@ -42,8 +43,8 @@ pub(super) fn revise(
     file.restrict((first, last));
     if args.file.is_some() && file.intervals().next().is_none() {
         return Err(Failure::usage(
-            "the file has no readings in this range",
-            "check --from and --until",
+            tr!("the file has no readings in this range"),
+            tr!("check --from and --until"),
         ));
     }
 
@@ -51,13 +52,22 @@ pub(super) fn revise(
     let (action, added, removed) = revision(file, (first, last), old, &args.reason);
     let (from, until) = (park.interval_text(first), park.interval_text(last.next()));
     eprintln!(
-        "meter {}, {from} to {until}: {added} values replace {removed}",
-        meter.meter
+        "{}",
+        tr!(
+            "meter {0}, {from} to {until}: {added} values replace {removed}",
+            meter.meter,
+            from,
+            until,
+            added,
+            removed
+        )
     );
     if args.dry_run {
         let plan =
             serde_json::json!({ "first": first, "last": last, "removed": removed, "added": added });
-        return output.print(&plan, |writer| writeln!(writer, "nothing was signed"));
+        return output.print(&plan, |writer| {
+            writeln!(writer, "{}", tr!("nothing was signed"))
+        });
     }
     let recorded = park.submit(&key, action)?;
     crate::client::review::print(&recorded, (park, registry), output)

@@ -57,7 +57,10 @@ pub(super) fn list(billing: &RegisteredBilling, output: &mut Output<'_>) -> Resu
             },
             setup
                 .profile
-                .map(|profile| printable(&profile.name))
+                .map(|profile| {
+                    let name = profile.name.as_str();
+                    printable(&tr!("load profile" => name))
+                })
                 .unwrap_or_default(),
         ]);
     }

@@ -105,15 +105,15 @@ pub(super) fn submit(
     park: &Park<'_>,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let (meter, registry) = (MeterId(args.meter), park.client.registry()?);
+    let (meter, registry) = (MeterId(args.meter), park.registry()?);
     let now = park.office(&registry).now;
     let shown_at = args
         .at
         .map_or(Ok(now), |moment| moment.interval(park.clock()))?;
     if shown_at > now {
         return Err(Failure::usage(
-            format!("{} is in the future", park.interval_text(shown_at)),
-            "specify the time at which the meter was read",
+            tr!("{} is in the future", park.interval_text(shown_at)),
+            tr!("specify the time at which the meter was read"),
         ));
     }
     let reading = Reading {
@@ -130,18 +130,20 @@ pub(super) fn submit(
         let (from, first) = (park.interval_text(from), park.interval_text(from.next()));
         return Err(Failure::new(
             Exit::Refused,
-            format!(
-                "meter {meter} starts at {from}, and its opening reading is already \
-                 registered"
+            tr!(
+                "meter {meter} starts at {from}, and its opening reading is already registered",
+                meter,
+                from
             ),
-            format!("submit a reading taken at {first} or later"),
+            tr!("submit a reading taken at {first} or later", first),
         ));
     }
     let key = park.reading_key(meter)?;
-    let text = format!(
-        "meter {meter} at {}: {}",
+    let text = tr!(
+        "meter {meter} at {0}: {1}",
         park.interval_text(shown_at),
-        reading.register
+        reading.register,
+        meter
     );
     let mut submitted = Submitted {
         meter,
@@ -229,12 +231,18 @@ fn contradiction(
     let at = park.interval_text(reading.interval.next());
     Failure::new(
         Exit::Failure,
-        format!("meter {meter} has already reported {given} at {at}"),
-        format!(
-            "read the meter again, or ask the registrar: wattle registrar reading correct \
-             --meter {meter} --interval '{}' --register {}Wh --reason …",
+        tr!(
+            "meter {meter} has already reported {given} at {at}",
+            meter,
+            given,
+            at
+        ),
+        tr!(
+            "read the meter again, or ask the registrar: wattle registrar reading correct --meter \
+             {meter} --interval '{0}' --register {1}Wh --reason …",
             park.interval_text(reading.interval),
-            reading.register.0
+            reading.register.0,
+            meter
         ),
     )
 }

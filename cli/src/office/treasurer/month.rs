@@ -9,6 +9,7 @@ use wattle_market::grid_bill::GridLines;
 use wattle_market::interval::LocalMonth;
 use wattle_office::plan::payout;
 use wattle_office::plan::utility_bill::{self, UtilityBillRequest};
+use wattle_words::shown;
 
 use super::Posting;
 use super::args::{BillCommand, DefaultCommand, ResidueCommand, TreasurerMonthCommand};
@@ -26,10 +27,12 @@ pub(super) fn covered(
 ) -> Result<String, Failure> {
     let invoices = client.invoices(participant)?.invoices;
     let sum = payout::covered_by_others(invoices.iter().filter(|invoice| invoice.month == month));
-    let balance = client.balance(participant)?.balance;
-    Ok(format!(
-        "{month}: arrears of {} covered by others; the balance is now {balance}",
-        wattle_words::shown::money(sum)
+    let balance = shown::amount(client.balance(participant)?.balance);
+    Ok(tr!(
+        "{month}: arrears of {0} covered by others; the balance is now {balance}",
+        shown::money(sum),
+        month,
+        balance
     ))
 }
 
@@ -65,12 +68,12 @@ pub(super) fn posting(
                         .for_each(|owner| treasury.warn_of_prepayments(owner, args.amount));
                     (
                         payout::surplus(args.amount, &args.reference),
-                        tr!("billing surplus of {} paid out", args.amount),
+                        tr!("billing surplus of {} paid out", shown::amount(args.amount)),
                     )
                 }
                 ResidueCommand::Collect(args) => (
                     payout::deficit(args.amount, &args.reference),
-                    tr!("billing deficit of {} covered", args.amount),
+                    tr!("billing deficit of {} covered", shown::amount(args.amount)),
                 ),
             };
             (action, description, owner)
@@ -122,7 +125,11 @@ fn bill(
             review::plan(&plan, park, args.yes, output)?;
             Ok((
                 plan.actions,
-                tr!("utility bill of {0} for {1}", args.amount, args.month),
+                tr!(
+                    "utility bill of {0} for {1}",
+                    shown::amount(args.amount),
+                    args.month
+                ),
             ))
         }
         BillCommand::Lines(args) => {

@@ -107,7 +107,8 @@ impl Treasury<'_> {
         for event in self.park.outbox()?.waiting()? {
             if payment::number_of(&event.body().action) == Some((number, is_deposit)) {
                 request.earlier_uses.push(tr!(
-                    "event {sequence} is pending in the outbox (send it with `wattle outbox resend`)",
+                    "submission {sequence} is waiting to be sent (send it with `wattle outbox \
+                     resend`)",
                     sequence = event.body().sequence
                 ));
             }

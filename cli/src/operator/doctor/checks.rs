@@ -11,6 +11,7 @@ use wattle_client::api::Status;
 use wattle_defaults::start::Choices;
 use wattle_formats::registration::{MeterId, NodeId};
 use wattle_ordered::{Map, Set};
+use wattle_words::text::cause_and_remedy;
 
 use super::{Check, Seen, SeenNode, roots, tariffs};
 use crate::client::start_plan;
@@ -20,10 +21,6 @@ const CLOCK_MS: i64 = 2_000;
 
 /// A node whose log ends this much earlier than another's is behind, in milliseconds.
 const BEHIND_MS: u64 = 60_000;
-
-/// What to do about a node that does not run.
-const START: &str = "start the node on its host: wattled run --config node.toml; if it is \
-    running, check --url and its api_listen";
 
 type Finder = fn(&Seen) -> Vec<Problem>;
 
@@ -149,12 +146,15 @@ fn owners(seen: &Seen) -> Option<Problem> {
     let (folder, _) = seen.secrets.first()?;
     let more = match seen.foreign.len() {
         1 => String::new(),
-        count => format!(" and {} more", count - 1),
+        count => tr!(" and {} more", count - 1),
     };
     let (first, folder) = (first.display(), folder.display());
     Some(problem(
-        format!(
-            "{first}{more}: the owner differs from that of {folder}, so the service has no access"
+        tr!(
+            "{first}{more}: the owner differs from that of {folder}, so the service has no access",
+            first,
+            more,
+            folder
         ),
         format!("sudo chown -R --reference={folder} {folder}"),
     ))
@@ -164,9 +164,13 @@ fn owners(seen: &Seen) -> Option<Problem> {
 pub(super) fn silent(url: &str, error: &ClientError) -> Problem {
     // Whatever is wrong with TLS is told with what mends it.
     let text = error.to_string();
+    let start = tr!(
+        "start the node on its host: wattled run --config node.toml; if it is running, check --url \
+         and its api_listen"
+    );
     let (why, mend) = match error {
-        ClientError::Tls { reason, .. } => reason.split_once("; ").unwrap_or((reason, START)),
-        _ => (text.as_str(), START),
+        ClientError::Tls { reason, .. } => cause_and_remedy(reason).unwrap_or((reason, &start)),
+        _ => (text.as_str(), start.as_str()),
     };
     problem(tr!("{url} is not responding: {why}", url, why), mend)
 }
@@ -202,16 +206,17 @@ fn versions(seen: &Seen) -> Vec<Problem> {
     if versions.len() < 2 {
         return Vec::new();
     }
-    let told = statuses(seen).map(|(_, status)| format!("node {} {}", status.node, status.version));
+    let told = statuses(seen).map(|(_, status)| tr!("node {0} {1}", status.node, status.version));
     let told: Vec<String> = told.collect();
     vec![problem(
-        format!(
-            "{}; this client {}",
+        tr!(
+            "{0}; this client {1}",
             told.join(", "),
             env!("CARGO_PKG_VERSION")
         ),
         tr!(
-            "upgrade all hosts to the latest version, one node at a time (docs/guides/operator/upgrade.md)"
+            "upgrade all hosts to the latest version, one node at a time \
+             (docs/guides/operator/upgrade.md)"
         ),
     )]
 }
@@ -236,8 +241,13 @@ fn clocks(seen: &Seen) -> Vec<Problem> {
     else {
         return Vec::new();
     };
-    let seconds = |ms: i64| format!("{}.{} s", ms.abs() / 1_000, ms.abs() % 1_000 / 100);
-    let side = |ms: i64| if ms > 0 { "ahead of" } else { "behind" };
+    let offset = |ms: i64, reference: &str| {
+        let seconds = format!("{}.{}", ms.abs() / 1_000, ms.abs() % 1_000 / 100);
+        match ms > 0 {
+            true => tr!("{seconds} s ahead of {reference}", seconds, reference),
+            false => tr!("{seconds} s behind {reference}", seconds, reference),
+        }
+    };
     let mend = "timedatectl set-ntp true";
     // Nodes often share a time server, so their majority means little if the ledger disagrees.
     let are_nodes_wrong = statuses(seen).any(|(node, status)| {
@@ -245,37 +255,38 @@ fn clocks(seen: &Seen) -> Vec<Problem> {
         status.time_hold.is_some() && node.ahead_ms > (gap_ms / 2).cast_signed().max(CLOCK_MS)
     });
     let (right, others) = match are_nodes_wrong {
-        true => (0, "this host"),
-        false => (right, "the others"),
+        true => (0, tr!("this host")),
+        false => (right, tr!("the others")),
     };
     if !are_nodes_wrong && 2 * agree(right) <= clocks.len() {
         let told = clocks.iter().filter_map(|(ahead, node)| {
-            let (apart, side) = (seconds(*ahead), side(*ahead));
-            Some(format!("node {} is {apart} {side} this host", (*node)?))
+            let (node, offset) = ((*node)?, offset(*ahead, &tr!("this host")));
+            Some(tr!("node {0} is {1}", node, offset))
         });
         let told: Vec<String> = told.collect();
         return vec![problem(
-            format!(
+            tr!(
                 "the clocks differ, and no majority agrees: {}",
                 told.join(", ")
             ),
-            format!(
+            tr!(
                 "check each host with timedatectl, and enable time synchronization where it is \
-                 off: {mend}"
+                 off: {mend}",
+                mend
             ),
         )];
     }
     let wrong = clocks.iter().filter(|(ahead, _)| is_apart(*ahead, right));
     let wrong = wrong.map(|(ahead, node)| {
         let apart = ahead.saturating_sub(right);
-        let (apart, side) = (seconds(apart), side(apart));
+
         match node {
             Some(node) => problem(
-                format!("the clock of node {node} is {apart} {side} {others}"),
-                format!("on that host, run: {mend}"),
+                tr!("the clock of node {0} is {1}", node, offset(apart, &others)),
+                tr!("on that host, run: {mend}", mend),
             ),
             None => problem(
-                format!("this host's clock is {apart} {side} the nodes"),
+                tr!("this host's clock is {}", offset(apart, &tr!("the nodes"))),
                 mend,
             ),
         }
@@ -375,7 +386,7 @@ fn missing_setup(seen: &Seen, essential: bool) -> Option<Problem> {
     let mut steps = start_plan::plan(registry, &Choices::default(), from, offset).ok()?;
     steps.retain(|(_, action)| action.as_ref().map(start_plan::is_essential) == Some(essential));
     let missing: Vec<String> = steps.into_iter().map(|(what, _)| what).collect();
-    let what = format!("not active: {}", missing.join(", "));
+    let what = tr!("not active: {}", missing.join(", "));
     (!missing.is_empty()).then(|| problem(what, "wattle registrar start"))
 }
 
@@ -459,7 +470,7 @@ fn outbox(seen: &Seen) -> Vec<Problem> {
     match seen.waiting {
         0 => Vec::new(),
         waiting => vec![problem(
-            tr!("{waiting} signed events are pending in the outbox", waiting),
+            tr!("{waiting} submissions are waiting to be sent", waiting),
             "wattle outbox resend",
         )],
     }

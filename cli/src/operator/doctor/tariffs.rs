@@ -1,6 +1,7 @@
 //! Finds tariffs that belong to another month or calendar. The ledger records prices but not
 //! table names, so tables are recognized by their prices and time-of-use periods.
 
+use tr::tr;
 use wattle_checks::node::Problem;
 use wattle_client::api::{RegisteredTariff, Registry, Status};
 use wattle_defaults::published;
@@ -23,7 +24,7 @@ pub(super) fn outdated(status: &Status, registry: &Registry) -> Vec<Problem> {
         .filter(|row| row.from <= now)
         .filter_map(|row| {
             let reason = reason(row, LocalMonth::of(row.from, offset), month)?;
-            let what = format!("tariff {}: {reason}", row.id.0);
+            let what = tr!("tariff {0}: {reason}", row.id.0, reason);
             Some(Problem::new(what, update_advice(row.id, month)))
         })
         .chain(conflicts)
@@ -33,7 +34,7 @@ pub(super) fn outdated(status: &Status, registry: &Registry) -> Vec<Problem> {
 fn reason(row: &RegisteredTariff, since: LocalMonth, month: LocalMonth) -> Option<String> {
     if let Some(prices) = &row.prices {
         if is_2023_formula(prices) {
-            return Some("its prices follow Shanghai's superseded 2023 formula".to_owned());
+            return Some(tr!("its prices follow Shanghai's superseded 2023 formula"));
         }
         return published::by_workdays(prices)?.month_warning(month);
     }
@@ -43,7 +44,11 @@ fn reason(row: &RegisteredTariff, since: LocalMonth, month: LocalMonth) -> Optio
         return table.month_warning(month);
     }
     (since < month).then(|| {
-        format!("the monthly table that took effect in {since} is still applied to {month}")
+        tr!(
+            "the monthly table that took effect in {since} is still applied to {month}",
+            since,
+            month
+        )
     })
 }
 

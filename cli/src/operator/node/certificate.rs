@@ -56,8 +56,11 @@ pub(super) fn run(
     })?;
     if args.address.is_none() {
         eprintln!(
-            "Check the host names, then copy each file to the directory of its node's node.toml. \
-             Nodes that already use TLS load it within a minute."
+            "{}",
+            tr!(
+                "Check the host names, then copy each file to the directory of its node's \
+                 node.toml. Nodes that already use TLS load it within a minute."
+            )
         );
     }
     Ok(())

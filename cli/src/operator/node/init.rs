@@ -86,28 +86,46 @@ pub(super) fn run(
     let folder = data_dir.display();
     if settings.passphrase_file.is_none() {
         eprintln!(
-            "The node's keys are unencrypted so that it can start unattended. Restrict access to \
-             {folder}/keys."
+            "{}",
+            tr!(
+                "The node's keys are unencrypted so that it can start unattended. Restrict access \
+                 to {folder}/keys.",
+                folder
+            )
         );
     }
     if args.api_listen.ip().is_unspecified() && args.api_names.is_empty() {
         eprintln!(
-            "The API certificate will be valid for local connections only. For remote clients, \
-             add the node's address: wattle --data-dir {folder} node request --api-name ADDRESS"
+            "{}",
+            tr!(
+                "The API certificate will be valid for local connections only. For remote clients, \
+                 add the node's address: wattle --data-dir {folder} node request --api-name \
+                 ADDRESS",
+                folder
+            )
         );
     }
     let certificate = certificate_file(NodeId(args.id));
     let (whom, files) = match args.join {
         true => (
-            "registrar (wattle node register)",
+            tr!("registrar (wattle node register)"),
             "`registration`, `genesis`",
         ),
-        false => ("administrator (wattle park init)", "`genesis`"),
+        false => (tr!("administrator (wattle park init)"), "`genesis`"),
     };
     eprintln!(
-        "Send {folder}/{RECORD_FILE} to the {whom}. Copy the files that they return ({files}, \
-         `network.key` and `{certificate}`) into {folder}, check {folder}/{CONFIG_FILE}, and \
-         start the node: wattled run --config {folder}/{CONFIG_FILE}"
+        "{}",
+        tr!(
+            "Send {folder}/{RECORD_FILE} to the {whom}. Copy the files that they return ({files}, \
+             `network.key` and `{certificate}`) into {folder}, check {folder}/{CONFIG_FILE}, and \
+             start the node: wattled run --config {folder}/{CONFIG_FILE}",
+            folder,
+            RECORD_FILE,
+            whom,
+            files,
+            certificate,
+            CONFIG_FILE
+        )
     );
     Ok(())
 }

@@ -55,17 +55,23 @@ pub(super) fn register(
             false,
         )?;
         let out = args.out.display();
-        let mut files = "`genesis` and `network.key`".to_owned();
+        let mut files = tr!("`genesis` and `network.key`");
         if let (Some(request), Some(authority)) = (&request, &authority) {
             let certified = authority.certify(request, NODE_DAYS, settings.data_dir()?)?;
-            eprintln!("signed a certificate for {}", certified.text());
-            files = format!("`genesis`, `network.key` and {}", certified.file.display());
+            eprintln!("{}", tr!("signed a certificate for {}", certified.text()));
+            files = tr!("`genesis`, `network.key` and {}", certified.file.display());
         }
         eprintln!(
-            "Node {id} joins as a learner (non-voting). Copy {out}, renamed to `registration`, \
-             to the directory of its node.toml, along with {files}. Start it: wattled run \
-             --config node.toml. When `wattle node status` shows that it has caught up, run: \
-             wattle node promote {id}"
+            "{}",
+            tr!(
+                "Node {id} joins as a learner (non-voting). Copy {out}, renamed to `registration`, \
+                 to the directory of its node.toml, along with {files}. Start it: wattled run \
+                 --config node.toml. When `wattle node status` shows that it has caught up, run: \
+                 wattle node promote {id}",
+                id,
+                out,
+                files
+            )
         );
     }
     recorded.print(output)
@@ -79,7 +85,7 @@ fn register_by_token(
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
     let (key, authority) = (park.key(REGISTRAR_KEY)?, Authority::of_desk(settings)?);
-    let nodes = park.client.registry()?.nodes;
+    let nodes = park.registry()?.nodes;
     let next = nodes.iter().map(|node| node.id.0).max().unwrap_or(0) + 1;
     let applicants = office::gather(listen, [next].into_iter())?;
     let file = applicants[0].application.record.clone();
@@ -111,7 +117,7 @@ fn later_members(park: &Park<'_>) -> Result<Vec<NodeRecord>, Failure> {
     if park.status.edition.is_none() {
         return Ok(Vec::new());
     }
-    let nodes = park.client.registry()?.nodes.into_iter();
+    let nodes = park.registry()?.nodes.into_iter();
     let members =
         nodes.filter(|node| node.standing.is_some() || node.wanted != Some(NodeStanding::Removed));
     Ok(members
@@ -143,12 +149,18 @@ pub(super) fn set(
     let action = Action::SetNodeStanding { node, standing };
     let recorded = park.submit(&park.key(REGISTRAR_KEY)?, action)?;
     if recorded.check().is_ok() {
-        let registry = park.client.registry()?;
+        let registry = park.registry()?;
         for line in lines(&registry) {
             eprintln!("{line}");
         }
         if standing == NodeStanding::Removed {
-            eprintln!("if node {node} is running, do not stop it until its removal is sealed");
+            eprintln!(
+                "{}",
+                tr!(
+                    "if node {node} is running, do not stop it until its removal is sealed",
+                    node
+                )
+            );
         }
     }
     recorded.print(output)
@@ -162,22 +174,23 @@ pub(super) fn lines(registry: &Registry) -> Vec<String> {
         of.map(|node| node.id.to_string()).collect::<Vec<String>>()
     };
     let (voters, learners) = (ids(NodeStanding::Voter), ids(NodeStanding::Learner));
-    let mut lines = vec![format!(
-        "voters {}; a seal needs {} of {}",
+    let mut lines = vec![tr!(
+        "voters {0}; a seal needs {1} of {2}",
         voters.join(", "),
         seal_quorum(voters.len()),
         voters.len()
     )];
     if !learners.is_empty() {
-        lines.push(format!("learners {}", learners.join(", ")));
+        lines.push(tr!("learners {}", learners.join(", ")));
     }
     lines.extend(registry.nodes.iter().filter_map(to_come));
     let shall_vote = |node: &&RegisteredNode| node.wanted == Some(NodeStanding::Voter);
     let count = registry.nodes.iter().filter(shall_vote).count();
     if count > 1 && count.is_multiple_of(2) {
-        lines.push(format!(
-            "{count} voters tolerate no more failures than {}; use an odd number",
-            count - 1
+        lines.push(tr!(
+            "{count} voters tolerate no more failures than {0}; use an odd number",
+            count - 1,
+            count
         ));
     }
     lines
@@ -185,21 +198,21 @@ pub(super) fn lines(registry: &Registry) -> Vec<String> {
 
 fn to_come(node: &RegisteredNode) -> Option<String> {
     let id = node.id;
-    let name = |standing| match standing {
-        NodeStanding::Learner => "a learner",
-        NodeStanding::Voter => "a voter",
-        NodeStanding::Removed => "removed",
-    };
     let wanted = node.wanted?;
     let is_there = node.standing == Some(wanted)
         || (wanted == NodeStanding::Removed && node.standing.is_none());
     if is_there {
         return None;
     }
-    let waits = match wanted {
-        NodeStanding::Voter => ", once it is online and has caught up",
-        NodeStanding::Learner => "",
-        NodeStanding::Removed => ", once a majority of the other nodes is online",
-    };
-    Some(format!("node {id} will be {}{waits}", name(wanted)))
+    Some(match wanted {
+        NodeStanding::Voter => tr!(
+            "node {id} will be a voter, once it is online and has caught up",
+            id
+        ),
+        NodeStanding::Learner => tr!("node {id} will be a learner", id),
+        NodeStanding::Removed => tr!(
+            "node {id} will be removed, once a majority of the other nodes is online",
+            id
+        ),
+    })
 }

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use serde::Serialize;
+use tr::tr;
 use wattle_client::durable;
 use wattle_formats::registration::NodeId;
 
@@ -58,13 +59,26 @@ pub(super) fn run(
     output.print(&asked, |writer| writeln!(writer, "{path}"))?;
     let folder = data_dir.display();
     eprintln!(
-        "Send {path} to the registrar (wattle node certificate), and copy the returned \
-         {certificate} into {folder}."
+        "{}",
+        tr!(
+            "Send {path} to the registrar (wattle node certificate), and copy the returned \
+             {certificate} into {folder}.",
+            path,
+            certificate,
+            folder
+        )
     );
     if config.tls.is_none() {
         eprintln!(
-            "Then append these lines to {folder}/{CONFIG_FILE} and restart the \
-             node:\n\n[tls]\ncertificate = \"{certificate}\"\nkey = \"{API_KEY}\""
+            "{}",
+            tr!(
+                "Then append these lines to {folder}/{CONFIG_FILE} and restart the \
+                 node:\n\n[tls]\ncertificate = \"{certificate}\"\nkey = \"{API_KEY}\"",
+                folder,
+                CONFIG_FILE,
+                certificate,
+                API_KEY
+            )
         );
     }
     Ok(())

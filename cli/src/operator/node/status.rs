@@ -9,6 +9,7 @@ use wattle_client::ClientError;
 use wattle_client::api::{AskedWitness, EvidenceCounts, MeterNotice, Status};
 use wattle_formats::registration::MeterId;
 use wattle_ordered::Map;
+use wattle_words::language::translated;
 use wattle_words::table::Table;
 use wattle_words::text::printable;
 
@@ -57,13 +58,17 @@ pub(super) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Fa
         });
     }
     output.print(&answers, |writer| {
-        table(&answers).write(writer, "no nodes")?;
+        table(&answers).write(writer, &tr!("no nodes"))?;
         for line in &members {
             writeln!(writer, "{line}")?;
         }
         for status in answers.iter().filter_map(|answer| answer.status.as_ref()) {
             if let Some(sentence) = nothing_seals(status) {
-                writeln!(writer, "node {}: {sentence}", status.node)?;
+                writeln!(
+                    writer,
+                    "{}",
+                    tr!("node {0}: {sentence}", status.node, sentence)
+                )?;
             }
         }
         write_silent(writer, &answers)?;
@@ -87,14 +92,22 @@ fn write_silent(writer: &mut dyn Write, answers: &[Answer]) -> io::Result<()> {
         let since = wattle_words::moment::interval_text(silent.since, status.utc_offset_minutes);
         writeln!(
             writer,
-            "meter {} has not reported since {since}; its tenant is billed on estimates",
-            silent.meter
+            "{}",
+            tr!(
+                "meter {0} has not reported since {since}; its tenant is billed on estimates",
+                silent.meter,
+                since
+            )
         )?;
     }
     let shown = status.silent.first.len() as u64;
     match status.silent.count.saturating_sub(shown) {
         0 => Ok(()),
-        more => writeln!(writer, "{more} more meters are not reporting"),
+        more => writeln!(
+            writer,
+            "{}",
+            tr!("{more} more meters are not reporting", more)
+        ),
     }
 }
 
@@ -106,9 +119,12 @@ fn write_notices(writer: &mut dyn Write, answers: &[Answer]) -> io::Result<()> {
     for notice in notices.values() {
         writeln!(
             writer,
-            "the gateway of meter {} reports: {}",
-            notice.meter,
-            printable(&notice.text)
+            "{}",
+            tr!(
+                "the gateway of meter {0} reports: {1}",
+                notice.meter,
+                printable(&notice.text)
+            )
         )?;
     }
     Ok(())
@@ -126,9 +142,14 @@ fn write_evidence(writer: &mut dyn Write, answers: &[Answer]) -> io::Result<()> 
         if kept > 0 {
             writeln!(
                 writer,
-                "node {} has {kept} proofs of double-signing, {recorded} of them in the ledger; \
-                 run: wattle evidence list",
-                status.node
+                "{}",
+                tr!(
+                    "node {0} has {kept} proofs of double-signing, {recorded} of them in the \
+                     ledger; run: wattle evidence list",
+                    status.node,
+                    kept,
+                    recorded
+                )
             )?;
         }
         newest = newest.max(Some((status.tree_size, status.node)));
@@ -141,13 +162,21 @@ fn write_evidence(writer: &mut dyn Write, answers: &[Answer]) -> io::Result<()> 
     if all.convicted_sequences > 0 {
         writeln!(
             writer,
-            "the ledger records {} double-signed sequence numbers; {} meter keys are frozen as a \
-             result",
-            all.convicted_sequences, all.frozen_keys
+            "{}",
+            tr!(
+                "the ledger records {0} double-signed sequence numbers; {1} meter keys are frozen \
+                 as a result",
+                all.convicted_sequences,
+                all.frozen_keys
+            )
         )?;
     }
     for node in &all.convicted_nodes {
-        writeln!(writer, "node {node} signed two conflicting checkpoints")?;
+        writeln!(
+            writer,
+            "{}",
+            tr!("node {node} signed two conflicting checkpoints", node)
+        )?;
     }
     Ok(())
 }
@@ -162,12 +191,26 @@ fn write_witnesses(writer: &mut dyn Write, answers: &[Answer]) -> io::Result<()>
             match (asked.size, asked.cosigned_at) {
                 (Some(size), Some(at)) => {
                     let time = wattle_words::moment::seconds_text(at);
-                    write!(writer, "node {node}: {name} has cosigned {size} at {time}")?;
+                    write!(
+                        writer,
+                        "{}",
+                        tr!(
+                            "node {node}: {name} has cosigned {size} at {time}",
+                            node,
+                            name,
+                            size,
+                            time
+                        )
+                    )?;
                 }
-                _ => write!(writer, "node {node}: {name} has not cosigned yet")?,
+                _ => write!(
+                    writer,
+                    "{}",
+                    tr!("node {node}: {name} has not cosigned yet", node, name)
+                )?,
             }
             match &asked.error {
-                Some(error) => writeln!(writer, "; now: {}", printable(error))?,
+                Some(error) => writeln!(writer, "{}", tr!("; now: {}", printable(error)))?,
                 None => writeln!(writer)?,
             }
         }
@@ -176,29 +219,28 @@ fn write_witnesses(writer: &mut dyn Write, answers: &[Answer]) -> io::Result<()>
 }
 
 fn table(answers: &[Answer]) -> Table {
-    let header = [
-        "url",
-        ">node",
-        "role",
-        ">leader",
-        ">term",
-        ">applied",
-        ">entries",
-        ">sealed",
-        ">snapshot",
-        ">age",
-        "park time",
-    ];
-    let mut table = Table::new(&header);
+    let mut table = Table::of([
+        tr!("url"),
+        tr!(">node"),
+        tr!("role"),
+        tr!(">leader"),
+        tr!(">term"),
+        tr!(">applied"),
+        tr!(">entries"),
+        tr!(">sealed"),
+        tr!(">snapshot"),
+        tr!(">age"),
+        tr!("park time"),
+    ]);
     for answer in answers {
         let mut row = vec![answer.url.clone()];
         if let Some(status) = &answer.status {
-            let or_none = |number: Option<String>| number.unwrap_or_else(|| "none".to_owned());
+            let or_none = |number: Option<String>| number.unwrap_or_else(|| tr!("none"));
             row.extend([
                 status.node.to_string(),
                 match status.catches_up_to {
-                    Some(size) => format!("syncing to {size}"),
-                    None => status.role.to_string(),
+                    Some(size) => tr!("syncing to {size}", size),
+                    None => translated(&status.role.to_string()),
                 },
                 or_none(status.leader.map(|leader| leader.to_string())),
                 status.term.to_string(),
@@ -210,9 +252,8 @@ fn table(answers: &[Answer]) -> Table {
                 wattle_words::moment::time_text(status.park_time_ms, status.utc_offset_minutes),
             ]);
         } else {
-            row.extend(
-                ["-", "unreachable", "-", "-", "-", "-", "-", "-", "-", "-"].map(str::to_owned),
-            );
+            row.extend(["-".to_owned(), tr!("unreachable")]);
+            row.extend(["-"; 8].map(str::to_owned));
         }
         table.row(row);
     }
@@ -225,9 +266,9 @@ fn age(status: &Status) -> Option<String> {
     let ms = status.park_time_ms.0.saturating_sub(snapshot.time_ms.0);
     let minutes = ms / 60_000;
     Some(match (minutes / (24 * 60), minutes / 60) {
-        (0, 0) => format!("{minutes} min"),
-        (0, hours) => format!("{hours} h"),
-        (days, _) => format!("{days} d"),
+        (0, 0) => tr!("{minutes} min", minutes),
+        (0, hours) => tr!("{hours} h", hours),
+        (days, _) => tr!("{days} d", days),
     })
 }
 

@@ -2,6 +2,7 @@
 
 mod settings_file;
 
+use std::fmt::Display;
 use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -21,7 +22,9 @@ use wattle_market::settlement::ParkTerms;
 use wattle_market::tariff::Tariff;
 use wattle_office::plan::prices::{export_below, review_new_park};
 use wattle_words::display_name;
+use wattle_words::language::translated;
 use wattle_words::moment::interval_text;
+use wattle_words::terminal::padded;
 use zeroize::Zeroizing;
 
 use super::args::ParkInitArgs;
@@ -201,37 +204,38 @@ fn print(
         certificates,
     };
     output.print(&founded, |writer| {
+        let mut row =
+            |label: String, value: &dyn Display| writeln!(writer, "{}{value}", padded(&label, 16));
         let first = interval_text(body.first_interval, body.utc_offset_minutes);
-        writeln!(writer, "park            {}", founded.park)?;
+        row(tr!("park"), &founded.park)?;
         if let Some(name) = &founded.display_name {
-            writeln!(writer, "display name    {name}")?;
+            row(tr!("display name"), name)?;
         }
-        writeln!(writer, "origin          {}", founded.origin)?;
-        writeln!(writer, "first interval  {first}")?;
-        writeln!(writer, "nodes           {}", founded.nodes)?;
-        writeln!(writer, "seal quorum     {}", founded.seal_quorum)?;
-        writeln!(writer, "rules           {}", rules_text(&founded.rules))?;
-        match table {
-            Some(table) => writeln!(
-                writer,
-                "tariff          {}, flat period {}, {}",
-                table.name, table.flat, table.class
-            )?,
-            None => writeln!(writer, "tariff          Shanghai's superseded 2023 formula")?,
-        }
-        writeln!(writer, "feed-in         {}", body.terms.feed_in)?;
-        writeln!(writer, "export          {}", body.terms.export)?;
-        writeln!(writer, "wheeling        {}", body.terms.wheeling)?;
+        row(tr!("ledger" => "origin"), &founded.origin)?;
+        row(tr!("first interval"), &first)?;
+        row(tr!("nodes"), &founded.nodes)?;
+        row(tr!("seal quorum"), &founded.seal_quorum)?;
+        row(tr!("rules"), &rules_text(&founded.rules))?;
+        let tariff = match table {
+            Some(table) => tr!(
+                "{0}, flat period {1}, {2}",
+                table.name,
+                table.flat,
+                translated(&table.class)
+            ),
+            None => tr!("Shanghai's superseded 2023 formula"),
+        };
+        row(tr!("tariff"), &tariff)?;
+        row(tr!("price" => "feed-in"), &body.terms.feed_in)?;
+        row(tr!("price" => "export"), &body.terms.export)?;
+        row(tr!("wheeling"), &body.terms.wheeling)?;
         for certified in &founded.certificates {
-            writeln!(writer, "certificate     {}", certified.text())?;
+            row(tr!("tls" => "certificate"), &certified.text())?;
         }
         let factor = &body.factor;
-        let grams = factor.milligrams_per_kwh / 1_000;
-        writeln!(
-            writer,
-            "factor          {} {}: {grams} g/kWh ({})",
-            factor.name, factor.year, factor.source
-        )
+        let (name, grams) = (translated(&factor.name), factor.milligrams_per_kwh / 1_000);
+        let text = format!("{name} {}: {grams} g/kWh ({})", factor.year, factor.source);
+        row(tr!("emissions" => "factor"), &text)
     })?;
     if let Some(table) = table {
         let month = LocalMonth::of(body.first_interval, body.utc_offset_minutes);
@@ -307,7 +311,7 @@ fn names(args: &ParkInitArgs, file: &SettingsFile) -> Result<(String, Option<Str
 fn rules_text(rules: &[RuleSet]) -> String {
     let names: Vec<String> = rules.iter().map(|rules| RulesArg::name(*rules)).collect();
     match names.is_empty() {
-        true => "base rules only".to_owned(),
+        true => tr!("base rules only"),
         false => names.join(", "),
     }
 }

@@ -4,13 +4,16 @@ mod tables;
 
 use serde::Serialize;
 use serde_json::json;
+use tr::tr;
 use wattle_client::api::Registry;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::grid_bill::{GridTerms, PriceStep};
 use wattle_market::interval::DeliveryInterval;
 use wattle_reports::labels::extent_text;
+use wattle_words::language::translated;
 use wattle_words::shown;
 use wattle_words::table::Table;
+use wattle_words::terminal::padded;
 
 use super::args::{Listed, ParkListArgs};
 use crate::client::failure::Failure;
@@ -27,7 +30,7 @@ pub(crate) fn run(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
-    let mut registry = park.client.registry()?;
+    let mut registry = park.registry()?;
     let whose = args.participant.as_deref();
     let whose = whose
         .map(|text| participant::find(&registry, text))
@@ -80,7 +83,7 @@ fn print(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     output.print(value, |writer| {
-        table.write(writer, "none registered")?;
+        table.write(writer, &tr!("none registered"))?;
         writeln!(writer, "{extent}")
     })
 }
@@ -110,59 +113,71 @@ fn keep(registry: &mut Registry, whose: ParticipantId) {
 
 fn summary(registry: &Registry, output: &mut Output<'_>) -> Result<(), Failure> {
     let mut rows = vec![
-        ("participants", registry.participants.len().to_string()),
-        ("points", registry.points.len().to_string()),
-        ("meters", registry.meters.len().to_string()),
-        ("main meters", registry.boundary.len().to_string()),
-        ("nodes", registry.nodes.len().to_string()),
-        ("feed-in", registry.terms.feed_in.to_string()),
-        ("export", registry.terms.export.to_string()),
-        ("wheeling", registry.terms.wheeling.to_string()),
-        ("factor", registry.factor.name.clone()),
+        (tr!("participants"), registry.participants.len().to_string()),
+        (tr!("points"), registry.points.len().to_string()),
+        (tr!("meters"), registry.meters.len().to_string()),
+        (tr!("main meters"), registry.boundary.len().to_string()),
+        (tr!("nodes"), registry.nodes.len().to_string()),
+        (
+            tr!("price" => "feed-in"),
+            registry.terms.feed_in.to_string(),
+        ),
+        (tr!("price" => "export"), registry.terms.export.to_string()),
+        (tr!("wheeling"), registry.terms.wheeling.to_string()),
+        (
+            tr!("emissions" => "factor"),
+            translated(&registry.factor.name),
+        ),
     ];
     if let Some((terms, expected)) = registry.spot.as_ref().and_then(|spot| spot.at(spot.next)) {
         let [retail, feed_in, export] =
             [terms.retail, terms.feed_in, terms.export].map(formula::text);
-        let text =
-            format!("retail {retail}, feed-in {feed_in}, export {export}; next m {expected}");
-        rows.push(("spot price m", text));
+        let text = tr!(
+            "retail {retail}, feed-in {feed_in}, export {export}; next m {expected}",
+            retail,
+            feed_in,
+            export,
+            expected
+        );
+        rows.push((tr!("spot price m"), text));
     }
     let ever = DeliveryInterval(u64::MAX);
     if let Some(prices) = registry.capacity.as_ref().and_then(|known| known.at(ever)) {
         let power = shown::kwh(prices.connected_w.into());
         rows.push((
-            "connection",
-            format!("{power} kW, allocated by contracted capacity"),
+            tr!("connection"),
+            tr!("{power} kW, allocated by contracted capacity", power),
         ));
     }
     let grid = registry.grid.iter().max_by_key(|row| row.from);
     if let Some(terms) = grid.and_then(|row| row.terms.as_ref()) {
-        rows.push(("grid energy", grid_text(terms)));
+        rows.push((tr!("grid energy"), grid_text(terms)));
     }
     if let Some(rules) = registry.activated() {
         let names: Vec<String> = rules.iter().map(|rules| RulesArg::name(*rules)).collect();
-        rows.push(("rules", names.join(", ")));
+        rows.push((tr!("rules"), names.join(", ")));
     }
     if let Some(bounds) = registry.bounds {
-        rows.push(("price bounds", bounds_text(bounds)));
+        rows.push((tr!("price bounds"), bounds_text(bounds)));
     }
     if let Some(later) = registry
         .bounds_later
         .filter(|_| registry.bounds != registry.bounds_later)
     {
-        rows.push(("next price bounds", bounds_text(later)));
+        rows.push((tr!("next price bounds"), bounds_text(later)));
     }
     if let Some(name) = &registry.display_name {
-        rows.insert(0, ("display name", name.clone()));
+        rows.insert(0, (tr!("display name"), name.clone()));
     }
     if registry.halted {
-        rows.push(("market", "halted".to_owned()));
+        rows.push((tr!("market"), tr!("halted")));
     }
     output.print(registry, |writer| {
         for (name, text) in rows {
             writeln!(
                 writer,
-                "{name:<18}  {}",
+                "{}  {}",
+                padded(&name, 18),
                 wattle_words::text::printable(&text)
             )?;
         }
@@ -177,15 +192,19 @@ fn grid_text(terms: &GridTerms) -> String {
             shown::kwh(step.above.0.into()),
             shown::unit_price(step.more),
         );
-        format!("surcharge of {more} above {energy} kWh a month")
+        tr!(
+            "surcharge of {more} above {energy} kWh a month",
+            more,
+            energy
+        )
     };
     let mut texts: Vec<String> = terms.steps.iter().map(step).collect();
     if let Some(cap) = terms.resale_cap_bp {
         let cap = shown::percent(i128::from(cap));
-        texts.push(format!("resale markup capped at {cap}"));
+        texts.push(tr!("resale markup capped at {cap}", cap));
     }
     if texts.is_empty() {
-        texts.push("utility bill items are passed through".to_owned());
+        texts.push(tr!("utility bill items are passed through"));
     }
     texts.join("; ")
 }

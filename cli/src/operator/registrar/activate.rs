@@ -64,7 +64,7 @@ pub(crate) fn run(
         "{}",
         tr!("Earlier months still close on the 8th. Later ones need: wattle billing approve")
     );
-    let (client, registry) = (park.private_client(key.clone())?, park.client.registry()?);
+    let (client, registry) = (park.private_client(key.clone())?, park.registry()?);
     for meter in &registry.meters {
         if is_hand_read(&client, meter)? {
             prepare(meter, from, &key, (park, &registry))?;

@@ -253,9 +253,12 @@ fn prices(args: &CapacitySetArgs) -> Result<CapacityPrices, Failure> {
         Failure::usage(what, tr!("check the capacity, prices and load factor"))
     })?;
     eprintln!(
-        "monthly capacity charge: {} ({} per kW)",
-        shown::amount(bill),
-        shown::money(i128::from(prices.rate()) * 1_000)
+        "{}",
+        tr!(
+            "monthly capacity charge: {0} ({1} per kW)",
+            shown::amount(bill),
+            shown::money(i128::from(prices.rate()) * 1_000)
+        )
     );
     Ok(prices)
 }
@@ -266,7 +269,7 @@ fn contract(args: &ContractArgs, park: &Park<'_>, registry: &Registry) -> Result
     let begins = known.map(|known| known.point.from).ok_or_else(|| {
         Failure::new(
             Exit::Usage,
-            format!("{id} is not registered"),
+            tr!("point {} is not registered", id.0),
             "wattle park list points",
         )
     })?;

@@ -2,6 +2,8 @@
 
 use clap::{ArgGroup, Args, Subcommand};
 use tr::tr;
+use wattle_client::ClientError;
+use wattle_client::api::RegisteredIdentifiers;
 use wattle_client::api::Registry;
 use wattle_formats::event::Action;
 use wattle_formats::identifier::{
@@ -142,7 +144,7 @@ fn history(
     } else {
         IdentifierKind::Meter
     };
-    let all = served(park.client.identifiers())?.identifiers.into_iter();
+    let all = fetch(park)?.identifiers.into_iter();
     let periods = all
         .filter(|it| it.meter.0 == meter && it.kind == kind)
         .map(|it| IdentifierPeriod {
@@ -222,7 +224,7 @@ fn overwrite(periods: &mut Vec<IdentifierPeriod>, new: IdentifierPeriod) {
 }
 
 fn list(park: &Park<'_>, output: &mut Output<'_>) -> Result<(), Failure> {
-    let all = served(park.client.identifiers())?;
+    let all = fetch(park)?;
     let mut table = Table::of([
         tr!("Meter"),
         tr!("Asset number"),
@@ -251,6 +253,16 @@ fn list(park: &Park<'_>, output: &mut Output<'_>) -> Result<(), Failure> {
     output.print(&all, |writer| {
         table.write(writer, &tr!("No identifiers are recorded."))?;
         writeln!(writer, "{}", extent_text(&all.log))
+    })
+}
+
+/// A node that hides names answers only a signed request.
+fn fetch(park: &Park<'_>) -> Result<RegisteredIdentifiers, Failure> {
+    served(match park.client.identifiers() {
+        Err(ClientError::Problem(problem)) if problem.status == 401 => {
+            park.private_client(park.reader_key()?)?.identifiers()
+        }
+        other => other,
     })
 }
 

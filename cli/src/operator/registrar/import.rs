@@ -1,34 +1,30 @@
 //! `wattle registrar import`: tenants, keys, points and meters from a table, a hundred at a time
 //! under one signature.
 
-mod columns;
 mod keys;
-mod plan;
-mod terms;
 
-use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use serde::Serialize;
 use tr::tr;
 use wattle_client::api::{ItemOutcome, Registry};
-use wattle_formats::limits::REGISTRATIONS_MAX;
-
 use wattle_formats::event::Action;
-use wattle_formats::keys::SigningKey;
-use wattle_formats::registration::{Registration, Role};
+use wattle_formats::keys::{PublicKey, SigningKey};
+use wattle_formats::registration::{ParticipantId, Role};
+use wattle_market::interval::DeliveryInterval;
+use wattle_office::plan::tenants::{self, FIELDS, ListPlan, Planned, Sources, Start};
+use wattle_reports::account::Customer;
+use wattle_words::language::translated;
 
 use super::args::RegistryImportArgs;
 use crate::client::billing_rules::{move_in_reason, move_in_start};
 use crate::client::failure::Failure;
-use crate::client::layout;
 use crate::client::output::Output;
 use crate::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY, meter_key};
 use crate::client::settings::Settings;
-use crate::client::{meter_file, review};
-use columns::{FIELDS, Line};
+use crate::client::time_argument::Moment;
+use crate::client::{accounts, layout, meter_file, review};
 use keys::Keys;
-use plan::{Planned, Start, Step, Work};
 
 /// Registrations under one signature. A list can hold more, but who proves later that one of its
 /// keys was registered has to show all of it.
@@ -36,20 +32,22 @@ const ITEMS_PER_EVENT: usize = 100;
 
 /// What became of a line's registration.
 #[derive(Debug, Serialize)]
-struct Told {
+struct Item {
     /// The line of the file.
     line: u64,
     /// Which participant, key, point or meter.
     what: String,
     /// None with `--dry-run`.
     outcome: Option<ItemOutcome>,
+    #[serde(skip)]
+    action: Action,
 }
 
 #[derive(Debug, Serialize)]
 struct Report {
     /// How many participants, keys, points and meters were registered already.
     known: usize,
-    items: Vec<Told>,
+    items: Vec<Item>,
     /// The entries of the log, each in a line.
     entries: Vec<String>,
     /// The key files that were generated.
@@ -69,37 +67,22 @@ pub(super) fn run(
         Some(first) => first,
         None => park.next_open(args.from)?,
     };
-    let reason = args.reason.clone().or(past.map(|_| move_in_reason()));
-    let backdated = registry.billing.as_ref().filter(|_| reason.is_some());
-    let earliest = backdated
-        .map_or(park.status.next_open(), |billing| billing.from)
-        .min(default);
-    let start = Start {
-        default,
-        earliest,
-        clock: park.clock(),
-    };
+    let mut start = Start::new(default, park.status.next_open());
+    start.reason = args.reason.clone().or(past.map(|_| move_in_reason()));
     let rows = layout::list((&args.file, &args.words), &FIELDS, settings)?;
-    if rows.len() > REGISTRATIONS_MAX {
-        return Err(Failure::usage(
-            tr!(
-                "the list has {0} rows, but a park can have only {1} tenants and as many meters",
-                rows.len(),
-                REGISTRATIONS_MAX
-            ),
-            tr!("check that this is the right file, or split it"),
-        ));
-    }
-    let (lines, mut keys) = (Line::all(&rows)?, Keys::new(settings));
-    let mut work = plan::plan(
-        &lines,
-        (registry, &park.client.keys()?.keys),
-        start,
-        &mut |name| keys.provide(name),
-    )?;
-    plan_details(&mut work, park, registry)?;
-    let doubts = terms::plan_leases(&mut work, park, registry)?;
-    let balances = terms::plan_balances(&work, park, registry)?;
+    let registered = park.client.keys()?.keys;
+    let mut desk = Desk {
+        park,
+        registry,
+        registered: registered.iter().map(|it| (it.key, it.role)).collect(),
+        keys: Keys::new(settings),
+        failure: None,
+    };
+    let work = tenants::plan(&rows, &start, park.office(registry), &mut desk);
+    let (mut work, keys) = (desk.failure.map_or_else(|| Ok(work?), Err)?, desk.keys);
+    let treasurer = (!work.balances.is_empty())
+        .then(|| treasurer_key(park))
+        .transpose()?;
     if past == Some(default) && !work.planned.is_empty() {
         let note = tr!(
             "Rows without a date start at {}.",
@@ -107,17 +90,12 @@ pub(super) fn run(
         );
         eprintln!("{}", tr!("note: {}", note));
     }
-    if let Some(reason) = &reason {
-        work.planned
-            .iter_mut()
-            .for_each(|item| backdate(&mut item.step, reason, park));
-    }
-    if registry.boundary.is_empty() && !lines.iter().any(|line| line.is_main) {
+    if registry.boundary.is_empty() && !work.has_main_meter {
         work.warnings.push(super::start::without_main_meter());
     }
     meter_file::show(&work.warnings);
-    review::doubts(&doubts, settings, args.yes || args.dry_run)?;
-    output.doubts.extend(doubts);
+    review::doubts(&work.doubts, settings, args.yes || args.dry_run)?;
+    output.doubts.append(&mut work.doubts);
     let mut report = Report {
         known: work.known,
         items: Vec::new(),
@@ -129,8 +107,8 @@ pub(super) fn run(
         report.items = work
             .planned
             .into_iter()
-            .chain(balances.into_iter().flat_map(|(_, planned)| planned))
-            .map(|item| told(item, None))
+            .chain(work.balances)
+            .map(|item| Item::new(item, None))
             .collect();
     } else {
         report.keys = keys.save(args.no_passphrase)?;
@@ -139,24 +117,20 @@ pub(super) fn run(
         }
         if report.check().is_ok() {
             open_bands(&work, &keys, park)?;
-            if let Some((treasurer, planned)) = &balances {
-                report.register(planned, treasurer, park)?;
+            if let Some(treasurer) = &treasurer {
+                report.register(&work.balances, treasurer, park)?;
             }
         }
     }
     output.print(&report, |writer| {
-        for told in &report.items {
-            match &told.outcome {
+        for item in &report.items {
+            let line = tr!("line {}", item.line);
+            match &item.outcome {
                 Some(outcome) if !outcome.is_accepted() => {
-                    let (name, sentence) = (&outcome.name, &outcome.sentence);
-                    writeln!(
-                        writer,
-                        "line {}, {}: {name}: {sentence}",
-                        told.line, told.what
-                    )?;
+                    let (name, sentence) = (&outcome.name, translated(&outcome.sentence));
+                    writeln!(writer, "{line}, {}: {name}: {sentence}", item.what)?;
                 }
-                // Keys and meters are called by the ids that they have got.
-                _ => writeln!(writer, "line {}: {}", told.line, told.what)?,
+                _ => writeln!(writer, "{line}: {}", item.what)?,
             }
         }
         writeln!(writer, "{}", report.summary())?;
@@ -171,72 +145,67 @@ fn office_key(park: &Park<'_>) -> Result<SigningKey, Failure> {
     park.first_key(&[REGISTRAR_KEY, TREASURER_KEY, REGISTRAR_KEY])
 }
 
-/// Adds the legal details that differ from those recorded.
-fn plan_details(work: &mut Work, park: &Park<'_>, registry: &Registry) -> Result<(), Failure> {
-    for (&participant, (line, listed)) in &work.details {
-        let mut old = None;
-        if registry
-            .participants
-            .iter()
-            .any(|known| known.id == participant)
-        {
-            let account = park
-                .private_client(office_key(park)?)?
-                .invoices(participant)?
-                .account;
-            old = account.and_then(|mut account| account.details.pop());
-        }
-        let (_, old) = old.unwrap_or_default();
-        let party = Box::new(plan::updated(&old, listed));
-        if *party != old {
-            let what = format!(
-                "details of #{participant}: {} {} {}",
-                party.legal_name, party.tax_id, party.bank_account
-            );
-            work.planned.push(Planned {
-                line: *line,
-                what,
-                step: Step::Alone(Action::RecordParty { participant, party }),
-            });
-        }
-    }
-    Ok(())
+fn treasurer_key(park: &Park<'_>) -> Result<SigningKey, Failure> {
+    park.own_key(TREASURER_KEY).map_err(|failure| {
+        failure.with_next(tr!(
+            "opening balances need treasurer.pem. Copy it here, or import the list without them \
+             and have the treasurer import it again"
+        ))
+    })
 }
 
-fn backdate(step: &mut Step, reason: &str, park: &Park<'_>) {
-    let action = match step.clone() {
-        Step::Listed(Registration::Point(point)) => Action::RegisterPoint(point),
-        Step::Listed(Registration::Meter(meter)) => Action::RegisterMeter(meter),
-        Step::Listed(_) => return,
-        Step::Alone(action) => action,
-    };
-    if action
-        .effective_from()
-        .is_some_and(|from| from < park.status.next_open())
-    {
-        *step = Step::Alone(action.backdate(reason));
+/// Answers the planner. A failed lookup fails the whole plan.
+struct Desk<'a> {
+    park: &'a Park<'a>,
+    registry: &'a Registry,
+    registered: Vec<(PublicKey, Role)>,
+    keys: Keys<'a>,
+    failure: Option<Failure>,
+}
+
+impl Desk<'_> {
+    fn attempt<T>(&mut self, work: impl FnOnce(&mut Self) -> Result<T, Failure>) -> Option<T> {
+        let result = self.failure.is_none().then(|| work(self))?;
+        result.map_err(|failure| self.failure = Some(failure)).ok()
+    }
+}
+
+impl Sources for Desk<'_> {
+    fn time(&self, text: &str) -> Result<DeliveryInterval, String> {
+        let first = text.parse::<Moment>()?.first(self.park.clock());
+        first.map_err(|_| tr!("expected a date such as 2027-01-05"))
+    }
+
+    fn keys(&self) -> Vec<(PublicKey, Role)> {
+        self.registered.clone()
+    }
+
+    fn generate(&mut self, role: Role) -> Option<PublicKey> {
+        let name = match role {
+            Role::Meter(meter) => meter_key(meter),
+            Role::Tenant(tenant) => format!("tenant-{tenant}.pem"),
+            _ => return None,
+        };
+        self.attempt(|desk| desk.keys.provide(&name))
+    }
+
+    fn account(&mut self, id: ParticipantId) -> Option<Customer> {
+        self.attempt(|Desk { park, registry, .. }| {
+            let client = park.private_client(office_key(park)?)?;
+            Ok(accounts::customer(&client, id, park.office(registry))?)
+        })
     }
 }
 
 /// Adds the time-of-use registers to each opening reading that has none yet.
-fn open_bands(work: &Work, keys: &Keys<'_>, park: &Park<'_>) -> Result<(), Failure> {
+fn open_bands(work: &ListPlan, keys: &Keys<'_>, park: &Park<'_>) -> Result<(), Failure> {
     for (meter, read) in &work.opening {
         let known = park.private_client(office_key(park)?)?.registers(
             *meter,
             read.interval,
             read.interval,
         )?;
-        let has_bands = known
-            .billing
-            .iter()
-            .flat_map(|it| &it.reads)
-            .any(|it| it.bands.is_some());
-        if has_bands
-            || known
-                .registers
-                .iter()
-                .all(|it| it.register != read.register)
-        {
+        if !tenants::needs_bands(&known, read) {
             continue;
         }
         let is_own = |key: &SigningKey| {
@@ -251,15 +220,35 @@ fn open_bands(work: &Work, keys: &Keys<'_>, park: &Park<'_>) -> Result<(), Failu
     Ok(())
 }
 
-fn at(line: u64, (what, next): (String, String)) -> Failure {
-    Failure::usage(what, next).on_line(line)
-}
+impl Item {
+    fn new(planned: Planned, outcome: Option<ItemOutcome>) -> Item {
+        let Planned {
+            line, what, action, ..
+        } = planned;
+        Item {
+            line,
+            what,
+            outcome,
+            action,
+        }
+    }
 
-fn told(planned: Planned, outcome: Option<ItemOutcome>) -> Told {
-    Told {
-        line: planned.line,
-        what: planned.what,
-        outcome,
+    /// Its place in the summary, if it is counted there.
+    fn kind(&self) -> Option<usize> {
+        Some(
+            match self.action.backdated().as_ref().unwrap_or(&self.action) {
+                Action::RegisterParticipant(_) => 0,
+                Action::AddKey { .. } => 1,
+                Action::RegisterPoint(_) => 2,
+                Action::RegisterMeter(_)
+                | Action::InstallMeter { .. }
+                | Action::RegisterBoundaryMeter(_) => 3,
+                Action::SetLease { .. } => 4,
+                Action::Deposit { .. } | Action::ReversePayment { .. } => 5,
+                Action::RecordParty { .. } => 6,
+                _ => return None,
+            },
+        )
     }
 }
 
@@ -270,29 +259,25 @@ impl Report {
         key: &SigningKey,
         park: &Park<'_>,
     ) -> Result<(), Failure> {
-        let listed = |item: &Planned| match &item.step {
-            Step::Listed(registration) => Some(registration.clone()),
-            Step::Alone(_) => None,
-        };
-        let lists = planned.chunk_by(|a, b| listed(a).and(listed(b)).is_some());
+        let lists = planned.chunk_by(|a, b| a.registration().and(b.registration()).is_some());
         for part in lists.flat_map(|list| list.chunks(ITEMS_PER_EVENT)) {
-            let action = match &part[0].step {
-                Step::Alone(action) => action.clone(),
-                Step::Listed(_) => Action::Register(part.iter().filter_map(listed).collect()),
+            let action = match Vec::from_iter(part.iter().filter_map(Planned::registration)) {
+                items if items.is_empty() => part[0].action.clone(),
+                items => Action::Register(items),
             };
             let recorded = park.submit(key, action);
             let recorded = recorded.map_err(|failure| match self.items.is_empty() {
                 true => failure,
-                false => {
-                    failure.with_next("repeat the command, which skips existing registrations")
-                }
+                false => failure.with_next(tr!(
+                    "repeat the command, which skips existing registrations"
+                )),
             })?;
             let outcomes = &recorded.outcome.items;
             if outcomes.len() != part.len() {
                 recorded.check()?;
             }
             let outcomes = part.iter().cloned().zip(outcomes.iter().cloned());
-            let items = outcomes.map(|(item, outcome)| told(item, Some(outcome)));
+            let items = outcomes.map(|(item, outcome)| Item::new(item, Some(outcome)));
             self.items.extend(items);
             self.entries.push(recorded.staged_text());
         }
@@ -300,54 +285,46 @@ impl Report {
     }
 
     fn refused(&self) -> impl Iterator<Item = &ItemOutcome> {
-        let outcomes = self.items.iter().filter_map(|told| told.outcome.as_ref());
+        let outcomes = self.items.iter().filter_map(|item| item.outcome.as_ref());
         outcomes.filter(|outcome| !outcome.is_accepted())
     }
 
     /// How many of each kind, in the order in which they are registered.
     fn summary(&self) -> String {
-        let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
-        let done = |told: &&Told| told.outcome.as_ref().is_none_or(ItemOutcome::is_accepted);
-        for told in self.items.iter().filter(done) {
-            let kind = told.what.split(' ').next().unwrap_or_default();
-            *counts.entry(kind).or_default() += 1;
-        }
-        let mut parts: Vec<String> = ["participant", "key", "point", "meter", "lease", "balance"]
-            .iter()
-            .filter_map(|kind| Some((kind, counts.get(kind)?)))
-            .map(|(kind, count)| format!("{count} {kind}{}", if *count == 1 { "" } else { "s" }))
-            .collect();
-        parts.extend(
-            counts
-                .get("details")
-                .map(|count| format!("legal details of {count}")),
-        );
-        if parts.is_empty() {
-            parts.push("nothing".to_owned());
-        }
-        let is_planned = self
-            .items
-            .first()
-            .is_some_and(|told| told.outcome.is_none());
-        let done = match is_planned {
-            true => "would be registered",
-            false => "registered",
+        let is_done = |item: &&Item| item.outcome.as_ref().is_none_or(ItemOutcome::is_accepted);
+        let count = |kind| {
+            self.items
+                .iter()
+                .filter(is_done)
+                .filter(|it| it.kind() == Some(kind))
+                .count()
         };
-        let known = match self.known {
-            0 => String::new(),
-            known => format!("; {known} already registered"),
-        };
-        let refused = match self.refused().count() {
-            0 => String::new(),
-            refused => format!("; {refused} rejected"),
-        };
-        format!("{} {done}{known}{refused}", parts.join(", "))
+        let texts = [
+            tr!("{n} participant" | "{n} participants" % count(0)),
+            tr!("{n} key" | "{n} keys" % count(1)),
+            tr!("{n} point" | "{n} points" % count(2)),
+            tr!("{n} meter" | "{n} meters" % count(3)),
+            tr!("{n} lease" | "{n} leases" % count(4)),
+            tr!("{n} balance" | "{n} balances" % count(5)),
+            tr!("legal details of {}", count(6)),
+        ];
+        let counted = (0..).zip(texts).filter(|(kind, _)| count(*kind) > 0);
+        let list = Vec::from_iter(counted.map(|(_, text)| text)).join(&tr!(", "));
+        let mut parts = vec![match self.items.first() {
+            _ if list.is_empty() => tr!("nothing registered"),
+            Some(Item { outcome: None, .. }) => tr!("{} would be registered", list),
+            _ => tr!("{} registered", list),
+        }];
+        let refused = self.refused().count();
+        parts.extend((self.known > 0).then(|| tr!("{} already registered", self.known)));
+        parts.extend((refused > 0).then(|| tr!("{} rejected", refused)));
+        parts.join(&tr!("; "))
     }
 
     fn check(&self) -> Result<(), Failure> {
         match self.refused().next() {
             Some(item) => Err(Failure::refusal(item.code, &item.name, &item.sentence)
-                .with_next("correct the lines above and repeat the command")),
+                .with_next(tr!("correct the lines above and repeat the command"))),
             None => Ok(()),
         }
     }

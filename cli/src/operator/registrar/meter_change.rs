@@ -2,14 +2,14 @@
 
 use tr::tr;
 use wattle_client::api::Registry;
+use wattle_formats::browser::unowned_key;
 use wattle_formats::event::Action;
-use wattle_formats::keys::{PublicKey, SigningKey};
 use wattle_formats::registration::{MeterId, Ratio};
 use wattle_office::plan::meter_change::{self, MeterChange};
 use wattle_verdict::corrections::ratio_text;
 
 use super::rules::args::MeterReplaceArgs;
-use crate::client::failure::{Exit, Failure};
+use crate::client::failure::Failure;
 use crate::client::meter_setup::args::all_bands;
 use crate::client::output::Output;
 use crate::client::park::{Park, REGISTRAR_KEY};
@@ -28,7 +28,7 @@ pub(super) fn run(
         .is_some_and(|it| it.setup(interval).periodic);
     let new_key = match args.meter_key {
         Some(key) => key,
-        None if is_hand_read => unused_key()?,
+        None if is_hand_read => unowned_key(meter, Some(interval)),
         None => {
             return Err(Failure::usage(
                 tr!("a meter that reports by itself needs a new key"),
@@ -67,12 +67,4 @@ fn ask_ratio(old: Ratio, park: &Park<'_>) -> Option<Ratio> {
     );
     let answer = (old != Ratio::ONE).then(|| question::answer(park.settings, &prompt))??;
     values::ratio(&answer).ok()
-}
-
-/// A key that nobody holds, for a meter whose readings the registrar enters.
-fn unused_key() -> Result<PublicKey, Failure> {
-    let mut seed = [0; 32];
-    getrandom::fill(&mut seed)
-        .map_err(|error| Failure::new(Exit::Failure, error.to_string(), tr!("try again")))?;
-    Ok(SigningKey::from_seed(&seed).public())
 }

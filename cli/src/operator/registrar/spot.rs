@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use clap::{Args as ClapArgs, Subcommand};
+use tr::tr;
 use wattle_client::api::Registry;
 use wattle_files::{PriceOptions, PriceTable};
 use wattle_formats::event::Action;
@@ -138,16 +139,23 @@ fn set(args: &SpotSetArgs, park: &Park<'_>, registry: &Registry) -> Result<Actio
         retail: args.retail,
         tariffs,
     };
-    terms
-        .check()
-        .map_err(|error| Failure::of(Exit::Usage, &error, "correct the formulas or the bounds"))?;
+    terms.check().map_err(|error| {
+        Failure::of(
+            Exit::Usage,
+            &error,
+            tr!("correct the formulas or the bounds"),
+        )
+    })?;
     let from = park.next_open(args.from)?;
     let wheeling = registry.price_schedule(&park.genesis).terms(from).wheeling;
     if least_spread(&terms) <= wheeling {
         eprintln!(
-            "warning: the wheeling charge ({wheeling}) is at least the spread \
-             between retail and feed-in prices, so the surplus pool will rarely \
-             trade"
+            "{}",
+            tr!(
+                "warning: the wheeling charge ({wheeling}) is at least the spread between retail \
+                 and feed-in prices, so the surplus pool will rarely trade",
+                wheeling
+            )
         );
     }
     Ok(Action::SetSpotTerms {
@@ -171,7 +179,7 @@ fn prices(
         column: args.column.as_deref(),
     };
     let table = wattle_files::prices_as(&bytes, options, &meter_file::options(&args.words)?)
-        .map_err(|error| Failure::of(Exit::Usage, &error, "correct the table"))?;
+        .map_err(|error| Failure::of(Exit::Usage, &error, tr!("correct the table")))?;
     meter_file::show(&table.how);
     check(&table, registry, park)?;
     eprintln!("{}", told(&table, park));
@@ -203,21 +211,28 @@ fn told(table: &PriceTable, park: &Park<'_>) -> String {
     let ends = ends.clone().next().zip(ends.last());
     let period = ends.map_or_else(String::new, |(first, last)| {
         let text = |interval: DeliveryInterval| park.interval_text(interval);
-        format!("{} to {}", text(*first), text(last.next()))
+        tr!("{0} to {1}", text(*first), text(last.next()))
     });
     let values = || table.prices.values().copied();
     let [least, most] = [values().min(), values().max()].map(Option::unwrap_or_default);
     let (names, unit) = (
-        if table.ends { "ends" } else { "starts" },
+        if table.ends {
+            tr!("of intervals" => "ends")
+        } else {
+            tr!("of intervals" => "starts")
+        },
         if table.per_mwh { "MWh" } else { "kWh" },
     );
-    format!(
-        "{period}: {} intervals priced from {} to {}; read as {}-minute prices \
-         in CNY/{unit}, with times marking interval {names}",
+    tr!(
+        "{period}: {0} intervals priced from {1} to {2}; read as {3}-minute prices in CNY/{unit}, \
+         with times marking interval {names}",
         table.prices.len(),
         shown::price(least),
         shown::unit_price(most),
         table.minutes,
+        period,
+        unit,
+        names
     )
 }
 
@@ -228,17 +243,20 @@ fn check(table: &PriceTable, registry: &Registry, park: &Park<'_>) -> Result<(),
         let terms = registry.spot.as_ref().and_then(|spot| spot.at(*interval));
         let Some((terms, _)) = terms else {
             return Err(Failure::usage(
-                format!("spot pricing is not active at {at}"),
-                "activate it with: wattle registrar spot set",
+                tr!("spot pricing is not active at {at}", at),
+                tr!("activate it with: wattle registrar spot set"),
             ));
         };
         if !(terms.floor..=terms.cap).contains(price) {
             return Err(Failure::usage(
-                format!(
-                    "{price} at {at} is outside the spot price limits of {} to {}",
-                    terms.floor, terms.cap
+                tr!(
+                    "{price} at {at} is outside the spot price limits of {0} to {1}",
+                    terms.floor,
+                    terms.cap,
+                    price,
+                    at
                 ),
-                "check the unit, and use --as MWh for prices in CNY/MWh",
+                tr!("check the unit, and use --as MWh for prices in CNY/MWh"),
             ));
         }
     }

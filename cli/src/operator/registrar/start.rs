@@ -72,7 +72,7 @@ pub(super) fn run(
         .filter(|it| (is_new || park.genesis.is_move_in()) && it.node >= RECORD_EDITION)
     {
         let action = (edition.park < edition.node).then_some(Action::SetEdition(edition.node));
-        planned.push((format!("edition {}", edition.node), action));
+        planned.push((tr!("edition {}", edition.node), action));
     }
     // Whether tenants pay the utility's demand price depends on their leases, so it is no default.
     if (registry.month_terms.is_empty() || past.is_some())
@@ -82,7 +82,13 @@ pub(super) fn run(
         let plain = published::current(&registry.tariffs, from).filter(|row| row.prices.is_some());
         let table = plain.filter_map(published::recognize).next();
         if let Some(charges) = table.and_then(published::monthly_charges) {
-            eprintln!("note: {charges}; without --demand, tenants pay no demand charge");
+            eprintln!(
+                "{}",
+                tr!(
+                    "note: {charges}; without --demand, tenants pay no demand charge",
+                    charges
+                )
+            );
         }
     }
     for action in planned.iter().filter_map(|(_, action)| action.as_ref()) {
@@ -110,7 +116,7 @@ pub(super) fn run(
         };
         let since = park.interval_text(from);
         let mut step = Step {
-            told: format!("{what}: already active"),
+            told: tr!("{what}: already active", what),
             what,
             from: action.as_ref().map(|_| from),
             outcome: None,
@@ -122,12 +128,17 @@ pub(super) fn run(
                 if needs_all_nodes(&action) && !park.status.unreached.is_empty() =>
             {
                 eprintln!(
-                    "warning: not set: {}; repeat this command when all nodes are online",
-                    step.what
+                    "{}",
+                    tr!(
+                        "warning: not set: {}; repeat this command when all nodes are online",
+                        step.what
+                    )
                 );
-                step.told = format!("{}: postponed", step.what);
+                step.told = tr!("{}: postponed", step.what);
             }
-            (Some(_), None) => step.told = format!("{}: would take effect at {since}", step.what),
+            (Some(_), None) => {
+                step.told = tr!("{0}: would take effect at {since}", step.what, since)
+            }
             (Some(action), Some(key)) => {
                 let is_optional = is_billing(&action) || matches!(action, Action::SetEdition(_));
                 let action = match action {
@@ -153,12 +164,15 @@ pub(super) fn run(
                 };
                 recorded.check().inspect_err(|_| {
                     eprintln!(
-                        "{} was rejected; the earlier steps remain in effect",
-                        step.what
+                        "{}",
+                        tr!(
+                            "{} was rejected; the earlier steps remain in effect",
+                            step.what
+                        )
                     );
                 })?;
                 let staged = recorded.staged_text();
-                step.told = format!("{}: effective {since}; {staged}", step.what);
+                step.told = tr!("{0}: effective {since}; {staged}", step.what, since, staged);
                 step.outcome = Some(recorded.outcome);
             }
         }
@@ -234,7 +248,7 @@ fn resale_cap(
         steps: Vec::new(),
         resale_cap_bp: Some(cap),
     });
-    let what = format!("resale cap {}", shown::percent(i128::from(cap)));
+    let what = tr!("resale cap {}", shown::percent(i128::from(cap)));
     Ok(Some((
         what,
         current

@@ -41,7 +41,7 @@ pub(crate) fn run(
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
     let (client, participant) = park.reader_of(args)?;
-    let registry = park.client.registry()?;
+    let registry = park.registry()?;
     let report = AccountReport::fetch(&park, &registry, &client, participant)?;
     output.print(&report, |writer| {
         writeln!(

@@ -13,7 +13,7 @@ use wattle_formats::registration::{ParticipantId, Role};
 use wattle_market::exposure::energy_per_interval;
 use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_market::units::Price;
-use wattle_words::language::translated;
+use wattle_reports::labels::role_name;
 use wattle_words::shown;
 use wattle_words::table::Table;
 use wattle_words::text::printable;
@@ -57,7 +57,7 @@ pub(crate) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Fa
         return Err(failure);
     }
     let park = Park::open(settings)?;
-    let registry = park.client.registry()?;
+    let registry = park.registry()?;
     let key = key(settings)?;
     let role = match &key {
         Some(key) => park.client.key(&key.public()).ok().map(|known| known.role),
@@ -156,7 +156,7 @@ fn text(overview: &Overview, registry: &Registry, park: &Park<'_>) -> String {
     );
     let who = match (&overview.participant, &overview.role, &overview.key) {
         (Some(whose), ..) => printable(&whose.to_string()),
-        (None, Some(role), _) => tr!("Role: {}", translated(&role.to_string())),
+        (None, Some(role), _) => tr!("Role: {}", role_name(*role)),
         (None, None, Some(_)) => tr!("Key not registered yet"),
         (None, None, None) => tr!("No key created yet"),
     };
@@ -174,8 +174,9 @@ fn text(overview: &Overview, registry: &Registry, park: &Park<'_>) -> String {
     }
     if overview.waiting > 0 {
         lines.push(tr!(
-            "Pending      1 unconfirmed event: wattle outbox resend"
-                | "Pending      {n} unconfirmed events: wattle outbox resend" % overview.waiting
+            "Pending      1 unconfirmed submission: wattle outbox resend"
+                | "Pending      {n} unconfirmed submissions: wattle outbox resend"
+                    % overview.waiting
         ));
     }
     lines.push(String::new());

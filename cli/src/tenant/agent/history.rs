@@ -66,7 +66,7 @@ impl Past {
     ) -> Result<Past, Failure> {
         let park = Park::open(settings)?;
         let (client, participant) = park.private_of(&args.who)?;
-        let registry = park.client.registry()?;
+        let registry = park.registry()?;
         let point = point_of(args.point, &args.who, settings)?;
         let known = registry.points.iter().find(|known| known.point.id == point);
         let known = known.filter(|known| known.point.participant == participant);

@@ -262,6 +262,9 @@ fn chart(plan: &Plan, capacity: WattHours) -> Markup {
 
 fn html(writer: &mut dyn Write, report: &Report<'_>, offset: i16) -> io::Result<()> {
     let mut document = Document::new(tr!("Battery dispatch plan for point {}", report.point));
+    if let Some(trouble) = &report.plan.trouble {
+        document.text(trouble.to_string());
+    }
     document.text(expected(&report.plan));
     document.text(report.peak.text(report.site));
     let capacity = report.site.battery.capacity;

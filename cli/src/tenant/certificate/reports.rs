@@ -5,6 +5,7 @@ use wattle_analysis::deliveries::Deliveries;
 use wattle_analysis::green_use::GreenUse;
 use wattle_formats::hash::sha256;
 use wattle_market::point::PointId;
+use wattle_reports::labels::point_name;
 use wattle_verdict::reports::deliveries::List;
 use wattle_verdict::reports::matched::Matched;
 use wattle_words::moment::of_month;
@@ -31,7 +32,10 @@ pub(super) fn matched(args: &MatchArgs, output: &mut Output<'_>) -> Result<(), F
     let uses = GreenUse::read_of(&export.directory, Some(point), from, to)?;
     let report = Matched::new(export.basis((from, to))?, (point, &uses), clean, set);
     let report = report.ok_or_else(|| {
-        let what = tr!("{point} has no settled interval in this period", point);
+        let what = tr!(
+            "{point} has no settled interval in this period",
+            point = point_name(point)
+        );
         Failure::new(
             Exit::Failure,
             what,

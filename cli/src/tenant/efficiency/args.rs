@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use clap::{ArgGroup, Args as ClapArgs, Subcommand};
+use wattle_efficiency::hours::OpeningHours;
 use wattle_efficiency::inputs::Measure;
 use wattle_market::units::Price;
 use wattle_words::amount;
@@ -15,7 +16,7 @@ use crate::client::park::WhoArgs;
 pub(crate) enum EfficiencyCommand {
     /// Show findings, alerts and verified savings for your point or a meter file
     Report(Box<EfficiencyReportArgs>),
-    /// Record a measure, temperatures or production volumes for your point
+    /// Record a measure, opening hours, temperatures or production volumes for your point
     Record(EfficiencyRecordArgs),
 }
 
@@ -43,6 +44,9 @@ pub(crate) struct EfficiencyReportArgs {
     /// chiller=2026-07-01..2026-08-15; repeatable
     #[arg(long, value_name = "NAME=DATE", requires = "file")]
     pub(crate) measure: Vec<Measure>,
+    /// Opening hours, such as "Mon-Fri 08:00-18:00; Sat 08:00-12:00", or auto to infer them
+    #[arg(long, value_name = "HOURS", requires = "file")]
+    pub(crate) opening_hours: Option<OpeningHours>,
     /// Generation readings of at least three nearby solar plants; repeatable
     #[arg(long, value_name = "FILE", requires = "file")]
     pub(crate) neighbors: Vec<PathBuf>,
@@ -87,7 +91,10 @@ pub(crate) struct EfficiencyRecordArgs {
     /// Table with dates and a temperature, production or holiday column; repeatable
     #[arg(long, value_name = "FILE", group = "records")]
     pub(crate) conditions: Vec<PathBuf>,
+    /// Opening hours, such as "Mon-Fri 08:00-18:00; Sat 08:00-12:00", or auto to infer them
+    #[arg(long, value_name = "HOURS", group = "records")]
+    pub(crate) opening_hours: Option<OpeningHours>,
     /// Record the temperatures for all tenants, with the registrar's key
-    #[arg(long, conflicts_with_all = ["point", "measure", "remove"])]
+    #[arg(long, conflicts_with_all = ["point", "measure", "remove", "opening_hours"])]
     pub(crate) all_tenants: bool,
 }

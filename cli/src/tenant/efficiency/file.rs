@@ -51,12 +51,13 @@ pub(super) fn analyze(
             // The meter reader supports more formats, and explains those that it rejects.
             table => table.unwrap_or_default(),
         };
-    let inputs = conditions::read(
+    let mut inputs = conditions::read(
         conditions::of(&table),
         &args.conditions,
         &args.measure,
         OFFSET,
     )?;
+    inputs.opening_hours = args.opening_hours;
     let mut site = match &table.consumption[..] {
         [column] if options.values != Some(ValueKind::Register) => analysis.of_days(column)?,
         _ => analysis.of_intervals(path, &table)?,

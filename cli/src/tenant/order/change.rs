@@ -34,7 +34,7 @@ pub(super) fn change(
             limit.unwrap_or(open.limit),
         ),
     };
-    let (registry, now) = (park.client.registry()?, now(park));
+    let (registry, now) = (park.registry()?, now(park));
     let balance = park
         .private_client(key.clone())?
         .balance(park.holder(&key.public())?)?;

@@ -35,7 +35,7 @@ pub(super) fn print(
     park: &Park<'_>,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let registry = park.client.registry()?;
+    let registry = park.registry()?;
     let too_large = || {
         Failure::usage(
             tr!("the order's maximum cost is too large to calculate"),

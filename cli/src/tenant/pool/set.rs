@@ -17,7 +17,7 @@ pub(crate) fn run(
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
     let (point, next) = (own_point(args.point, settings)?, park.status.next_open());
-    let registry = park.client.registry()?;
+    let registry = park.registry()?;
     let grid = price::dearest_grid_price(point, next, (&registry, &park.genesis));
     if let Some(text) = order::unsaleable(args.ask_limit, grid) {
         eprintln!("{text}");

@@ -42,7 +42,7 @@ pub(crate) fn run(
     let park = Park::open(settings)?;
     let (client, participant) = park.private_of(&args.who)?;
     let open = client.orders(participant)?;
-    let mut points = park.client.registry()?.points;
+    let mut points = park.registry()?.points;
     points.retain(|known| {
         known.point.participant == participant && args.point.is_none_or(|id| id == known.point.id.0)
     });

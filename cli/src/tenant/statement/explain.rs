@@ -72,7 +72,14 @@ pub(super) fn run(
     };
     output.print(&shown, |writer| {
         if let Some(seal) = shown.opening_seal {
-            paragraph(writer, &tr!("Entry {} is the opening seal of this extract, and is cited for all earlier registrations and terms.", seal))?;
+            paragraph(
+                writer,
+                &tr!(
+                    "Entry {} is the opening seal of this extract, and is cited for all earlier \
+                     registrations and terms.",
+                    seal
+                ),
+            )?;
         }
         Page {
             writer,
@@ -104,12 +111,17 @@ struct Page<'a, 'w> {
     of: &'a Explanation,
 }
 
+/// An amount of one interval, in nano-yuan, with its unit.
+fn money(nano: impl Into<i128>) -> String {
+    shown::detailed(nano.into())
+}
+
 /// `a is b` for amounts: below zero, the point pays.
 fn received(amount: Money) -> String {
     if amount.0 < 0 {
-        tr!("pays {}", Money(amount.0.saturating_neg()))
+        tr!("pays {}", money(-i128::from(amount.0)))
     } else {
-        tr!("receives {amount}", amount)
+        tr!("receives {amount}", amount = money(amount.0))
     }
 }
 
@@ -173,8 +185,8 @@ impl Page<'_, '_> {
                 "The point {0}. At grid prices only, it {1}. See ledger entry {2}.",
                 received(of.credit),
                 match of.grid_alone.0 {
-                    ..0 => tr!("would pay {}", Money(of.grid_alone.0.saturating_neg())),
-                    _ => tr!("would receive {}", of.grid_alone),
+                    ..0 => tr!("would pay {}", money(-i128::from(of.grid_alone.0))),
+                    _ => tr!("would receive {}", money(of.grid_alone.0)),
                 },
                 of.entry
             ),
@@ -355,7 +367,7 @@ impl Page<'_, '_> {
         }
         for fill in &order.fills {
             let by = match fill.role {
-                Some(role) => tr!("as {}", role.name()),
+                Some(role) => tr!("as {}", translated(role.name())),
                 None => tr!("in the day-ahead auction"),
             };
             said.push_str(&tr!(
@@ -373,7 +385,7 @@ impl Page<'_, '_> {
         let limit = match order.bundle {
             Some(least) => tr!(
                 "in a block order with net proceeds of at least {least}",
-                least
+                least = money(least.0)
             ),
             None => tr!("at {} or better", order.limit),
         };
@@ -535,11 +547,11 @@ impl Page<'_, '_> {
                 format!("  {}", purpose(amount)),
                 shown::kwh(amount.quantity.0.into()),
                 shown::price(amount.price),
-                shown::exact_yuan(amount.amount.0.into()),
+                shown::detailed_yuan(amount.amount.0.into()),
             ]);
         }
         let empty = String::new;
-        let sum = shown::exact_yuan(sum.0.into());
+        let sum = shown::detailed_yuan(sum.0.into());
         table.row(vec![tr!("  total"), empty(), empty(), sum]);
         table.write(self.writer, "")
     }
@@ -562,12 +574,12 @@ impl Page<'_, '_> {
                 &tr!(
                     "  Using only the grid would have saved {}. Forward trades are binding even \
                      if actual consumption or generation differs.",
-                    Money(-gain.0)
+                    money(-gain.0)
                 ),
             ),
             Some(gain) => paragraph(
                 self.writer,
-                &tr!("  Trading in the park saved {gain}.", gain),
+                &tr!("  Trading in the park saved {gain}.", gain = money(gain.0)),
             ),
             None => Ok(()),
         }
@@ -609,7 +621,11 @@ impl Page<'_, '_> {
                     tr!("point {}", delivery.to.0)
                 )
             } else {
-                tr!("Received {0} from {1}", delivery.quantity, delivery.from)
+                tr!(
+                    "Received {0} from {1}",
+                    delivery.quantity,
+                    tr!("point {}", delivery.from.0)
+                )
             };
             paragraph(
                 self.writer,

@@ -7,11 +7,12 @@ mod reconcile;
 #[cfg(test)]
 mod tests;
 
-use super::{Booking, Cause, MonthClose, Restatement, TrueUp};
+use super::{Booking, Cause, Change, MonthClose, Restatement, TrueUp};
 use crate::billing::{OPENING_BALANCE, UtilityBill};
 use crate::derived::{Dispute, Fact};
 use crate::entry::Entry;
 use crate::event::{Action, SignedEvent};
+use crate::keys::PublicKey;
 use crate::record::Override;
 use crate::registration::{MeterKind, ParticipantId};
 use account::AccountMonth;
@@ -38,6 +39,8 @@ pub struct Books {
     overrides: BTreeMap<LocalMonth, Vec<Override>>,
     /// Each with the number of closes that preceded it. An answer or a credit note settles it.
     open_disputes: Vec<(usize, Dispute)>,
+    /// Each with the number of closes that preceded it.
+    changes: Vec<(usize, Change)>,
 }
 
 #[derive(Debug, Clone, Encode, Decode)]
@@ -69,7 +72,7 @@ impl Books {
             } => self.read(*participant, fact),
             Entry::Event { signed, outcome } if outcome[..] == [0] => {
                 if let Ok(event) = SignedEvent::parse(signed) {
-                    self.read_action(&event.body().action);
+                    self.read_action(event.body().author, &event.body().action);
                 }
             }
             _ => {}
@@ -77,7 +80,9 @@ impl Books {
     }
 
     /// Reads an accepted action, for a caller who passes the facts to [`Books::read`].
-    pub fn read_action(&mut self, action: &Action) {
+    pub fn read_action(&mut self, author: PublicKey, action: &Action) {
+        let change = Change::of(author, action).map(|it| (self.closes.len(), it));
+        self.changes.extend(change);
         match action {
             Action::Withdraw {
                 participant,

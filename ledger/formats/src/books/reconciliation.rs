@@ -1,6 +1,7 @@
 //! The reconciliation of a month: three balances and their checks
 //! (docs/reference/reconciliation.md).
 
+pub(super) mod change;
 pub(super) mod check;
 pub(super) mod inputs;
 pub(super) mod limits;
@@ -9,6 +10,7 @@ use crate::billing::UtilityBill;
 use crate::derived::Dispute;
 use crate::record::Override;
 use crate::registration::ParticipantId;
+use change::Change;
 use check::{Check, CheckCode, CheckOutcome};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -22,6 +24,9 @@ use wattle_market::units::{Money, Price, WattHours};
 pub struct Reconciliation {
     /// The month.
     pub month: LocalMonth,
+    /// The park's offset from UTC.
+    #[serde(default)]
+    pub utc_offset_minutes: i16,
     /// Whether it is calculated from a draft.
     pub is_draft: bool,
     /// The utility's bill, if it is recorded.
@@ -38,6 +43,9 @@ pub struct Reconciliation {
     pub payouts: Vec<Payout>,
     /// Disputes about the month or filed in that time, unless an answer or a credit note followed.
     pub open_disputes: Vec<Dispute>,
+    /// Changes that office browsers signed since the previous close, or that start in the month.
+    #[serde(default)]
+    pub browser_changes: Vec<Change>,
     /// The checks, by code and subject.
     pub checks: Vec<Check>,
     /// Warnings about the draft's inputs that the approval overrode.

@@ -5,7 +5,7 @@ use crate::State;
 use crate::journal::AccountId;
 use std::collections::{BTreeMap, BTreeSet};
 use wattle_formats::books::{Books, ReconciliationInputs, TariffInForce};
-use wattle_formats::registration::{MeterKind, ParticipantId, TariffId};
+use wattle_formats::registration::{MeterKind, ParticipantId, Role, TariffId};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::units::Price;
 
@@ -45,6 +45,12 @@ impl State {
         let mut active = points().filter(|it| !registry.tenancy().has_ended(it.id, gate));
         inputs.utc_offset_minutes = registry.utc_offset_minutes();
         inputs.ratings = plants.map(|(id, it)| (*id, it.rated_w)).collect();
+        let clerks = registry
+            .keys()
+            .iter()
+            .filter(|(_, it)| it.role == Role::Clerk);
+        inputs.office_browsers = clerks.map(|(key, _)| *key).collect();
+        inputs.owners = points().map(|it| (it.id, it.participant)).collect();
         inputs.departures = self.departures();
         inputs.debts = self.invoiced_debts();
         inputs.has_uninvoiced_charges = self.months.from().as_ref().is_none_or(has_point_before);

@@ -2,13 +2,13 @@
 
 use crate::billing::MonthStatus;
 use crate::{State, ensure};
-use wattle_formats::browser::{Authority, BrowserKey, BrowserLimits, days_after};
+use wattle_formats::browser::{Authority, BrowserKey, BrowserLimits, days_after, is_unowned_key};
 use wattle_formats::event::{Action, OrderChange, OrderItem};
 use wattle_formats::limits::{
-    BROWSER_NOTICE_DAYS_MAX, BROWSER_TARIFF_DAYS_MAX, SCHEDULE_ENTRIES_MAX,
-    UNCONFIRMED_DEPOSITS_MAX,
+    BROWSER_NOTICE_DAYS_MAX, BROWSER_REGISTRATIONS_MAX, BROWSER_TARIFF_DAYS_MAX,
+    SCHEDULE_ENTRIES_MAX, UNCONFIRMED_DEPOSITS_MAX,
 };
-use wattle_formats::registration::{ParticipantId, Role, TariffId, is_text};
+use wattle_formats::registration::{MeterId, ParticipantId, Role, TariffId, is_text};
 use wattle_formats::rejection::Rejection;
 use wattle_formats::supply::SupplyOffer;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
@@ -74,6 +74,11 @@ impl State {
             holder,
             values,
         })
+    }
+
+    /// Whether an action is within a browser key's allow-list and limits.
+    pub fn permits(&self, browser: &BrowserKey, action: &Action) -> bool {
+        self.permit(browser, action).is_ok()
     }
 
     /// Adds the accepted items to the daily total.
@@ -164,8 +169,53 @@ impl Check<'_> {
             Action::SetGridLines { month, lines, .. } => {
                 self.utility_bill(*month, &[lines.power_factor, lines.overrun, lines.exports])
             }
-            _ => Ok(()),
+            Action::Backdate { .. } => action.backdated().map_or(Ok(()), |it| self.tenancy(&it)),
+            _ => self.tenancy(action),
         }
+    }
+
+    /// A misused browser must not fill the registry, redirect a plant's income, or obtain a key
+    /// that outlives its own.
+    fn tenancy(&self, action: &Action) -> Result<(), Rejection> {
+        let registry = &self.state.registry;
+        let from = action.effective_from();
+        ensure(
+            from.is_none_or(|from| from <= self.horizon()),
+            Rejection::BrowserTermLimit,
+        )?;
+        let has_room = |count| {
+            ensure(
+                count < BROWSER_REGISTRATIONS_MAX,
+                Rejection::BrowserTermLimit,
+            )
+        };
+        let is_consumption = |id: MeterId| {
+            let meter = registry.meters().get(&id);
+            registry.boundary().get(id).is_none() && meter.is_none_or(|it| !it.kind.is_credit())
+        };
+        let is_allowed = match action {
+            Action::RegisterParticipant(_) => return has_room(registry.participants().len()),
+            Action::RegisterPoint(_) => return has_room(registry.points().len()),
+            Action::RegisterMeter(meter) | Action::InstallMeter { meter, .. } => {
+                has_room(registry.meters().len())?;
+                !meter.kind.is_credit() && is_unowned_key(&meter.key, meter.id, None)
+            }
+            Action::ReplaceMeter {
+                meter,
+                interval,
+                key,
+                ..
+            } => is_consumption(*meter) && is_unowned_key(key, *meter, Some(*interval)),
+            Action::AssignMeter { meter, .. } => is_consumption(*meter),
+            Action::AmendMeter(amendment) => is_consumption(amendment.meter),
+            _ => true,
+        };
+        ensure(is_allowed, Rejection::BrowserMeterLimit)
+    }
+
+    /// The last interval in which a change may start.
+    fn horizon(&self) -> DeliveryInterval {
+        DeliveryInterval::containing(days_after(self.state.clock().time, BROWSER_TARIFF_DAYS_MAX))
     }
 
     fn price(&self, side: Side, price: Price) -> Result<(), Rejection> {
@@ -286,8 +336,7 @@ impl Check<'_> {
         from: DeliveryInterval,
         extremes: [Option<Price>; 2],
     ) -> Result<(), Rejection> {
-        let latest = days_after(self.state.clock().time, BROWSER_TARIFF_DAYS_MAX);
-        let latest = DeliveryInterval::containing(latest);
+        let latest = self.horizon();
         ensure(from <= latest, Rejection::BrowserTermLimit)?;
         self.state
             .registry

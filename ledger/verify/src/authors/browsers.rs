@@ -99,6 +99,17 @@ impl Browsers {
                 ([Record::OVERRIDES, Record::ANSWER].contains(&record.kind)
                     && has(Permission::Approval))
                     || (record.kind == Record::BAND_NAMES && has(Permission::Tariffs))
+                    || ([Record::REQUEST, Record::DECISION].contains(&record.kind)
+                        && (has(Permission::Tenancies) || has(Permission::Approval)))
+            }
+            Action::Backdate { .. } => {
+                let inner = body.action.backdated().map_or("", |it| it.name());
+                own.terms
+                    .limits
+                    .permissions
+                    .contains(&Permission::Tenancies)
+                    && inner != "set_lease"
+                    && actions(Permission::Tenancies).contains(&inner)
             }
             _ => own
                 .terms
@@ -148,5 +159,16 @@ fn actions(permission: Permission) -> &'static [&'static str] {
             "set_grid_lines",
         ],
         Permission::Approval => &["approve_month", "withdraw_approval"],
+        Permission::Tenancies => &[
+            "register_participant",
+            "register_point",
+            "register_meter",
+            "install_meter",
+            "end_point",
+            "assign_meter",
+            "replace_meter",
+            "amend_meter",
+            "set_lease",
+        ],
     }
 }

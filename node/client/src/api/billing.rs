@@ -4,7 +4,9 @@ use serde::{Deserialize, Serialize};
 use wattle_formats::bill::Note;
 use wattle_formats::billing::UtilityBill;
 use wattle_formats::derived::{Backdated, Dispute, IssuedNote};
+use wattle_formats::keys::PublicKey;
 use wattle_formats::metering::MeteringCorrection;
+use wattle_formats::record::Request;
 use wattle_formats::supply::SupplyContract;
 use wattle_market::grid_bill::GridLines;
 use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
@@ -103,6 +105,41 @@ pub struct Corrections {
     pub disputes: Vec<Dispute>,
     /// The ledger position of this response.
     pub log: Extent,
+}
+
+/// `GET /v1/requests`: private.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Requests {
+    /// The forms that wait for a signature, oldest first.
+    pub requests: Vec<WaitingRequest>,
+    /// The ledger position of this response.
+    pub log: Extent,
+}
+
+/// A form that waits for a signature.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct WaitingRequest {
+    /// The entry of its event.
+    pub entry: u64,
+    /// The key that prepared it.
+    pub key: PublicKey,
+    /// The form.
+    pub request: Request,
+}
+
+impl WaitingRequest {
+    /// The request in an entry.
+    pub fn new(entry: u64, key: PublicKey, request: Request) -> WaitingRequest {
+        WaitingRequest {
+            entry,
+            key,
+            request,
+        }
+    }
 }
 
 /// `GET /v1/disputes`: private.

@@ -92,6 +92,25 @@ pub struct Registry {
     pub log: Extent,
 }
 
+impl Registry {
+    /// Replaces each name by `#` and its ID, and removes asset numbers and plant codes.
+    pub fn hide_names(&mut self) {
+        for participant in &mut self.participants {
+            participant.name = format!("#{}", participant.id);
+        }
+        let meters = self.billing.iter_mut().flat_map(|it| &mut it.meters);
+        for (_, setup) in meters.flat_map(|it| &mut it.setups) {
+            (setup.asset, setup.plant) = (None, None);
+        }
+    }
+
+    /// Whether the node has hidden the names, because the request was not signed.
+    pub fn hides_names(&self) -> bool {
+        let is_hidden = |it: &Participant| it.name == format!("#{}", it.id);
+        !self.participants.is_empty() && self.participants.iter().all(is_hidden)
+    }
+}
+
 /// Fixed feed-in, export and wheeling prices.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]

@@ -32,6 +32,14 @@ impl Client {
         }
     }
 
+    /// The forms that wait for a signature. An older node has none.
+    pub fn requests(&self) -> Result<crate::api::Requests, ClientError> {
+        match self.private("/v1/requests") {
+            Err(error) if error.is_not_found() => Ok(crate::api::Requests::default()),
+            other => other,
+        }
+    }
+
     /// Corrections, notes and disputes.
     pub fn corrections(&self, of: Option<ParticipantId>) -> Result<Corrections, ClientError> {
         Ok(self.if_served("/v1/corrections?", of)?.unwrap_or_default())

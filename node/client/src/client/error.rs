@@ -58,7 +58,12 @@ pub enum ClientError {
     #[error(transparent)]
     Refused(Refusal),
     /// The node did not do what it was asked, for another reason.
-    #[error("{}", tr!("the node returned HTTP {0} ({1}): {2}", _0.status, _0.name, _0.detail))]
+    #[error("{}", tr!(
+        "the node returned HTTP {0} ({1}): {2}",
+        _0.status,
+        _0.name,
+        translated(&_0.detail)
+    ))]
     Problem(Box<Problem>),
     /// The answer is not what a node of this version sends.
     #[error("{}", tr!("unexpected response from {0}, which may not be a compatible Wattle node: {1}", url, reason))]
@@ -105,7 +110,7 @@ impl ClientError {
 
 /// A rule's refusal.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{}", tr!("rejected, {0} ({1}): {2}", name, code, sentence))]
+#[error("{}", tr!("rejected, {0} ({1}): {2}", name, code, translated(sentence)))]
 pub struct Refusal {
     /// The stable number.
     pub code: u16,
@@ -143,22 +148,22 @@ pub(super) enum Failure {
 
 impl Failure {
     pub(super) fn unreachable(url: &str, error: &ureq::Error, proxy: Option<&Proxy>) -> Failure {
-        let via = proxy.map_or_else(String::new, |proxy| format!(", via proxy {proxy}"));
+        let via = proxy.map_or_else(String::new, |proxy| tr!(", via proxy {proxy}", proxy));
         let url = url.to_owned();
         Failure::Elsewhere(match trouble(error) {
             Some(reason) => ClientError::Tls { url, reason },
             None => ClientError::Unreachable {
-                tried: vec![(url, format!("{error}{via}"))],
+                tried: vec![(url, translated(&error.to_string()) + &via)],
             },
         })
     }
 
     pub(super) fn of(url: &str, problem: Problem) -> Failure {
         if problem.name == TLS_ONLY {
-            let (url, reason) = (url.to_owned(), problem.detail);
+            let (url, reason) = (url.to_owned(), translated(&problem.detail));
             return Failure::Elsewhere(ClientError::Tls { url, reason });
         }
-        let detail = format!("{url}: {}", problem.detail);
+        let detail = format!("{url}: {}", translated(&problem.detail));
         match (problem.code, problem.status) {
             (Some(code), _) => {
                 let (name, sentence) = (problem.name, problem.detail);
@@ -178,7 +183,7 @@ impl Failure {
             }
             (None, 503) => Failure::Elsewhere(ClientError::NoQuorum { detail }),
             (None, 507) => Failure::Final(ClientError::Full {
-                detail: problem.detail,
+                detail: translated(&problem.detail),
             }),
             (None, status) if is_of_this_node(status) => {
                 Failure::Elsewhere(ClientError::Problem(Box::new(problem)))
@@ -186,6 +191,11 @@ impl Failure {
             (None, _) => Failure::Final(ClientError::Problem(Box::new(problem))),
         }
     }
+}
+
+/// Translates a fixed message of a node or the operating system, if the catalog has it.
+fn translated(message: &str) -> String {
+    tr!(message)
 }
 
 /// Whether a status speaks of the node that answers, or of a gateway before it, and not of the

@@ -8,6 +8,7 @@ use serde::de::DeserializeOwned;
 use std::cell::Cell;
 use std::io;
 use std::time::{Duration, Instant};
+use tr::tr;
 use ureq::config::ConfigBuilder;
 use ureq::typestate::AgentScope;
 use wattle_formats::export::gzip;
@@ -52,7 +53,7 @@ impl Response {
     pub(super) fn empty(&mut self) -> Parsed<()> {
         match self.status {
             204 => Ok(()),
-            status => Err(format!("status {status} instead of 204").into()),
+            status => Err(tr!("status {status} instead of 204", status).into()),
         }
     }
 
@@ -101,10 +102,10 @@ impl Response {
                 Some(problem) => Failure::of(url, problem),
                 // A mirror or proxy is overloaded or restarting.
                 None if is_log_file && (status == 429 || status >= 500) => {
-                    let detail = format!("{url}: status {status}");
+                    let detail = tr!("{url}: status {status}", url, status);
                     Failure::Elsewhere(ClientError::Busy { detail })
                 }
-                None => foreign(format!("status {status} without a problem document")),
+                None => foreign(tr!("status {status} without a problem document", status)),
             },
         )
     }
@@ -156,7 +157,7 @@ impl Client {
             }
             sent => {
                 let mut response = Response::read(sent).map_err(lost)?;
-                let unexpected = |it: &mut Response| Err(format!("status {}", it.status).into());
+                let unexpected = |it: &mut Response| Err(tr!("status {}", it.status).into());
                 response.interpret(url, target, &unexpected).map_err(failed)
             }
         }

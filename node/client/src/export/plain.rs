@@ -4,6 +4,7 @@ use super::{ExportError, fetch, parse, stored};
 use crate::client::{Client, ClientError};
 use std::path::{Path, PathBuf};
 use std::{fs, io};
+use tr::tr;
 use wattle_formats::export::{FILE_BYTES_MAX, gzip};
 use wattle_formats::log::tiles::{TILE_WIDTH, TilePath, beginning, files_of};
 
@@ -51,7 +52,7 @@ impl Plain {
                 continue;
             };
             let note = String::from_utf8(note).map_err(|_| ExportError::Checkpoint {
-                reason: "not UTF-8".to_owned(),
+                reason: tr!("not UTF-8"),
             })?;
             let size = parse(&note)?.size();
             match files_of(size).find(|path| !is_there(folder, path)) {

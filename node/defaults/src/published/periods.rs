@@ -8,6 +8,7 @@ use wattle_market::limits::PRICE_MAX;
 use wattle_market::tariff::CalendarTariff;
 use wattle_market::units::Price;
 use wattle_words::amount;
+use wattle_words::language::tr;
 
 use crate::days::{self, DayTable};
 
@@ -37,7 +38,12 @@ impl Periods {
         found.ok_or_else(|| {
             let name = |one: &Periods| format!("{} ({})", one.province, one.classes.join(", "));
             let known = ALL.values().map(name).collect::<Vec<_>>().join(", ");
-            format!("invalid periods {province:?} or class {class:?}: expected {known}")
+            tr!(
+                "invalid periods {province} or class {class}: expected {known}",
+                province = format!("{province:?}"),
+                class = format!("{class:?}"),
+                known
+            )
         })
     }
 
@@ -47,12 +53,12 @@ impl Periods {
     /// A description of the price that is out of range.
     pub fn prices(&self, moved: Price, fixed: Price) -> Result<CalendarTariff, String> {
         if !(0..=PRICE_MAX).contains(&moved.0) || !(-PRICE_MAX..=PRICE_MAX).contains(&fixed.0) {
-            return Err("invalid price components: expected 0 to 100 CNY/kWh".to_owned());
+            return Err(tr!("invalid price components: expected 0 to 100 CNY/kWh"));
         }
         let unit = amount::price(&self.rounded_to)?.0;
         let prices = days::tariff(&self.days, |text| {
             let percent = text.strip_suffix('%').and_then(|text| text.parse().ok());
-            let percent: i64 = percent.ok_or("expected a percentage such as 40%")?;
+            let percent: i64 = percent.ok_or(tr!("expected a percentage such as 40%"))?;
             let exact = fixed.0 * 100 + moved.0 * percent;
             Ok(Price((exact + 50 * unit).div_euclid(100 * unit) * unit))
         })?;

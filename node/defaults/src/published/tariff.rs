@@ -9,6 +9,7 @@ use wattle_market::tariff::{
     Band, BandPrice, BandRange, CalendarTariff, PriceRange, Season, Tariff,
 };
 use wattle_market::units::Price;
+use wattle_words::language::tr;
 
 /// The retail prices that a grid company published for one month and voltage.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -51,8 +52,11 @@ impl PublishedTariff {
     pub fn month_warning(&self, applied_to: LocalMonth) -> Option<String> {
         let month = self.month().filter(|month| *month != applied_to)?;
         let name = &self.name;
-        Some(format!(
-            "table {name} is valid for {month} but is applied to {applied_to}"
+        Some(tr!(
+            "table {name} is valid for {month} but is applied to {applied_to}",
+            name,
+            month,
+            applied_to
         ))
     }
 

@@ -20,18 +20,20 @@ pub(crate) fn counter_question(series: &Series, is_power: bool) -> Option<Reason
     if is_counter(&values, 1, is_power) {
         let question = tr!(
             "the values of {0} hardly ever fall except for resets, so they look like a counter",
-            series.title()
+            series.shown_title()
         );
-        let words = "--as register for register readings, --as daily for a counter that \
-            resets daily, or --as energy for interval values";
+        let words = tr!(
+            "--as register for register readings, --as daily for a counter that resets daily, or \
+             --as energy for interval values"
+        );
         return Some(Reason::choice(question, words));
     }
     (!is_power && is_counter(&values, -1, false)).then(|| {
         let question = tr!(
             "the values of {0} hardly ever rise, so they look like a prepaid meter's credit",
-            series.title()
+            series.shown_title()
         );
-        let words = "--as remaining for remaining credit, or --as energy for interval values";
+        let words = tr!("--as remaining for remaining credit, or --as energy for interval values");
         Reason::choice(question, words)
     })
 }

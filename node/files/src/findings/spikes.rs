@@ -1,5 +1,6 @@
 //! Single readings far above all others of a meter.
 
+use tr::tr;
 use wattle_market::interval::DeliveryInterval;
 
 use super::{ENOUGH, at, energy};
@@ -45,10 +46,10 @@ pub(crate) fn take_spikes(place: usize, series: &mut Series, clock: &Clock) -> O
             value >= SMALL && value > usual * TIMES_TOLD && neighbors(*place) * 4 <= value
         };
         let odd: Vec<usize> = (0..all.len()).filter(is_odd).collect();
-        let end = "kept, but it may be an error";
+        let end = &tr!("kept, but it may be an error");
         return told(place, series, (&all, &odd, usual), end, clock);
     }
-    let end = "omitted (--as spikes keeps it)";
+    let end = &tr!("omitted (--as spikes keeps it)");
     let flag = told(place, series, (&all, &spikes, usual), end, clock);
     let mut kept = Readings::with_capacity(all.len());
     for (place, (interval, value)) in all.iter().enumerate() {
@@ -82,14 +83,16 @@ fn told(
     let (first, greatest) = all[*found.first()?];
     let more = match found.len() {
         1 => String::new(),
-        many => format!(", and {} more like it,", many - 1),
+        many => tr!(", and {} more like it,", many - 1),
     };
-    let text = format!(
-        "{}: {} at {}{more} is {} times the usual peak; {end}",
-        series.title(),
+    let text = tr!(
+        "{0}: {1} at {2}{more} is {3} times the usual peak; {end}",
+        series.shown_title(),
         energy(greatest),
         at(clock, first),
-        greatest / usual
+        greatest / usual,
+        more,
+        end
     );
     let intervals = (first, found.len() as u64);
     Some(Flag::of(FlagKind::Spike, place, intervals, text))

@@ -1,5 +1,7 @@
 //! Finds the columns and headers that hold a table's times.
 
+use tr::tr;
+
 use super::{Frame, Row, When, times_of_day};
 use crate::clock::DAY;
 use crate::error::{FileError, Reason};
@@ -99,11 +101,12 @@ impl Frame {
             count @ (24 | 48) => count,
             51.. => 96,
             _ => {
-                let question = format!(
-                    "the periods in {:?} end at {last}, so their length is unknown",
-                    self.name(time)
+                let question = tr!(
+                    "the periods in {0} end at {last}, so their length is unknown",
+                    format!("{:?}", self.name(time)),
+                    last
                 );
-                return Err(Reason::choice(question, "--as periods=96, 48 or 24").into());
+                return Err(Reason::choice(question, tr!("--as periods=96, 48 or 24")).into());
             }
         };
         Ok(When::Period {
@@ -125,7 +128,7 @@ impl Frame {
             let missing = || {
                 Reason::choice(
                     "the table has no date column",
-                    "--as date=YYYY-MM-DD for the day of the readings",
+                    tr!("--as date=YYYY-MM-DD for the day of the readings"),
                 )
             };
             self.when = When::Fixed(options.date.ok_or_else(missing)?);
@@ -134,7 +137,7 @@ impl Frame {
         for at in columns.clone().filter(|at| head.has_date(*at)) {
             let unclear = || {
                 Reason::value(
-                    "the header",
+                    &tr!("the header"),
                     head.cell(at),
                     "is not a clear local date; use --as day-first or --as month-first",
                 )

@@ -131,7 +131,7 @@ impl Intake<'_> {
         let measure = value.measure.or(row);
         let labels: Vec<&str> = labels.into_iter().chain(value.label.as_deref()).collect();
         if !labels.is_empty() {
-            series.label = Some(name("the label", &labels.join(" "))?);
+            series.label = Some(name(&tr!("the label"), &labels.join(" "))?);
         }
         let of_name = || {
             series
@@ -157,7 +157,7 @@ impl Intake<'_> {
         let unit = unit.ok_or_else(|| {
             Reason::choice(
                 tr!("column {0} has no unit", format!("{column:?}")),
-                "--as Wh, --as kWh, --as MWh, --as W or --as kW",
+                tr!("--as Wh, --as kWh, --as MWh, --as W or --as kW"),
             )
         })?;
         let quantity = measure.resolved();
@@ -169,14 +169,16 @@ impl Intake<'_> {
         if let (Some(ratio), None) = (ratio, self.options.side) {
             let question = tr!(
                 "{0} has multiplier {1}, and column {2} may or may not include it",
-                series.title(),
+                series.shown_title(),
                 ratio_text(ratio),
                 format!("{column:?}")
             );
             return Err(Reason::choice(
                 question,
-                "--as secondary to multiply the values, or --as primary if they are \
-                 already multiplied",
+                tr!(
+                    "--as secondary to multiply the values, or --as primary if they are already \
+                     multiplied"
+                ),
             ));
         }
         if part == Part::Whole {
@@ -206,7 +208,7 @@ impl Intake<'_> {
         }
         let mut own = |column: Option<usize>, named: &Option<String>| match (column, named) {
             (Some(at), _) => self.name(&layout.frame.name(at), text(cells, at)).map(Some),
-            (None, Some(name)) => self.name("the header", name).map(Some),
+            (None, Some(name)) => self.name(&tr!("the header"), name).map(Some),
             (None, None) => Ok(None),
         };
         let aliases = layout.identifiers().into_iter().filter(is_filled);
@@ -298,9 +300,9 @@ impl Intake<'_> {
             return Err(Reason::Value {
                 column: column.to_owned(),
                 value: shown(&name),
-                problem: format!(
-                    "is written {:?} elsewhere; use the same spelling in all rows",
-                    shown(known)
+                problem: tr!(
+                    "is written {} elsewhere; use the same spelling in all rows",
+                    format!("{:?}", shown(known))
                 ),
             });
         }
@@ -324,12 +326,14 @@ fn name(column: &str, found: &str) -> Result<String, Reason> {
         return Ok(found);
     }
     let problem = match found.len() {
-        0 => "is empty; enter a name in every row, or remove the column".to_owned(),
-        bytes if bytes > NAME_BYTES_MAX => format!(
-            "has {bytes} bytes, but at most {NAME_BYTES_MAX} are allowed (3 per \
-             Chinese character); shorten it"
+        0 => tr!("is empty; enter a name in every row, or remove the column"),
+        bytes if bytes > NAME_BYTES_MAX => tr!(
+            "has {bytes} bytes, but at most {NAME_BYTES_MAX} are allowed (3 per Chinese \
+             character); shorten it",
+            bytes,
+            NAME_BYTES_MAX
         ),
-        _ => "has a control character; remove it".to_owned(),
+        _ => tr!("has a control character; remove it"),
     };
     Err(Reason::Value {
         column: column.to_owned(),

@@ -111,9 +111,12 @@ fn likely_sign(
 
 fn likely(value: &str, line: u64) -> Flag {
     let ([decimals, thousands], words) = numbers(value);
-    let text = format!(
-        "{value:?} is read as {decimals}; use --as {} if it is {thousands}",
-        words[1]
+    let text = tr!(
+        "{value} is read as {decimals}; use --as {0} if it is {thousands}",
+        words[1],
+        value = format!("{value:?}"),
+        decimals,
+        thousands
     );
     Flag {
         line: Some(line),
@@ -152,9 +155,12 @@ fn question(open: Open, value: &str) -> Reason {
             first,
             second
         ),
-        words: format!(
-            "--as {} if it is {first}, or --as {} if it is {second}",
-            words[0], words[1]
+        words: tr!(
+            "--as {0} if it is {first}, or --as {1} if it is {second}",
+            words[0],
+            words[1],
+            first,
+            second
         ),
     }
 }

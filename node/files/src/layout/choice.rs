@@ -216,7 +216,7 @@ impl Layout {
             }
             return Err(Reason::choice(
                 "no column was recognized as a meter's total energy, power or register",
-                words.join(" or "),
+                words.join(&tr!(" or ")),
             ));
         }
         let all = self.values.clone();
@@ -230,7 +230,7 @@ impl Layout {
                             "column {0} could be load or generation",
                             format!("{name:?}")
                         ),
-                        format!("{load} or {pv}"),
+                        tr!("{load} or {pv}", load, pv),
                     )
                 };
                 value.measure.kind = Some(options.kind.ok_or_else(question)?);
@@ -254,7 +254,11 @@ impl Layout {
                         [value.column, other.column].map(|at| frame.option(at, "ignore"));
                     return Err(Reason::choice(
                         question,
-                        format!("{first} or {second}, or give both the role \"value\""),
+                        tr!(
+                            "{first} or {second}, or give both the role \"value\"",
+                            first,
+                            second
+                        ),
                     ));
                 }
             }

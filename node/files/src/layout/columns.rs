@@ -153,9 +153,11 @@ fn assignment(role: &str) -> Result<Measure, Reason> {
             (.., Ok(stated)) if stated != Measure::default() => measure = stated.or(measure),
             _ => {
                 let (roles, bands) = (ROLES.map(|(name, _)| name).join(", "), BANDS.join(", "));
-                let words = format!(
+                let words = tr!(
                     "{roles}, value, load, pv, charge, discharge, import, export, energy, \
-                     register, daily, previous, demand, {bands} or a unit"
+                     register, daily, previous, demand, {bands} or a unit",
+                    roles,
+                    bands
                 );
                 return Err(Reason::choice(
                     tr!("unknown column role {0}", format!("{word:?}")),

@@ -3,6 +3,7 @@
 use std::io::{Cursor, Read};
 
 use calamine::{Data, DataRef, Reader, Xls, XlsError, XlsOptions};
+use tr::tr;
 
 use super::{Assembler, broken, shown_cell};
 use crate::error::{FileError, Reason};
@@ -19,7 +20,7 @@ const SHARED_STRING_CELL: usize = 0xFD;
 pub(super) fn open(bytes: &[u8]) -> Result<Xls<Cursor<&[u8]>>, FileError> {
     let mut file = cfb::CompoundFile::open(Cursor::new(bytes)).map_err(broken)?;
     if file.is_stream("EncryptedPackage") {
-        return Err(broken("it is password-protected"));
+        return Err(broken(tr!("it is password-protected")));
     }
     let stream = file
         .open_stream("Workbook")

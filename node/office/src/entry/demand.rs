@@ -1,7 +1,7 @@
 //! The maximum demand of a point whose intervals are estimated.
 
 use tr::tr;
-use wattle_formats::registration::{Point, Role};
+use wattle_formats::registration::Point;
 use wattle_words::shown;
 
 use super::{Form, Input, InputKind, Review, frozen, kw, text};
@@ -43,7 +43,6 @@ pub fn form(
         let (watts, reason) = (form.required("demand", kw)?, form.required("reason", text)?);
         Review::of(
             plan::demand::plan(point.id, month, watts, &reason, park),
-            Role::Registrar,
             records,
         )
     })

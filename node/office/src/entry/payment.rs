@@ -1,7 +1,6 @@
 //! A payment that is on no bank statement, such as cash.
 
 use tr::tr;
-use wattle_formats::registration::Role;
 use wattle_reports::account::Customer;
 use wattle_reports::payment::Date;
 
@@ -54,7 +53,7 @@ pub fn form(
         let mut request = PaymentRequest::new(customer.id, amount, &number);
         (request.date, request.earlier_uses) = (Some(date), deposits_numbered(&number, customers));
         let plan = deposit(&request, Some(customer), park).map_err(|it| it.what)?;
-        Review::of(plan, Role::Treasurer, records)
+        Review::of(plan, records)
     })
 }
 

@@ -4,11 +4,10 @@ use tr::tr;
 use wattle_files::ratio_text;
 use wattle_formats::event::Reading;
 use wattle_formats::metering::{BANDS, BillingRead, FLAT_BAND};
-use wattle_formats::registration::Role;
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::DeliveryInterval;
 use wattle_reports::bands;
-use wattle_words::{moment, shown};
+use wattle_words::shown;
 
 use super::{Form, Input, InputKind, Review, kw, kwh, rejected, text, typed};
 use crate::directory::Listed;
@@ -173,19 +172,12 @@ impl<'a> MeterRead<'a> {
             .into_iter()
             .map(|it| it.entered_for(self.meter.id))
             .collect();
-        Review::of(plan, Role::Registrar, records)
+        Review::of(plan, records)
     }
 
     /// Rounds down to the start of an interval.
     fn time(&self, text: &str) -> Result<DeliveryInterval, String> {
-        let at = moment::standardized(text)
-            .parse::<jiff::civil::DateTime>()
-            .ok()
-            .and_then(|time| {
-                let day = moment::first_of_day(&time.date().to_string(), self.park.offset())?;
-                Some(day.plus((time.hour() * 4 + time.minute() / 15).unsigned_abs().into()))
-            });
-        match at.ok_or_else(|| tr!("expected a date such as 2027-01-05"))? {
+        match self.park.interval(text)? {
             at if at > self.park.now => Err(tr!("{} is in the future", self.park.time(at))),
             at if at <= self.park.now.minus(HISTORY) => Err(rejected(Rejection::ReadingTooOld)),
             at => Ok(at),

@@ -1,4 +1,4 @@
-//! Next month's retail prices, for the hours that the tariff already has.
+//! A month's retail prices, for the hours that the tariff already has.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,7 @@ use crate::plan::prices::{Prices, review};
 use tr::tr;
 use wattle_client::api::RegisteredTariff;
 use wattle_formats::record::BandNames;
-use wattle_formats::registration::{Role, TariffId};
+use wattle_formats::registration::TariffId;
 use wattle_market::calendar::DayKind;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::units::Price;
@@ -20,6 +20,11 @@ use crate::{Fields, Park, Records};
 /// The start of next month, and the version of each tariff that would apply then.
 pub fn upcoming(park: Park<'_>) -> (DeliveryInterval, BTreeMap<TariffId, &RegisteredTariff>) {
     let from = park.now.last_of_month(park.offset()).next();
+    (from, in_force(from, park))
+}
+
+/// The version of each tariff that applies in an interval.
+pub fn in_force(from: DeliveryInterval, park: Park<'_>) -> BTreeMap<TariffId, &RegisteredTariff> {
     let mut all: Vec<_> = park
         .registry
         .tariffs
@@ -27,7 +32,7 @@ pub fn upcoming(park: Park<'_>) -> (DeliveryInterval, BTreeMap<TariffId, &Regist
         .filter(|it| it.from <= from)
         .collect();
     all.sort_by_key(|it| it.from);
-    (from, all.into_iter().map(|it| (it.id, it)).collect())
+    all.into_iter().map(|it| (it.id, it)).collect()
 }
 
 /// A band, if it is known, and its price.
@@ -52,13 +57,19 @@ pub fn form(
     };
     let label = |rate: &Rate| rate.1.map_or_else(|| hours[rate].clone(), bands::name);
     let mut form = Form {
-        title: tr!("Next month's prices"),
+        title: match from > park.now {
+            true => tr!("Next month's prices"),
+            false => tr!("Prices for {}", month),
+        },
         subject: tr!(
             "Tariff {0}, in CNY/kWh from {1}",
             tariff.id,
             park.time(from)
         ),
-        inputs: vec![Input::hidden("tariff", tariff.id)],
+        inputs: vec![
+            Input::hidden("tariff", tariff.id),
+            Input::hidden("month", month),
+        ],
         note: Some(tr!(
             "If the hours change too, ask the registrar to set the tariff."
         )),
@@ -71,6 +82,7 @@ pub fn form(
                 .hint(rate.1.map(|_| times.clone())),
         );
     }
+    form.inputs.extend((from <= park.now).then(Input::reason));
     form.submit(fields, |form| {
         let (mut plan, mut prices) = (Plan::default(), BTreeMap::new());
         for old in hours.keys().rev() {
@@ -95,9 +107,13 @@ pub fn form(
                     .into_iter()
                     .flat_map(|(_, doubts)| doubts),
             );
-            plan.actions.push(action);
+            plan.actions
+                .push(match form.optional("reason", super::text)? {
+                    Some(reason) => action.backdate(&reason),
+                    None => action,
+                });
         }
-        Review::of(plan, Role::Registrar, records)
+        Review::of(plan, records)
     })
 }
 

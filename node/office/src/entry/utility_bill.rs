@@ -4,7 +4,6 @@ use crate::plan::utility_bill::{UtilityBillRequest, facts, item_labels, plan};
 use tr::tr;
 use wattle_client::api::BillingStatus;
 use wattle_formats::billing::UtilityBill;
-use wattle_formats::registration::Role;
 use wattle_words::shown;
 
 use super::{Form, Input, InputKind, Review, frozen, kwh, rejected, text, typed, yuan};
@@ -105,9 +104,5 @@ fn review(
         .utility_bill()
         .map(|_| form.required("reason", text))
         .transpose()?;
-    Review::of(
-        plan(&request, status, park, records),
-        Role::Treasurer,
-        records,
-    )
+    Review::of(plan(&request, status, park, records), records)
 }

@@ -6,6 +6,7 @@ use wattle_formats::metering::Amendment;
 use wattle_formats::registration::{MeterId, Ratio};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::point::PointId;
+use wattle_reports::labels::point_name;
 use wattle_words::shown;
 
 use super::Plan;
@@ -134,7 +135,7 @@ pub fn after_amendment(amendment: &Amendment, park: Park<'_>, records: &dyn Reco
 pub(super) fn not_rescaled(point: PointId, month: LocalMonth) -> String {
     tr!(
         "the demand entered for {0} in {1} is unchanged, because the point has several meters",
-        point,
+        point_name(point),
         month
     )
 }

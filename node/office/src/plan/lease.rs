@@ -14,6 +14,7 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::tariff::Tariff;
 use wattle_market::units::{Money, Price};
+use wattle_reports::labels::point_name;
 use wattle_reports::leases::describe;
 use wattle_words::shown;
 
@@ -134,7 +135,7 @@ impl<'a> LeasePlanner<'a> {
         };
         let name = self.park.name(point.participant).unwrap_or_default();
         plan.show(
-            format!("{name} {}", point.id),
+            format!("{name} {}", point_name(point.id)),
             tr!(
                 "from {0}: {1}",
                 self.park.time(from),
@@ -151,7 +152,7 @@ impl<'a> LeasePlanner<'a> {
         plan.notes.extend(later.next().map(|(_, at, _)| {
             tr!(
                 "the lease of {0} changes again at {1}",
-                point.id,
+                point_name(point.id),
                 self.park.time(*at)
             )
         }));

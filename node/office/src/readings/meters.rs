@@ -70,6 +70,7 @@ pub fn check_identity(
         return Ok(());
     }
     let label = directory::label(meter, readings.last().unwrap_or(park.now), park);
+    let title = series.shown_title();
     let what = match (&series.asset, has_other_asset) {
         (Some(asset), true) => tr!(
             "“{0}” has asset number {1}, but its meter number is that of {2}",
@@ -134,11 +135,11 @@ impl Claims {
                 Cause::Unregistered,
             ));
         };
-        if let Some(other) = self.taken.insert(meter, series.title()) {
+        if let Some(other) = self.taken.insert(meter, series.shown_title()) {
             let what = tr!(
                 "\"{0}\" and \"{1}\" are both mapped to meter {2}",
                 other,
-                series.title(),
+                series.shown_title(),
                 meter
             );
             return Err(Problem::new(what, Cause::MappedTwice));
@@ -148,7 +149,7 @@ impl Claims {
         {
             let what = tr!(
                 "\"{0}\" is outgoing energy, but meter {1} measures consumption",
-                series.title(),
+                series.shown_title(),
                 meter
             );
             return Err(Problem::new(what, Cause::Direction));

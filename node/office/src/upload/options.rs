@@ -9,6 +9,7 @@ use super::Kind;
 use super::question::Question;
 use crate::Fields;
 use crate::directory::kind_name;
+use crate::plan::tenants::{FIELDS, heading};
 
 /// The parts of an option that the user fills in, with the text on either side.
 const PLACEHOLDERS: [(&str, &str, &str); 6] = [
@@ -24,7 +25,7 @@ impl Kind {
     /// The options that the user can add without being asked.
     pub fn options(self) -> impl Iterator<Item = &'static str> {
         let own = match self {
-            Kind::Bank => "",
+            Kind::Bank | Kind::Tenants => "",
             Kind::Readings => {
                 "start end energy register daily remaining Wh kWh MWh W kW MW load pv primary \
                  secondary signed signed-export first last spread spikes nights=zero \
@@ -47,8 +48,10 @@ impl Kind {
                 "ignore time meter participant label multiplier value energy register previous \
                  demand sharp peak flat valley deep-valley load pv import export"
             }
+            Kind::Tenants => "ignore",
         };
-        all.split(' ')
+        let listed = FIELDS.iter().filter(move |_| self == Kind::Tenants);
+        all.split(' ').chain(listed.map(|it| it.name))
     }
 }
 
@@ -194,6 +197,6 @@ pub fn role_name(role: &str) -> String {
         "flat" => bands::name(2),
         "valley" => bands::name(3),
         "deep-valley" => bands::name(4),
-        other => switch_name(other).unwrap_or_else(|| other.to_owned()),
+        other => switch_name(other).unwrap_or_else(|| heading(other).to_owned()),
     }
 }

@@ -8,11 +8,12 @@ use wattle_checks::billing::{inactive, stage};
 use wattle_client::api::BackupStatus;
 use wattle_client::api::{DraftMonth, FlagKind, MonthState};
 use wattle_formats::books::Reconciliation;
-use wattle_market::interval::LocalMonth;
+use wattle_market::interval::{LocalMonth, Timestamp};
 use wattle_office::checklist::Month;
 use wattle_office::entry::tariff::upcoming;
 use wattle_office::{Fields, Park};
 use wattle_reports::alerts::{Alert, Kind};
+use wattle_reports::payment::Date;
 use wattle_words::shown;
 
 use super::draft::{Drafted, calculating};
@@ -31,6 +32,10 @@ pub struct Checklist<'a> {
     pub alerts: &'a [Alert],
     /// The number of deposits that the treasurer has not confirmed.
     pub unconfirmed: usize,
+    /// The number of prepared forms and notes that wait for a signature.
+    pub waiting: usize,
+    /// When the first grant of this browser's key expires, if it has a key.
+    pub key_expires: Option<Timestamp>,
     /// The last backup.
     pub backup: BackupStatus,
     /// The park.
@@ -76,16 +81,17 @@ impl Checklist<'_> {
                 ul.rows {}
                 button.secondary { (tr!("I have dealt with them")) }
             }
+            @if let Some(month) = reconciled { (reconciliation::card(month, park)) }
             div.cards.uneven {
                 section { ol.checklist.tasks { @for (index, step) in steps.iter().enumerate() {
                     (step.item(current == Some(index)))
                 } } }
                 div {
-                    @if let Some(month) = reconciled { (reconciliation::card(month, park)) }
                     @if let Some(draft) = self.draft() { (warnings::card(draft, reconciled, park)) }
                     (calculating(self.draft, fields))
                     (self.follow_up())
                     (self.backup())
+                    (self.renewal())
                 }
             }
             @if let Some(problem) = inactive(park.registry) { (ui::notice(Tone::Neutral, html! {
@@ -96,6 +102,14 @@ impl Checklist<'_> {
             })) }
         };
         super::page(title, body)
+    }
+
+    /// Every page also warns shortly before this date.
+    fn renewal(&self) -> Markup {
+        html! { @if let Some(expires) = self.key_expires { p.soft data-renewal {
+            (tr!("This device's access expires on {}.", Date::of(expires, self.park.offset()))) " "
+            (tr!("To renew it, run:")) " " code { "wattle invite --office" }
+        } } }
     }
 
     fn backup(&self) -> Markup {
@@ -264,7 +278,13 @@ impl Checklist<'_> {
             .count();
         let rows = [
             (
-                "arrears",
+                "/office/waiting",
+                Icon::Shield,
+                tr!("Waiting for a signature"),
+                self.waiting,
+            ),
+            (
+                "/office/arrears",
                 Icon::Wallet,
                 tr!("Low or overdrawn balances"),
                 self.alerts
@@ -273,27 +293,21 @@ impl Checklist<'_> {
                     .count(),
             ),
             (
-                "payments",
+                "/office/payments",
                 Icon::Clock,
                 tr!("Awaiting the treasurer's confirmation"),
                 self.unconfirmed,
             ),
             (
-                "meters/offline",
+                "/office/meters/offline",
                 Icon::Meter,
                 tr!("Offline meters"),
                 offline,
             ),
         ];
         html! { section {
-            h2 { (tr!("Follow up")) }
-            ul.rows { @for (path, symbol, label, count) in rows {
-                @let tone = if count > 0 { Tone::Warn } else { Tone::Neutral };
-                li { a href={ "/office/" (path) } {
-                    (ui::icon(symbol)) div { (label) }
-                    (ui::badge(tone, &count.to_string())) (ui::icon(Icon::Right))
-                } }
-            } }
+                    h2 { (tr!("Follow up")) }
+                    ul.rows { @for row in &rows { (super::counter(row)) } }
         } }
     }
 }

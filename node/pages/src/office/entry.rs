@@ -1,14 +1,20 @@
 //! A form and its review. The review is repeated on current data just before signing.
 
+mod compat;
+
 use maud::{Markup, html};
 use tr::tr;
-use wattle_office::Fields;
+use wattle_market::interval::LocalMonth;
+use wattle_office::entry::tariff::upcoming;
 use wattle_office::entry::{Form, Input, InputKind, Review};
+use wattle_office::{Fields, Park};
 
 use super::{facts, hidden, message, sentence};
 use crate::frame::Content;
 use crate::sign::{self, Sign};
 use crate::ui::{self, Tone};
+#[allow(deprecated)]
+pub use compat::tariffs;
 
 /// Shows the form with `more` below it, or its review. Saving returns to the path `back`.
 pub fn page(form: &Form, fields: &Fields, back: &str, more: &Markup) -> Content {
@@ -26,11 +32,29 @@ pub fn page(form: &Form, fields: &Fields, back: &str, more: &Markup) -> Content 
     super::page(form.title.clone(), body)
 }
 
-/// Links to the forms of other tariffs.
-pub fn tariffs(others: impl Iterator<Item = u16>) -> Markup {
-    html! { div.actions { @for id in others {
-        a.button.secondary.small href={ "?tariff=" (id) } { (tr!("Tariff {}", id)) }
-    } } }
+/// Links to the prices of other tariffs, of the `open` months and of next month.
+pub fn other_prices(
+    open: impl Iterator<Item = LocalMonth>,
+    fields: &Fields,
+    park: Park<'_>,
+) -> Markup {
+    let (from, all) = upcoming(park);
+    let months = open.chain([LocalMonth::of(from, park.offset())]);
+    let to = |name, value: String| {
+        let kept = ["month", "tariff"].map(|it| (it, fields.get(it).unwrap_or_default()));
+        let kept = kept
+            .into_iter()
+            .fold(Fields::default(), |all, (name, it)| all.with(name, it));
+        kept.with(name, value).address("")
+    };
+    html! { div.actions {
+        @for month in months {
+            a.button.secondary.small href=(to("month", month.to_string())) { (month) }
+        }
+        @for id in all.keys().filter(|_| all.len() > 1) {
+            a.button.secondary.small href=(to("tariff", id.to_string())) { (tr!("Tariff {}", id)) }
+        }
+    } }
 }
 
 fn editor(form: &Form, back: &str) -> Markup {
@@ -40,7 +64,8 @@ fn editor(form: &Form, back: &str) -> Markup {
             input type="hidden" name="step" value="review";
             @for one in &form.inputs { (input(one)) }
             div.actions {
-                button { (tr!("Review entry")) }
+                @if form.inputs.iter().any(|it| it.name == "step") { button { (tr!("Continue")) } }
+                @else { button { (tr!("Review entry")) } }
                 a.button.plain href=(back) { (tr!("Go back")) }
             }
         } }
@@ -68,7 +93,7 @@ fn input(input: &Input) -> Markup {
         InputKind::Check => {
             label.check { input type="checkbox" name=(name) checked[!value.is_empty()]; (label) }
         }
-        InputKind::Choice(choices) => { label { (label) select name=(name) required {
+        InputKind::Choice(choices) => { label { (label) select name=(name) required[*is_required] {
             option value="" { (tr!("Choose…")) }
             @for (id, text) in choices { option value=(id) selected[id == value] { (text) } }
         } } }
@@ -83,7 +108,10 @@ fn input(input: &Input) -> Markup {
 fn review(review: &Review, fields: &Fields, back: &str) -> Markup {
     let is_confirmed = review.doubts.is_empty() || fields.get("checked").is_some();
     let step = |name| fields.clone().with("checked", "").with("step", name);
-    let label = tr!("Confirm and save");
+    let (label, back) = match review.is_waiting {
+        true => (tr!("Send for signature"), super::waiting::HERE),
+        false => (tr!("Confirm and save"), back),
+    };
     html! { section data-review {
         h2 { (tr!("Check before saving")) }
         (facts(&review.facts))
@@ -93,6 +121,9 @@ fn review(review: &Review, fields: &Fields, back: &str) -> Markup {
             }
         }
         @for note in &review.notes { p.soft { (sentence(note)) } }
+        @if review.is_waiting {
+            div data-waits { (message(Tone::Neutral, &super::waiting::reason())) }
+        }
         @if is_confirmed && fields.get("step") == Some("sign") {
             (Sign::new(&review.actions, label, &format!("{back}?saved=1")).direct().form())
         } @else { form.form data-direct {

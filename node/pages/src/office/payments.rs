@@ -59,7 +59,7 @@ pub fn page(deposits: &[UnconfirmedDeposit], fields: &Fields, park: Park<'_>) ->
                 (ui::badge(Tone::Neutral, &all.len().to_string()))
             }
             @if all.is_empty() { (ui::empty(Icon::Check, &tr!("All payments are confirmed."))) }
-            @else { p.soft { (effect) " " code { "wattle treasurer deposits confirm" } } (list) }
+            @else { p.soft { (effect) " " code { "wattle sign" } } (list) }
         }
     };
     super::page(tr!("Payments"), body)

@@ -4,13 +4,13 @@ use maud::{Markup, html};
 use tr::tr;
 use wattle_formats::books::Reconciliation;
 use wattle_office::Park;
-use wattle_reports::reconciliation::{ReconciliationReport, remedy};
+use wattle_reports::reconciliation::{Picture, ReconciliationReport, Share, remedy};
 use wattle_words::document::Document;
 
-use super::{facts, folded, message, name};
+use super::{folded, message, name};
 use crate::ui::{self, Icon, Tone};
 
-/// The result, key figures, failures and disputes. The balances are folded.
+/// The result, failures, disputes, picture and key figures. The balances are folded.
 pub(super) fn card(month: &Reconciliation, park: Park<'_>) -> Markup {
     let report = ReconciliationReport::among(month, &park.registry.participants);
     let failures = month.failures().map(|check| {
@@ -31,6 +31,7 @@ pub(super) fn card(month: &Reconciliation, park: Park<'_>) -> Markup {
         } }
     });
     let items: Vec<Markup> = failures.chain(disputes).collect();
+    let changes = report.browser_changes();
     let mut balances = Document::new(String::new());
     report.add_balances(&mut balances);
     let tone = if report.reconciles() {
@@ -41,8 +42,15 @@ pub(super) fn card(month: &Reconciliation, park: Park<'_>) -> Markup {
     html! { section #reconciliation {
         h2 { (tr!("Reconciliation of {}", month.month)) }
         (message(tone, &report.verdict()))
-        (facts(&report.key_figures()))
         @if !items.is_empty() { (folded(&items, 5)) }
+        div.balances { @for balance in report.pictures() { (picture(&balance)) } }
+        div.figures { @for (label, value) in report.key_figures() {
+            div { b { (value) } span { (label) } }
+        } }
+        @if !changes.is_empty() { details data-changes {
+            summary { (tr!("Changes made in a browser: {}", changes.len())) }
+            ul.rows { @for text in &changes { li { (name(text)) } } }
+        } }
         p.no-print { a href=(super::disputes::HERE) { (tr!("All disputes and answers")) } }
         details {
             summary { (tr!("Balances, and checks that were not possible")) }
@@ -50,4 +58,32 @@ pub(super) fn card(month: &Reconciliation, park: Park<'_>) -> Markup {
             (balances.body())
         }
     } }
+}
+
+/// Two bars of equal length: where it came from, and where it went.
+fn picture(picture: &Picture) -> Markup {
+    html! { figure data-picture {
+        figcaption { h3 { (picture.title) } b { (picture.total) } }
+        (legend(&picture.sources))
+        svg viewBox="0 0 10000 60" preserveAspectRatio="none" aria-hidden="true" {
+            (bar(&picture.sources, 0)) (bar(&picture.uses, 36))
+            path d="M0 24H10000V36H0z" {}
+        }
+        (legend(&picture.uses))
+    } }
+}
+
+fn bar(shares: &[Share], top: u8) -> Markup {
+    let starts = shares.iter().scan(0, |end, it| {
+        Some(std::mem::replace(end, *end + it.basis_points))
+    });
+    html! { @for (share, start) in shares.iter().zip(starts) {
+        rect.(share.color) x=(start) y=(top) width=(share.basis_points) height="24" {}
+    } }
+}
+
+fn legend(shares: &[Share]) -> Markup {
+    html! { dl { @for share in shares {
+        div { dt.swatch.(share.color) { (share.label) } dd { (share.value) } }
+    } } }
 }

@@ -8,7 +8,9 @@ use maud::{Markup, html};
 use tr::tr;
 use wattle_formats::event::Action;
 use wattle_office::Fields;
+use wattle_office::entry::Review;
 use wattle_office::limits::UPLOAD_BYTES_MAX;
+use wattle_office::upload::question::Question;
 use wattle_office::upload::{Kind, Parsed, SKIP};
 use wattle_words::text::one_line;
 
@@ -32,6 +34,62 @@ pub fn page(fields: &Fields) -> Content {
         p.soft { a href="/office/bills/download?file=readings.xlsx" download { (sheet) } " " (hint) }
     };
     super::page(tr!("Readings"), body)
+}
+
+/// The page for tenant lists.
+pub fn tenant_page() -> Content {
+    let title = tr!("Import a tenant list");
+    let subtitle = tr!("One row for each meter. What is already registered is skipped.");
+    let columns = tr!(
+        "The usual columns are tenant, building, connection, meter, asset, ratio, register and \
+         from. Put units in the cells or the headings."
+    );
+    let body = html! {
+        (ui::heading(&title, &subtitle, html! {}))
+        (picker("/office/tenants/preview", &title))
+        p.soft { (columns) }
+    };
+    super::page(title, body)
+}
+
+/// The preview of a tenant list.
+pub fn tenants(
+    mut file: Parsed,
+    review: Option<Result<Review, String>>,
+    fields: &Fields,
+) -> Markup {
+    let question = |text: String| Question {
+        text,
+        options: Vec::new(),
+    };
+    let review = review
+        .unwrap_or(Ok(Review::default()))
+        .unwrap_or_else(|problem| {
+            file.stop = Some(question(problem));
+            Review::default()
+        });
+    let waits = review.is_waiting.then(super::waiting::reason);
+    let warnings = waits.into_iter().chain(review.doubts).chain(review.notes);
+    file.warnings.extend(warnings.map(question));
+    let direct = review.actions.len() - usize::from(review.is_waiting);
+    let row = |(line, what): &(String, String)| {
+        html! { li {
+            div { (super::name(&super::sentence(what))) } span.soft { (line) }
+        } }
+    };
+    let preview = Preview {
+        kind: Kind::Tenants,
+        figures: vec![
+            (tr!("Rows"), file.rows.len().to_string()),
+            (tr!("Steps that this browser signs"), direct.to_string()),
+        ],
+        undecided: 0,
+        actions: (review.actions, Vec::new()),
+        questions: html! {},
+        rows: review.facts.iter().map(row).collect(),
+        choices: Vec::new(),
+    };
+    preview.render(&file, fields)
 }
 
 /// The message for a file above the size limit.
@@ -94,6 +152,7 @@ impl Preview {
         let (label, then) = match self.kind {
             Kind::Readings => (tr!("Import readings"), "/office/readings?saved=1"),
             Kind::Bank => (tr!("Record payments"), "/office/payments?saved=1"),
+            Kind::Tenants => (tr!("Import the list"), "/office/tenants?saved=1"),
         };
         let (actions, names) = &self.actions;
         let changed = tr!("The ledger has changed since the preview. Check the rows again.");

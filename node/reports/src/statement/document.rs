@@ -207,12 +207,9 @@ fn sealed(account: &Account) -> String {
         );
     }
     match waiting.count() {
-        0 => tr!(
-            "The node reports that all lines are sealed (cosigned by the required number of \
-             nodes)."
-        ),
+        0 => tr!("The node reports that all lines are signed by the nodes."),
         count => tr!(
-            "{0} of {1} lines are committed but not yet sealed.",
+            "{0} of {1} lines are saved but not yet signed by the nodes.",
             count,
             account.total.lines
         ),

@@ -1,5 +1,5 @@
-//! Measures, temperatures and production volumes. They are outside consensus, so each node keeps
-//! its own copy in the `efficiency` directory.
+//! Measures, conditions and opening hours. They are outside consensus, so each node keeps its
+//! own copy in the `efficiency` directory.
 
 use super::super::access::Reader;
 use super::super::failure::Failure;

@@ -11,8 +11,8 @@ use axum::extract::{Path, Query, State};
 use axum::response::Response;
 use serde::Deserialize;
 use wattle_client::Client;
-use wattle_efficiency::inputs::{Inputs, Measure};
-use wattle_pages::efficiency::{EfficiencyPage, Preview, efficiency};
+use wattle_efficiency::inputs::Inputs;
+use wattle_pages::efficiency::{EfficiencyPage, Preview, Record, efficiency};
 use wattle_pages::frame::Part;
 use wattle_words::language::within;
 
@@ -21,9 +21,29 @@ pub(super) struct Form {
     point: Option<u32>,
     name: Option<String>,
     date: Option<String>,
+    hours: Option<String>,
 }
 
-/// `GET /participants/{participant}/efficiency`. A session can only read, so a measure in the query
+impl Form {
+    /// What the submitted form records, and the update that does so.
+    fn record(&self) -> Result<Option<(Record, Inputs)>, String> {
+        let mut update = Inputs::default();
+        let record = match (&self.name, &self.date, &self.hours) {
+            (Some(name), Some(date), _) => {
+                let measure = format!("{name}={date}");
+                update.measures.push(measure.parse()?);
+                Record::Measure(measure)
+            }
+            (_, _, Some(hours)) => {
+                Record::OpeningHours(*update.opening_hours.insert(hours.parse()?))
+            }
+            _ => return Ok(None),
+        };
+        Ok(Some((record, update)))
+    }
+}
+
+/// `GET /participants/{participant}/efficiency`. A session can only read, so a record in the query
 /// is a preview until the browser's key signs it.
 pub(super) async fn page(
     State(api): State<Api>,
@@ -39,19 +59,13 @@ pub(super) async fn page(
         .find(|point| form.point.is_none_or(|id| id == point.id.0));
     let point = point.ok_or_else(|| Failure::not_found("the metering point was not found"))?;
     let (mut inputs, mut preview) = (inputs::of(&api, point.id)?, None);
-    if let Some((name, date)) = form.name.zip(form.date) {
-        let measure = format!("{name}={date}");
-        let parsed =
-            within(asked.language, || measure.parse::<Measure>()).map_err(Failure::malformed)?;
-        let update = Inputs {
-            measures: vec![parsed],
-            ..Inputs::default()
-        };
+    let record = within(asked.language, || form.record()).map_err(Failure::malformed)?;
+    if let Some((record, update)) = record {
         let body = serde_json::json!(update).to_string();
         inputs = within(asked.language, || inputs.with(update)).map_err(Failure::malformed)?;
         let target = Client::efficiency_target(Some((participant, point.id)), body.as_bytes());
         preview = Some(Preview {
-            measure,
+            record,
             target,
             body,
         });

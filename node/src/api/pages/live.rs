@@ -103,7 +103,10 @@ impl Live {
             Some(known) => known,
             None => {
                 let shared = api.clone();
-                let made = api.ask(move |view| registry_of(&shared, view)).await?;
+                let mut made = api.ask(move |view| registry_of(&shared, view)).await?;
+                if api.hide_names {
+                    made.hide_names();
+                }
                 (Instant::now(), Arc::new(made))
             }
         };
@@ -132,9 +135,14 @@ async fn gathered(
         let status = status_of(&shared, view);
         let day = day(state, view.now);
         let cleared = view.index.cleared(day.first, day.first.plus(95));
+        let mut buildings = flow::buildings(state, view.now, speed);
+        // All visitors share this overview, including anonymous ones.
+        if shared.hide_names {
+            buildings.iter_mut().for_each(|it| it.names.clear());
+        }
         let seen = (
             flow::flow(state, view.now, published),
-            flow::buildings(state, view.now, speed),
+            buildings,
             auctions(view),
         );
         (status, day, cleared, seen)

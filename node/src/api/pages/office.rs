@@ -9,13 +9,14 @@ use axum::response::Response;
 use axum::routing::{MethodRouter, get, post};
 use wattle_office::bills::BillList;
 use wattle_office::directory;
+use wattle_office::entry::task;
 use wattle_pages::office::checklist::Checklist;
-use wattle_pages::office::{bills, disputes, draft, meters, payments, upload};
+use wattle_pages::office::{bills, disputes, draft, meters, payments, tenants, upload, waiting};
 use wattle_reports::alerts::Kind;
 use wattle_reports::receivables::Receivables;
 
 use crate::api::failure::Failure;
-use crate::api::{Api, alerts, backup};
+use crate::api::{Api, alerts, backup, requests};
 use desk::Desk;
 use wattle_formats::edition::EDITIONS;
 use wattle_office::plan::approval::Review;
@@ -41,6 +42,12 @@ pub(super) fn routes() -> Vec<(&'static str, String, MethodRouter<Api>)> {
         ("get", "/bills/download", get(downloads::download)),
         ("get", "/arrears", get(arrears)),
         ("get", "/disputes", get(dispute_list)),
+        ("get", "/tenants", get(tenant_list)),
+        ("get", "/tenants/task", get(entries::task)),
+        ("get", "/tenants/import", get(tenant_import)),
+        ("post", "/tenants/preview", post(uploads::tenants)),
+        ("get", "/corrections", get(corrections)),
+        ("get", "/waiting", get(waiting_list)),
     ];
     all.map(|(method, path, handler)| (method, format!("/office{path}"), handler))
         .into()
@@ -49,14 +56,23 @@ pub(super) fn routes() -> Vec<(&'static str, String, MethodRouter<Api>)> {
 async fn checklist(desk: Desk) -> Page {
     let (draft, alerts) = (desk.draft(2).await?, alerts::of_office(&desk.api).await?);
     let reconciliation = desk.reconciliation(&draft).await?;
+    let requests = requests::waiting(&desk.api).await?.len();
     desk.page(move |desk| {
-        let unconfirmed = desk.ledger.state().browsers.deposits().count();
+        let browsers = &desk.ledger.state().browsers;
+        let unconfirmed = browsers.deposits().count();
+        let grants = browsers
+            .get(&desk.key)
+            .into_iter()
+            .flat_map(|it| &it.authorities);
+
         Some(
             Checklist {
                 month: desk.month(),
                 draft: &draft,
                 alerts: &alerts,
                 unconfirmed,
+                waiting: requests + desk.status.pending_notes.len(),
+                key_expires: grants.map(|it| it.terms.expires).min(),
                 backup: backup::status(&desk.api),
                 park: desk.park(),
             }
@@ -136,6 +152,42 @@ async fn dispute_list(desk: Desk) -> Page {
     let all = crate::api::disputes::threads(&desk.api, None).await?;
     desk.page(move |desk| Some(disputes::list(&all, &desk.fields, desk.park())))
         .await
+}
+
+async fn tenant_list(desk: Desk) -> Page {
+    desk.page(|desk| Some(tenants::page(&desk.fields, desk.park())))
+        .await
+}
+
+async fn tenant_import(desk: Desk) -> Page {
+    desk.page(|_| Some(upload::tenant_page())).await
+}
+
+async fn corrections(desk: Desk) -> Page {
+    desk.page(|desk| {
+        Some(tenants::corrections(
+            desk.status.months.first().map(|it| it.month),
+        ))
+    })
+    .await
+}
+
+async fn waiting_list(desk: Desk) -> Page {
+    let all = requests::waiting(&desk.api).await?;
+    let desk = if all.is_empty() {
+        desk
+    } else {
+        desk.with_accounts().await?
+    };
+    desk.page(move |desk| {
+        let reopen = |it: &_| task::reopen(it, desk.park(), &mut desk.records());
+        let others = (
+            desk.ledger.state().browsers.deposits().count(),
+            desk.status.pending_notes.len(),
+        );
+        Some(waiting::page(&all, &reopen, others, &desk.fields))
+    })
+    .await
 }
 
 async fn arrears(desk: Desk) -> Page {

@@ -46,7 +46,7 @@ pub(super) fn routes() -> Vec<Route> {
         )
         .json::<Efficiency<EfficiencyReport>>();
     let own = Operation::post(
-        "Record measures and conditions",
+        "Record measures, conditions and opening hours",
         "Requires a key of the tenant or a delegate.",
     );
     let park = Operation::post(

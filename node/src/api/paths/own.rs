@@ -229,6 +229,16 @@ pub(super) fn offices() -> Vec<Route> {
                 .json::<wattle_client::api::Disputes>(),
         ),
         route(
+            "/v1/requests",
+            get(crate::api::requests::requests),
+            Operation::get(
+                "List waiting requests",
+                "Forms that office browsers prepared for `wattle sign`.",
+            )
+            .signed("The key does not have an administrative role.")
+            .json::<wattle_client::api::Requests>(),
+        ),
+        route(
             "/v1/draft",
             get(draft::draft),
             scoped(

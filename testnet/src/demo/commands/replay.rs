@@ -87,9 +87,12 @@ pub(crate) fn load(args: &ProfileArgs, output: &mut impl Write) -> Result<ParkPr
         return datasets::bundled(args.from, args.days.unwrap_or(1)).map_err(usage);
     };
     let options = args.options().map_err(usage)?;
-    let imported = import::read_file(path, args.days, &options)
+    let mut imported = import::read_file(path, args.days, &options)
         .with_context(|| format!("{} cannot be used", path.display()))
         .map_err(Failure::Usage)?;
+    if args.orders {
+        imported.invent_orders();
+    }
     show_flags(&imported, output)?;
     Ok(imported.profile)
 }

@@ -67,13 +67,8 @@ pub(super) fn meters(
     Ok(meters)
 }
 
-/// Whose point a series belongs to. A file may name buildings or meters alone; then each is a
-/// tenant, in a building of his own.
 fn point(series: &Series) -> (String, String) {
-    let names = [&series.participant, &series.building, &series.meter];
-    let participant = names.into_iter().flatten().next();
-    let participant = participant.map_or("tenant", |name| name);
-    let building = series.building.as_ref().map_or(participant, |name| name);
+    let (participant, building) = series.point();
     (participant.to_owned(), building.to_owned())
 }
 

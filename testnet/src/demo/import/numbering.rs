@@ -14,6 +14,14 @@ use crate::harness::profile::{
 };
 use crate::harness::strategy::Strategy;
 
+/// A file says nothing of how its tenants trade, so the surplus pool settles all of their energy.
+const NO_ORDERS: Strategy = Strategy {
+    sell_share_per_mille: 0,
+    ask_per_mille: 0,
+    buy_share_per_mille: 0,
+    bid_per_mille: 0,
+};
+
 /// Numbers buildings, points and meters in the order of their names, with an energy for each
 /// interval of `days`. The settled days are the caller's to set.
 pub(super) fn number(
@@ -91,7 +99,7 @@ fn new_point(position: usize, participant: &str, building: BuildingId) -> PointP
         participant: participant.to_owned(),
         building,
         rated: RatedPower::default(),
-        strategy: strategy_of(position),
+        strategy: NO_ORDERS,
     }
 }
 
@@ -99,16 +107,4 @@ fn new_point(position: usize, participant: &str, building: BuildingId) -> PointP
 fn rated_watts(greatest: i64) -> u32 {
     let watts = ((greatest * 4 + 999) / 1_000 * 1_000).max(1_000);
     u32::try_from(watts).expect("a quarter hour is read up to 250 MWh, which is a gigawatt")
-}
-
-/// A file says nothing of how its tenants trade: limits differ from point to point in a fixed cycle
-/// of five, so that the book has more than one price.
-fn strategy_of(position: u32) -> Strategy {
-    let step = i64::from(position % 5);
-    Strategy {
-        sell_share_per_mille: 700,
-        ask_per_mille: 100 + 100 * step,
-        buy_share_per_mille: 700,
-        bid_per_mille: 950 - 50 * step,
-    }
 }

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use clap::{Args as ClapArgs, Subcommand};
+use tr::tr;
 use wattle_market::units::WattHours;
 use wattle_words::amount;
 
@@ -105,7 +106,12 @@ fn named_meter(text: &str) -> Result<(String, u32), String> {
     let parts = text.rsplit_once('=');
     let parts =
         parts.and_then(|(name, id)| Some((name.trim().to_owned(), id.trim().parse().ok()?)));
-    parts.ok_or_else(|| format!("invalid mapping {text:?}; write it like \"Hall 3=17\""))
+    parts.ok_or_else(|| {
+        tr!(
+            "invalid mapping {text}; write it like \"Hall 3=17\"",
+            text = format!("{text:?}")
+        )
+    })
 }
 
 /// `wattle reading submit`.

@@ -38,6 +38,8 @@ struct Imported {
     meter: MeterId,
     /// What the file calls it.
     series: String,
+    #[serde(skip)]
+    shown_title: String,
     /// Its total energy, with the file's multiplier applied.
     total_wh: i64,
     #[serde(flatten)]
@@ -137,7 +139,7 @@ fn record(
         saved: profile.map.clone(),
     };
     meter_file::show(&drop_idle_exports(&mut file.series, &mapping));
-    let registry = park.client.registry()?;
+    let registry = park.registry()?;
     let mut all = Vec::new();
     for (meter, series) in meters::meters(&file, &mapping, &registry)?
         .into_iter()
@@ -254,7 +256,7 @@ pub(super) fn read(
 fn go_on(failure: Failure) -> Failure {
     match &failure {
         Failure::Told(told) if matches!(told.exit, Exit::Unreachable | Exit::NoQuorum) => {
-            let next = "repeat the command when the park is reachable to resume the import";
+            let next = tr!("repeat the command when the park is reachable to resume the import");
             failure.with_next(next)
         }
         _ => failure,
@@ -283,6 +285,7 @@ impl Report {
         let mut imported = Imported {
             meter: import.meter,
             series: import.series.title(),
+            shown_title: import.series.shown_title(),
             total_wh: import.series.total().0,
             preview,
             counts: plan.counts,
@@ -300,14 +303,16 @@ impl Report {
             imported.refused += list.len() - accepted;
             if let Some((place, item)) = recorded.outcome.first_refusal() {
                 let at = list.get(place).map(|at| park.interval_text(at.next()));
-                let at = at.map_or_else(String::new, |at| format!(" at {at}"));
+                let at = at.map_or_else(String::new, |at| tr!(" at {at}", at));
                 let refusal = Failure::refusal(item.code, &item.name, &item.sentence);
                 if let Failure::Told(told) = refusal {
                     let refused = list.len() - accepted;
-                    let what = format!(
-                        "meter {}: {refused} readings {}, the first{at}",
+                    let what = tr!(
+                        "meter {0}: {refused} readings {1}, the first{at}",
                         import.meter,
-                        told.chain.join(": ")
+                        told.chain.join(": "),
+                        refused,
+                        at
                     );
                     self.problem(Exit::Refused, what, told.next);
                 }
@@ -350,7 +355,7 @@ impl Report {
                 counts.too_old,
                 counts.to_come,
             ];
-            let names = [one.meter.to_string(), one.series.clone()].into_iter();
+            let names = [one.meter.to_string(), one.shown_title.clone()].into_iter();
             table.row(
                 names
                     .chain(numbers.map(|number| number.to_string()))
@@ -374,7 +379,7 @@ impl Report {
             return Ok(());
         };
         for Problem { what, next, .. } in &self.problems {
-            eprintln!("{what}\n  next: {next}");
+            eprintln!("{what}\n{}{next}", tr!("  next: "));
         }
         Err(Failure::new(last.exit, last.what, last.next))
     }

@@ -67,7 +67,7 @@ fn map_them(titles: Vec<String>) -> String {
     let named: Vec<String> = named.map(|title| format!("--map \"{title}=ID\"")).collect();
     let more = match titles.len().saturating_sub(NAMED_MAX) {
         0 => String::new(),
-        more => format!(" and {more} more"),
+        more => tr!(" and {more} more", more),
     };
     tr!(
         "map each with {0}{1}, or omit one with --as 'skip=NAME'",

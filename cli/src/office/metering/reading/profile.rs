@@ -3,6 +3,7 @@
 use std::fs;
 use std::path::Path;
 
+use tr::tr;
 use wattle_files::{ReadOptions, Series};
 use wattle_formats::registration::MeterId;
 
@@ -35,8 +36,8 @@ impl Profile {
                 .and_then(|(name, id)| Some((name.trim().to_owned(), id.trim().parse().ok()?)));
             entry.ok_or_else(|| {
                 Failure::usage(
-                    format!("invalid profile line {line:?}"),
-                    "write it like map:Hall 3=17",
+                    tr!("invalid profile line {line}", line = format!("{line:?}")),
+                    tr!("write it like map:Hall 3=17"),
                 )
             })
         };
@@ -55,10 +56,10 @@ impl Profile {
         meters: impl Iterator<Item = (&'a Series, MeterId)>,
     ) -> Result<(), Failure> {
         if path.exists() && !folder::read_lossy(path)?.contains(HEADING) {
-            let what = format!("{} exists and is not an import profile", path.display());
+            let what = tr!("{} exists and is not an import profile", path.display());
             return Err(Failure::usage(
                 what,
-                "choose another file for --save-profile",
+                tr!("choose another file for --save-profile"),
             ));
         }
         let mut map = self.map.clone();

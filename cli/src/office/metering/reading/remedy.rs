@@ -14,13 +14,13 @@ impl From<Problem> for Failure {
 pub(super) fn remedy(cause: Cause) -> String {
     match cause {
         Cause::Unregistered => {
-            "check the ID, or register the meter with: wattle metering install".to_owned()
+            tr!("check the ID, or register the meter with: wattle metering install")
         }
-        Cause::MappedTwice => "map each full name to its own ID with --map, or omit one with --as \
-             'skip=NAME'"
-            .to_owned(),
+        Cause::MappedTwice => {
+            tr!("map each full name to its own ID with --map, or omit one with --as 'skip=NAME'")
+        }
         Cause::Direction => {
-            "check the meter ID, or use --as load or --as 'column:NAME=load'".to_owned()
+            tr!("check the meter ID, or use --as load or --as 'column:NAME=load'")
         }
         Cause::Ratio {
             meter,
@@ -63,20 +63,23 @@ pub(super) fn remedy(cause: Cause) -> String {
              --reason TEXT",
             meter
         ),
-        Cause::DifferingRegister(meter, interval, register) => format!(
+        Cause::DifferingRegister(meter, interval, register) => tr!(
             "if the file is right, ask the registrar: wattle registrar reading correct --meter \
-             {meter} --interval '{interval}' --register {}Wh --reason …",
-            register.0
+             {meter} --interval '{interval}' --register {0}Wh --reason …",
+            register.0,
+            meter,
+            interval
         ),
         Cause::DifferingRange => tr!(
             "isolated readings can be fixed with wattle registrar reading correct. A whole \
              range needs a note after the close, under the billing rules"
         ),
-        Cause::Unconnected(meter, at) => format!(
-            "import the missing period, fill it with --as nights=zero (solar) or \
-             --as gaps=interpolate (up to an hour), or submit the reading and \
-             repeat the import: wattle metering read --meter {meter} --at '{at}' \
-             --register …"
+        Cause::Unconnected(meter, at) => tr!(
+            "import the missing period, fill it with --as nights=zero (solar) or --as \
+             gaps=interpolate (up to an hour), or submit the reading and repeat the import: wattle \
+             metering read --meter {meter} --at '{at}' --register …",
+            meter,
+            at
         ),
         Cause::OutsideOpenMonths => {
             tr!("check the dates, or correct a closed month: wattle correct readings")

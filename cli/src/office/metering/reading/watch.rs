@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 use std::{fs, io, thread};
 
+use tr::tr;
 use wattle_ordered::Map;
 use wattle_words::text::printable;
 
@@ -84,11 +85,10 @@ pub(super) fn run(args: &WatchArgs, settings: &Settings) -> Result<(), Failure> 
             let end = match crashed.take_if(|name| name == name_of(file)) {
                 Some(_) => {
                     let _ = fs::remove_file(folder.join(PARSING));
-                    End::Left(
-                        "the previous run stopped while reading this file; check it with \
-                         wattle reading import --dry-run"
-                            .to_owned(),
-                    )
+                    End::Left(tr!(
+                        "the previous run stopped while reading this file; check it with wattle \
+                         reading import --dry-run"
+                    ))
                 }
                 None => import(&each, &profile, settings),
             };

@@ -235,7 +235,7 @@ const MISTAKES: [Mistake; 38] = [
         one(seen).tree_size += 1;
         one(seen).evidence.frozen_keys = 1;
     }, "1 meter keys are frozen", "wattle registrar key lift-freeze"),
-    ("no signed event waits", |seen| seen.waiting = 2, "2 signed events", "wattle outbox resend"),
+    ("no signed event waits", |seen| seen.waiting = 2, "2 submissions", "wattle outbox resend"),
 ];
 
 #[test]

@@ -9,7 +9,7 @@ use wattle_market::point::PointId;
 use wattle_market::tariff::{Band, CalendarTariff, Season, Tariff};
 use wattle_market::units::Price;
 use wattle_ordered::{Map, Set};
-use wattle_reports::labels::meter_name;
+use wattle_reports::labels::{meter_name, role_name};
 use wattle_words::moment::interval_text;
 use wattle_words::table::Table;
 use wattle_words::terminal::shortened;
@@ -92,7 +92,7 @@ pub(super) fn points(registry: &Registry, gate: DeliveryInterval, offset: i16) -
             power(point.generation_w),
             power(lease.connection_w),
             match known.until {
-                Some(until) => format!("ends {}", local(until, offset)),
+                Some(until) => tr!("ends {}", local(until, offset)),
                 None => local(point.from, offset),
             },
         ]);
@@ -128,7 +128,7 @@ pub(super) fn meters(registry: &Registry, offset: i16) -> Table {
         table.row(vec![
             meter.id.to_string(),
             String::new(),
-            "park main meter".to_owned(),
+            tr!("park main meter"),
             meter_name(meter.kind),
             power(meter.rated_w),
             local(meter.from, offset),
@@ -143,16 +143,16 @@ pub(super) fn keys(keys: &[RegisteredKey], registry: &Registry) -> Table {
     for key in keys {
         let role = match key.role {
             Role::Tenant(participant) => names.text(participant),
-            Role::Delegate(participant) => format!("delegate of #{participant}"),
-            role => role.to_string(),
+            Role::Delegate(participant) => tr!("delegate of #{participant}", participant),
+            role => role_name(role),
         };
         let state = match (key.revoked, key.frozen) {
-            (Some(_), _) => "revoked",
-            (None, _) if key.expired => "expired",
-            (None, true) => "frozen",
-            (None, false) => "valid",
+            (Some(_), _) => tr!("revoked"),
+            (None, _) if key.expired => tr!("expired"),
+            (None, true) => tr!("frozen"),
+            (None, false) => tr!("valid"),
         };
-        table.row(vec![key.key.to_string(), role, state.to_owned()]);
+        table.row(vec![key.key.to_string(), role, state]);
     }
     table
 }
@@ -162,7 +162,7 @@ pub(super) fn pool(registry: &Registry) -> Table {
     let mut table = Table::new(&[
         &tr!(">point"),
         &tr!("participant"),
-        &tr!("enrolled"),
+        &tr!("column" => "enrolled"),
         &tr!(">min sell"),
         &tr!(">max buy"),
         &tr!("via"),
@@ -181,16 +181,20 @@ pub(super) fn pool(registry: &Registry) -> Table {
         let (enrolled, ask, bid) =
             by_schedule.unwrap_or((known.enrolled, known.ask_limit, known.bid_limit));
         let (sells, buys) = match enrolled {
-            true => (number(ask), bid.map_or_else(|| "retail".to_owned(), number)),
+            true => (number(ask), bid.map_or_else(|| tr!("retail"), number)),
             false => (String::new(), String::new()),
         };
         table.row(vec![
             known.point.id.0.to_string(),
             names.text(known.point.participant),
-            if enrolled { "yes" } else { "no" }.to_owned(),
+            if enrolled { tr!("yes") } else { tr!("no") },
             sells,
             buys,
-            if is_scheduled { "schedule" } else { "setting" }.to_owned(),
+            if is_scheduled {
+                tr!("pool" => "schedule")
+            } else {
+                tr!("pool" => "setting")
+            },
         ]);
     }
     table
@@ -209,11 +213,11 @@ pub(super) fn tariffs(registry: &Registry, gate: DeliveryInterval, offset: i16) 
             |other: TariffId, from| other == tariff.id && from > tariff.from && from <= gate;
         let mut others = registry.tariffs.iter();
         let state = if tariff.from > gate {
-            format!("from {}", local(tariff.from, offset))
+            tr!("from {}", local(tariff.from, offset))
         } else if others.any(|other| later(other.id, other.from)) {
             continue;
         } else {
-            "active".to_owned()
+            tr!("active")
         };
         let head = [tariff.id.to_string(), state];
         let shown = match (&tariff.prices, &tariff.by_calendar) {
@@ -227,7 +231,7 @@ pub(super) fn tariffs(registry: &Registry, gate: DeliveryInterval, offset: i16) 
                 id,
                 state,
                 String::new(),
-                "now".to_owned(),
+                tr!("now"),
                 number(tariff.price),
             ]);
             continue;
@@ -319,15 +323,20 @@ fn calendar_rows(tariff: &CalendarTariff) -> Vec<Row> {
 
 /// Kinds of days, in the order of `DayKind::ALL`, in few words.
 fn kinds_text(kinds: [bool; 4]) -> String {
-    let names = ["workdays", "weekends", "holidays", "make-up days"];
+    let names = [
+        tr!("workdays"),
+        tr!("weekends"),
+        tr!("holidays"),
+        tr!("make-up days"),
+    ];
     match kinds {
         [true, true, true, true] => String::new(),
-        [true, true, false, true] => "non-holidays".to_owned(),
-        [true, false, false, true] => "workdays".to_owned(),
-        [false, true, true, false] => "days off".to_owned(),
+        [true, true, false, true] => tr!("non-holidays"),
+        [true, false, false, true] => tr!("workdays"),
+        [false, true, true, false] => tr!("days off"),
         _ => {
             let named = names.into_iter().zip(kinds).filter(|(_, is_in)| *is_in);
-            let named: Vec<&str> = named.map(|(name, _)| name).collect();
+            let named: Vec<String> = named.map(|(name, _)| name).collect();
             named.join(", ")
         }
     }

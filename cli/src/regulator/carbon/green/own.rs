@@ -61,7 +61,7 @@ pub(crate) fn run(
         )
     };
     let log = log.ok_or_else(nothing)?;
-    let registry = park.client.registry()?;
+    let registry = park.registry()?;
     let points = registry.points.iter().map(|known| &known.point);
     trace.owners = points.map(|point| (point.id, point.participant)).collect();
     let names = registry.participants.into_iter();

@@ -9,6 +9,7 @@ use wattle_formats::log::policy::Policy;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::units::Money;
 use wattle_region::archive::Files;
+use wattle_reports::labels::role_name;
 use wattle_verify::claim::Finding;
 use wattle_verify::summary::ParticipantSummary;
 use wattle_verify::view::{ViewReport, verify_view};
@@ -42,6 +43,8 @@ struct Found<'a> {
 struct Key {
     key: String,
     role: String,
+    #[serde(skip)]
+    shown_role: String,
     sequence: u64,
 }
 
@@ -55,6 +58,7 @@ pub(super) fn run(
     let key = |key: &wattle_verify::view::OwnKey| Key {
         key: hex::encode(&key.key.0),
         role: key.role.to_string(),
+        shown_role: role_name(key.role),
         sequence: key.sequence,
     };
     let found = Found {
@@ -118,7 +122,7 @@ fn write(writer: &mut dyn Write, view: &ViewReport, found: &Found<'_>) -> io::Re
     for key in &found.keys {
         keys.row(vec![
             key.key.clone(),
-            key.role.clone(),
+            key.shown_role.clone(),
             key.sequence.to_string(),
         ]);
     }

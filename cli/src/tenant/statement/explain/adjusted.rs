@@ -8,15 +8,11 @@ use wattle_formats::derived::Standing;
 use wattle_market::settlement::PostingKind;
 use wattle_market::units::Money;
 use wattle_ordered::Map;
-use wattle_reports::labels::{kind_name, meter_name};
+use wattle_reports::labels::{kind_name, meter_name, point_name};
 use wattle_words::table::Table;
 use wattle_words::terminal::paragraph;
 
-use super::Page;
-
-fn money(sum: i128) -> String {
-    i64::try_from(sum).map_or_else(|_| format!("{sum} nCNY"), |sum| Money(sum).to_string())
-}
+use super::{Page, money};
 
 impl Page<'_, '_> {
     /// How far it has come, and what changed since it was first settled.
@@ -71,7 +67,7 @@ impl Page<'_, '_> {
                 &tr!(
                     "  The energy at {point} changed (entry {entry}), which affects the \
                      allocation in the pool and the park.",
-                    point,
+                    point = point_name(*point),
                     entry
                 ),
             )?;
@@ -96,17 +92,15 @@ impl Page<'_, '_> {
                     format!("  {}", kind_name(kind)),
                     money(was),
                     money(is),
-                    difference.to_string(),
+                    money(difference.0),
                 ]);
             }
         }
         let all = adjustment.total();
         table.row(vec![
             tr!("  total"),
-            before
-                .map_or(Money::ZERO, |before| before.credit)
-                .to_string(),
-            of.credit.to_string(),
+            money(before.map_or(0, |before| before.credit.0)),
+            money(of.credit.0),
             money(all),
         ]);
         table.write(self.writer, "")?;

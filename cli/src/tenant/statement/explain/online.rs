@@ -94,7 +94,7 @@ fn meters(
     client: &Client,
     (point, interval): (PointId, DeliveryInterval),
 ) -> Result<Vec<Metered>, Failure> {
-    let registry = park.client.registry()?;
+    let registry = park.registry()?;
     let installed = |id: MeterId| {
         registry
             .billing
@@ -179,7 +179,7 @@ fn write(writer: &mut dyn Write, told: &Told, park: &Park<'_>) -> io::Result<()>
     let text = tr!(
         "Grid-only cost: {}. These values come from a single node. To recalculate them from the \
          signed readings and orders, use --export.",
-        shown::exact(-i128::from(line.grid_alone.0))
+        shown::detailed(-i128::from(line.grid_alone.0))
     );
     paragraph(writer, &text)
 }
@@ -233,14 +233,19 @@ fn amounts(told: &Told) -> Table {
                     name,
                     shown::kwh(way.energy),
                     way.price().map(shown::price).unwrap_or_default(),
-                    shown::exact_yuan(way.amount),
+                    shown::detailed_yuan(way.amount),
                 ]);
             }
         }
     }
     if sum != 0 {
         let empty = String::new;
-        table.row(vec![tr!("total"), empty(), empty(), shown::exact_yuan(sum)]);
+        table.row(vec![
+            tr!("total"),
+            empty(),
+            empty(),
+            shown::detailed_yuan(sum),
+        ]);
     }
     table
 }

@@ -8,7 +8,7 @@ mod money;
 use super::account::AccountMonth;
 use super::{Books, Close};
 use crate::books::{
-    Cause, Check, CheckCode, CheckOutcome, CheckPart, LIMITS, MissingInput, MonthInputs,
+    Cause, Change, Check, CheckCode, CheckOutcome, CheckPart, LIMITS, MissingInput, MonthInputs,
     Reconciliation, ReconciliationInputs, Restatement, TableMonth, Withheld,
 };
 use crate::derived::Fact;
@@ -201,6 +201,7 @@ impl<'a> Reconciler<'a> {
         }
         Some(Reconciliation {
             month,
+            utc_offset_minutes: self.inputs.utc_offset_minutes,
             is_draft,
             utility_bill: own.close.utility_bill.clone(),
             energy,
@@ -209,6 +210,7 @@ impl<'a> Reconciler<'a> {
             receivables: own.receivables(),
             payouts,
             open_disputes: own.open_disputes(),
+            browser_changes: own.browser_changes(),
             checks,
             overridden_warnings: draft_overrides(overrides),
             limits: LIMITS.version,
@@ -247,6 +249,24 @@ impl ClosedMonth<'_> {
     fn earlier(&self, months: u32) -> Option<ClosedMonth<'_>> {
         self.all
             .month(LocalMonth(self.month.0.checked_sub(months)?))
+    }
+
+    fn browser_changes(&self) -> Vec<Change> {
+        let (books, inputs) = (self.all.books, self.all.inputs);
+        let earlier_closes = books.closes.range(..self.month).count();
+        let starts_here = |from| LocalMonth::of(from, inputs.utc_offset_minutes) == self.month;
+        let listed = books.changes.iter().filter(|(closes, change)| {
+            inputs.office_browsers.contains(&change.key)
+                && (*closes == earlier_closes || change.from.is_some_and(starts_here))
+        });
+        let with_owner = |&(_, change): &(usize, Change)| {
+            let owner = change.point.and_then(|point| inputs.owners.get(&point));
+            Change {
+                participant: change.participant.or(owner.copied()),
+                ..change
+            }
+        };
+        listed.map(with_owner).collect()
     }
 
     fn identities(&self) -> Vec<Check> {

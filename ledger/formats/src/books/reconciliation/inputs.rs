@@ -1,8 +1,10 @@
 //! What a reconciliation takes from the ledger's state, because no month close records it.
 
+use crate::keys::PublicKey;
 use crate::registration::{MeterId, ParticipantId};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_market::point::PointId;
 use wattle_market::tariff::{CalendarTariff, Tariff};
 use wattle_market::units::{Money, WattHours};
 
@@ -26,6 +28,10 @@ pub struct ReconciliationInputs {
     pub switch_month: Option<LocalMonth>,
     /// Whether every active point is in the surplus pool without a price limit.
     pub is_pooled: bool,
+    /// Every key that an office browser has had.
+    pub office_browsers: BTreeSet<PublicKey>,
+    /// The owner of each metering point.
+    pub owners: BTreeMap<PointId, ParticipantId>,
 }
 
 /// What the state holds about one month.

@@ -8,11 +8,12 @@ use wattle_client::api::{
 use wattle_formats::books::Reconciliation;
 use wattle_formats::event::{Action, Reading};
 use wattle_formats::keys::PublicKey;
-use wattle_formats::registration::{MeterId, Role};
+use wattle_formats::registration::{MeterId, ParticipantId, Role};
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::point::PointId;
 use wattle_office::checklist::Month;
+use wattle_office::entry::{Form, task};
 use wattle_office::{Fields, Park, Period, Records};
 use wattle_pages::frame::{Content, Part};
 use wattle_pages::office::draft::Drafted;
@@ -36,6 +37,8 @@ pub(super) struct Desk {
     pub(super) status: BillingStatus,
     pub(super) closed: Vec<ClosedMonth>,
     registry: Registry,
+    /// Empty unless [`Desk::with_accounts`] has loaded them.
+    accounts: Vec<Customer>,
 }
 
 impl FromRequestParts<Api> for Desk {
@@ -62,6 +65,7 @@ impl FromRequestParts<Api> for Desk {
             status,
             closed,
             registry,
+            accounts: Vec::new(),
         })
     }
 }
@@ -91,6 +95,7 @@ impl Desk {
     pub(super) fn records_with<'a>(&'a self, drafted: &'a Drafted) -> impl Records {
         Scratch {
             closed: &self.closed,
+            customers: &self.accounts,
             drafted,
             ledger: &self.ledger,
             rehearsal: Rehearsal::new(self.ledger.clone()),
@@ -107,6 +112,23 @@ impl Desk {
             .into_iter()
             .map(|it| Customer::new(it, &self.registry, date))
             .collect())
+    }
+
+    /// Lets planners look up accounts.
+    pub(super) async fn with_accounts(mut self) -> Result<Desk, Failure> {
+        self.accounts = self.customers().await?;
+        Ok(self)
+    }
+
+    /// A task's form. What this browser may not sign goes on the waiting list.
+    pub(super) fn task(&self, fields: &Fields) -> Option<Form> {
+        let mut form = task::form(fields, self.park(), &mut self.records())?;
+        let state = self.ledger.state();
+        let browser = state.browsers.get(&self.key);
+        task::delegate(&mut form, &|action| {
+            browser.is_none_or(|it| state.permits(it, action))
+        });
+        Some(form)
     }
 
     /// Each attempt waits for under a second. A page that reloads itself passes on `entries`,
@@ -173,6 +195,7 @@ pub(super) fn not_found() -> Failure {
 struct Scratch<'a> {
     ledger: &'a Ledger,
     closed: &'a [ClosedMonth],
+    customers: &'a [Customer],
     drafted: &'a Drafted,
     rehearsal: Rehearsal,
 }
@@ -197,6 +220,15 @@ impl Records for Scratch<'_> {
 
     fn draft(&self, month: LocalMonth) -> Option<DraftMonth> {
         self.drafted.month(month).cloned()
+    }
+
+    fn customer(&self, id: ParticipantId) -> Option<Customer> {
+        self.customers.iter().find(|it| it.id == id).cloned()
+    }
+
+    fn keys(&self) -> Vec<(PublicKey, Role)> {
+        let all = self.ledger.state().registry.keys().iter();
+        all.map(|(key, record)| (*key, record.role)).collect()
     }
 
     fn rehearse(&mut self, role: Role, action: &Action) -> Result<(), Rejection> {

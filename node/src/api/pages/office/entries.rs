@@ -1,10 +1,10 @@
 //! The office's forms.
 
-use wattle_formats::registration::{MeterId, TariffId};
+use wattle_formats::registration::MeterId;
 use wattle_office::{directory, entry};
 use wattle_pages::Markup;
 use wattle_pages::office::draft::Drafted;
-use wattle_pages::office::entry::{page, tariffs};
+use wattle_pages::office::entry::{other_prices, page};
 use wattle_pages::office::meters;
 
 use super::{Desk, Page};
@@ -69,24 +69,35 @@ pub(super) async fn utility_bill(desk: Desk) -> Page {
 
 pub(super) async fn tariff(desk: Desk) -> Page {
     desk.page(|desk| {
-        let (from, mut all) = entry::tariff::upcoming(desk.park());
-        let id = desk
-            .fields
-            .parse("tariff")
-            .map(TariffId)
-            .or(all.keys().next().copied())?;
-        let form = entry::tariff::form(
-            all.remove(&id)?,
-            from,
-            &desk.fields,
-            desk.park(),
-            &mut desk.records(),
-        );
+        let form = desk.task(&desk.fields.clone().with("form", "prices"))?;
+        let (park, open) = (desk.park(), desk.status.months.iter().map(|it| it.month));
         Some(page(
             &form,
             &desk.fields,
             "/office",
-            &tariffs(all.keys().map(|id| id.0)),
+            &other_prices(open, &desk.fields, park),
+        ))
+    })
+    .await
+}
+
+pub(super) async fn task(desk: Desk) -> Page {
+    let needs_accounts = desk.fields.get("participant").is_some();
+    let desk = if needs_accounts {
+        desk.with_accounts().await?
+    } else {
+        desk
+    };
+    desk.page(|desk| {
+        // A list comes from an upload, and prices have a page of their own.
+        let name = desk.fields.get("form").unwrap_or("tenant");
+        let fields = Some(desk.fields.clone().with("form", name))
+            .filter(|_| !["list", "prices"].contains(&name))?;
+        Some(page(
+            &desk.task(&fields)?,
+            &fields,
+            "/office/tenants",
+            &Markup::default(),
         ))
     })
     .await

@@ -5,6 +5,7 @@ use axum::http::StatusCode;
 use axum::response::IntoResponse as _;
 use tokio::sync::Semaphore;
 use wattle_formats::browser::Permission;
+use wattle_office::entry::task::list_fields;
 use wattle_office::limits::UPLOAD_BYTES_MAX;
 use wattle_office::upload::{self, Kind, Parsed};
 use wattle_office::{Fields, directory};
@@ -48,6 +49,22 @@ pub(super) async fn bank(desk: Desk, request: Request) -> Page {
             upload::bank::preview(&file.transactions, fields, &customers, limit, desk.park());
         pages::bank(&file, &rows, &customers, fields, desk.park())
     })
+    .await
+}
+
+pub(super) async fn tenants(desk: Desk, request: Request) -> Page {
+    preview(
+        desk.with_accounts().await?,
+        Kind::Tenants,
+        request,
+        |desk, file, fields| {
+            let form = file
+                .stop
+                .is_none()
+                .then(|| desk.task(&list_fields(&file.rows, desk.park())));
+            pages::tenants(file, form.flatten().and_then(|it| it.review), fields)
+        },
+    )
     .await
 }
 

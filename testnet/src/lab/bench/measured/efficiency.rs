@@ -1,4 +1,5 @@
-//! Baseline accuracy, savings intervals and night alerts, against methods that ignore the weather.
+//! Baseline accuracy, savings intervals and night alerts, against methods that ignore the weather,
+//! and how the identified potential responds to added waste.
 
 use std::io::Write;
 use std::path::Path;
@@ -10,6 +11,7 @@ use wattle_efficiency::alerts::{self, NIGHT_HOURS};
 use wattle_efficiency::date::Date;
 use wattle_efficiency::day::{Day, between};
 use wattle_efficiency::inputs::Inputs;
+use wattle_efficiency::report::{EfficiencyReport, Site};
 use wattle_efficiency::{baseline, savings};
 
 use super::data::{self, Building, OFFSET, Sheet};
@@ -19,11 +21,14 @@ use super::{header, mean, verdict};
 type Estimator = fn(&[Day], &[Day]) -> Option<[f64; 2]>;
 /// Returns the days on which alerts begin.
 type Detector = fn(&[Day]) -> Vec<Date>;
+/// Selects the hours of a day in which waste is added.
+type Hours = fn(&Day, usize) -> bool;
 
 pub(super) fn run(directory: &Path, out: &mut dyn Write) -> Result<()> {
     let buildings: Vec<Vec<Day>> = data::buildings(directory)?.iter().map(days).collect();
     if buildings.len() > 1 {
         of_buildings(&buildings, out)?;
+        added_waste(&buildings, out)?;
     }
     for sheet in Sheet::all(&directory.join("retrofit"))? {
         let dates: Vec<Date> = sheet
@@ -73,6 +78,7 @@ fn of_buildings(buildings: &[Vec<Day>], out: &mut dyn Write) -> Result<()> {
             let mut scores = vec![hourly, daily];
             scores.extend(windows(days, (84, 28), estimator));
             scores.extend(windows(days, (182, 84), estimator));
+            scores.extend(last_weeks(days, estimator));
             scores.extend(faults(days, detector));
             scores
         });
@@ -100,6 +106,11 @@ fn of_buildings(buildings: &[Vec<Day>], out: &mut dyn Write) -> Result<()> {
         ("median half-width, %", None),
         ("windows without an estimate, %", None),
         (
+            "saving of 15% verified after 48 weeks, %",
+            Some(("≥", 50.0)),
+        ),
+        ("saving shown without a change, %", Some(("≤", 10.0))),
+        (
             "night waste of 20% of mean load found, %",
             Some(("≥", 85.0)),
         ),
@@ -108,16 +119,11 @@ fn of_buildings(buildings: &[Vec<Day>], out: &mut dyn Write) -> Result<()> {
     ];
     for (row, (name, target)) in rows.into_iter().enumerate() {
         let [old, all, held] = [(&old, 1), (&new, 1), (&new, 2)].map(|(scores, step)| {
-            let mut values: Vec<f64> = scores
-                .iter()
-                .skip(step - 1)
-                .step_by(step)
-                .flat_map(|own| own[row].clone())
-                .collect();
-            values.sort_by(f64::total_cmp);
-            match values.get(values.len() / 2) {
-                Some(median) if name.starts_with("median") => *median,
-                _ => mean(values),
+            let values = scores.iter().skip(step - 1).step_by(step);
+            let values = values.flat_map(|own| own[row].clone());
+            match name.starts_with("median") {
+                true => median(values.collect()),
+                false => mean(values),
             }
         });
         let target = target.map_or(String::new(), |(sign, bound)| {
@@ -134,6 +140,71 @@ fn of_buildings(buildings: &[Vec<Day>], out: &mut dyn Write) -> Result<()> {
         )?;
     }
     Ok(())
+}
+
+/// Adds 20% of the mean load in some hours, with inferred and with stated opening hours.
+fn added_waste(buildings: &[Vec<Day>], out: &mut dyn Write) -> Result<()> {
+    let kinds: [(&str, Hours); 4] = [
+        ("every night", |_, hour| NIGHT_HOURS.contains(&hour)),
+        ("3 nights in 10", |day, hour| {
+            NIGHT_HOURS.contains(&hour) && day.date.0 % 10 < 3
+        }),
+        ("weekends", |day, _| day.date.weekday() > 4),
+        ("evenings", |_, hour| (19..22).contains(&hour)),
+    ];
+    header(
+        out,
+        "opening hours | median potential, % | added waste | median found, % | buildings with a \
+         lower potential",
+    )?;
+    for hours in ["auto", "Mon-Fri 07:00-19:00"] {
+        let inputs = Inputs {
+            opening_hours: Some(hours.parse().map_err(anyhow::Error::msg)?),
+            ..Inputs::default()
+        };
+        // In kWh a day.
+        let potential = |days: Vec<Day>| {
+            let site = Site {
+                days,
+                ..Site::default()
+            };
+            let progress = EfficiencyReport::new(site, &inputs).progress;
+            progress.identified_kwh_per_year / 365.0
+        };
+        let daily = |days: &[Day]| mean(days.iter().map(Day::total));
+        let before: Vec<f64> = buildings.iter().cloned().map(potential).collect();
+        let pairs = || buildings.iter().zip(&before);
+        let usual = median(
+            pairs()
+                .map(|(days, kwh)| 100.0 * kwh / daily(days))
+                .collect(),
+        );
+        for (name, is_wasted) in kinds {
+            let found = pairs().map(|(days, before)| {
+                let (mut changed, kw) = (days.clone(), 0.2 * daily(days) / 24.0);
+                for day in &mut changed {
+                    for hour in 0..24 {
+                        day.kwh[hour] += kw * f64::from(is_wasted(day, hour));
+                    }
+                }
+                let added = daily(&changed) - daily(days);
+                100.0 * (potential(changed) - before) / added
+            });
+            let found: Vec<f64> = found.collect();
+            let lowered = found.iter().filter(|share| **share < -1e-6).count();
+            let found = median(found);
+            writeln!(
+                out,
+                "| {hours} | {usual:.1} | {name} | {found:.0} | {lowered} |"
+            )?;
+        }
+    }
+    Ok(())
+}
+
+fn median(mut values: Vec<f64>) -> f64 {
+    values.sort_by(f64::total_cmp);
+    values.get(values.len() / 2).copied().unwrap_or(f64::NAN)
 }
 
 fn days(building: &Building) -> Vec<Day> {
@@ -180,6 +251,18 @@ fn windows(days: &[Day], (before, after): (usize, usize), estimate: Estimator) -
             .map(|one| 100.0 * f64::from(one.is_none()))
             .collect(),
     ]
+}
+
+/// Whether the last four weeks show a saving, with 15% less consumption and unchanged.
+fn last_weeks(days: &[Day], estimate: Estimator) -> [Vec<f64>; 2] {
+    let (before, after) = days.split_at(days.len().saturating_sub(28));
+    [0.85, 1.0].map(|share| {
+        let mut after = after.to_vec();
+        let hours = after.iter_mut().flat_map(|day| &mut day.kwh);
+        hours.for_each(|kwh| *kwh *= share);
+        let is_shown = estimate(before, &after).is_some_and(|[saved, margin]| saved > margin);
+        vec![100.0 * f64::from(is_shown)]
+    })
 }
 
 /// Recall for seven-day faults of two sizes, and the alert rate. Only a new alert counts as found.

@@ -1,21 +1,39 @@
-//! Which days a data file covers, and which of them are settled.
+//! The whole days that a meter file covers.
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 
-use wattle_files::MeterFile;
+use thiserror::Error;
+use tr::tr;
 use wattle_market::interval::DeliveryInterval;
-use wattle_ordered::Set;
 
-use super::{DAYS_MAX, ImportError};
+use crate::MeterFile;
 
-/// The days of a file.
-pub(super) struct Calendar {
-    /// The first interval of each day, and at last the one after them all.
+/// The days of a file, on its own clock. A last day with readings in less than half of its
+/// intervals is left out, because many feeds end with the first reading of the next day.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct FileDays {
     bounds: Vec<DeliveryInterval>,
 }
 
-impl Calendar {
-    pub(super) fn of(file: &MeterFile) -> Result<Self, ImportError> {
+/// A file covers more days than its reader accepts.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Error)]
+#[error("{}", tr!("the readings cover {0} days, but at most {1} can be simulated; split the file by date", days, days_max))]
+#[non_exhaustive]
+pub struct TooManyDays {
+    /// The days from its first reading to its last.
+    pub days: usize,
+    /// The limit.
+    pub days_max: usize,
+}
+
+impl FileDays {
+    /// Finds the days of a file.
+    ///
+    /// # Errors
+    /// [`TooManyDays`] if there are more than `days_max`.
+    pub fn of(file: &MeterFile, days_max: usize) -> Result<Self, TooManyDays> {
         let period = file.period();
         let mut bounds = whole_days(file, &period).unwrap_or_else(|| {
             let mut bounds = vec![file.clock.day_start(period.start)];
@@ -25,9 +43,9 @@ impl Calendar {
             }
             bounds
         });
-        if bounds.len() > DAYS_MAX + 1 {
+        if bounds.len() > days_max + 1 {
             let days = bounds.len() - 1;
-            return Err(ImportError::TooLong { days });
+            return Err(TooManyDays { days, days_max });
         }
         if let [.., last, end] = bounds[..]
             && bounds.len() > 2
@@ -38,29 +56,22 @@ impl Calendar {
         Ok(Self { bounds })
     }
 
-    pub(super) fn start(&self) -> DeliveryInterval {
-        self.bounds[0]
+    /// The first interval of each day, and then the one after them all.
+    #[must_use]
+    pub fn bounds(&self) -> &[DeliveryInterval] {
+        &self.bounds
     }
 
-    pub(super) fn end(&self) -> DeliveryInterval {
-        self.bounds[self.bounds.len() - 1]
-    }
-
-    /// The first day serves the forecasts if there is a second.
-    pub(super) fn settled_days(&self) -> u64 {
-        (self.bounds.len() as u64 - 1).saturating_sub(1).max(1)
-    }
-
-    /// The intervals of so many days, which are there.
-    pub(super) fn settled(&self, days: u64) -> Range<DeliveryInterval> {
-        let first = usize::from(self.bounds.len() > 2);
-        let days = usize::try_from(days).expect("there are as many days");
-        self.bounds[first]..self.bounds[first + days]
+    /// The intervals of all days.
+    #[must_use]
+    pub fn period(&self) -> Range<DeliveryInterval> {
+        self.bounds[0]..self.bounds[self.bounds.len() - 1]
     }
 
     /// How many readings lie after the last day.
-    pub(super) fn readings_after(&self, file: &MeterFile) -> u64 {
-        let end = self.end();
+    #[must_use]
+    pub fn readings_after(&self, file: &MeterFile) -> u64 {
+        let end = self.period().end;
         let readings = file.series.iter().map(|series| {
             let readings = series.values.readings().iter().rev();
             readings
@@ -89,7 +100,7 @@ fn whole_days(file: &MeterFile, period: &Range<DeliveryInterval>) -> Option<Vec<
 
 /// In how many intervals of a range any meter was read.
 fn read_in(file: &MeterFile, range: Range<DeliveryInterval>) -> usize {
-    let mut read = Set::new();
+    let mut read = BTreeSet::new();
     for series in &file.series {
         // A register covers every interval since the previous one.
         let energies = series.values.energies();

@@ -2,28 +2,24 @@
 
 use std::collections::BTreeMap;
 
-use clap::ValueEnum;
 use tr::tr;
 use unicode_normalization::UnicodeNormalization as _;
 use wattle_files::{Field, ListRow};
 use wattle_formats::billing::Party;
 use wattle_formats::keys::PublicKey;
 use wattle_formats::metering::{BANDS, BandWindow, LoadProfile};
-use wattle_formats::registration::{Metering, Ratio, is_name, is_text};
+use wattle_formats::registration::{MeterKind, Metering, Ratio, is_name, is_text};
+use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::{Money, WattHours};
-use wattle_office::plan::lease::LeaseChange;
 use wattle_words::amount;
+use wattle_words::language::{Language, spoken};
 
-use super::at;
-use crate::client::failure::Failure;
-use crate::client::lease_terms::LeaseTerms;
-use crate::client::meter_setup::args::{self, MeterKindArg, ReadingMode};
-use crate::client::time_argument::Moment;
-use crate::client::values;
-use crate::operator::registrar::args::MeteringArg;
+use crate::plan::Refusal;
+use crate::plan::lease::{LeaseChange, LeasePricing};
+use crate::values;
 
 /// The columns of a tenant list.
-pub(super) const FIELDS: [Field; 36] = [
+pub const FIELDS: [Field; 36] = [
     text(
         "participant",
         "tenant|租户|租户名称|参与方|户名|用户名称|企业名称",
@@ -65,6 +61,11 @@ pub(super) const FIELDS: [Field; 36] = [
     numeric("deep valley", "深谷"),
 ];
 
+const METERING: [(&str, Metering); 2] = [
+    ("load", Metering::LoadMeter),
+    ("connection", Metering::ConnectionMeter),
+];
+
 const fn text(name: &'static str, aliases: &'static str) -> Field {
     Field {
         name,
@@ -94,6 +95,9 @@ pub(super) enum Windows {
     OfTariff,
 }
 
+/// Parses a date or time.
+type TimeParser<'a> = &'a dyn Fn(&str) -> Result<DeliveryInterval, String>;
+
 /// What a line says. A point or meter is there with its first column.
 #[derive(Debug, Default)]
 pub(super) struct Line {
@@ -105,7 +109,7 @@ pub(super) struct Line {
     pub(super) generation: Option<u32>,
     pub(super) connection: Option<u32>,
     pub(super) metering: Option<Metering>,
-    pub(super) meter: Option<MeterKindArg>,
+    pub(super) meter: Option<MeterKind>,
     pub(super) meter_key: Option<Key>,
     pub(super) rated: Option<u32>,
     pub(super) register: Option<WattHours>,
@@ -114,12 +118,12 @@ pub(super) struct Line {
     /// The asset number or ID of the parent meter.
     pub(super) parent: Option<String>,
     pub(super) is_main: bool,
-    pub(super) mode: Option<ReadingMode>,
+    pub(super) is_periodic: Option<bool>,
     pub(super) profile: Option<LoadProfile>,
     pub(super) windows: Option<Windows>,
     /// The opening time-of-use registers.
     pub(super) bands: Option<[WattHours; BANDS]>,
-    pub(super) from: Option<Moment>,
+    pub(super) from: Option<DeliveryInterval>,
     pub(super) party: Party,
     /// The balance at the park's first interval. A debt is negative.
     pub(super) opening_balance: Option<Money>,
@@ -128,11 +132,11 @@ pub(super) struct Line {
 
 impl Line {
     /// Parses all rows. The first line of each point receives the values from its other lines.
-    pub(super) fn all(rows: &[ListRow]) -> Result<Vec<Line>, Failure> {
+    pub(super) fn all(rows: &[ListRow], time: TimeParser<'_>) -> Result<Vec<Line>, Refusal> {
         let mut lines: Vec<Line> = Vec::new();
         let mut firsts = BTreeMap::new();
         for row in rows {
-            let line = Line::of(row)?;
+            let line = Line::of(row, time)?;
             let first = *firsts
                 .entry((line.participant.clone(), line.building))
                 .or_insert(lines.len());
@@ -154,17 +158,13 @@ impl Line {
                     ),
                 ];
                 if let Some((name, _)) = merged.iter().find(|(_, agrees)| !agrees) {
-                    let what = format!(
-                        "{name} conflicts with an earlier row for the metering point of line {}",
+                    let what = tr!(
+                        "{0} conflicts with an earlier row for the metering point of line {1}",
+                        heading(name),
                         first.line
                     );
-                    return Err(at(
-                        line.line,
-                        (
-                            what,
-                            "use the same value, or leave one cell empty".to_owned(),
-                        ),
-                    ));
+                    let remedy = tr!("use the same value, or leave one cell empty");
+                    return Err(Refusal::new(what, remedy).on_line(line.line));
                 }
             }
             lines.push(line);
@@ -172,7 +172,7 @@ impl Line {
         Ok(lines)
     }
 
-    fn of(row: &ListRow) -> Result<Line, Failure> {
+    fn of(row: &ListRow, time: TimeParser<'_>) -> Result<Line, Refusal> {
         let meter = read(row, "meter", meter)?;
         let mut bands: Option<[WattHours; BANDS]> = None;
         for (band, field) in FIELDS[FIELDS.len() - BANDS..].iter().enumerate() {
@@ -180,25 +180,26 @@ impl Line {
                 bands.get_or_insert_default()[band] = value;
             }
         }
-        let terms = LeaseTerms {
-            fixed_price: read(row, "fixed price", amount::price)?,
-            average_uplift: read(row, "average uplift", percent)?,
-            demand: read(row, "demand price", values::demand)?,
-            fee: read(row, "fee", values::money_cell)?,
-            loss_uplift: read(row, "loss uplift", percent)?,
-            ..LeaseTerms::default()
-        };
-        if terms.fixed_price.is_some() && terms.average_uplift.is_some() {
+        let fixed = read(row, "fixed price", amount::price)?.map(LeasePricing::Fixed);
+        let average = read(row, "average uplift", percent)?.map(LeasePricing::Average);
+        if fixed.and(average).is_some() {
             let what = tr!("a lease cannot have both a fixed price and an average price");
-            return Err(at(row.line, (what, tr!("correct the cell"))));
+            return Err(Refusal::new(what, tr!("correct the cell")).on_line(row.line));
         }
+        let lease = LeaseChange {
+            pricing: fixed.or(average),
+            connection_w: None,
+            demand_price: read(row, "demand price", values::demand)?.map(|it| it.0),
+            fee: read(row, "fee", values::money_cell)?,
+            loss_bp: read(row, "loss uplift", percent)?,
+        };
         let debt = read(row, "opening debt", values::money_cell)?.map(|debt| Money(-debt.0));
         let balances = read(row, "opening balance", values::money_cell)?
             .into_iter()
             .chain(debt);
         Ok(Line {
             opening_balance: balances.reduce(|a, b| Money(a.0.saturating_add(b.0))),
-            lease: terms.change(),
+            lease,
             line: row.line,
             participant: row.cells[0].clone(),
             key: read(row, "key", key)?,
@@ -206,7 +207,7 @@ impl Line {
             tariff: read(row, "tariff", number)?,
             generation: read(row, "generation", power)?,
             connection: read(row, "connection", power)?,
-            metering: read(row, "metering", choice::<MeteringArg>)?.map(Metering::from),
+            metering: read(row, "metering", |text| choice(text, &METERING))?,
             meter: meter.map(|(kind, _)| kind),
             is_main: meter.is_some_and(|(_, is_main)| is_main),
             meter_key: read(row, "meter key", key)?,
@@ -215,11 +216,15 @@ impl Line {
             ratio: read(row, "ratio", ratio)?,
             asset: read(row, "asset", identifier)?,
             parent: read(row, "parent", identifier)?,
-            mode: read(row, "mode", choice)?,
-            profile: read(row, "profile", |text| args::profile(&english(text)))?,
+            is_periodic: read(row, "mode", |text| {
+                choice(text, &[("interval", false), ("periodic", true)])
+            })?,
+            profile: read(row, "profile", |text| values::profile(&english(text)))?,
             windows: read(row, "windows", windows)?,
             bands,
-            from: read(row, "from", moment)?,
+            from: read(row, "from", |text| {
+                time(text).or_else(|error| time(&wattle_files::local_time(text).ok_or(error)?))
+            })?,
             party: Party {
                 legal_name: read(row, "legal name", sentence)?.unwrap_or_default(),
                 tax_id: read(row, "tax id", identifier)?
@@ -266,14 +271,21 @@ fn key(text: &str) -> Result<Key, String> {
 }
 
 /// A meter's kind, and whether it is a main meter.
-fn meter(text: &str) -> Result<(MeterKindArg, bool), String> {
+fn meter(text: &str) -> Result<(MeterKind, bool), String> {
+    use MeterKind::*;
+    let kinds = [
+        ("generation", (Generation, false)),
+        ("load", (Load, false)),
+        ("charge", (Charge, false)),
+        ("discharge", (Discharge, false)),
+        ("import", (Import, false)),
+        ("export", (Export, false)),
+        ("main-import", (Import, true)),
+        ("main-export", (Export, true)),
+    ];
     match &english(text)[..] {
-        "main" | "main-import" => Ok((MeterKindArg::Import, true)),
-        "main-export" => Ok((MeterKindArg::Export, true)),
-        _ => Ok((
-            choice(text).map_err(|list| list + ", main-import, main-export")?,
-            false,
-        )),
+        "main" => Ok((Import, true)),
+        _ => choice(text, &kinds),
     }
 }
 
@@ -289,18 +301,13 @@ fn ratio(text: &str) -> Result<Ratio, String> {
     values::ratio(whole.unwrap_or(&bare))
 }
 
-fn moment(text: &str) -> Result<Moment, String> {
-    text.parse()
-        .or_else(|error| wattle_files::local_time(text).ok_or(error)?.parse())
-}
-
 fn windows(text: &str) -> Result<Windows, String> {
     if english(text) == "tariff" {
         return Ok(Windows::OfTariff);
     }
     let text = text.nfkc().collect::<String>().replace(';', " ");
     text.split_whitespace()
-        .map(args::window)
+        .map(values::window)
         .collect::<Result<_, _>>()
         .map(Windows::Listed)
 }
@@ -333,15 +340,20 @@ fn read<T>(
     row: &ListRow,
     name: &str,
     parse: impl Fn(&str) -> Result<T, String>,
-) -> Result<Option<T>, Failure> {
+) -> Result<Option<T>, Refusal> {
     let field = FIELDS.iter().position(|field| field.name == name);
     let text = &row.cells[field.expect("a listed field")];
     (!values::is_blank(text))
         .then(|| parse(text))
         .transpose()
         .map_err(|error| {
-            let what = tr!("invalid {0} {1}: {2}", name, format!("{text:?}"), error);
-            at(row.line, (what, tr!("correct the cell")))
+            let what = tr!(
+                "invalid {0} {1}: {2}",
+                heading(name),
+                format!("{text:?}"),
+                error
+            );
+            Refusal::new(what, tr!("correct the cell")).on_line(row.line)
         })
 }
 
@@ -355,7 +367,7 @@ fn number(text: &str) -> Result<u16, String> {
         .filter(|_| !text.ends_with(",000"));
     number
         .and_then(|number| number.to_string().parse().ok())
-        .ok_or_else(|| "expected a whole number up to 65535".to_owned())
+        .ok_or_else(|| tr!("expected a whole number up to 65535"))
 }
 
 /// A rating in kVA or kWp is an upper limit of as many kW.
@@ -395,10 +407,18 @@ fn english(text: &str) -> String {
     name.to_lowercase()
 }
 
-fn choice<T: ValueEnum>(text: &str) -> Result<T, String> {
-    T::from_str(&english(text), true).map_err(|_| {
-        let values = T::value_variants().iter().filter_map(T::to_possible_value);
-        let names: Vec<String> = values.map(|value| value.get_name().to_owned()).collect();
-        format!("expected one of {}", names.join(", "))
-    })
+fn choice<T: Copy>(text: &str, all: &[(&str, T)]) -> Result<T, String> {
+    let (name, names) = (english(text), all.iter().map(|it| it.0));
+    let chosen = all.iter().find(|it| it.0 == name).map(|it| it.1);
+    chosen.ok_or_else(|| tr!("expected one of {}", Vec::from_iter(names).join(", ")))
+}
+
+/// A column's heading in the user's language.
+pub(crate) fn heading(name: &str) -> &str {
+    let aliases = FIELDS
+        .iter()
+        .filter(|it| it.name == name)
+        .flat_map(|it| it.aliases.split('|'));
+    let mut own = aliases.filter(|it| !it.is_ascii() && spoken() == Language::Chinese);
+    own.next().unwrap_or(name)
 }

@@ -2,21 +2,21 @@
 
 use tr::tr;
 use wattle_client::api::{InstalledMeter, Registry};
+use wattle_formats::browser::unowned_key;
 use wattle_formats::event::Action;
 use wattle_formats::metering::{Amendment, BillingRead, MeterSetup};
 use wattle_formats::registration::{
-    BoundaryMeter, Meter, MeterId, MeterKind, Point, Ratio, Registration, Role, TariffId,
+    BoundaryMeter, Meter, MeterId, MeterKind, Point, Ratio, Role, TariffId,
 };
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::units::WattHours;
 use wattle_reports::bands::Bands;
 
-use super::{Plan, Step};
-use crate::client::failure::Failure;
-use crate::client::meter_setup::args::ReadingMode;
-use crate::client::park;
-use crate::operator::registrar::import::columns::{Key, Line, Windows};
+use super::{Plan, point_name};
+use crate::plan::Refusal;
+use crate::plan::tenants::columns::{Key, Line, Windows};
+use crate::plan::tenants::next_id;
 
 const LATEST: DeliveryInterval = DeliveryInterval(u64::MAX);
 
@@ -72,7 +72,7 @@ pub(super) fn registered(registry: &Registry) -> Vec<Listed<'_>> {
 }
 
 impl<'a> Plan<'a> {
-    pub(super) fn meter(&mut self, line: &'a Line, point: Option<Point>) -> Result<(), Failure> {
+    pub(super) fn meter(&mut self, line: &'a Line, point: Option<Point>) -> Result<(), Refusal> {
         let rated = line
             .rated
             .or(line.connection)
@@ -83,9 +83,9 @@ impl<'a> Plan<'a> {
             && line.ratio.is_none();
         let (kind, rated_w) = match (line.meter, rated) {
             (None, _) if is_empty => return Ok(()),
-            (Some(kind), Some(rated)) => (kind.into(), rated),
+            (Some(kind), Some(rated)) => (kind, rated),
             _ => {
-                return Err(Failure::usage(
+                return Err(Refusal::new(
                     tr!("the meter's details are incomplete"),
                     tr!("fill in the meter and rated columns"),
                 ));
@@ -98,10 +98,7 @@ impl<'a> Plan<'a> {
         if let Some(place) = self.existing(line, point_id, kind)? {
             return self.revisit(line, place, (point_id, tariff));
         }
-        let id = MeterId(park::free_id(
-            None,
-            self.meters.iter().map(|meter| meter.id.0),
-        ));
+        let id = MeterId(next_id(self.meters.iter().map(|meter| meter.id.0)));
         let from = match point {
             // A new point's meters start with it, unless their rows have a date.
             Some(point)
@@ -114,14 +111,22 @@ impl<'a> Plan<'a> {
                 .max(point.map(|point| point.from).unwrap_or_default()),
         };
         let what = match point_id {
-            Some(point) => format!("meter {id} of {} at {point}", line.participant),
-            None => format!("meter {id}, main meter"),
+            Some(point) => tr!(
+                "meter {0} of {1} at {2}",
+                id,
+                line.participant,
+                point_name(point)
+            ),
+            None => tr!("meter {}, main meter", id),
         };
         let key = match line.meter_key {
             Some(Key::Given(key)) => key,
-            _ => (self.generate)(&park::meter_key(id))?,
+            _ => self
+                .sources
+                .generate(Role::Meter(id))
+                .unwrap_or_else(|| unowned_key(id, None)),
         };
-        self.is_new_key(key, Role::Meter(id), &format!("the key of {what}"))?;
+        self.is_new_key(key, Role::Meter(id), &tr!("the key of {}", what))?;
         let (setup, register) = (
             self.setup(line, tariff, from)?,
             line.register.unwrap_or_default(),
@@ -130,7 +135,12 @@ impl<'a> Plan<'a> {
             (None, None) => what,
             (ratio, _) => {
                 let ratio = wattle_files::ratio_text(ratio.unwrap_or(Ratio::ONE));
-                format!("{what}, ratio {ratio}, opening register {register}")
+                tr!(
+                    "{0}, ratio {1}, opening register {2}",
+                    what,
+                    ratio,
+                    register
+                )
             }
         };
         let mut pending = None;
@@ -146,9 +156,7 @@ impl<'a> Plan<'a> {
             }),
             setup,
         ) {
-            (Some(meter), None) => {
-                self.push(line.line, what, Step::Listed(Registration::Meter(meter)))
-            }
+            (Some(meter), None) => self.push(line.line, what, Action::RegisterMeter(meter)),
             (Some(meter), Some(setup)) => pending = Some((what, meter, setup)),
             (None, setup) => {
                 let main = BoundaryMeter {
@@ -159,11 +167,7 @@ impl<'a> Plan<'a> {
                     register,
                     rated_w,
                 };
-                self.push(
-                    line.line,
-                    what,
-                    Step::Alone(Action::RegisterBoundaryMeter(main)),
-                );
+                self.push(line.line, what, Action::RegisterBoundaryMeter(main));
                 self.describe_main(line, (id, from, rated_w), setup);
             }
         }
@@ -185,12 +189,12 @@ impl<'a> Plan<'a> {
         line: &Line,
         point: Option<PointId>,
         kind: MeterKind,
-    ) -> Result<Option<usize>, Failure> {
+    ) -> Result<Option<usize>, Refusal> {
         let all = || self.meters.iter();
         let by_asset =
             all().position(|it| it.asset.is_some() && it.asset == line.asset && it.kind == kind);
         if let Some(first) = by_asset.and_then(|place| self.meters[place].line) {
-            return Err(Failure::usage(
+            return Err(Refusal::new(
                 tr!("line {} has the same asset number", first.line),
                 tr!("correct the cell"),
             ));
@@ -218,7 +222,7 @@ impl<'a> Plan<'a> {
         line: &'a Line,
         place: usize,
         (point, tariff): (Option<PointId>, TariffId),
-    ) -> Result<(), Failure> {
+    ) -> Result<(), Refusal> {
         self.meters[place].line = Some(line);
         let Listed {
             id,
@@ -254,9 +258,7 @@ impl<'a> Plan<'a> {
         } else if line
             .ratio
             .is_some_and(|ratio| scale(ratio) != scale(meter.ratio(LATEST)))
-            || line
-                .mode
-                .is_some_and(|mode| (mode == ReadingMode::Periodic) != old.periodic)
+            || line.is_periodic.is_some_and(|it| it != old.periodic)
             || line.profile.is_some() && line.profile != old.profile
             || line.asset.is_some() && line.asset != old.asset
             || line.parent.is_some()
@@ -285,9 +287,9 @@ impl<'a> Plan<'a> {
         line: &Line,
         tariff: TariffId,
         from: DeliveryInterval,
-    ) -> Result<Option<MeterSetup>, Failure> {
+    ) -> Result<Option<MeterSetup>, Refusal> {
         let mut setup = MeterSetup {
-            periodic: line.mode == Some(ReadingMode::Periodic),
+            periodic: line.is_periodic == Some(true),
             profile: line.profile.clone(),
             ..MeterSetup::default()
         };
@@ -305,7 +307,7 @@ impl<'a> Plan<'a> {
                     .and_then(|row| Bands::of(row, self.registry).windows())
                     .filter(|all| !all.is_empty())
                     .ok_or_else(|| {
-                        Failure::usage(
+                        Refusal::new(
                             tr!("the tariff's prices do not identify its time-of-use bands"),
                             tr!("list the windows, such as peak=08:00-11:00 valley=00:00-06:00"),
                         )
@@ -324,7 +326,7 @@ impl<'a> Plan<'a> {
             return Ok(None);
         }
         if !is_covered {
-            return Err(Failure::usage(
+            return Err(Refusal::new(
                 tr!("ratios, sub-meters and periodic reads need the billing rules"),
                 tr!(
                     "in a new park, run wattle registrar start first. Otherwise clear those \
@@ -333,7 +335,7 @@ impl<'a> Plan<'a> {
             ));
         }
         if setup.periodic && setup.profile.is_none() && !line.is_main {
-            return Err(Failure::usage(
+            return Err(Refusal::new(
                 tr!(
                     "a periodic meter needs a load profile, which affects its time-of-use \
                      charges"
@@ -364,11 +366,7 @@ impl<'a> Plan<'a> {
             setup,
             reason,
         }));
-        self.push(
-            line.line,
-            format!("attributes of meter {meter}"),
-            Step::Alone(action),
-        );
+        self.push(line.line, tr!("attributes of meter {}", meter), action);
     }
 
     fn open_bands(
@@ -376,7 +374,7 @@ impl<'a> Plan<'a> {
         line: &Line,
         id: MeterId,
         from: DeliveryInterval,
-    ) -> Result<(), Failure> {
+    ) -> Result<(), Refusal> {
         let (register, bands) = (
             line.register.unwrap_or_default(),
             line.bands.unwrap_or_default(),
@@ -386,12 +384,12 @@ impl<'a> Plan<'a> {
         match (line.windows.is_some(), line.bands.is_some()) {
             (false, false) => {}
             (false, true) => {
-                return Err(Failure::usage(
+                return Err(Refusal::new(
                     tr!("time-of-use registers need the meter's windows"),
                     tr!("enter tariff in the windows column, or list them"),
                 ));
             }
-            _ if adds_up => self.work.opening.push((
+            _ if adds_up => self.work.plan.opening.push((
                 id,
                 BillingRead {
                     interval: from.minus(1),
@@ -400,7 +398,7 @@ impl<'a> Plan<'a> {
                 },
             )),
             (true, true) => {
-                return Err(Failure::usage(
+                return Err(Refusal::new(
                     tr!("the time-of-use registers do not add up to the total"),
                     tr!(
                         "correct them, or clear them and use wattle metering read --allow-mismatch"
@@ -419,7 +417,7 @@ impl<'a> Plan<'a> {
     }
 
     /// Every meter is behind the main meter, so that is no parent.
-    fn parent(&self, line: &Line) -> Result<Option<&Listed<'a>>, Failure> {
+    fn parent(&self, line: &Line) -> Result<Option<&Listed<'a>>, Refusal> {
         let Some(name) = &line.parent else {
             return Ok(None);
         };
@@ -432,7 +430,7 @@ impl<'a> Plan<'a> {
             .find(|it| it.asset == line.parent)
             .or_else(|| possible().find(|it| it.id.to_string() == *name));
         let found = found.ok_or_else(|| {
-            Failure::usage(
+            Refusal::new(
                 tr!("unknown parent meter {}", name),
                 tr!("give the asset number or ID of a load or import meter"),
             )
@@ -441,9 +439,9 @@ impl<'a> Plan<'a> {
     }
 
     /// Plans the waiting installations, parents first.
-    pub(super) fn install_meters(&mut self) -> Result<(), Failure> {
+    pub(super) fn install_meters(&mut self) -> Result<(), Refusal> {
         loop {
-            let (before, mut waiting) = (self.work.planned.len(), None);
+            let (before, mut waiting) = (self.work.plan.planned.len(), None);
             for place in 0..self.meters.len() {
                 let Listed {
                     line: Some(line),
@@ -455,7 +453,7 @@ impl<'a> Plan<'a> {
                 };
                 let parent = self
                     .parent(line)
-                    .map_err(|failure| failure.on_line(line.line))?;
+                    .map_err(|refusal| refusal.on_line(line.line))?;
                 let (is_ready, parent) = (
                     parent.is_none_or(|it| it.pending.is_none()),
                     parent.map(|it| it.id),
@@ -478,17 +476,17 @@ impl<'a> Plan<'a> {
                 self.push(
                     line.line,
                     what,
-                    Step::Alone(Action::InstallMeter {
+                    Action::InstallMeter {
                         meter,
                         ratio,
                         setup,
-                    }),
+                    },
                 );
             }
             let Some(line) = waiting else { return Ok(()) };
-            if self.work.planned.len() == before {
+            if self.work.plan.planned.len() == before {
                 let what = tr!("the parent meters form a loop");
-                return Err(Failure::usage(what, tr!("correct the cell")).on_line(line));
+                return Err(Refusal::new(what, tr!("correct the cell")).on_line(line));
             }
         }
     }

@@ -5,79 +5,43 @@ mod meters;
 use std::collections::{BTreeMap, BTreeSet};
 
 use tr::tr;
-use wattle_client::api::{RegisteredKey, Registry};
+use wattle_client::api::Registry;
 use wattle_formats::billing::Party;
 use wattle_formats::event::Action;
 use wattle_formats::keys::PublicKey;
-use wattle_formats::metering::BillingRead;
 use wattle_formats::registration::{
-    MeterId, Metering, Participant, ParticipantId, Point, Registration, Role, TariffId,
+    Metering, Participant, ParticipantId, Point, Registration, Role, TariffId,
 };
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::{BuildingId, PointId};
 use wattle_market::units::Money;
-use wattle_office::plan::lease::LeaseChange;
 
-use super::columns::{Key, Line};
-
-use crate::client::failure::Failure;
-use crate::client::time_argument::ParkClock;
-use crate::client::{park, participant};
+use super::columns::{Key, Line, heading};
+use super::{ListPlan, Planned, Sources, Start, check_new, next_id, normalized};
+use crate::plan::Refusal;
+use crate::plan::lease::LeaseChange;
 
 /// Names that stand for the landlord, unless a participant has them.
 const LANDLORD: [&str; 2] = [wattle_defaults::park::OPERATOR_NAME, "园区"];
 
-/// One registration, with the line that asks for it.
-#[derive(Debug, Clone)]
-pub(super) struct Planned {
-    pub(super) line: u64,
-    pub(super) what: String,
-    pub(super) step: Step,
-}
-
-#[derive(Debug, Clone)]
-pub(super) enum Step {
-    /// Can share an event with others.
-    Listed(Registration),
-    Alone(Action),
-}
-
-/// When new points and meters start.
-#[derive(Clone, Copy)]
-pub(super) struct Start {
-    /// For rows without a date.
-    pub(super) default: DeliveryInterval,
-    /// For rows with an earlier date.
-    pub(super) earliest: DeliveryInterval,
-    pub(super) clock: ParkClock,
-}
-
-/// Returns the public key of a key file, generating it if necessary.
-type KeySource<'a> = &'a mut dyn FnMut(&str) -> Result<PublicKey, Failure>;
-
 /// What an import has to do.
 #[derive(Default)]
 pub(super) struct Work {
-    pub(super) planned: Vec<Planned>,
-    /// How many records were registered before.
-    pub(super) known: usize,
+    pub(super) plan: ListPlan,
     /// The legal details in the list, each with its first line.
     pub(super) details: BTreeMap<ParticipantId, (u64, Party)>,
     /// The opening balances in the list, each with its first line.
     pub(super) balances: BTreeMap<ParticipantId, (u64, Money)>,
     /// The leases in the list, each with its point and first line.
     pub(super) leases: BTreeMap<PointId, (u64, Point, LeaseChange)>,
-    /// Opening time-of-use registers.
-    pub(super) opening: Vec<(MeterId, BillingRead)>,
-    pub(super) warnings: Vec<String>,
 }
 
 /// The registry as it will be.
 struct Plan<'a> {
     registry: &'a Registry,
     lines: &'a [Line],
-    start: Start,
-    generate: KeySource<'a>,
+    start: &'a Start,
+    sources: &'a mut dyn Sources,
     participants: Vec<Participant>,
     /// Their normalized names.
     names: BTreeSet<String>,
@@ -93,25 +57,26 @@ struct Plan<'a> {
 
 pub(super) fn plan<'a>(
     lines: &'a [Line],
-    (registry, keys): (&'a Registry, &[RegisteredKey]),
-    start: Start,
-    generate: KeySource<'a>,
-) -> Result<Work, Failure> {
+    registry: &'a Registry,
+    start: &'a Start,
+    sources: &'a mut dyn Sources,
+) -> Result<Work, Refusal> {
+    let keys = sources.keys();
     let open = registry.points.iter().filter(|point| point.until.is_none());
     let points: Vec<Point> = open.map(|point| point.point.clone()).collect();
     let mut plan = Plan {
         registry,
         lines,
         start,
-        generate,
+        sources,
         before: [registry.participants.len(), keys.len(), points.len()],
         participants: registry.participants.clone(),
         names: registry
             .participants
             .iter()
-            .map(|it| participant::normalized(&it.name))
+            .map(|it| normalized(&it.name))
             .collect(),
-        keys: keys.iter().map(|key| (key.key, key.role)).collect(),
+        keys,
         points,
         meters: meters::registered(registry),
         work: Work::default(),
@@ -119,13 +84,11 @@ pub(super) fn plan<'a>(
     };
     for line in lines {
         plan.add(line)
-            .map_err(|failure| failure.on_line(line.line))?;
+            .map_err(|refusal| refusal.on_line(line.line))?;
     }
     plan.install_meters()?;
-    Ok(Work {
-        known: plan.known.len(),
-        ..plan.work
-    })
+    plan.work.plan.known = plan.known.len();
+    Ok(plan.work)
 }
 
 /// `new`, with its empty fields taken from `old`.
@@ -142,7 +105,7 @@ pub(super) fn updated(old: &Party, new: &Party) -> Party {
 }
 
 impl<'a> Plan<'a> {
-    fn add(&mut self, line: &'a Line) -> Result<(), Failure> {
+    fn add(&mut self, line: &'a Line) -> Result<(), Refusal> {
         if line.is_main && line.party == Party::default() {
             return self.meter(line, None);
         }
@@ -155,7 +118,7 @@ impl<'a> Plan<'a> {
                 .entry(participant)
                 .or_insert((line.line, balance));
             if listed != balance {
-                return Err(Failure::usage(
+                return Err(Refusal::new(
                     tr!("the opening balance differs from that in line {}", first),
                     tr!("enter each tenant's total once, and leave the other cells empty"),
                 ));
@@ -165,23 +128,26 @@ impl<'a> Plan<'a> {
         let key = match line.key {
             Some(Key::Given(key)) => Some(key),
             Some(Key::New) if self.keys.iter().all(|known| known.1 != role) => {
-                Some((self.generate)(&format!("tenant-{participant}.pem"))?)
+                let key = self.sources.generate(role);
+                if key.is_none() {
+                    self.warn(
+                        line,
+                        tr!("no key is generated here, so invite the tenant's phone"),
+                    );
+                }
+                key
             }
             _ => None,
         };
         if let Some(key) = key {
-            let what = format!("key {key} of {}", line.participant);
+            let what = tr!("key {0} of {1}", key, line.participant);
             if self.is_new_key(key, role, &what)? {
-                self.push(
-                    line.line,
-                    what,
-                    Step::Listed(Registration::Key { key, role }),
-                );
+                self.push(line.line, what, Registration::Key { key, role }.into());
             }
         }
         match line.building.map(BuildingId) {
             _ if line.is_main => self.meter(line, None),
-            Some(building) if self.has_left(line, participant, building)? => {
+            Some(building) if self.has_left(line, participant, building) => {
                 self.warn(
                     line,
                     tr!(
@@ -203,7 +169,7 @@ impl<'a> Plan<'a> {
                 || line.connection.or(line.generation).is_some()
                 || line.lease != LeaseChange::default() =>
             {
-                Err(Failure::usage(
+                Err(Refusal::new(
                     tr!("the building is missing"),
                     tr!("enter the building number, or clear the ratings and meter"),
                 ))
@@ -212,27 +178,33 @@ impl<'a> Plan<'a> {
         }
     }
 
-    fn push(&mut self, line: u64, what: String, step: Step) {
-        self.work.planned.push(Planned { line, what, step });
+    fn push(&mut self, line: u64, what: String, action: Action) {
+        self.work.plan.planned.push(Planned { line, what, action });
     }
 
     fn warn(&mut self, line: &Line, text: String) {
         self.work
+            .plan
             .warnings
             .push(tr!("warning: line {0}: {1}", line.line, text));
-        self.work.warnings.dedup();
+        self.work.plan.warnings.dedup();
     }
 
-    fn start(&mut self, line: &Line) -> Result<DeliveryInterval, Failure> {
+    fn start(&mut self, line: &Line) -> Result<DeliveryInterval, Refusal> {
         let Start {
             default,
-            earliest,
-            clock,
-        } = self.start;
-        let from = line.from.map_or(Ok(default), |from| from.first(clock))?;
+            next_open,
+            ref reason,
+        } = *self.start;
+        let from = line.from.unwrap_or(default);
         let billed_from = self.registry.billing.as_ref().map(|billing| billing.from);
+        let earliest = reason
+            .as_ref()
+            .and(billed_from)
+            .unwrap_or(next_open)
+            .min(default);
         if from < earliest && billed_from.is_some_and(|first| first <= from) {
-            return Err(Failure::usage(
+            return Err(Refusal::new(
                 tr!("the start date has passed"),
                 tr!("add --reason to bill from that date, or clear the cell"),
             ));
@@ -242,12 +214,7 @@ impl<'a> Plan<'a> {
     }
 
     /// Whether the row repeats a tenancy that has ended.
-    fn has_left(
-        &self,
-        line: &Line,
-        participant: ParticipantId,
-        building: BuildingId,
-    ) -> Result<bool, Failure> {
+    fn has_left(&self, line: &Line, participant: ParticipantId, building: BuildingId) -> bool {
         let is_here =
             |point: &Point| (point.participant, point.building) == (participant, building);
         let ended = self
@@ -259,14 +226,10 @@ impl<'a> Plan<'a> {
             .max();
         let is_new = |key| self.keys.iter().all(|known| known.0 != key);
         let is_new_meter = matches!(line.meter_key, Some(Key::Given(key)) if is_new(key));
-        let from = line
-            .from
-            .map(|from| from.first(self.start.clock))
-            .transpose()?;
-        Ok(from < ended && !is_new_meter && !self.points.iter().any(is_here))
+        line.from < ended && !is_new_meter && !self.points.iter().any(is_here)
     }
 
-    fn details(&mut self, line: &Line, participant: ParticipantId) -> Result<(), Failure> {
+    fn details(&mut self, line: &Line, participant: ParticipantId) -> Result<(), Refusal> {
         if line.party == Party::default() {
             return Ok(());
         }
@@ -288,7 +251,7 @@ impl<'a> Plan<'a> {
             .entry(participant)
             .or_insert((line.line, Party::default()));
         if updated(party, &line.party) != updated(&line.party, party) {
-            return Err(Failure::usage(
+            return Err(Refusal::new(
                 tr!("the legal details differ from those in line {}", first),
                 tr!("use the same value, or leave one cell empty"),
             ));
@@ -297,12 +260,12 @@ impl<'a> Plan<'a> {
         Ok(())
     }
 
-    fn participant(&mut self, line: &Line) -> Result<ParticipantId, Failure> {
+    fn participant(&mut self, line: &Line) -> Result<ParticipantId, Refusal> {
         let name = &line.participant;
         if name.is_empty() {
-            return Err(Failure::usage(
-                "the participant is missing",
-                "enter the tenant's name in every row",
+            return Err(Refusal::new(
+                tr!("the participant is missing"),
+                tr!("enter the tenant's name in every row"),
             ));
         }
         let place = self
@@ -320,26 +283,25 @@ impl<'a> Plan<'a> {
         {
             return Ok(row.terms.residue_owner);
         }
-        if !self.names.insert(participant::normalized(name)) {
-            participant::check_new(&self.participants, name)
-                .map_err(|(what, next)| Failure::usage(what, next))?;
+        if !self.names.insert(normalized(name)) {
+            check_new(&self.participants, name).map_err(|(what, next)| Refusal::new(what, next))?;
         }
         let used = self.participants.iter().map(|known| known.id.0);
-        let id = ParticipantId(park::free_id(None, used));
+        let id = ParticipantId(next_id(used));
         let name = name.clone();
-        let what = format!("participant {name} (#{id})");
+        let what = tr!("participant {name} (#{0})", id, name);
         let participant = Participant { id, name };
         self.participants.push(participant.clone());
         self.push(
             line.line,
             what,
-            Step::Listed(Registration::Participant(participant)),
+            Registration::Participant(participant).into(),
         );
         Ok(id)
     }
 
     /// Whether a key has to be registered; it is remembered.
-    fn is_new_key(&mut self, key: PublicKey, role: Role, what: &str) -> Result<bool, Failure> {
+    fn is_new_key(&mut self, key: PublicKey, role: Role, what: &str) -> Result<bool, Refusal> {
         let place = self.keys.iter().position(|(known, _)| *known == key);
         match place {
             Some(place) if self.keys[place].1 == role => {
@@ -348,9 +310,9 @@ impl<'a> Plan<'a> {
                 }
                 Ok(false)
             }
-            Some(_) => Err(Failure::usage(
-                format!("{what} is already in use"),
-                "use a separate key for each tenant and meter",
+            Some(_) => Err(Refusal::new(
+                tr!("{} is already in use", what),
+                tr!("use a separate key for each tenant and meter"),
             )),
             None => {
                 self.keys.push((key, role));
@@ -365,7 +327,7 @@ impl<'a> Plan<'a> {
         line: &Line,
         participant: ParticipantId,
         building: BuildingId,
-    ) -> Result<Point, Failure> {
+    ) -> Result<Point, Refusal> {
         let points = self.points.iter().enumerate();
         let mut same = points
             .filter(|(_, point)| (point.participant, point.building) == (participant, building));
@@ -381,12 +343,15 @@ impl<'a> Plan<'a> {
                         .connection_w;
                     let is_leased = |stated| name == "connection" && stated == leased;
                     if let Some(stated) = stated.filter(|it| *it != registered && !is_leased(*it)) {
-                        return Err(Failure::usage(
-                            format!(
-                                "{name} is {stated} W, but {} is registered with {registered} W",
-                                point.id
+                        return Err(Refusal::new(
+                            tr!(
+                                "{0} is {1} W, but {2} is registered with {3} W",
+                                heading(name),
+                                stated,
+                                point_name(point.id),
+                                registered
                             ),
-                            "correct or clear the cell (imports never change a point)",
+                            tr!("correct or clear the cell (imports never change a point)"),
                         ));
                     }
                 }
@@ -396,17 +361,25 @@ impl<'a> Plan<'a> {
                 return Ok(point.clone());
             }
             (Some(_), Some(_)) => {
-                return Err(Failure::usage(
-                    format!("{} has several points in {building}", line.participant),
-                    "register this line with wattle metering install",
+                return Err(Refusal::new(
+                    tr!(
+                        "{0} has several points in building {1}",
+                        line.participant,
+                        building.0
+                    ),
+                    tr!("register this line with wattle metering install"),
                 ));
             }
             (None, _) => {}
         }
         let connection_w = line.connection.ok_or_else(|| {
-            Failure::usage(
-                format!("{} has no point in {building} yet", line.participant),
-                "enter the connection rating, such as 250kW",
+            Refusal::new(
+                tr!(
+                    "{0} has no point in building {1} yet",
+                    line.participant,
+                    building.0
+                ),
+                tr!("enter the connection rating, such as 250kW"),
             )
         })?;
         let used = self
@@ -417,7 +390,7 @@ impl<'a> Plan<'a> {
             .chain(&self.points)
             .map(|known| known.id.0);
         let point = Point {
-            id: PointId(park::free_id(None, used)),
+            id: PointId(next_id(used)),
             participant,
             building,
             tariff: TariffId(line.tariff.unwrap_or(1)),
@@ -428,21 +401,25 @@ impl<'a> Plan<'a> {
         };
         self.points.push(point.clone());
         let id = point.id;
-        let what = format!("point {} of {} in {building}", id.0, line.participant);
-        self.push(
-            line.line,
-            what,
-            Step::Listed(Registration::Point(point.clone())),
+        let what = tr!(
+            "point {0} of {1} in building {2}",
+            id.0,
+            line.participant,
+            building.0
         );
+        self.push(line.line, what, Registration::Point(point.clone()).into());
         Ok(point)
     }
+}
+
+pub(super) fn point_name(id: PointId) -> String {
+    tr!("point {}", id.0)
 }
 
 #[cfg(test)]
 mod tests {
     use super::super::columns::FIELDS;
     use super::*;
-    use crate::client::registry_fixture::registry;
     use wattle_formats::keys::SigningKey;
 
     fn key(seed: u8) -> PublicKey {
@@ -451,8 +428,26 @@ mod tests {
 
     fn lines(table: &str) -> Result<Vec<Line>, String> {
         let table = wattle_files::records(table.as_bytes(), &FIELDS, &Default::default());
-        Line::all(&table.map_err(|error| error.to_string())?.rows)
-            .map_err(|error| error.to_string())
+        let rows = table.map_err(|error| error.to_string())?.rows;
+        Line::all(&rows, &|text| Err(text.to_owned())).map_err(|refusal| refusal.what)
+    }
+
+    /// A park in which acme has key 1.
+    struct Acme;
+
+    impl Sources for Acme {
+        fn time(&self, text: &str) -> Result<DeliveryInterval, String> {
+            Err(text.to_owned())
+        }
+        fn keys(&self) -> Vec<(PublicKey, Role)> {
+            vec![(key(1), Role::Tenant(ParticipantId(7)))]
+        }
+        fn generate(&mut self, _: Role) -> Option<PublicKey> {
+            Some(key(9))
+        }
+        fn account(&mut self, _: ParticipantId) -> Option<wattle_reports::account::Customer> {
+            None
+        }
     }
 
     #[test]
@@ -466,29 +461,18 @@ mod tests {
         assert!(lines(&format!("{table}mill,3,150,\n")).is_err());
     }
 
-    /// What a table asks for, in a park in which acme has key 1.
     fn planned(table: &str) -> Result<(Vec<String>, usize), String> {
-        let known = RegisteredKey {
-            key: key(1),
-            role: Role::Tenant(ParticipantId(7)),
-            added: 1,
-            revoked: None,
-            frozen: false,
-            expired: false,
-            until: None,
-        };
-        let start = Start {
-            default: DeliveryInterval(9),
-            earliest: DeliveryInterval(9),
-            clock: 480.into(),
-        };
-        let work = plan(
-            &lines(table)?,
-            (&registry(&[(7, "acme")]), &[known]),
-            start,
-            &mut |_| Ok(key(9)),
-        );
-        let Work { planned, known, .. } = work.map_err(|failure| failure.to_string())?;
+        let registry = serde_json::json!({
+            "park": "00".repeat(32),
+            "participants": [{ "id": 7, "name": "acme" }],
+            "points": [], "meters": [], "nodes": [], "tariffs": [],
+            "terms": { "feed_in": 415_500, "export": 300_000, "wheeling": 50_000 },
+            "factor": { "name": "f", "year": 2022, "milligrams_per_kwh": 1, "source": "s" },
+        });
+        let registry = serde_json::from_value(registry).unwrap();
+        let start = Start::new(DeliveryInterval(9), DeliveryInterval(9));
+        let work = plan(&lines(table)?, &registry, &start, &mut Acme);
+        let ListPlan { planned, known, .. } = work.map_err(|refusal| refusal.what)?.plan;
         let words = |what: &str| what.split(' ').take(2).collect::<Vec<_>>().join(" ");
         Ok((
             planned.iter().map(|item| words(&item.what)).collect(),

@@ -1,0 +1,328 @@
+//! `wattle sign`: shows and signs what the office's pages have prepared.
+//!
+//! A request holds only a filled-in form. This program plans it again, so what it shows is what it
+//! signs, whatever the page showed.
+
+use std::io::{self, Write};
+
+use clap::Args;
+use serde::Serialize;
+use tr::tr;
+use wattle_checks::participant::Whose;
+use wattle_client::Client;
+use wattle_client::api::{PendingNote, Registry, WaitingRequest};
+use wattle_formats::browser::UnconfirmedDeposit;
+use wattle_formats::keys::SigningKey;
+use wattle_formats::record::Record;
+use wattle_formats::registration::Role;
+use wattle_office::entry::{Review, task};
+use wattle_words::shown;
+use wattle_words::text::printable;
+
+use crate::client::failure::Failure;
+use crate::client::output::{Output, short};
+use crate::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
+use crate::client::records::with_client;
+use crate::client::settings::Settings;
+use crate::client::{accounts, question};
+
+/// `wattle sign`.
+#[derive(Debug, Args)]
+pub(crate) struct SignArgs {
+    /// Numbers of the items to sign [default: ask about each, or list them without a terminal]
+    #[arg(value_name = "ITEM")]
+    items: Vec<u64>,
+    /// Discard these items instead
+    #[arg(long, requires = "items")]
+    discard: bool,
+    /// Proceed despite warnings
+    #[arg(long, requires = "items")]
+    yes: bool,
+}
+
+/// Runs another `wattle` command.
+pub(crate) type Runner<'a> = &'a dyn Fn(&[String]) -> Result<(), Failure>;
+
+enum Waiting {
+    Deposits(Vec<UnconfirmedDeposit>),
+    Note(PendingNote),
+    Request(WaitingRequest),
+}
+
+/// An item as it is shown.
+#[derive(Serialize)]
+struct Item {
+    item: u64,
+    /// `deposits`, `countersignature`, or the name of the form.
+    kind: String,
+    title: String,
+    facts: Vec<(String, String)>,
+    warnings: Vec<String>,
+    /// Why it cannot be signed.
+    problem: Option<String>,
+    /// `waiting`, `signed` or `discarded`.
+    status: &'static str,
+    #[serde(skip)]
+    review: Review,
+}
+
+struct Signer<'a> {
+    park: Park<'a>,
+    key: SigningKey,
+    client: Client,
+    runner: Runner<'a>,
+}
+
+pub(crate) fn run(
+    args: &SignArgs,
+    settings: &Settings,
+    runner: Runner<'_>,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let park = Park::open(settings)?;
+    let key = park.first_key(&[TREASURER_KEY, REGISTRAR_KEY, TREASURER_KEY])?;
+    let client = park.private_client(key.clone())?;
+    let signer = Signer {
+        park,
+        key,
+        client,
+        runner,
+    };
+    let mut all = signer.waiting()?;
+    if let Some(unknown) = args
+        .items
+        .iter()
+        .find(|it| all.iter().all(|own| own.number() != **it))
+    {
+        return Err(Failure::usage(
+            tr!("item {} is not waiting", unknown),
+            "wattle sign",
+        ));
+    }
+    all.retain(|it| args.items.is_empty() || args.items.contains(&it.number()));
+    let is_listing = args.items.is_empty() && !question::is_possible(settings);
+    let (mut items, mut failure) = (Vec::new(), None);
+    for waiting in all {
+        // An item may build on the one that was just signed.
+        let mut item = signer.review(&waiting, &signer.client.registry()?)?;
+        if !is_listing {
+            item.write(&mut io::stderr())?;
+            // One item that cannot be signed must not hold up the others.
+            if let Err(new) = signer.decide(&waiting, &mut item, args) {
+                failure.replace(new).as_ref().map(Failure::report);
+            }
+        }
+        items.push(item);
+    }
+    output.print(&items, |writer| {
+        for item in &items {
+            match item.status {
+                _ if is_listing => item.write(writer)?,
+                "signed" => writeln!(writer, "{}", tr!("Item {} is signed.", item.item))?,
+                "discarded" => writeln!(writer, "{}", tr!("Item {} is discarded.", item.item))?,
+                _ => writeln!(writer, "{}", tr!("Item {} is still waiting.", item.item))?,
+            }
+        }
+        match items.is_empty() {
+            true => writeln!(writer, "{}", tr!("Nothing is waiting for a signature.")),
+            false if is_listing => writeln!(
+                writer,
+                "{}",
+                tr!("To sign an item, run: {}", "wattle sign ITEM")
+            ),
+            false => Ok(()),
+        }
+    })?;
+    failure.map_or(Ok(()), Err)
+}
+
+impl Waiting {
+    /// Deposits have the number of the newest, so that a number never covers a later one.
+    fn number(&self) -> u64 {
+        match self {
+            Waiting::Deposits(all) => all.iter().map(|it| it.entry).max().unwrap_or(0),
+            Waiting::Note(note) => note.event,
+            Waiting::Request(request) => request.entry,
+        }
+    }
+}
+
+impl Signer<'_> {
+    /// Deposits come first, because a payout may depend on them.
+    fn waiting(&self) -> Result<Vec<Waiting>, Failure> {
+        let deposits = Some(accounts::unconfirmed(&self.client)?).filter(|it| !it.is_empty());
+        let notes = self.client.billing(None)?.unwrap_or_default().pending_notes;
+        let requests = self
+            .client
+            .requests()?
+            .requests
+            .into_iter()
+            .map(Waiting::Request);
+        let others = deposits.map(Waiting::Deposits).into_iter();
+        Ok(others
+            .chain(notes.into_iter().map(Waiting::Note))
+            .chain(requests)
+            .collect())
+    }
+
+    fn review(&self, waiting: &Waiting, registry: &Registry) -> Result<Item, Failure> {
+        let whose = |id| Whose::of(registry, id).to_string();
+        let by_command = |words: &str, entries: Vec<u64>, facts| {
+            let entries = entries.iter().map(u64::to_string);
+            let command = words.split(' ').map(str::to_owned).chain(entries).collect();
+            Ok(Review {
+                facts,
+                command,
+                ..Review::default()
+            })
+        };
+        let (kind, title, review) = match waiting {
+            Waiting::Deposits(all) => {
+                let facts = all.iter().map(|it| {
+                    (
+                        whose(it.participant),
+                        format!("{} · {}", shown::amount(it.amount), it.reference),
+                    )
+                });
+                let entries = all.iter().map(|it| it.entry).collect();
+                let review = by_command("treasurer deposits confirm", entries, facts.collect());
+                (
+                    "deposits",
+                    tr!("Deposits to compare with the bank statement"),
+                    review,
+                )
+            }
+            Waiting::Note(PendingNote { event, note, .. }) => {
+                let text = format!(
+                    "{} · {} · {}",
+                    note.month,
+                    shown::amount(note.total()),
+                    note.reason
+                );
+                let review = by_command(
+                    "billing note countersign",
+                    vec![*event],
+                    vec![(whose(note.participant), text)],
+                );
+                ("countersignature", tr!("Note to countersign"), review)
+            }
+            Waiting::Request(WaitingRequest { request, key, .. }) => {
+                let form = with_client((&self.park, registry), &self.client, |records| {
+                    task::reopen(request, self.park.office(registry), records)
+                })?;
+                let parts = [form.title, form.subject, tr!("prepared by {}", short(key))];
+                let title =
+                    Vec::from_iter(parts.into_iter().filter(|it| !it.is_empty())).join(" · ");
+                (
+                    &request.form[..],
+                    title,
+                    form.review.expect("a reopened form has a review"),
+                )
+            }
+        };
+        let problem = review.as_ref().err().cloned();
+        let review = review.unwrap_or_default();
+        Ok(Item {
+            item: waiting.number(),
+            kind: kind.to_owned(),
+            title,
+            facts: review.facts.clone(),
+            warnings: [&review.doubts[..], &review.notes].concat(),
+            problem,
+            status: "waiting",
+            review,
+        })
+    }
+
+    fn decide(&self, waiting: &Waiting, item: &mut Item, args: &SignArgs) -> Result<(), Failure> {
+        let settings = self.park.settings;
+        let signs = if args.items.is_empty() {
+            match question::answer(settings, &tr!("Sign (y), discard (d) or leave it (Enter)?"))
+                .as_deref()
+            {
+                Some("y" | "Y" | "yes" | "是") => true,
+                Some("d" | "D") => false,
+                _ => return Ok(()),
+            }
+        } else {
+            !args.discard
+        };
+        if signs {
+            let is_confirmed = args.yes || args.items.is_empty();
+            if !item.review.doubts.is_empty() && !is_confirmed {
+                let remedy = tr!("check this, and add --yes if it is correct");
+                return Err(Failure::usage(item.review.doubts.join(" "), remedy));
+            }
+            self.sign(
+                item,
+                args.yes && matches!(waiting, Waiting::Request(_) | Waiting::Note(_)),
+            )?;
+        }
+        match waiting {
+            Waiting::Request(request) => {
+                self.park
+                    .submit(&self.key, Record::of_decision(request.entry, signs))?
+                    .check()?;
+            }
+            _ if signs => {}
+            Waiting::Note(note) => {
+                self.park
+                    .submit(&self.key, wattle_office::plan::note::cancel(note.event))?
+                    .check()?;
+            }
+            Waiting::Deposits(_) => {
+                let what = tr!("deposits are reversed one at a time");
+                return Err(Failure::usage(
+                    what,
+                    "wattle treasurer deposits reverse ENTRY",
+                ));
+            }
+        }
+        item.status = if signs { "signed" } else { "discarded" };
+        Ok(())
+    }
+
+    fn sign(&self, item: &Item, yes: bool) -> Result<(), Failure> {
+        if let Some(problem) = &item.problem {
+            let remedy = tr!(
+                "prepare it again on the page, and run: wattle sign {} --discard",
+                item.item
+            );
+            return Err(Failure::usage(problem, remedy));
+        }
+        if !item.review.command.is_empty() {
+            let mut words = item.review.command.clone();
+            words.extend(yes.then(|| "--yes".to_owned()));
+            return (self.runner)(&words);
+        }
+        let is_same_office = |a: &_, b: &_| task::signer(a) == task::signer(b);
+        for actions in item.review.actions.chunk_by(is_same_office) {
+            let key = self.park.key(match task::signer(&actions[0]) {
+                Role::Treasurer => TREASURER_KEY,
+                _ => REGISTRAR_KEY,
+            })?;
+            for action in actions {
+                self.park.submit(&key, action.clone())?.check()?;
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Item {
+    fn write(&self, writer: &mut dyn Write) -> io::Result<()> {
+        writeln!(
+            writer,
+            "{}: {}",
+            tr!("Item {}", self.item),
+            printable(&self.title)
+        )?;
+        for (label, value) in &self.facts {
+            writeln!(writer, "  {}: {}", printable(label), printable(value))?;
+        }
+        for text in self.warnings.iter().chain(&self.problem) {
+            writeln!(writer, "  {}", tr!("warning: {}", printable(text)))?;
+        }
+        writeln!(writer)
+    }
+}

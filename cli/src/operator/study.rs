@@ -1,0 +1,88 @@
+//! `wattle study`: who would gain from Wattle, more solar or a battery, judging by a meter file.
+//!
+//! `park` reads the file and `prices` the tariff. `accounts` settles each interval with the
+//! ledger's own settlement, once as measured and once with the `investment`. `results` compares
+//! those accounts, and `report` lays the results out.
+
+mod accounts;
+pub(crate) mod args;
+mod battery;
+mod investment;
+mod notes;
+mod park;
+mod prices;
+mod progress;
+mod report;
+mod results;
+mod solar;
+mod waste;
+
+use std::fs;
+use std::io::Read;
+use std::path::Path;
+
+use tr::tr;
+use wattle_words::terminal::paragraph;
+use wattle_words::text::one_line;
+
+use crate::client::failure::Failure;
+use crate::client::output::Output;
+use accounts::Accounts;
+use args::StudyArgs;
+use investment::Investment;
+use park::Park;
+use prices::Prices;
+use results::Study;
+
+pub(crate) fn run(args: &StudyArgs, output: &mut Output<'_>) -> Result<(), Failure> {
+    check_out(&args.out)?;
+    let prices = Prices::of(args)?;
+    let park = Park::read(args)?;
+    let reader = args.tenant.as_deref().map(|name| park.tenant(name));
+    let reader = reader.transpose()?;
+    let investment = Investment::of(&args.investment, &park, &prices)?;
+
+    let measured = Accounts::settle(&park, None, &prices)?;
+    let invested = match investment {
+        Some((investment, point)) => {
+            let accounts = Accounts::settle(&park, Some(&point), &prices)?;
+            Some((investment, accounts))
+        }
+        None => None,
+    };
+    let study = Study::new(args, &park, &prices, measured, invested);
+
+    let page = match reader {
+        Some(party) => report::html(&report::tenant(&study, party)),
+        None => report::html(&report::whole(&study)),
+    };
+    fs::write(&args.out, page?).map_err(|error| Failure::file("write", &args.out, &error))?;
+    output.print(&study, |writer| {
+        report::summary(&study).write_text(writer)?;
+        writeln!(writer)?;
+        let path = one_line(&args.out.display().to_string());
+        paragraph(writer, &tr!("Open {} to read and print the report.", path))
+    })
+}
+
+/// An earlier report is replaced, but never another file, such as the readings.
+fn check_out(path: &Path) -> Result<(), Failure> {
+    if !path.is_file() {
+        return Ok(());
+    }
+    let mut start = Vec::new();
+    let doctype = b"<!doctype html>";
+    fs::File::open(path)
+        .and_then(|file| file.take(doctype.len() as u64).read_to_end(&mut start))
+        .map_err(|error| Failure::file("read", path, &error))?;
+    match doctype.starts_with(&start) {
+        true => Ok(()),
+        false => Err(Failure::usage(
+            tr!(
+                "{} already exists and will not be overwritten",
+                path.display()
+            ),
+            tr!("choose another --out"),
+        )),
+    }
+}

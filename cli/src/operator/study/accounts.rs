@@ -1,0 +1,398 @@
+//! Settles the park as a default park with a main meter and no orders, and sums each party's costs.
+//!
+//! The pool, the grid-only baseline and the demand charge are `wattle_market`'s. Only the utility's
+//! bill is calculated here, because a real park records it instead.
+
+use std::cmp::Reverse;
+use std::iter::Sum;
+use std::ops::{AddAssign, Range};
+
+use serde::Serialize;
+use tr::tr;
+use wattle_market::interval::{DeliveryInterval, LocalMonth, LocalQuarter};
+use wattle_market::invoice::MonthPrices;
+use wattle_market::settlement::{
+    ForwardPosition, MeteredEnergy, ParkTerms, PointInput, PointSettlement, PointTerms,
+};
+use wattle_market::units::{Price, WattHours};
+use wattle_market::{BuildingId, PointId, Points, PoolRule, Settlement, settle_by};
+
+use super::park::{LANDLORD, Park, Point, Reading};
+use super::prices::Prices;
+use super::progress::Progress;
+use crate::client::failure::{Exit, Failure};
+
+/// The pool of a default park with a main meter, in which every point takes part.
+const POOL: PoolRule = PoolRule::Metered {
+    has_one_connection: true,
+};
+/// Up to this many intervals of all points together are settled without showing progress.
+const QUIET_READINGS_MAX: usize = 100_000;
+
+#[derive(Debug)]
+pub(super) struct Accounts {
+    /// In the order of [`Park::parties`].
+    pub(super) parties: Vec<Account>,
+    pub(super) utility: Vec<UtilityMonth>,
+    /// The party and building of each point, in the order of settlement.
+    pub(super) points: Vec<(usize, String)>,
+}
+
+#[derive(Debug, Clone)]
+pub(super) struct Account {
+    pub(super) months: Vec<Month>,
+    /// The energy of all days, by hour of the day.
+    pub(super) hours: [Energy; 24],
+    /// The cost with Wattle at each of [`Prices::wheeling_charges`].
+    pub(super) by_wheeling: Vec<i128>,
+}
+
+#[derive(Debug, Clone, Copy, Serialize)]
+pub(super) struct Month {
+    pub(super) month: LocalMonth,
+    pub(super) energy: Energy,
+    pub(super) costs: Costs,
+}
+
+/// Watt-hours, as billed. Purchases include the charging of batteries.
+#[derive(Debug, Clone, Copy, Default, Serialize)]
+pub(super) struct Energy {
+    pub(super) used: i64,
+    pub(super) generated: i64,
+    pub(super) on_site: i64,
+    pub(super) from_park: i64,
+    pub(super) from_grid: i64,
+    pub(super) sold_park: i64,
+    pub(super) sold_grid: i64,
+}
+
+/// What a party pays, net of its sales, in nano-yuan. With Wattle and with resale, the landlord
+/// pays the utility's bill less the tenants' payments.
+#[derive(Debug, Clone, Copy, Default, Serialize)]
+pub(super) struct Costs {
+    pub(super) wattle: i128,
+    pub(super) resale: i128,
+    pub(super) separate_accounts: i128,
+}
+
+/// A month at the main meter.
+#[derive(Debug, Clone, Copy, Serialize)]
+pub(super) struct UtilityMonth {
+    pub(super) month: LocalMonth,
+    pub(super) imported: i64,
+    pub(super) exported: i64,
+    pub(super) demand_charge: i128,
+    /// Energy and demand charges, less the revenue of exports.
+    pub(super) bill: i128,
+}
+
+/// The part of a point's settlement that depends on its neighbors.
+#[derive(Debug, Clone, Copy)]
+struct PoolShare {
+    credit: i128,
+    received: i64,
+    sold: i64,
+}
+
+/// What stays the same from month to month.
+struct Settler<'a> {
+    first: DeliveryInterval,
+    prices: &'a Prices,
+    charges: Vec<Price>,
+    points: Vec<&'a Point>,
+    /// Runs of points that have the same readings throughout.
+    twins: Vec<Range<usize>>,
+}
+
+impl Accounts {
+    /// Settles the park, in which `changed` replaces its owner's point in the same building.
+    pub(super) fn settle(
+        park: &Park,
+        changed: Option<&Point>,
+        prices: &Prices,
+    ) -> Result<Accounts, Failure> {
+        let settler = Settler::new(park, changed, prices);
+        let account = Account {
+            months: Vec::new(),
+            hours: Default::default(),
+            by_wheeling: vec![0; settler.charges.len()],
+        };
+        let points = settler.points.iter();
+        let mut accounts = Accounts {
+            parties: vec![account; park.parties.len()],
+            utility: Vec::new(),
+            points: points.map(|it| (it.party, it.building.clone())).collect(),
+        };
+        let label = match changed {
+            None => tr!("Settling the readings:"),
+            Some(_) => tr!("Settling with the investment:"),
+        };
+        let is_long = park.len() * park.points.len() > QUIET_READINGS_MAX;
+        let mut progress = Progress::new(is_long.then_some(label), park.len());
+        let intervals: Vec<DeliveryInterval> = park.intervals().collect();
+        for month in intervals.chunk_by(|a, b| prices.days.month(*a) == prices.days.month(*b)) {
+            settler.settle_month(month, &mut accounts, &mut progress)?;
+        }
+        Ok(accounts)
+    }
+
+    pub(super) fn utility_bill(&self) -> i128 {
+        self.utility.iter().map(|month| month.bill).sum()
+    }
+
+    pub(super) fn imported(&self) -> i64 {
+        self.utility.iter().map(|month| month.imported).sum()
+    }
+}
+
+impl Account {
+    pub(super) fn costs(&self) -> Costs {
+        self.months.iter().map(|month| month.costs).sum()
+    }
+
+    fn current(&mut self) -> &mut Month {
+        self.months.last_mut().expect("a month was opened")
+    }
+}
+
+impl<'a> Settler<'a> {
+    fn new(park: &'a Park, changed: Option<&'a Point>, prices: &'a Prices) -> Settler<'a> {
+        let is_kept = |point: &&Point| {
+            changed.is_none_or(|new| (new.party, &new.building) != (point.party, &point.building))
+        };
+        let mut points: Vec<&Point> = park.points.iter().filter(is_kept).chain(changed).collect();
+        // The order decides who gets an odd watt-hour, so it must not depend on names.
+        points.sort_by_cached_key(|point| (Reverse(point.consumption()), &point.readings));
+        let mut end = 0;
+        let runs = points.chunk_by(|a, b| a.readings == b.readings).map(|run| {
+            end += run.len();
+            end - run.len()..end
+        });
+        Settler {
+            first: park.period.start,
+            prices,
+            charges: prices.wheeling_charges(),
+            twins: runs.filter(|run| run.len() > 1).collect(),
+            points,
+        }
+    }
+
+    fn settle_month(
+        &self,
+        intervals: &[DeliveryInterval],
+        accounts: &mut Accounts,
+        progress: &mut Progress,
+    ) -> Result<(), Failure> {
+        let (prices, parties) = (self.prices, &mut accounts.parties);
+        let month = prices.days.month(intervals[0]);
+        let (energy, costs) = Default::default();
+        for account in parties.iter_mut() {
+            account.months.push(Month {
+                month,
+                energy,
+                costs,
+            });
+        }
+        let (mut imported, mut exported, mut bill) = (0, 0, 0);
+        let (mut park_peak, mut peaks) = (0, vec![0; self.points.len()]);
+        for at in intervals {
+            let (index, retail) = ((at.0 - self.first.0) as usize, prices.retail(*at));
+            let terms = prices.terms.without_pump([retail], false);
+            let readings = self
+                .points
+                .iter()
+                .map(|it| input(it.readings[index], retail));
+            let inputs: Points<PointInput> = (1..).map(PointId).zip(readings).collect();
+            let settled = settle(&terms, &inputs)?;
+            let shares = self.shares(&settled);
+            let (hour, mut net, mut solar) = (prices.days.quarter(*at) / 4, 0, 0);
+            for (place, line) in settled.points.values().enumerate() {
+                let account = &mut parties[self.points[place].party];
+                let energy = Energy::of(line, shares[place]);
+                account.hours[hour] += energy;
+                account.current().energy += energy;
+                let alone = -i128::from(line.grid_alone.0);
+                account.current().costs += Costs {
+                    wattle: -shares[place].credit,
+                    resale: alone,
+                    separate_accounts: alone,
+                };
+                peaks[place] = peaks[place].max(line.need.0);
+                (net, solar) = (net + line.net.0, solar + line.green.surplus.0);
+            }
+            let (import, export) = ((-net).max(0), net.max(0));
+            (imported, exported) = (imported + import, exported + export);
+            park_peak = park_peak.max(import);
+            // Exports earn the feed-in price up to the points' solar surplus.
+            bill += cost(import, retail)
+                - cost(export.min(solar), terms.feed_in)
+                - cost(export - export.min(solar), terms.export);
+            let lines = || settled.points.values();
+            if lines().any(|it| it.surplus.0 > 0) && lines().any(|it| it.need.0 > 0) {
+                self.compare_wheeling(&terms, &inputs, &settled, parties)?;
+            }
+            progress.done(index);
+        }
+
+        let charge = |price, peak| demand_charge(price, peak, intervals, prices.offset());
+        for (point, peak) in self.points.iter().zip(peaks) {
+            let billed = charge(prices.tenant_demand, peak);
+            parties[point.party].current().costs += Costs {
+                wattle: billed,
+                resale: billed,
+                separate_accounts: charge(prices.demand, peak),
+            };
+        }
+        let demand_charge = charge(prices.demand, park_peak);
+        let bill = bill + demand_charge;
+        close_month(parties, bill);
+        accounts.utility.push(UtilityMonth {
+            month,
+            imported,
+            exported,
+            demand_charge,
+            bill,
+        });
+        Ok(())
+    }
+
+    /// Adds how each other wheeling charge would change the interval's costs.
+    fn compare_wheeling(
+        &self,
+        terms: &ParkTerms,
+        inputs: &Points<PointInput>,
+        settled: &Settlement,
+        parties: &mut [Account],
+    ) -> Result<(), Failure> {
+        let chosen = self.shares(settled);
+        let (mut shares, mut is_trading) = (Vec::new(), true);
+        for (index, &wheeling) in self.charges.iter().enumerate() {
+            if wheeling == terms.wheeling {
+                continue;
+            }
+            // Once a charge stops all trade, the higher ones have the same result.
+            if is_trading {
+                let other = settle(&ParkTerms { wheeling, ..*terms }, inputs)?;
+                (shares, is_trading) = (self.shares(&other), other.pool_volume.0 > 0);
+            }
+            for (place, point) in self.points.iter().enumerate() {
+                let more = chosen[place].credit - shares[place].credit;
+                parties[point.party].by_wheeling[index] += more;
+                parties[LANDLORD].by_wheeling[index] -= more;
+            }
+        }
+        Ok(())
+    }
+
+    /// Points with the same readings have no order of their own, so they get equal shares.
+    fn shares(&self, settled: &Settlement) -> Vec<PoolShare> {
+        let share = |line: &PointSettlement| PoolShare {
+            credit: line.credit.0.into(),
+            received: line.received.0,
+            sold: line.pool.green.0 + line.pool.other.0,
+        };
+        let mut shares: Vec<PoolShare> = settled.points.values().map(share).collect();
+        for run in &self.twins {
+            let (twins, count) = (&mut shares[run.clone()], run.len() as i64);
+            twins.fill(PoolShare {
+                credit: twins.iter().map(|it| it.credit).sum::<i128>() / i128::from(count),
+                received: twins.iter().map(|it| it.received).sum::<i64>() / count,
+                sold: twins.iter().map(|it| it.sold).sum::<i64>() / count,
+            });
+        }
+        shares
+    }
+}
+
+/// The landlord pays the utility, and collects all bills, including those of their own points.
+fn close_month(parties: &mut [Account], utility_bill: i128) {
+    let collected: Costs = parties.iter_mut().map(|it| it.current().costs).sum();
+    let landlord = &mut parties[LANDLORD].current().costs;
+    landlord.wattle += utility_bill - collected.wattle;
+    landlord.resale += utility_bill - collected.resale;
+    for account in parties {
+        let cost = account.current().costs.wattle;
+        account.by_wheeling.iter_mut().for_each(|sum| *sum += cost);
+    }
+}
+
+fn settle(terms: &ParkTerms, inputs: &Points<PointInput>) -> Result<Settlement, Failure> {
+    settle_by(POOL, terms, inputs).map_err(|error| {
+        let next = tr!("correct the file, or describe it with --as");
+        Failure::of(Exit::Usage, &error, next)
+    })
+}
+
+fn input(reading: Reading, retail: Price) -> PointInput {
+    PointInput {
+        terms: PointTerms {
+            // Buildings only affect the pairing of certificates.
+            building: BuildingId(1),
+            retail,
+            enrolled: true,
+            ask_limit: Price::ZERO,
+            bid_limit: None,
+        },
+        position: ForwardPosition::default(),
+        energy: MeteredEnergy {
+            generation: WattHours(reading.generation),
+            load: WattHours(reading.load),
+            charge: WattHours(reading.charge),
+            discharge: WattHours(reading.discharge),
+            connection: None,
+            // A study needs no certificates, and estimates move none. Money is not affected.
+            actual: false,
+        },
+    }
+}
+
+fn cost(watt_hours: i64, price: Price) -> i128 {
+    i128::from(watt_hours) * i128::from(price.0)
+}
+
+/// A part of a month is charged pro rata, as on a bill.
+fn demand_charge(price: Price, peak_wh: i64, intervals: &[DeliveryInterval], offset: i16) -> i128 {
+    let prices = MonthPrices {
+        demand: price.0,
+        ..MonthPrices::default()
+    };
+    let days = LocalQuarter::of(intervals[0].last_of_month(offset), offset).day;
+    let whole = i128::from(days) * i128::from(DeliveryInterval::PER_DAY);
+    prices.demand_charge(WattHours(peak_wh)) * intervals.len() as i128 / whole
+}
+
+impl Energy {
+    fn of(line: &PointSettlement, share: PoolShare) -> Energy {
+        Energy {
+            used: line.load.0,
+            generated: line.green.total() as i64,
+            on_site: (line.load.0 - line.need.0).max(0),
+            from_park: share.received,
+            from_grid: line.need.0 - share.received,
+            sold_park: share.sold,
+            sold_grid: line.surplus.0 - share.sold,
+        }
+    }
+}
+
+/// Adds and sums a struct field by field.
+macro_rules! summable {
+    ($name:ident: $($field:ident),*) => {
+        impl AddAssign for $name {
+            fn add_assign(&mut self, other: $name) {
+                $(self.$field += other.$field;)*
+            }
+        }
+
+        impl Sum for $name {
+            fn sum<I: Iterator<Item = $name>>(parts: I) -> $name {
+                let mut sum = $name::default();
+                parts.for_each(|part| sum += part);
+                sum
+            }
+        }
+    };
+}
+
+summable!(Energy: used, generated, on_site, from_park, from_grid, sold_park, sold_grid);
+summable!(Costs: wattle, resale, separate_accounts);

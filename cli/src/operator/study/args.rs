@@ -1,0 +1,106 @@
+//! Arguments of `wattle study`.
+
+use std::path::PathBuf;
+
+use clap::{ArgGroup, Args as ClapArgs};
+use wattle_defaults::park;
+use wattle_market::units::{Money, Price, WattHours};
+use wattle_words::amount;
+
+use crate::client::values;
+
+/// `wattle study`.
+#[derive(Debug, ClapArgs)]
+#[command(group = ArgGroup::new("tariff"))]
+pub(crate) struct StudyArgs {
+    /// Meter readings file
+    pub(crate) file: PathBuf,
+    /// File format hint, such as kWh, end or zone=Europe/Vienna; repeatable
+    #[arg(long = "as", value_name = "WORD")]
+    pub(crate) words: Vec<String>,
+    /// Participant in the file whose meters are the landlord's own [default: park-operator]
+    #[arg(long, value_name = "NAME")]
+    pub(crate) landlord: Option<String>,
+    /// Published tariff, such as shanghai-2026-10/10kV [default: that of a new park]
+    #[arg(long, value_name = "NAME", group = "tariff")]
+    pub(crate) published: Option<String>,
+    /// TOML file of newer tariff tables; a table without `class` is treated as two-part
+    #[arg(long, value_name = "FILE", requires = "published")]
+    pub(crate) tables: Option<PathBuf>,
+    /// TOML file of prices by month, day type and time of day
+    #[arg(long, value_name = "FILE", group = "tariff")]
+    pub(crate) days: Option<PathBuf>,
+    /// Single price for all hours
+    #[arg(long, value_name = "PRICE", value_parser = amount::price, group = "tariff")]
+    pub(crate) uniform: Option<Price>,
+    /// The utility's demand price, in CNY per kW of the monthly 15-minute peak; use 0 if it bills
+    /// by capacity [default: the published tariff's, or 0]
+    #[arg(long, value_name = "PRICE", value_parser = values::demand)]
+    pub(crate) demand: Option<Price>,
+    /// Demand price that tenants pay the landlord for their own peaks [default: the utility's]
+    #[arg(long, value_name = "PRICE", value_parser = values::demand)]
+    pub(crate) tenant_demand: Option<Price>,
+    /// Feed-in price for on-site generation [default: 0.4155 CNY/kWh, Shanghai's coal benchmark
+    /// price]
+    #[arg(long, value_name = "PRICE", value_parser = amount::price)]
+    pub(crate) feed_in: Option<Price>,
+    /// Wheeling charge paid by buyers of park energy [default: 0.05 CNY/kWh]
+    #[arg(long, value_name = "PRICE", value_parser = amount::price)]
+    pub(crate) wheeling: Option<Price>,
+    /// Park time zone, in minutes ahead of UTC [default: 480, Shanghai]
+    #[arg(long, value_name = "MINUTES", allow_hyphen_values = true,
+        value_parser = clap::value_parser!(i16).range(-720..=840))]
+    utc_offset_minutes: Option<i16>,
+    #[command(flatten)]
+    pub(crate) investment: InvestmentArgs,
+    /// File for the report; an earlier report is replaced
+    #[arg(long, value_name = "FILE", default_value = "study.html")]
+    pub(crate) out: PathBuf,
+    /// Write only this tenant's page to the report file
+    #[arg(long, value_name = "NAME")]
+    pub(crate) tenant: Option<String>,
+    /// Proceed despite warnings
+    #[arg(long)]
+    pub(crate) yes: bool,
+}
+
+/// More solar, a battery or both, at one metering point.
+#[derive(Debug, ClapArgs)]
+#[command(group = ArgGroup::new("equipment").multiple(true).requires("cost"))]
+pub(crate) struct InvestmentArgs {
+    /// Add a solar plant of this peak power, such as 300kW
+    #[arg(long, value_name = "POWER", value_parser = amount::power, group = "equipment")]
+    pub(crate) solar: Option<u32>,
+    /// Annual output of the new plant, in kWh per kW
+    #[arg(long, value_name = "KWH", default_value_t = 1_050, requires = "solar",
+        value_parser = clap::value_parser!(u16).range(300..=2_200))]
+    pub(crate) solar_yield: u16,
+    /// Add a battery of this usable capacity, such as 400kWh
+    #[arg(long, value_name = "ENERGY", value_parser = amount::energy, group = "equipment",
+        requires = "power")]
+    pub(crate) battery: Option<WattHours>,
+    /// Maximum charge and discharge power, such as 500kW
+    #[arg(long, value_name = "POWER", value_parser = amount::power, requires = "battery")]
+    pub(crate) power: Option<u32>,
+    /// Round-trip efficiency
+    #[arg(long, value_name = "SHARE", value_parser = amount::share, default_value = "0.9",
+        requires = "battery")]
+    pub(crate) efficiency: u16,
+    /// Owner of the new equipment: NAME, or NAME/BUILDING if they have several metering points
+    /// [default: the landlord]
+    #[arg(long, value_name = "POINT", requires = "equipment")]
+    pub(crate) at: Option<String>,
+    /// Installed cost of the new equipment, in CNY
+    #[arg(long, value_name = "CNY", value_parser = amount::money, requires = "equipment")]
+    pub(crate) cost: Option<Money>,
+    /// Service life of the new equipment, in years [default: 20, or 10 with a battery]
+    #[arg(long, value_name = "YEARS", requires = "equipment",
+        value_parser = clap::value_parser!(u8).range(1..=50))]
+    pub(crate) life: Option<u8>,
+}
+
+impl StudyArgs {
+    pub(super) fn offset(&self) -> i16 {
+        self.utc_offset_minutes.unwrap_or(park::UTC_OFFSET_MINUTES)
+    }
+}

@@ -1,0 +1,126 @@
+//! The gaps in a study's data, and what was done about them.
+
+use serde::Serialize;
+use tr::tr;
+use wattle_formats::registration::MeterKind;
+use wattle_market::interval::DeliveryInterval;
+
+#[derive(Debug, Clone, Serialize)]
+pub(super) struct Note {
+    /// The meter, if the note is about one. Only its owner and the landlord may read the note.
+    #[serde(flatten)]
+    pub(super) meter: Option<MeterName>,
+    #[serde(flatten)]
+    pub(super) kind: NoteKind,
+}
+
+#[derive(Debug, Clone, Serialize)]
+pub(super) struct MeterName {
+    pub(super) participant: String,
+    pub(super) building: String,
+    pub(super) measures: MeterKind,
+}
+
+#[derive(Debug, Clone, Serialize)]
+#[serde(tag = "kind", rename_all = "snake_case")]
+pub(super) enum NoteKind {
+    /// Consumption that was copied from other days.
+    Estimated { intervals: usize },
+    /// Generation that counts as zero.
+    Missing { intervals: usize },
+    /// Readings that are further apart than an interval.
+    Spread { minutes: u64 },
+    /// A connection meter beside a complete set of other meters.
+    Skipped,
+    /// An export meter without a generation meter.
+    ExportIsSolar,
+    /// Import and generation meters without an export meter.
+    NoExportMeter,
+    /// An incomplete last day.
+    CutOff { readings: u64 },
+    /// A file whose clock is not the park's.
+    OtherClock { offset: String },
+    /// A year whose holidays are not known.
+    NoCalendar { year: i64 },
+}
+
+impl Note {
+    pub(super) fn general(kind: NoteKind) -> Note {
+        Note { meter: None, kind }
+    }
+
+    pub(super) fn text(&self) -> String {
+        let text = match &self.kind {
+            NoteKind::Estimated { intervals } if *intervals as u64 > DeliveryInterval::PER_WEEK => {
+                tr!(
+                    "{} missing intervals are copied from the nearest day. Those more than a week \
+                 outside the meter's readings count as zero.",
+                    intervals
+                )
+            }
+            NoteKind::Estimated { intervals } => tr!(
+                "{} missing interval is copied from the nearest day."
+                    | "{} missing intervals are copied from the nearest day." % *intervals,
+                intervals
+            ),
+            NoteKind::Missing { intervals } => {
+                tr!(
+                    "{} missing interval counts as zero."
+                        | "{} missing intervals count as zero." % *intervals,
+                    intervals
+                )
+            }
+            NoteKind::Spread { minutes } => tr!(
+                "Readings are {} minutes apart and are spread evenly, which understates peak \
+                 demand.",
+                minutes
+            ),
+            NoteKind::Skipped => tr!("Not used, because the point also has a load meter."),
+            NoteKind::ExportIsSolar => tr!(
+                "There is no generation meter. Exports count as solar energy, and solar energy \
+                 used on site is unknown."
+            ),
+            NoteKind::NoExportMeter => {
+                tr!("There is no export meter, so all generation counts as used on site.")
+            }
+            NoteKind::CutOff { readings } => tr!(
+                "The last day is incomplete, and its {} reading is left out."
+                    | "The last day is incomplete, and its {} readings are left out." % *readings,
+                readings
+            ),
+            NoteKind::OtherClock { offset } => tr!(
+                "The file's clock is UTC{}, but the tariff's hours are in park time. Use \
+                 --utc-offset-minutes if the park is in another time zone.",
+                offset
+            ),
+            NoteKind::NoCalendar { year } => tr!(
+                "The public holidays of {} are not built in, and count as ordinary days.",
+                year
+            ),
+        };
+        match &self.meter {
+            Some(meter) => tr!("{0} ({1}): {2}", meter.point(), meter.label(), text),
+            None => text,
+        }
+    }
+}
+
+impl MeterName {
+    fn point(&self) -> String {
+        match self.building == self.participant {
+            true => self.participant.clone(),
+            false => format!("{}/{}", self.participant, self.building),
+        }
+    }
+
+    fn label(&self) -> String {
+        match self.measures {
+            MeterKind::Load => tr!("load meter"),
+            MeterKind::Generation => tr!("generation meter"),
+            MeterKind::Charge => tr!("charge meter"),
+            MeterKind::Discharge => tr!("discharge meter"),
+            MeterKind::Import => tr!("import meter"),
+            MeterKind::Export => tr!("export meter"),
+        }
+    }
+}

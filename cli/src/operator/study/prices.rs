@@ -1,0 +1,126 @@
+//! The prices of a study: those of a default park, unless the arguments name others.
+
+use serde::Serialize;
+use tr::tr;
+use wattle_defaults::park::{self, TERMS};
+use wattle_market::calendar::Calendar;
+use wattle_market::days::Days;
+use wattle_market::interval::DeliveryInterval;
+use wattle_market::invoice::DEMAND_PRICE_MAX;
+use wattle_market::limits::PRICE_MAX;
+use wattle_market::settlement::ParkTerms;
+use wattle_market::tariff::{CalendarTariff, PriceRange};
+use wattle_market::units::Price;
+use wattle_words::shown;
+
+use super::args::StudyArgs;
+use crate::client::failure::{Exit, Failure};
+use crate::client::{published, tariff_file};
+
+/// The wheeling charges that are compared are multiples of this price.
+const WHEELING_STEP: i64 = 50_000;
+/// The step grows until this many cover all charges at which solar energy is traded.
+const WHEELING_STEPS_MAX: i64 = 10;
+
+#[derive(Debug, Clone, Serialize)]
+pub(super) struct Prices {
+    /// The name of the published table or of the file, or the single price.
+    pub(super) tariff: String,
+    #[serde(flatten)]
+    pub(super) terms: ParkTerms,
+    /// The utility's price per kW of a month's peak.
+    pub(super) demand: Price,
+    /// What tenants pay the landlord per kW of their own peaks.
+    pub(super) tenant_demand: Price,
+    #[serde(skip)]
+    rates: CalendarTariff,
+    #[serde(skip)]
+    pub(super) days: Days,
+    /// The years whose holidays are known.
+    #[serde(skip)]
+    pub(super) calendar_years: Vec<u16>,
+}
+
+impl Prices {
+    pub(super) fn of(args: &StudyArgs) -> Result<Prices, Failure> {
+        let (tariff, rates, calendars, demand) = tariff(args)?;
+        let feed_in = args.feed_in.unwrap_or(TERMS.feed_in);
+        let wheeling = args.wheeling.unwrap_or(TERMS.wheeling);
+        let demand = args.demand.or(demand).unwrap_or_default();
+        let tenant_demand = args.tenant_demand.unwrap_or(demand);
+        for (flag, price, most) in [
+            ("--uniform", args.uniform.unwrap_or_default(), PRICE_MAX),
+            ("--feed-in", feed_in, PRICE_MAX),
+            ("--wheeling", wheeling, PRICE_MAX),
+            ("--demand", demand, DEMAND_PRICE_MAX),
+            ("--tenant-demand", tenant_demand, DEMAND_PRICE_MAX),
+        ] {
+            if !(0..=most).contains(&price.0) {
+                let what = tr!("invalid {0}: expected 0 to {1}", flag, most / 1_000_000);
+                return Err(Failure::usage(what, tr!("correct the price")));
+            }
+        }
+        Ok(Prices {
+            tariff,
+            terms: ParkTerms {
+                feed_in,
+                export: TERMS.export.min(feed_in),
+                wheeling,
+            },
+            demand,
+            tenant_demand,
+            rates,
+            calendar_years: calendars.iter().map(|it| it.year).collect(),
+            days: Days::new(args.offset(), calendars)
+                .map_err(|error| Failure::of(Exit::Usage, &error, tr!("correct the tariff")))?,
+        })
+    }
+
+    pub(super) fn offset(&self) -> i16 {
+        self.days.utc_offset_minutes()
+    }
+
+    pub(super) fn retail(&self, at: DeliveryInterval) -> Price {
+        self.rates.price(at, self.offset(), self.days.kind(at))
+    }
+
+    /// The wheeling charges to compare, in rising order. They include the chosen one.
+    pub(super) fn wheeling_charges(&self) -> Vec<Price> {
+        let highest = self.rates.price_max().unwrap_or_default();
+        let spread = (highest.0 - self.terms.feed_in.0).max(0);
+        let step = WHEELING_STEP * (spread / (WHEELING_STEP * WHEELING_STEPS_MAX) + 1);
+        let steps = (0..=spread / step).map(|index| Price(index * step));
+        let mut charges: Vec<Price> = steps.chain([self.terms.wheeling]).collect();
+        charges.sort_unstable();
+        charges.dedup();
+        charges
+    }
+}
+
+/// A tariff's name, energy prices, holidays and demand price.
+type Tariff = (String, CalendarTariff, Vec<Calendar>, Option<Price>);
+
+fn tariff(args: &StudyArgs) -> Result<Tariff, Failure> {
+    if let Some(price) = args.uniform {
+        let day = vec![PriceRange {
+            until_quarter: DeliveryInterval::PER_DAY as u8,
+            price,
+        }];
+        let rates = CalendarTariff {
+            months: [[0; 12]; 4],
+            days: vec![day],
+        };
+        return Ok((shown::price(price), rates, published::calendars(), None));
+    }
+    if let Some(path) = &args.days {
+        let name = path.file_name().unwrap_or_default().display().to_string();
+        let rates = tariff_file::read_days(path)?;
+        return Ok((name, rates, published::calendars(), None));
+    }
+    let table = match &args.published {
+        Some(name) => published::tariff(name, args.tables.as_deref())?,
+        None => park::tariff().clone(),
+    };
+    let calendars = table.calendars();
+    Ok((table.name, table.prices, calendars, table.demand))
+}

@@ -1,0 +1,243 @@
+//! The results of a study, as `--json` prints them. Money is in nano-yuan and energy in Wh.
+//!
+//! All parties' gains add up to the fall in what the utility is paid. Only that sum is a real
+//! gain, and the rest is transfers between the parties.
+
+use serde::Serialize;
+use wattle_market::interval::{DeliveryInterval, LocalQuarter};
+use wattle_market::units::{Money, Price};
+
+use super::accounts::{Account, Accounts, Costs, Energy, Month, UtilityMonth};
+use super::args::StudyArgs;
+use super::investment::Investment;
+use super::notes::{Note, NoteKind};
+use super::park::{LANDLORD, Park};
+use super::prices::Prices;
+use super::waste::Waste;
+
+/// A smaller gain or loss does not show on a bill.
+pub(super) const NOTICEABLE: i128 = Money::FEN.0 as i128;
+
+#[derive(Debug, Serialize)]
+pub(super) struct Study {
+    pub(super) file: String,
+    /// The first interval, and the one after the last.
+    pub(super) from: DeliveryInterval,
+    pub(super) until: DeliveryInterval,
+    pub(super) days: u64,
+    pub(super) prices: Prices,
+    pub(super) utility: Vec<UtilityMonth>,
+    /// The landlord, and then the tenants by falling consumption.
+    pub(super) parties: Vec<Party>,
+    /// In this order of registration, a real park has the same bills to the nano-yuan.
+    pub(super) points: Vec<PointName>,
+    /// The sum of all parties' gains.
+    pub(super) real_gain: Gain,
+    pub(super) wheeling: Vec<WheelingCase>,
+    pub(super) investment: Option<Appraisal>,
+    pub(super) waste: Waste,
+    pub(super) notes: Vec<Note>,
+    /// The reader's warnings, which are translated, with the participant that each concerns.
+    #[serde(skip)]
+    pub(super) warnings: Vec<(Option<String>, String)>,
+}
+
+#[derive(Debug, Serialize)]
+pub(super) struct Party {
+    pub(super) name: String,
+    pub(super) energy: Energy,
+    pub(super) costs: Costs,
+    pub(super) gain: Gain,
+    /// The annual gain from the investment against Wattle alone, before the investment's cost.
+    pub(super) investment_gain: Option<i128>,
+    pub(super) waste: Waste,
+    pub(super) months: Vec<Month>,
+    #[serde(skip)]
+    pub(super) hours: [Energy; 24],
+}
+
+#[derive(Debug, Serialize)]
+pub(super) struct PointName {
+    participant: String,
+    building: String,
+}
+
+/// How much less is paid with Wattle than with each baseline.
+#[derive(Debug, Clone, Copy, Serialize)]
+pub(super) struct Gain {
+    pub(super) against_resale: i128,
+    pub(super) against_separate_accounts: i128,
+}
+
+/// The outcomes at one wheeling charge.
+#[derive(Debug, Serialize)]
+pub(super) struct WheelingCase {
+    pub(super) wheeling: Price,
+    pub(super) against_resale: Outcome,
+    pub(super) against_separate_accounts: Outcome,
+    /// Wattle and the investment against resale without it, per year and after its annual cost.
+    pub(super) with_investment: Option<Outcome>,
+}
+
+#[derive(Debug, Clone, Copy, Serialize)]
+pub(super) struct Outcome {
+    pub(super) landlord_gain: i128,
+    /// How many parties lose, including the landlord.
+    pub(super) losers: usize,
+    /// Whether there is a real gain and nobody loses.
+    pub(super) benefits_all: bool,
+}
+
+/// What an investment yields per year, against Wattle alone.
+#[derive(Debug, Serialize)]
+pub(super) struct Appraisal {
+    #[serde(flatten)]
+    pub(super) investment: Investment,
+    pub(super) annual_cost: i128,
+    /// The fall in the utility's bill.
+    pub(super) annual_gain: i128,
+    pub(super) owner_annual_gain: i128,
+    /// Null if it never pays back.
+    pub(super) payback_months: Option<i128>,
+    pub(super) owner_payback_months: Option<i128>,
+    /// The emissions of the grid imports that it replaces. A battery's losses can make it negative.
+    pub(super) annual_co2_avoided_kg: i128,
+}
+
+impl Study {
+    pub(super) fn new(
+        args: &StudyArgs,
+        park: &Park,
+        prices: &Prices,
+        measured: Accounts,
+        invested: Option<(Investment, Accounts)>,
+    ) -> Study {
+        let waste = Waste::of_parties(park, prices);
+        let party = |(index, account): (usize, &Account)| Party {
+            name: park.parties[index].clone(),
+            energy: account.months.iter().map(|month| month.energy).sum(),
+            costs: account.costs(),
+            gain: Gain::of(account.costs()),
+            investment_gain: invested.as_ref().map(|(_, with)| {
+                per_year(
+                    account.costs().wattle - with.parties[index].costs().wattle,
+                    park,
+                )
+            }),
+            waste: waste[index],
+            months: account.months.clone(),
+            hours: account.hours,
+        };
+        let parties: Vec<Party> = measured.parties.iter().enumerate().map(party).collect();
+        let point = |(party, building): &(usize, String)| PointName {
+            participant: park.parties[*party].clone(),
+            building: building.clone(),
+        };
+        let (from, until) = (park.period.start, park.period.end);
+        let year = |at| LocalQuarter::of(at, prices.offset()).year;
+        let is_unknown = |year: &i64| !prices.calendar_years.contains(&(*year as u16));
+        let years = (year(from)..=year(until.minus(1))).filter(is_unknown);
+        let calendars = years.map(|year| Note::general(NoteKind::NoCalendar { year }));
+        Study {
+            file: args
+                .file
+                .file_name()
+                .unwrap_or_default()
+                .display()
+                .to_string(),
+            from,
+            until,
+            days: (until.0 - from.0 + DeliveryInterval::PER_DAY / 2) / DeliveryInterval::PER_DAY,
+            prices: prices.clone(),
+            points: measured.points.iter().map(point).collect(),
+            real_gain: Gain::of(parties.iter().map(|party| party.costs).sum()),
+            wheeling: wheeling_cases(park, prices, &measured, invested.as_ref()),
+            investment: invested.map(|invested| Appraisal::new(invested, &measured, park)),
+            waste: waste.iter().copied().sum(),
+            notes: calendars.chain(park.notes.iter().cloned()).collect(),
+            warnings: park.warnings.clone(),
+            utility: measured.utility,
+            parties,
+        }
+    }
+
+    pub(super) fn tenants(&self) -> &[Party] {
+        &self.parties[LANDLORD + 1..]
+    }
+}
+
+impl Gain {
+    pub(super) fn of(costs: Costs) -> Gain {
+        Gain {
+            against_resale: costs.resale - costs.wattle,
+            against_separate_accounts: costs.separate_accounts - costs.wattle,
+        }
+    }
+}
+
+impl Outcome {
+    fn of(gains: impl Iterator<Item = i128>) -> Outcome {
+        let gains: Vec<i128> = gains.collect();
+        let losers = gains.iter().filter(|gain| **gain <= -NOTICEABLE).count();
+        Outcome {
+            landlord_gain: gains[LANDLORD],
+            losers,
+            benefits_all: losers == 0 && gains.iter().sum::<i128>() >= NOTICEABLE,
+        }
+    }
+}
+
+impl Appraisal {
+    fn new((investment, with): (Investment, Accounts), without: &Accounts, park: &Park) -> Self {
+        let owner_cost = |accounts: &Accounts| accounts.parties[investment.owner].costs().wattle;
+        let annual_gain = per_year(without.utility_bill() - with.utility_bill(), park);
+        let owner_annual_gain = per_year(owner_cost(without) - owner_cost(&with), park);
+        let cost = i128::from(investment.cost.0);
+        let payback = |gain: i128| (gain >= NOTICEABLE).then(|| (12 * cost + gain - 1) / gain);
+        let avoided_wh = per_year((without.imported() - with.imported()).into(), park);
+        let factor = wattle_defaults::park::carbon_factor().milligrams_per_kwh;
+        Appraisal {
+            annual_cost: investment.annual_cost(),
+            annual_gain,
+            owner_annual_gain,
+            payback_months: payback(annual_gain),
+            owner_payback_months: payback(owner_annual_gain),
+            annual_co2_avoided_kg: avoided_wh * i128::from(factor) / 1_000_000_000,
+            investment,
+        }
+    }
+}
+
+fn wheeling_cases(
+    park: &Park,
+    prices: &Prices,
+    measured: &Accounts,
+    invested: Option<&(Investment, Accounts)>,
+) -> Vec<WheelingCase> {
+    let case = |(index, wheeling): (usize, Price)| {
+        let against = |baseline: fn(Costs) -> i128| {
+            let accounts = measured.parties.iter();
+            Outcome::of(accounts.map(|it| baseline(it.costs()) - it.by_wheeling[index]))
+        };
+        let with_investment = invested.map(|(investment, with)| {
+            Outcome::of((0..park.parties.len()).map(|party| {
+                let resale = measured.parties[party].costs().resale;
+                let gain = per_year(resale - with.parties[party].by_wheeling[index], park);
+                gain - investment.annual_cost() * i128::from(party == investment.owner)
+            }))
+        });
+        WheelingCase {
+            wheeling,
+            against_resale: against(|costs| costs.resale),
+            against_separate_accounts: against(|costs| costs.separate_accounts),
+            with_investment,
+        }
+    };
+    let charges = prices.wheeling_charges().into_iter();
+    charges.enumerate().map(case).collect()
+}
+
+/// Scales an amount of the study's period to 365 days.
+fn per_year(amount: i128, park: &Park) -> i128 {
+    amount * 365 * i128::from(DeliveryInterval::PER_DAY) / park.len() as i128
+}

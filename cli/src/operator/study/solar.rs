@@ -1,0 +1,73 @@
+//! The output of a new solar plant.
+//!
+//! Each month's energy follows from the annual yield and the sun's path over Shanghai. Within the
+//! month, it follows the park's own plants, so that the same clouds pass over all roofs. Without
+//! such plants, it follows the sun's path and a fixed sequence of clear and cloudy days.
+
+use std::f64::consts::TAU;
+
+use wattle_efficiency::date::Date;
+use wattle_market::interval::DeliveryInterval;
+
+use super::park::{Park, Point};
+use super::prices::Prices;
+
+const LATITUDE_DEGREES: f64 = 31.0;
+/// The daily output relative to the mean. Its length is no multiple of a week, so that every
+/// weekday gets every kind of weather.
+const WEATHER: [f64; 9] = [1.5, 1.3, 0.3, 1.1, 0.2, 1.4, 0.8, 1.5, 0.9];
+
+/// Adds a plant of this power and annual yield. Returns how many months have modeled weather.
+pub(super) fn add(
+    point: &mut Point,
+    (power_w, yield_kwh_per_kw): (u32, u16),
+    park: &Park,
+    prices: &Prices,
+) -> usize {
+    let year = (0..365).flat_map(|day| (0..96).map(move |quarter| sunlight(Date(day), quarter)));
+    let wh_per_sunlight = f64::from(power_w) * f64::from(yield_kwh_per_kw) / year.sum::<f64>();
+    let date = |at: &DeliveryInterval| Date::of(*at, prices.offset());
+    let clear = |at: &DeliveryInterval| sunlight(date(at), prices.days.quarter(*at));
+    let cloudy = |at: &DeliveryInterval| clear(at) * WEATHER[date(at).0 as usize % WEATHER.len()];
+
+    let (mut first, mut modeled_months) = (0, 0);
+    let intervals: Vec<DeliveryInterval> = park.intervals().collect();
+    for month in intervals.chunk_by(|a, b| prices.days.month(*a) == prices.days.month(*b)) {
+        let range = first..first + month.len();
+        first = range.end;
+        let mut shape = vec![0.0; month.len()];
+        for plant in &park.points {
+            let is_measured = plant.has_generation[range.clone()].iter();
+            // The hours that a plant missed would be dark for the new one too.
+            if is_measured.filter(|it| !**it).count() * 20 <= month.len() {
+                for (sum, reading) in shape.iter_mut().zip(&plant.readings[range.clone()]) {
+                    *sum += reading.generation as f64;
+                }
+            }
+        }
+        // A plant that started or failed within the month does not show its weather.
+        let days = shape.chunks(DeliveryInterval::PER_DAY as usize);
+        if days.filter(|day| day.iter().all(|it| *it == 0.0)).count() * 96 * 5 > month.len() {
+            shape = month.iter().map(cloudy).collect();
+            modeled_months += 1;
+        }
+        let energy = wh_per_sunlight * month.iter().map(clear).sum::<f64>();
+        let scale = energy / shape.iter().sum::<f64>().max(f64::MIN_POSITIVE);
+        for (reading, share) in point.readings[range].iter_mut().zip(shape) {
+            reading.generation += (share * scale).min(f64::from(power_w) / 4.0).round() as i64;
+        }
+    }
+    modeled_months
+}
+
+/// The relative irradiance under a clear sky, with solar noon at 12:00.
+fn sunlight(date: Date, quarter: usize) -> f64 {
+    // Dates count from 1 January, which is ten days after the winter solstice.
+    let declination = -23.44_f64.to_radians() * (TAU * f64::from(date.0 + 10) / 365.25).cos();
+    let hour_angle = TAU * ((quarter as f64 + 0.5) / 96.0 - 0.5);
+    let latitude = LATITUDE_DEGREES.to_radians();
+    let height =
+        latitude.sin() * declination.sin() + latitude.cos() * declination.cos() * hour_angle.cos();
+    // Light from a low sun passes through more air.
+    height.max(0.0).powf(1.15)
+}

@@ -1,0 +1,410 @@
+//! `wattle study`, on small files whose results can be calculated by hand.
+
+use std::fs;
+
+use serde_json::Value;
+use tempfile::TempDir;
+
+use super::program::{Ended, command, ended};
+
+/// A column's name, and its kWh by day and hour.
+type Column = (&'static str, fn(usize, usize) -> f64);
+
+const FLAT: &str = "--uniform 0.8 --feed-in 0.4";
+/// From 10:00 to 14:00, the roof has 1,600 kWh a day, of which the mill can use 400.
+const ROOF_AND_MILL: [Column; 2] = [
+    ("roof pv", |_, hour| noon(hour, 100.0)),
+    ("mill load", |_, _| 25.0),
+];
+
+fn noon(hour: usize, kwh: f64) -> f64 {
+    if (10..14).contains(&hour) { kwh } else { 0.0 }
+}
+
+/// A directory with the file `park.csv`, which starts on 1 June 2026.
+struct Desk(TempDir);
+
+impl Desk {
+    fn new(days: usize, columns: &[Column]) -> Desk {
+        let mut text = "time".to_owned();
+        for (name, _) in columns {
+            text += &format!(",{name} (kWh)");
+        }
+        for (day, quarter) in (0..days).flat_map(|day| (0..96).map(move |it| (day, it))) {
+            let (hour, minute) = (quarter / 4, quarter % 4 * 15);
+            text += &format!("\n2026-06-{:02} {hour:02}:{minute:02}", day + 1);
+            for kwh in columns.iter().map(|(_, kwh)| kwh(day, hour)) {
+                text += &format!(",{kwh:.3}").replace("NaN", "");
+            }
+        }
+        let desk = Desk(tempfile::tempdir().unwrap());
+        fs::write(desk.0.path().join("park.csv"), text).unwrap();
+        desk
+    }
+
+    fn run(&self, options: &str) -> Ended {
+        let mut wattle = command(self.0.path());
+        wattle.current_dir(self.0.path());
+        wattle.args(["study", "park.csv"]);
+        ended(wattle.args(options.split_whitespace()).output().unwrap())
+    }
+
+    fn json(&self, options: &str) -> Value {
+        self.run(&format!("{options} --json")).succeeded().json()
+    }
+
+    /// Returns the error, which follows the description of the file and must contain `name`.
+    #[track_caller]
+    fn refused(&self, options: &str, name: &str) -> String {
+        let mut ended = self.run(options);
+        ended.stderr.drain(..ended.stderr.find("error: ").unwrap());
+        ended.failed(2, name).stderr
+    }
+
+    fn read(&self, name: &str) -> String {
+        fs::read_to_string(self.0.path().join(name)).unwrap()
+    }
+}
+
+fn yuan(amount: &Value) -> f64 {
+    (amount.as_f64().unwrap() / 1e7).round() / 100.0
+}
+
+/// An amount of each party: the landlord, and then the tenants by falling consumption.
+fn of_parties(study: &Value, pointer: &str) -> Vec<f64> {
+    let parties = study["parties"].as_array().unwrap().iter();
+    parties
+        .map(|it| yuan(it.pointer(pointer).unwrap()))
+        .collect()
+}
+
+/// The wheeling charges that benefit all.
+fn fair_charges(study: &Value, baseline: &str) -> Vec<i64> {
+    let cases = study["wheeling"].as_array().unwrap().iter();
+    let fair = cases.filter(|case| case[baseline]["benefits_all"] == true);
+    fair.map(|it| it["wheeling"].as_i64().unwrap() / 10_000)
+        .collect()
+}
+
+fn note_kinds(study: &Value) -> Vec<&str> {
+    let notes = study["notes"].as_array().unwrap().iter();
+    notes.map(|note| note["kind"].as_str().unwrap()).collect()
+}
+
+#[test]
+fn adoption_is_a_transfer_and_only_the_shared_connection_gains() {
+    // 400 kWh are traded at 0.575. The mill's 100 kW cost 100 CNY for one day of June.
+    let study = Desk::new(1, &ROOF_AND_MILL).json(&format!("{FLAT} --demand 30"));
+    assert_eq!(yuan(&study["utility"][0]["bill"]), 1_600.0 - 480.0 + 100.0);
+    assert_eq!(
+        of_parties(&study, "/costs/wattle"),
+        [-20.0, 1_950.0, -710.0]
+    );
+    assert_eq!(
+        of_parties(&study, "/gain/against_resale"),
+        [-140.0, 70.0, 70.0]
+    );
+    assert_eq!(
+        of_parties(&study, "/gain/against_separate_accounts"),
+        [20.0, 70.0, 70.0]
+    );
+    assert_eq!(study["real_gain"]["against_resale"], 0);
+    assert_eq!(
+        yuan(&study["real_gain"]["against_separate_accounts"]),
+        160.0
+    );
+    assert_eq!(fair_charges(&study, "against_resale"), [0; 0]);
+    assert_eq!(fair_charges(&study, "against_separate_accounts").len(), 9);
+}
+
+#[test]
+fn a_landlord_who_bears_the_demand_charge_needs_enough_wheeling() {
+    // Wheeling on 400 kWh must cover the 100 CNY.
+    let options = format!("{FLAT} --demand 30 --tenant-demand 0");
+    let study = Desk::new(1, &ROOF_AND_MILL).json(&options);
+    assert_eq!(
+        fair_charges(&study, "against_separate_accounts"),
+        [25, 30, 35, 40]
+    );
+}
+
+#[test]
+fn each_compared_wheeling_charge_has_the_result_of_its_own_study() {
+    let columns: [Column; 3] = [
+        ("roof pv", |_, hour| {
+            7.0 * (12.0 - hour.abs_diff(12) as f64 * 2.0).max(0.0)
+        }),
+        ("mill load", |day, hour| (20 + day + hour) as f64),
+        ("park-operator load", |_, _| 3.0),
+    ];
+    let desk = Desk::new(2, &columns);
+    let tariff = "--published zhejiang-2026-10/10kV";
+    let compared = desk.json(tariff);
+    let cases = compared["wheeling"].as_array().unwrap();
+    assert!(cases.len() > 5);
+    for case in cases {
+        let charge = case["wheeling"].as_f64().unwrap() / 1e6;
+        let own = desk.json(&format!("{tariff} --wheeling {charge}"));
+        let gain = &own["parties"][0]["gain"]["against_resale"];
+        assert_eq!(&case["against_resale"]["landlord_gain"], gain, "{charge}");
+    }
+}
+
+#[test]
+fn renaming_a_tenant_changes_nothing() {
+    let results = |name: &'static str, twin: fn(usize, usize) -> f64| {
+        // The two roofs compete for an odd number of watt-hours.
+        let columns: [Column; 3] = [
+            (name, |_, hour| noon(hour, 60.0)),
+            ("b-roof pv", twin),
+            ("mill load", |_, _| 50.001),
+        ];
+        let study = Desk::new(2, &columns).json(FLAT).to_string();
+        let mut study: Value = serde_json::from_str(&study.replace(&name[..6], "x")).unwrap();
+        let mut parties = study["parties"].take().as_array().unwrap().clone();
+        parties.sort_by_key(|party| party["name"].to_string());
+        (parties, study["wheeling"].take())
+    };
+    let twins: [fn(usize, usize) -> f64; 2] = [
+        |_, hour| noon(hour, 60.0),
+        |day, hour| noon(hour, 60.0 + day as f64),
+    ];
+    for twin in twins {
+        assert_eq!(results("a-roof pv", twin), results("z-roof pv", twin));
+    }
+}
+
+#[test]
+fn solar_gains_what_it_takes_off_the_utility_bill() {
+    // The mill uses all of it, so each kWh saves 0.80 CNY and 0.42 kg.
+    let desk = Desk::new(9, &[("mill load", |_, _| 100.0)]);
+    let study = desk.json(&format!("{FLAT} --solar 100kW --cost 300000"));
+    let investment = &study["investment"];
+    let kwh = yuan(&investment["annual_gain"]) / 0.8;
+    assert!(
+        (120_000.0..145_000.0).contains(&kwh),
+        "June is sunnier than the mean: {kwh}"
+    );
+    let kilograms = investment["annual_co2_avoided_kg"].as_f64().unwrap();
+    assert!((kilograms - 0.42 * kwh).abs() < 1.0);
+    assert_eq!(
+        investment["payback_months"],
+        (12.0 * 300_000.0 / (0.8 * kwh)).ceil() as i64
+    );
+    // The landlord sells at 0.575 and collects 0.05 for wheeling.
+    let gains = of_parties(&study, "/investment_gain");
+    assert!((gains[0] - 0.625 * kwh).abs() < 0.02 && (gains[1] - 0.175 * kwh).abs() < 0.02);
+    assert_eq!(fair_charges(&study, "with_investment").len(), 9);
+
+    let costly = desk.json(&format!("{FLAT} --solar 100kW --cost 3000000"));
+    assert_eq!(fair_charges(&costly, "with_investment"), [0; 0]);
+}
+
+#[test]
+fn new_solar_follows_the_plants_of_the_park() {
+    // Whenever the sun shines, the park already exports.
+    let study = Desk::new(2, &ROOF_AND_MILL).json(&format!("{FLAT} --solar 50kW --cost 1"));
+    assert_eq!(study["investment"]["solar"]["modeled_months"], 0);
+    assert_eq!(study["investment"]["annual_co2_avoided_kg"], 0);
+    assert!(yuan(&study["investment"]["annual_gain"]) > 20_000.0);
+}
+
+#[test]
+fn a_battery_earns_the_spread_of_the_tariff_less_its_losses() {
+    let desk = Desk::new(10, &[("mill load", |_, _| 100.0)]);
+    let tariff = "[[days]]\n[days.prices]\n\"00:00\" = \"0.3\"\n\"08:00\" = \"1.0\"\n";
+    fs::write(desk.0.path().join("tariff.toml"), tariff).unwrap();
+    // On nine of ten days, it buys 111 kWh at 0.30 and replaces 90 kWh at 1.00.
+    let expected = 0.9 * 365.0 * (90.0 - 0.3 * 100.0 / 0.9);
+    for (at, owner) in [("mill", 1), ("park-operator", 0)] {
+        let battery = "--battery 100kWh --power 50kW --efficiency 0.81 --cost 90000";
+        let ended = desk.run(&format!("--days tariff.toml {battery} --at {at} --json"));
+        assert!(ended.stderr.contains(" 50%\n"), "{ended:?}");
+        let investment = &ended.succeeded().json()["investment"];
+        assert_eq!(investment["owner"], owner);
+        let gain = yuan(&investment["annual_gain"]);
+        assert!(
+            (gain / expected - 1.0).abs() < 0.01,
+            "{gain} and {expected}"
+        );
+        assert!(investment["annual_co2_avoided_kg"].as_i64() < Some(0));
+    }
+}
+
+#[test]
+fn a_tenants_page_is_escaped_and_shows_nothing_of_the_neighbors() {
+    let columns: [Column; 3] = [
+        ("roof pv", |_, hour| noon(hour, 100.0)),
+        ("<b>mill load", |_, _| 25.0),
+        ("bakery load", |day, hour| {
+            if (day, hour) == (1, 3) { f64::NAN } else { 7.0 }
+        }),
+    ];
+    let desk = Desk::new(2, &columns);
+    for language in ["en", "zh"] {
+        let options = format!("--solar 77kW --at roof --cost 123456 --lang {language}");
+        desk.run(&options).succeeded();
+        let whole = desk.read("study.html");
+        assert!(!whole.contains("<b>mill") && !whole.contains("<script"));
+        let sheets: Vec<&str> = whole.split("<section").collect();
+        let [_, details, mill, bakery, roof] = sheets[..] else {
+            panic!("{whole}");
+        };
+        assert!(details.contains("bakery") && mill.contains("&lt;b&gt;mill"));
+        assert!(bakery.contains("bakery") && roof.contains("123,456"));
+        desk.run(&format!("{options} --tenant <b>mill")).succeeded();
+        let alone = desk.read("study.html");
+        // The bakery uses 1,344 kWh, and the park 6,144.
+        for secret in ["bakery", "roof", "123,456", "77 kW", "1,344", "6,144"] {
+            assert!(whole.contains(secret), "{secret}");
+            assert!(
+                !mill.contains(secret) && !alone.contains(secret),
+                "{secret}"
+            );
+        }
+    }
+}
+
+#[test]
+fn connection_meters_give_the_costs_of_load_meters() {
+    let load: Column = ("roof load", |_, _| 10.0);
+    let import: Column = ("roof import", |_, hour| 10.0 - noon(hour, 10.0));
+    let export: Column = ("roof export", |_, hour| noon(hour, 90.0));
+    let [pv, mill] = ROOF_AND_MILL;
+    let expected = Desk::new(2, &[mill, pv, load]).json(FLAT);
+    for (columns, notes) in [
+        (vec![mill, pv, import, export], vec![]),
+        (vec![mill, import, export], vec!["export_is_solar"]),
+        (vec![mill, pv, load, import, export], vec!["skipped"; 2]),
+    ] {
+        let study = Desk::new(2, &columns).json(FLAT);
+        let costs = |study| of_parties(study, "/costs/wattle");
+        assert_eq!(costs(&study), costs(&expected));
+        assert_eq!(note_kinds(&study), notes);
+    }
+}
+
+#[test]
+fn gaps_are_filled_and_stated() {
+    let columns: [Column; 2] = [
+        ("roof pv", |day, hour| {
+            if (day, hour) == (1, 12) {
+                f64::NAN
+            } else {
+                noon(hour, 100.0)
+            }
+        }),
+        ("mill load", |day, hour| {
+            if (day, hour) == (1, 3) {
+                f64::NAN
+            } else {
+                25.0
+            }
+        }),
+    ];
+    let study = Desk::new(2, &columns).json(FLAT);
+    assert_eq!(note_kinds(&study), ["estimated", "missing"]);
+    assert_eq!(study["notes"][0]["intervals"], 4);
+    assert_eq!(study["parties"][1]["energy"]["used"], 4_800_000);
+    assert_eq!(study["parties"][2]["energy"]["generated"], 2_800_000);
+}
+
+#[test]
+fn hourly_values_and_registers_cover_their_own_days() {
+    let desk = Desk::new(0, &[]);
+    let stamp = |hour: usize| format!("2026-06-{:02} {:02}:00", 1 + hour / 24, hour % 24);
+    let energies = (0..48).map(|hour| format!("\n{},{}", stamp(hour), 10 + hour % 2 * 20));
+    let registers = (0..=48).map(|hour| format!("\n{},{}", stamp(hour), 500 + 20 * hour));
+    for (rows, kind) in [
+        (energies.collect::<String>(), "energy"),
+        (registers.collect(), "register"),
+    ] {
+        fs::write(
+            desk.0.path().join("park.csv"),
+            format!("time,mill load (kWh){rows}"),
+        )
+        .unwrap();
+        desk.refused(&format!("--as {kind}"), "--as spread");
+        let study = desk.json(&format!("--as {kind} --as spread"));
+        assert_eq!(study["days"], 2);
+        assert_eq!(study["parties"][1]["energy"]["used"], 960_000);
+        assert_eq!(note_kinds(&study), ["spread"]);
+        assert_eq!(study["notes"][0]["minutes"], 60);
+    }
+}
+
+#[test]
+fn waste_is_that_of_the_efficiency_reports_together() {
+    // Both leave their equipment running on every third night.
+    fn office(day: usize, hour: usize) -> f64 {
+        match (
+            day % 7 < 5 && (8..18).contains(&hour),
+            day.is_multiple_of(3),
+        ) {
+            (true, _) => 40.0,
+            (false, true) => 18.0,
+            (false, false) => 10.0,
+        }
+    }
+    let columns: [Column; 2] = [
+        ("north load", office),
+        ("south load", |day, hour| 2.0 * office(day, hour)),
+    ];
+    let desk = Desk::new(30, &columns);
+    let waste = &desk.json("")["waste"];
+    let progress = |meter: &str| {
+        let mut wattle = command(desk.0.path());
+        wattle.args(["--json", "efficiency", "report", "--meter", meter]);
+        let report = ended(wattle.arg(desk.0.path().join("park.csv")).output().unwrap());
+        report.succeeded().json()["progress"].take()
+    };
+    let reports = ["north", "south"].map(progress);
+    for (own, theirs) in [
+        ("identified_wh_per_year", "identified_kwh_per_year"),
+        ("goal_wh_per_year", "target_kwh_per_year"),
+    ] {
+        let sum: f64 = reports.iter().map(|it| it[theirs].as_f64().unwrap()).sum();
+        assert!(sum > 10_000.0 && (waste[own].as_f64().unwrap() / 1e3 - sum).abs() < 1.0);
+    }
+}
+
+#[test]
+fn mistakes_are_named() {
+    let desk = Desk::new(1, &ROOF_AND_MILL);
+    let readings = desk.read("park.csv");
+    for (options, name) in [
+        ("--out park.csv", "--out"),
+        ("--solar 10kW", "--cost"),
+        ("--battery 10kWh --cost 1", "--power"),
+        ("--solar 10kW --cost 1 --at mil", "mill"),
+        ("--tenant mil", "mill"),
+        ("--landlord mil", "mill"),
+        ("--demand 4480", "--demand"),
+        ("--uniform 0.8 --days tariff.toml", "--days"),
+    ] {
+        desk.refused(options, name);
+    }
+    assert_eq!(desk.read("park.csv"), readings);
+
+    let nothing = |day, _| if day == 1 { f64::NAN } else { 5.0 };
+    let desk = Desk::new(3, &[("mill load", nothing)]);
+    desk.refused("", "--yes");
+    desk.run("--yes").succeeded();
+}
+
+#[test]
+fn a_main_meter_is_not_taken_for_a_tenant() {
+    let columns: [Column; 3] = [
+        ("mill load", |_, hour| 20.0 + hour as f64),
+        ("shop load", |_, _| 5.0),
+        ("M1 load", |_, hour| 1.03 * (25.0 + hour as f64)),
+    ];
+    let desk = Desk::new(1, &columns);
+    let error = desk.refused("", "skip=");
+    let skip = error.split('\'').nth(1).unwrap();
+    let mut wattle = command(desk.0.path());
+    wattle.current_dir(desk.0.path());
+    wattle.args(["--json", "study", "park.csv", "--as", skip]);
+    let study = ended(wattle.output().unwrap()).succeeded().json();
+    assert_eq!(study["points"].as_array().unwrap().len(), 2);
+}

@@ -1,0 +1,175 @@
+//! The identified potential follows waste, and not random variation.
+
+use std::f64::consts::TAU;
+
+use super::hours::stated;
+use super::*;
+
+/// The load by day and hour.
+type Load = fn(i32, i32) -> f64;
+
+const NOISES: [Noise; 7] = [
+    Noise::Relative,
+    Noise::Absolute,
+    Noise::Skewed,
+    Noise::Spikes,
+    Noise::WholeDays,
+    Noise::Persistent,
+    Noise::Drift,
+];
+
+/// Sites without waste, and their opening hours.
+const SHAPES: [(&str, Load); 6] = [
+    ("Mon-Fri 08:00-18:00", busy_base),
+    ("Mon-Fri 08:00-18:00", |day, hour| 2.0 * office(day, hour)),
+    ("Mon-Fri 06:00-21:00", |_, _| 100.0),
+    ("Mon-Sun 10:00-22:00", |_, hour| {
+        open((10..22).contains(&hour))
+    }),
+    ("Mon-Sun 00:00-02:00,17:00-24:00", |_, hour| {
+        open(!(2..17).contains(&hour))
+    }),
+    ("Mon-Fri 00:00-24:00", |day, _| open(day % 7 < 5)),
+];
+
+#[derive(Debug, Clone, Copy)]
+enum Noise {
+    Relative,
+    Absolute,
+    Skewed,
+    Spikes,
+    WholeDays,
+    Persistent,
+    Drift,
+}
+
+/// The SplitMix64 generator.
+struct Random(u64);
+
+impl Random {
+    fn uniform(&mut self) -> f64 {
+        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
+        let bits = (self.0 ^ (self.0 >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+        let bits = (bits ^ (bits >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
+        ((bits >> 11) as f64 + 0.5) / (1_u64 << 53) as f64
+    }
+
+    fn normal(&mut self) -> f64 {
+        (-2.0 * self.uniform().ln()).sqrt() * (TAU * self.uniform()).cos()
+    }
+}
+
+fn open(is_open: bool) -> f64 {
+    if is_open { 150.0 } else { 60.0 }
+}
+
+/// An office that draws 130 kW when it is open, and otherwise 80 kW.
+fn busy_base(day: i32, hour: i32) -> f64 {
+    67.5 + 0.625 * office(day, hour)
+}
+
+fn is_night(hour: i32) -> bool {
+    !(6..22).contains(&hour)
+}
+
+fn noisy(days: i32, load: Load, noise: Noise, level: f64, random: &mut Random) -> Site {
+    let (mut site, mut state) = (site(days, load), 0.0);
+    for day in &mut site.days {
+        let of_day = random.normal();
+        for kwh in &mut day.kwh {
+            let mut following = |memory: f64| {
+                state = memory * state + (1.0 - memory * memory).sqrt() * random.normal();
+                (level * state).exp()
+            };
+            *kwh = match noise {
+                Noise::Relative => *kwh * (1.0 + level * random.normal()),
+                Noise::Absolute => *kwh + 100.0 * level * random.normal(),
+                Noise::Skewed => *kwh - 100.0 * level * random.uniform().ln(),
+                Noise::Spikes => *kwh + 400.0 * level * f64::from(random.uniform() < 0.03),
+                Noise::WholeDays => *kwh * (level * of_day).exp(),
+                Noise::Persistent => *kwh * following(0.9),
+                Noise::Drift => *kwh * following(0.999),
+            }
+            .max(0.0);
+        }
+    }
+    site
+}
+
+#[test]
+fn random_variation_gives_less_than_two_percent() {
+    let mut random = Random(1);
+    for (days, level) in [(14, 0.05), (28, 0.1), (91, 0.2), (365, 0.1)] {
+        let shapes = &SHAPES[..if days > 91 { 1 } else { SHAPES.len() }];
+        for ((hours, load), noise) in shapes.iter().flat_map(|own| NOISES.map(|n| (own, n))) {
+            let site = noisy(days, *load, noise, level, &mut random);
+            for hours in ["auto", hours] {
+                let progress = EfficiencyReport::new(site.clone(), &stated(hours)).progress;
+                let share = 0.1 * progress.identified_kwh_per_year / progress.target_kwh_per_year;
+                assert!(share < 0.02, "{share} in {days} days, {noise:?}, {hours}");
+            }
+        }
+    }
+}
+
+#[test]
+fn shifts_are_inferred_through_noise() {
+    for (hours, load) in SHAPES {
+        let site = noisy(91, load, Noise::Relative, 0.1, &mut Random(2));
+        let report = EfficiencyReport::new(site, &Inputs::default());
+        assert_eq!(report.schedule.unwrap().open.to_string(), hours);
+    }
+}
+
+#[test]
+fn more_waste_gives_more_potential() {
+    let wastes: [fn(i32, i32) -> bool; 6] = [
+        |_, hour| is_night(hour),
+        |_, hour| hour < 4,
+        |day, hour| is_night(hour) && day % 7 < 5,
+        |day, hour| is_night(hour) && noise(day) < 0.3,
+        |day, hour| is_night(hour) && noise(day) < 0.8,
+        |day, _| day % 7 > 4,
+    ];
+    for (kind, is_wasted) in wastes.into_iter().enumerate() {
+        let noise = [Noise::Relative, Noise::Persistent][kind % 2];
+        let clean = noisy(182, busy_base, noise, 0.05, &mut Random(3));
+        for hours in ["auto", "Mon-Fri 8-18"] {
+            let mut last = 0.0;
+            for kw in [0.0, 5.0, 20.0, 80.0] {
+                let waste = |day, hour| kw * f64::from(is_wasted(day, hour));
+                let added: f64 = site(182, waste).days.iter().map(Day::total).sum();
+                let site = site(182, |day, hour| {
+                    clean.days[day as usize].kwh[hour as usize] + waste(day, hour)
+                });
+                let report = EfficiencyReport::new(site, &stated(hours));
+                let found = report.progress.identified_kwh_per_year * 182.0 / 365.0;
+                assert!(found >= last, "{found} after {last}: {kind}, {hours}, {kw}");
+                if kw >= 20.0 {
+                    let share = found / added;
+                    assert!(
+                        (0.6..1.2).contains(&share),
+                        "{share}: {kind}, {hours}, {kw}"
+                    );
+                }
+                last = found;
+            }
+        }
+    }
+}
+
+#[test]
+fn regular_waste_does_not_hide_occasional_waste() {
+    let potential = |nightly: f64, constant: f64| {
+        let load = |day, hour| {
+            let occasional = 30.0 * f64::from(noise(day) < 0.3 && hour < 6);
+            busy_base(day, hour) + occasional + nightly * f64::from(is_night(hour)) + constant
+        };
+        let report = EfficiencyReport::new(site(91, load), &Inputs::default());
+        report.progress.identified_kwh_per_year
+    };
+    let occasional = potential(0.0, 0.0);
+    assert!(occasional > 10_000.0);
+    near(potential(20.0, 0.0) - occasional, 20.0 * 8.0 * 365.0, 0.05);
+    near(potential(0.0, 20.0), occasional, 1e-9);
+}

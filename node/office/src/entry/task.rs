@@ -1,0 +1,287 @@
+//! The forms for routine changes to tenants, meters, leases and accounts.
+//!
+//! A browser signs what its key permits. Anything else goes on the waiting list as the filled-in
+//! form, and `wattle sign` reviews it again through the same function.
+
+mod account;
+mod list;
+mod meter;
+mod tenancy;
+
+use tr::tr;
+use wattle_formats::event::Action;
+use wattle_formats::record::{RECORD_BYTES_MAX, Record, Request};
+use wattle_formats::registration::{MeterId, ParticipantId, Point, Role, TariffId};
+use wattle_market::interval::DeliveryInterval;
+use wattle_words::moment;
+
+use super::{Form, Input, InputKind, Review, tariff, text};
+use crate::plan::tenants::dated;
+use crate::plan::{Plan, Refusal};
+use crate::{Fields, Park, Records, directory};
+pub use list::list_fields;
+
+/// A form in the making.
+struct Task<'a> {
+    fields: &'a Fields,
+    park: Park<'a>,
+    records: &'a mut dyn Records,
+}
+
+/// A form, or the question which tenant, point or meter it concerns.
+type Built = Result<Form, Box<Form>>;
+
+/// The form that the field `form` names.
+pub fn form(fields: &Fields, park: Park<'_>, records: &mut dyn Records) -> Option<Form> {
+    let (name, task) = (
+        fields.get("form")?,
+        Task {
+            fields,
+            park,
+            records,
+        },
+    );
+    let built = match name {
+        "tenant" => list::tenant(task),
+        "details" => list::details(task),
+        "list" => Ok(list::list(task)),
+        "move-out" => tenancy::move_out(task),
+        "lease" => tenancy::lease(task),
+        "prices" => Ok(prices(task)?),
+        "handover" => meter::handover(task),
+        "replacement" => meter::replacement(task),
+        "ratio" => meter::ratio(task),
+        "reading" => meter::reading(task),
+        "credit" => account::credit(task),
+        "payout" => account::payout(task),
+        "note" => account::note(task),
+        _ => return None,
+    };
+    let mut form = built.unwrap_or_else(|question| *question);
+    form.inputs.push(Input::hidden("form", name));
+    Some(form)
+}
+
+/// Reviews a form from the waiting list against the current ledger.
+pub fn reopen(request: &Request, park: Park<'_>, records: &mut dyn Records) -> Form {
+    let fields = request.fields.iter();
+    let fields = fields.fold(Fields::default(), |all, (name, value)| {
+        all.with(name, value)
+    });
+    let fields = fields.with("form", &request.form).with("step", "review");
+    let mut form = form(&fields, park, records).unwrap_or_else(|| Form {
+        title: request.form.clone(),
+        ..Form::default()
+    });
+    form.review
+        .get_or_insert_with(|| Err(tr!("This form is incomplete, or from a newer version.")));
+    form
+}
+
+/// Replaces what a browser may not sign by the action that puts the form on the waiting list.
+pub fn delegate(form: &mut Form, permits: &dyn Fn(&Action) -> bool) {
+    let Some(Ok(review)) = &mut form.review else {
+        return;
+    };
+    let allowed = review.actions.iter().take_while(|it| permits(it)).count();
+    if allowed == review.actions.len() && review.command.is_empty() {
+        return;
+    }
+    let filled = form.inputs.iter().filter(|it| !it.value.is_empty());
+    let (name, fields): (Vec<_>, Vec<_>) = filled.partition(|it| it.name == "form");
+    let name = name.first().map_or("", |it| &it.value);
+    let fields = fields.iter().map(|it| (it.name.clone(), it.value.clone()));
+    let request = Record::of_request(name, fields.collect());
+    if matches!(&request, Action::Record(it) if it.content.len() > RECORD_BYTES_MAX) {
+        form.review = Some(Err(tr!(
+            "This list needs a signature, and is too long to wait for it. Split it into lists of \
+             100 rows."
+        )));
+        return;
+    }
+    // Only a list skips what is already done when it is planned again.
+    review
+        .actions
+        .truncate(if name == "list" { allowed } else { 0 });
+    review.actions.push(request);
+    review.is_waiting = true;
+}
+
+/// The office that signs an action.
+pub fn signer(action: &Action) -> Role {
+    match action {
+        Action::Deposit { .. }
+        | Action::ReversePayment { .. }
+        | Action::Withdraw { .. }
+        | Action::SetCreditLimit { .. }
+        | Action::RecordUtilityBill { .. }
+        | Action::ReverseUtilityBill { .. }
+        | Action::SetGridLines { .. } => Role::Treasurer,
+        _ => Role::Registrar,
+    }
+}
+
+/// Next month's prices, or those of the month in the field `month`.
+fn prices(task: Task<'_>) -> Option<Form> {
+    let Task {
+        fields,
+        park,
+        records,
+    } = task;
+    let first = fields
+        .parse("month")
+        .and_then(|it| moment::of_month(it, park.offset()));
+    let from = first.map_or(tariff::upcoming(park).0, |(first, _)| first);
+    let from = from.max(
+        park.registry
+            .billing
+            .as_ref()
+            .map_or(from, |it| it.from.min(park.now)),
+    );
+    let all = tariff::in_force(from, park);
+    let id = fields
+        .parse("tariff")
+        .map(TariffId)
+        .or(all.keys().next().copied())?;
+    Some(tariff::form(all.get(&id)?, from, fields, park, records))
+}
+
+impl<'a> Task<'a> {
+    /// Starts a form about the item that the field `name` selects from `all`.
+    fn about<T>(
+        &self,
+        title: String,
+        (name, label): (&str, String),
+        all: impl Iterator<Item = (u32, String, T)>,
+    ) -> Result<(Form, T), Box<Form>> {
+        let (mut form, mut choices) = (
+            Form {
+                title,
+                ..Form::default()
+            },
+            Vec::new(),
+        );
+        for (id, subject, item) in all {
+            if self.fields.parse(name) == Some(id) {
+                form.inputs.push(Input::hidden(name, id));
+                return Ok((Form { subject, ..form }, item));
+            }
+            choices.push((id.to_string(), subject));
+        }
+        choices.sort_by(|a, b| a.1.cmp(&b.1));
+        // The empty step keeps the choice from being reviewed as the whole form.
+        form.inputs = vec![
+            Input::new(name, InputKind::Choice(choices), label),
+            Input::hidden("step", ""),
+        ];
+        Err(Box::new(form))
+    }
+
+    fn about_tenant(&self, title: String) -> Result<(Form, ParticipantId), Box<Form>> {
+        let all = self.park.registry.participants.iter();
+        self.about(
+            title,
+            ("participant", tr!("Tenant")),
+            all.map(|it| (it.id.0, it.name.clone(), it.id)),
+        )
+    }
+
+    fn about_point(&self, title: String) -> Result<(Form, &'a Point), Box<Form>> {
+        let all = self.park.registry.points.iter().map(|row| &row.point);
+        let all = all.map(|it| (it.id.0, directory::point_label(it, self.park), it));
+        self.about(title, ("point", tr!("Metering point")), all)
+    }
+
+    fn about_meter(&self, title: String) -> Result<(Form, MeterId), Box<Form>> {
+        let all = directory::devices(self.park).map(|it| it.0);
+        let all = all.map(|id| (id.0, directory::label(id, self.park.now, self.park), id));
+        self.about(title, ("meter", tr!("Meter")), all)
+    }
+
+    /// Adds the inputs and, once they are submitted, their review.
+    fn finish(
+        mut self,
+        mut form: Form,
+        inputs: impl IntoIterator<Item = Input>,
+        review: impl FnOnce(&Form, &mut Task<'a>) -> Result<Review, String>,
+    ) -> Built {
+        form.inputs.extend(inputs);
+        Ok(form.submit(self.fields, |form| review(form, &mut self)))
+    }
+
+    /// Whether an interval belongs to a closed month, which only notes can correct.
+    fn is_closed(&self, at: DeliveryInterval) -> bool {
+        self.records.closed_months().iter().any(|it| at <= it.last)
+    }
+
+    /// Backdates what starts in the past, and tries the actions.
+    fn review(&mut self, mut plan: Plan, form: &Form) -> Result<Review, String> {
+        if plan.actions.is_empty() {
+            return Err(tr!("There is nothing new to record."));
+        }
+        if self.park.registry.billing.is_some() {
+            let (reason, open) = (reason(form)?, self.park.next_open());
+            let all = plan.actions.into_iter();
+            plan.actions = all.map(|it| dated(it, &reason, open)).collect();
+        }
+        Review::of(plan, self.records)
+    }
+
+    fn time_argument(&self, at: DeliveryInterval) -> String {
+        wattle_checks::billing::time_argument(at, self.park.offset())
+    }
+}
+
+/// The review of work that a command does. Each value is joined to its flag, so that no text can
+/// become an option.
+fn command(mut plan: Plan, words: &str, flags: &[(&str, String)]) -> Review {
+    let flags = flags
+        .iter()
+        .map(|(name, value)| format!("--{name}={value}"));
+    let (codes, doubts) = plan.doubts.drain(..).map(|it| (it.code, it.text)).unzip();
+    Review {
+        facts: plan.preview,
+        doubts,
+        codes,
+        notes: plan.notes,
+        command: words.split(' ').map(str::to_owned).chain(flags).collect(),
+        ..Review::default()
+    }
+}
+
+/// The review of a correction that `wattle correct` calculates.
+fn correction(
+    mut plan: Plan,
+    what: &str,
+    flags: &[(&str, String)],
+    form: &Form,
+) -> Result<Review, String> {
+    let reason = form.required("reason", text)?;
+    plan.show(tr!("Reason"), &reason);
+    plan.notes = vec![tr!(
+        "The bills are recalculated when this is signed. Closed months get debit and credit notes \
+         for the differences."
+    )];
+    Ok(command(
+        plan,
+        &format!("correct {what}"),
+        &[flags, &[("reason", reason)]].concat(),
+    ))
+}
+
+fn reason_input() -> Input {
+    let hint = tr!("For a date in the past. Tenants and the regulator see it.");
+    Input::new("reason", InputKind::Text, tr!("Reason"))
+        .optional()
+        .hint(Some(hint))
+}
+
+fn reason(form: &Form) -> Result<String, String> {
+    Ok(form
+        .optional("reason", text)?
+        .unwrap_or_else(|| tr!("recorded after the event")))
+}
+
+fn what(refusal: Refusal) -> String {
+    refusal.what
+}

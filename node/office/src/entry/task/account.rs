@@ -1,0 +1,171 @@
+//! Credit limits, payouts and notes, none of which a browser can sign.
+
+use tr::tr;
+use wattle_formats::bill::LineKind;
+use wattle_formats::event::Action;
+use wattle_formats::hash::Hash;
+use wattle_formats::registration::Role;
+use wattle_formats::rejection::Rejection;
+use wattle_reports::payment::Date;
+use wattle_words::{moment, shown};
+
+use super::{Built, Task, command, what};
+use crate::entry::{Input, InputKind, rejected, text, typed, yuan};
+use crate::plan::note::{self, NoteRequest};
+use crate::plan::payment::PaymentRequest;
+use crate::plan::{Plan, payout};
+
+pub(super) fn credit(task: Task<'_>) -> Built {
+    let (form, participant) = task.about_tenant(tr!("Credit limit"))?;
+    let hint = tr!("How far below zero the account may go for orders. 0 allows no overdraft.");
+    let inputs = [Input::new("limit", InputKind::Number, tr!("Amount, CNY")).hint(Some(hint))];
+    task.finish(form, inputs, |form, task| {
+        let (limit, mut plan) = (form.required("limit", yuan)?, Plan::default());
+        plan.show(tr!("Credit limit"), shown::amount(limit));
+        plan.actions
+            .push(Action::SetCreditLimit { participant, limit });
+        task.review(plan, form)
+    })
+}
+
+pub(super) fn payout(task: Task<'_>) -> Built {
+    let (form, id) = task.about_tenant(tr!("Payout or refund"))?;
+    let inputs = [
+        Input::new("amount", InputKind::Number, tr!("Amount, CNY")),
+        Input::new("date", InputKind::Date, tr!("Date")).value(Some(task.park.today())),
+        Input::new(
+            "reference",
+            InputKind::Text,
+            tr!("Transaction or receipt number"),
+        ),
+    ];
+    task.finish(form, inputs, |form, task| {
+        let (amount, date) = (
+            form.required("amount", yuan)?,
+            form.required("date", str::parse::<Date>)?,
+        );
+        let mut request = PaymentRequest::new(id, amount, &form.required("reference", text)?);
+        request.date = Some(date);
+        let mut plan = payout::plan(&request, task.park).map_err(what)?;
+        for action in &plan.actions {
+            match task.records.rehearse(Role::Treasurer, action) {
+                // The treasurer confirms the deposits before signing the payout.
+                Ok(()) | Err(Rejection::DepositUnconfirmed) => {}
+                Err(rejection) => return Err(rejected(rejection)),
+            }
+        }
+        let party = task
+            .records
+            .customer(id)
+            .map(|it| it.party)
+            .filter(|it| !it.bank_account.is_empty());
+        plan.preview.extend(party.map(|it| {
+            (
+                tr!("Account number"),
+                format!("{} {}", it.bank, it.bank_account),
+            )
+        }));
+        let flags = [
+            ("participant", format!("#{id}")),
+            ("amount", typed(amount.0, 9)),
+            ("date", date.to_string()),
+            ("reference", request.reference),
+        ];
+        Ok(command(plan, "treasurer withdraw", &flags))
+    })
+}
+
+pub(super) fn note(task: Task<'_>) -> Built {
+    let (mut form, id) = task.about_tenant(tr!("Debit or credit note"))?;
+    form.note = Some(tr!(
+        "To correct a reading, ratio, lease or move-out, use its own form, which calculates the \
+         notes."
+    ));
+    let closed = task.records.closed_months();
+    let months = closed
+        .iter()
+        .rev()
+        .map(|it| (it.month.to_string(), it.month.to_string()));
+    let kinds = [
+        (
+            "credit",
+            tr!("Credit to the tenant"),
+            ("adjustment", LineKind::Other, true),
+        ),
+        (
+            "debit",
+            tr!("Additional charge"),
+            ("adjustment", LineKind::Other, false),
+        ),
+        (
+            "late-fee",
+            tr!("Late fee"),
+            ("late-fee", LineKind::LateFee, false),
+        ),
+        (
+            "write-off",
+            tr!("Write-off"),
+            ("write-off", LineKind::WriteOff, true),
+        ),
+    ];
+    let choices = kinds
+        .iter()
+        .map(|it| (it.0.to_owned(), it.1.clone()))
+        .collect();
+    let inputs = [
+        Input::new(
+            "month",
+            InputKind::Choice(months.collect()),
+            tr!("Closed month"),
+        )
+        .value(closed.last().map(|it| it.month)),
+        Input::new("kind", InputKind::Choice(choices), tr!("Type")),
+        Input::new(
+            "amount",
+            InputKind::Number,
+            tr!("Amount including VAT, CNY"),
+        ),
+        Input::new("reason", InputKind::Text, tr!("Reason")),
+    ];
+    task.finish(form, inputs, |form, task| {
+        let (_, label, (name, kind, is_credit)) = form.required("kind", |typed| {
+            kinds
+                .iter()
+                .find(|it| it.0 == typed)
+                .cloned()
+                .ok_or_else(|| tr!("Choose…"))
+        })?;
+        let (month, amount) = (
+            form.required("month", moment::month)?,
+            form.required("amount", yuan)?,
+        );
+        let mut request = NoteRequest::new(
+            id,
+            (kind, amount),
+            &form.required("reason", text)?,
+            Hash::ZERO,
+        );
+        request.is_credit = is_credit;
+        let closed = closed
+            .iter()
+            .find(|it| it.month == month)
+            .ok_or_else(|| rejected(Rejection::MonthNotClosed))?;
+        let notes = [request.note(closed, task.park).map_err(what)?];
+        let customer = Vec::from_iter(task.records.customer(id));
+        let mut plan = note::issue(&notes, &[], &customer, task.park).map_err(what)?;
+        plan.show(label, shown::amount(amount));
+        plan.show(tr!("Closed month"), month);
+        plan.show(tr!("Reason"), &request.reason);
+        let flags = [
+            ("participant", format!("#{id}")),
+            ("month", month.to_string()),
+            ("kind", name.to_owned()),
+            (
+                if is_credit { "credit" } else { "debit" },
+                typed(amount.0, 9),
+            ),
+            ("reason", request.reason),
+        ];
+        Ok(command(plan, "billing note issue", &flags))
+    })
+}

@@ -1,0 +1,302 @@
+//! A tenant list, and the forms that are one row of it: a new tenant, and a tenant's details.
+
+use tr::tr;
+use wattle_files::ListRow;
+use wattle_formats::browser::is_unowned_key;
+use wattle_formats::event::Action;
+use wattle_formats::keys::PublicKey;
+use wattle_formats::registration::{MeterId, ParticipantId, Role};
+use wattle_market::interval::DeliveryInterval;
+use wattle_reports::account::Customer;
+
+use super::meter::key_input;
+use super::{Built, Task, reason, reason_input, what};
+use crate::entry::{Form, Input, InputKind, kw, kwh, text};
+use crate::plan::tenants::{self, FIELDS, ListPlan, Sources, Start};
+use crate::plan::{Plan, reading, tenancy};
+use crate::{Fields, Park, directory};
+
+/// The fields of the form `list` for these rows. Rows without a date start in the next open
+/// interval, even if the list is signed later.
+pub fn list_fields(rows: &[(u64, Vec<String>)], park: Park<'_>) -> Fields {
+    let fields = Fields::default()
+        .with("form", "list")
+        .with("step", "review");
+    let fields = fields.with("from", park.time(park.next_open()));
+    rows.iter().fold(fields, |all, (line, cells)| {
+        let cells = Vec::from_iter(cells.iter().map(|it| it.replace('\t', " ")));
+        all.with(&format!("row{line:07}"), cells.join("\t").trim_end())
+    })
+}
+
+pub(super) fn list(mut task: Task<'_>) -> Form {
+    let fields = task.fields;
+    let mut form = Form {
+        title: tr!("Tenant list"),
+        ..Form::default()
+    };
+    form.inputs.push(Input::hidden(
+        "from",
+        fields.get("from").unwrap_or_default(),
+    ));
+    let mut rows = Vec::new();
+    for (line, cells) in fields.prefixed("row") {
+        form.inputs
+            .push(Input::hidden(&format!("row{line}"), cells));
+        let mut cells = Vec::from_iter(cells.split('\t').map(str::to_owned));
+        cells.resize(FIELDS.len(), String::new());
+        rows.push(ListRow::new(line.parse().unwrap_or_default(), cells));
+    }
+    form.submit(fields, |form| {
+        let from = form.required("from", |it| task.park.interval(it))?;
+        let plan = task.plan_rows(&rows, from, form)?;
+        task.review(plan, form)
+    })
+}
+
+pub(super) fn tenant(task: Task<'_>) -> Built {
+    let park = task.park;
+    let vacant = directory::devices(park).map(|it| it.0).filter(|id| {
+        directory::point_at(*id, DeliveryInterval(u64::MAX), park)
+            .is_some_and(|it| it.until.is_some())
+    });
+    let vacant =
+        Vec::from_iter(vacant.map(|id| (id.to_string(), directory::label(id, park.now, park))));
+    let meters = [
+        ("day-shift", tr!("New, read by hand, used by day")),
+        ("night-shift", tr!("New, read by hand, used by night")),
+        ("flat", tr!("New, read by hand, used around the clock")),
+        ("interval", tr!("New, with 15-minute readings")),
+        ("none", tr!("None yet")),
+    ];
+    let meters = vacant
+        .into_iter()
+        .chain(meters.map(|(id, label)| (id.to_owned(), label)));
+    let form = Form {
+        title: tr!("Add a tenant"),
+        note: Some(tr!(
+            "For solar plants, sub-meters and time-of-use registers, import a tenant list."
+        )),
+        ..Form::default()
+    };
+    let number = |name, label| Input::new(name, InputKind::Number, label);
+    let inputs = [
+        Input::new("name", InputKind::Text, tr!("Short name")),
+        Input::new("from", InputKind::Date, tr!("First day")).value(Some(park.today().plus(1))),
+        number("building", tr!("Building number")),
+        number("connection", tr!("Connection rating, kW")),
+        Input::new("meter", InputKind::Choice(meters.collect()), tr!("Meter")),
+        Input::new(
+            "asset",
+            InputKind::Text,
+            tr!("Asset number of the new meter"),
+        )
+        .optional(),
+        number("register", tr!("First reading of the new meter, kWh")).optional(),
+        Input::new(
+            "ratio",
+            InputKind::Signed,
+            tr!("Transformer ratio of the new meter"),
+        )
+        .optional(),
+        key_input(),
+        reason_input(),
+    ];
+    task.finish(form, inputs, |form, task| {
+        let (name, from) = (
+            form.required("name", text)?,
+            form.required("from", |it| park.interval(it))?,
+        );
+        let (meter, typed) = (form.required("meter", text)?, |name| {
+            form.optional(name, text)
+        });
+        let mut cells = vec![
+            ("participant", Some(name)),
+            ("building", Some(form.required("building", text)?)),
+            (
+                "connection",
+                Some(format!("{}W", form.required("connection", kw)?)),
+            ),
+        ];
+        let existing = meter.parse().ok().map(MeterId);
+        if existing.is_none() && meter != "none" {
+            let is_hand_read = meter != "interval";
+            cells.extend([
+                ("meter", Some("load".to_owned())),
+                ("asset", typed("asset")?),
+                (
+                    "register",
+                    Some(format!("{}Wh", form.required("register", kwh)?.0)),
+                ),
+                ("ratio", Some(form.required("ratio", text)?)),
+                ("meter key", typed("key")?),
+                ("mode", is_hand_read.then(|| "periodic".to_owned())),
+                ("profile", is_hand_read.then_some(meter)),
+            ]);
+        }
+        cells.push(("from", Some(park.time(from))));
+        let mut plan = task.plan_row(cells, from, form)?;
+        let point = plan.actions.iter().find_map(|action| {
+            match action.backdated().unwrap_or(action.clone()) {
+                Action::RegisterPoint(point) => Some(point),
+                _ => None,
+            }
+        });
+        let point = point
+            .ok_or_else(|| tr!("This tenant already has a metering point in that building."))?;
+        plan.show(tr!("First day"), park.time(point.from));
+        if let Some(meter) = existing {
+            tenancy::hand_over(meter, (&point, point.from), park, &mut plan);
+        }
+        task.review(plan, form)
+    })
+}
+
+pub(super) fn details(task: Task<'_>) -> Built {
+    let (mut form, id) = task.about_tenant(tr!("Billing details"))?;
+    form.note = Some(tr!("Empty fields keep their values."));
+    let old = task
+        .records
+        .customer(id)
+        .map(|it| it.party)
+        .unwrap_or_default();
+    let input = |name, kind, label| Input::new(name, kind, label).optional();
+    let inputs = [
+        input("legal name", InputKind::Text, tr!("Legal name")).value(Some(old.legal_name)),
+        input("tax id", InputKind::Text, tr!("Tax ID")).value(Some(old.tax_id)),
+        input("address", InputKind::Text, tr!("Address")).value(Some(old.address)),
+        input("bank", InputKind::Text, tr!("Bank")).value(Some(old.bank)),
+        input("bank account", InputKind::Text, tr!("Account number")).value(Some(old.bank_account)),
+        input("payment days", InputKind::Number, tr!("Days to pay"))
+            .value(old.payment_days)
+            .hint(Some(tr!("0 marks a prepaid account."))),
+        input(
+            "opening balance",
+            InputKind::Signed,
+            tr!("Opening balance, CNY"),
+        )
+        .hint(Some(tr!("A debt is negative."))),
+        input("key", InputKind::Text, tr!("Tenant's public key")).hint(Some(tr!(
+            "Only for the command line. A phone needs an invitation instead."
+        ))),
+    ];
+    task.finish(form, inputs, |form, task| {
+        let visible = form.inputs.iter().filter(|it| it.kind != InputKind::Hidden);
+        let cells = visible.map(|it| (it.name.as_str(), Some(it.value.clone())));
+        let name = ("participant", Some(form.subject.clone()));
+        let plan = task.plan_row(cells.chain([name]).collect(), task.park.next_open(), form)?;
+        task.review(plan, form)
+    })
+}
+
+impl Task<'_> {
+    /// Plans one row, whose messages name no line.
+    fn plan_row(
+        &mut self,
+        cells: Vec<(&str, Option<String>)>,
+        from: DeliveryInterval,
+        form: &Form,
+    ) -> Result<Plan, String> {
+        let cell = |name| {
+            cells
+                .iter()
+                .find(|it| it.0 == name)
+                .and_then(|it| it.1.clone())
+        };
+        let row = ListRow::new(
+            0,
+            FIELDS
+                .iter()
+                .map(|it| cell(it.name).unwrap_or_default())
+                .collect(),
+        );
+        let line = tr!("line {}", 0);
+        let planned = self.plan_rows(&[row], from, form);
+        let mut plan = planned.map_err(|text| text.replace(&format!("{line}: "), ""))?;
+        for (label, _) in &mut plan.preview {
+            *label = tr!("To be recorded");
+        }
+        Ok(plan)
+    }
+
+    fn plan_rows(
+        &mut self,
+        rows: &[ListRow],
+        from: DeliveryInterval,
+        form: &Form,
+    ) -> Result<Plan, String> {
+        let mut start = Start::new(from, self.park.next_open());
+        start.reason = Some(reason(form)?).filter(|_| self.park.registry.billing.is_some());
+        let ListPlan {
+            planned,
+            opening,
+            balances,
+            warnings,
+            doubts,
+            ..
+        } = tenants::plan(rows, &start, self.park, self).map_err(what)?;
+        let mut plan = Plan {
+            notes: warnings,
+            doubts,
+            ..Plan::default()
+        };
+        // No browser can sign details, so they come after everything that one may sign.
+        let (details, first): (Vec<_>, Vec<_>) = planned.into_iter().partition(|it| {
+            matches!(
+                it.action,
+                Action::RecordParty { .. } | Action::AddKey { .. }
+            )
+        });
+        let add = |plan: &mut Plan, items: Vec<tenants::Planned>| {
+            for item in items {
+                let line = tr!("line {}", item.line);
+                plan.show(line.clone(), item.what);
+                plan.preview
+                    .extend(chosen_key(&item.action).map(|key| (line, tr!("Meter's key {}", key))));
+                plan.actions.push(item.action);
+            }
+        };
+        add(&mut plan, first);
+        for (meter, read) in opening {
+            let recorded = self
+                .records
+                .registers(meter, (read.interval, read.interval));
+            if recorded.is_none_or(|it| tenants::needs_bands(&it, &read)) {
+                plan.show(tr!("Opening time-of-use registers"), tr!("Meter {}", meter));
+                plan.actions.push(reading::opening(read).entered_for(meter));
+            }
+        }
+        add(&mut plan, details);
+        add(&mut plan, balances);
+        Ok(plan)
+    }
+}
+
+/// A new meter's key, if somebody holds its secret.
+fn chosen_key(action: &Action) -> Option<PublicKey> {
+    let (id, key) = match action.backdated().as_ref().unwrap_or(action) {
+        Action::RegisterMeter(meter) | Action::InstallMeter { meter, .. } => (meter.id, meter.key),
+        Action::RegisterBoundaryMeter(meter) => (meter.id, meter.key),
+        _ => return None,
+    };
+    (!is_unowned_key(&key, id, None)).then_some(key)
+}
+
+impl Sources for Task<'_> {
+    fn time(&self, text: &str) -> Result<DeliveryInterval, String> {
+        self.park.interval(text)
+    }
+
+    fn keys(&self) -> Vec<(PublicKey, Role)> {
+        self.records.keys()
+    }
+
+    /// A page has nowhere to keep a secret.
+    fn generate(&mut self, _: Role) -> Option<PublicKey> {
+        None
+    }
+
+    fn account(&mut self, id: ParticipantId) -> Option<Customer> {
+        self.records.customer(id)
+    }
+}

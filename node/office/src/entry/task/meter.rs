@@ -1,0 +1,272 @@
+//! A meter's handover and replacement, and the correction of its ratio or of a billed reading.
+
+use tr::tr;
+use wattle_files::ratio_text;
+use wattle_formats::browser::unowned_key;
+use wattle_formats::event::Action;
+use wattle_formats::keys::PublicKey;
+use wattle_formats::metering::{Amendment, BANDS, FLAT_BAND};
+use wattle_formats::registration::{MeterId, Ratio};
+use wattle_market::units::WattHours;
+use wattle_reports::bands;
+
+use super::{Built, Task, correction, reason_input, what};
+use crate::entry::{Form, Input, InputKind, kwh, text};
+use crate::plan::meter_change::{self, MeterChange};
+use crate::plan::reading::{self, ReadingRequest};
+use crate::plan::{Plan, demand, tenancy};
+use crate::values::{self, BAND_NAMES, all_bands};
+use crate::{Park, directory};
+
+pub(super) fn handover(task: Task<'_>) -> Built {
+    let ((mut form, meter), park) = (task.about_meter(tr!("Hand over a meter"))?, task.park);
+    let points = park.registry.points.iter().filter(|it| it.until.is_none());
+    let choices = points.clone().map(|it| {
+        (
+            it.point.id.0.to_string(),
+            directory::point_label(&it.point, park),
+        )
+    });
+    form.note = Some(tr!(
+        "If the previous tenant leaves, record the move-out first."
+    ));
+    let inputs = [
+        Input::new(
+            "point",
+            InputKind::Choice(choices.collect()),
+            tr!("Passes to"),
+        ),
+        Input::new("from", InputKind::Date, tr!("First day")),
+        reason_input(),
+    ];
+    task.finish(form, inputs, |form, task| {
+        let row = form.required("point", |id| {
+            let mut all = points.clone();
+            all.find(|it| it.point.id.0.to_string() == id)
+                .ok_or_else(|| tr!("Choose…"))
+        })?;
+        let (from, mut plan) = (
+            form.required("from", |it| park.interval(it))?,
+            Plan::default(),
+        );
+        tenancy::hand_over(meter, (&row.point, from), park, &mut plan);
+        plan.show(tr!("First day"), park.time(from));
+        task.review(plan, form)
+    })
+}
+
+pub(super) fn replacement(task: Task<'_>) -> Built {
+    let ((form, meter), park) = (task.about_meter(tr!("Replace a meter"))?, task.park);
+    let displayed = || Some(tr!("As displayed, without the ratio."));
+    let mut inputs = vec![
+        Input::new("at", InputKind::Time, tr!("Time of the replacement")),
+        Input::new(
+            "last",
+            InputKind::Number,
+            tr!("Last reading of the old meter, kWh"),
+        )
+        .hint(displayed()),
+    ];
+    inputs.extend(band_inputs("last", meter, park));
+    inputs.push(
+        Input::new(
+            "start",
+            InputKind::Number,
+            tr!("First reading of the new meter, kWh"),
+        )
+        .value(Some(0)),
+    );
+    inputs.extend(band_inputs("start", meter, park));
+    inputs.extend([
+        Input::new(
+            "ratio",
+            InputKind::Text,
+            tr!("Transformer ratio of the new meter"),
+        )
+        .hint(Some(tr!(
+            "The old meter's is {}.",
+            ratio_text(ratio_of(meter, park))
+        ))),
+        key_input(),
+    ]);
+    task.finish(form, inputs, |form, task| {
+        let at = form.required("at", |it| park.interval(it))?;
+        let registers = |name| {
+            Ok::<_, String>((
+                form.required(name, kwh)?,
+                all_bands(&typed_bands(name, form)?),
+            ))
+        };
+        let key = form.optional("key", |it| {
+            it.parse::<PublicKey>()
+                .map_err(|_| tr!("expected 64 hexadecimal digits"))
+        })?;
+        let mut change = MeterChange::new(
+            (meter, at),
+            (registers("last")?, registers("start")?),
+            key.unwrap_or_else(|| unowned_key(meter, Some(at))),
+        );
+        change.ratio = Some(form.required("ratio", values::ratio)?);
+        let mut plan = meter_change::plan(&change, park, task.records).map_err(what)?;
+        plan.show(tr!("Time of the replacement"), park.time(at));
+        plan.preview
+            .extend(key.map(|key| (tr!("Key"), key.to_string())));
+        if key.is_none()
+            && park
+                .installed(meter)
+                .is_none_or(|it| !it.setup(at).periodic)
+        {
+            plan.notes.push(tr!(
+                "Without a key, no gateway can report for this meter, and the office must upload \
+                 its readings."
+            ));
+        }
+        task.review(plan, form)
+    })
+}
+
+pub(super) fn ratio(task: Task<'_>) -> Built {
+    let ((mut form, meter), park) = (
+        task.about_meter(tr!("Correct a transformer ratio"))?,
+        task.park,
+    );
+    form.facts
+        .push((tr!("Transformer ratio"), ratio_text(ratio_of(meter, park))));
+    let inputs = [
+        Input::new("ratio", InputKind::Text, tr!("Right ratio"))
+            .hint(Some(tr!("Such as 400/5 or 80."))),
+        Input::new("from", InputKind::Date, tr!("Wrong since")),
+        Input::reason(),
+    ];
+    task.finish(form, inputs, |form, task| {
+        let (ratio, from) = (
+            form.required("ratio", values::ratio)?,
+            form.required("from", |it| park.interval(it))?,
+        );
+        let installed = park
+            .installed(meter)
+            .ok_or_else(|| tr!("this park does not use the billing rules"))?;
+        let start = park.registry.meters.iter().find(|it| it.id == meter);
+        let (from, mut plan) = (start.map_or(from, |it| it.from.max(from)), Plan::default());
+        plan.show(tr!("Meter"), directory::label(meter, from, park));
+        plan.show(
+            tr!("Transformer ratio"),
+            format!(
+                "{} → {}",
+                ratio_text(installed.ratio(from)),
+                ratio_text(ratio)
+            ),
+        );
+        plan.show(tr!("Wrong since"), park.time(from));
+        // A single amendment would discard the later setups.
+        if task.is_closed(from) || installed.setups.iter().any(|it| it.0 > from) {
+            let flags = [
+                ("meter", meter.to_string()),
+                (
+                    "ratio",
+                    format!("{}/{}", ratio.numerator, ratio.denominator),
+                ),
+                ("from", task.time_argument(from)),
+            ];
+            return correction(plan, "ratio", &flags, form);
+        }
+        let amendment = Amendment {
+            meter,
+            from,
+            ratio,
+            rated_w: installed.rated_w,
+            setup: installed.setup(from),
+            reason: form.required("reason", text)?,
+        };
+        let demands = demand::after_amendment(&amendment, park, task.records);
+        plan.actions.extend(
+            (ratio != installed.ratio(from)).then(|| Action::AmendMeter(Box::new(amendment))),
+        );
+        plan.actions.extend(demands.actions);
+        plan.preview.extend(demands.preview);
+        plan.notes.extend(demands.notes);
+        task.review(plan, form)
+    })
+}
+
+pub(super) fn reading(task: Task<'_>) -> Built {
+    let ((mut form, meter), park) = (
+        task.about_meter(tr!("Correct a billed reading"))?,
+        task.park,
+    );
+    form.note = Some(tr!("Readings of open months are corrected under Meters."));
+    let mut inputs = vec![
+        Input::new("at", InputKind::Time, tr!("Time of the reading")).value(task.fields.get("at")),
+        Input::new("register", InputKind::Number, tr!("Total register, kWh"))
+            .hint(Some(tr!("As displayed, without the ratio."))),
+    ];
+    inputs.extend(band_inputs("band", meter, park).chain([Input::reason()]));
+    task.finish(form, inputs, |form, task| {
+        let (at, register) = (
+            form.required("at", |it| park.interval(it))?,
+            form.required("register", kwh)?,
+        );
+        let mut request = ReadingRequest::new(meter, at, Some(register));
+        let mut flags = vec![
+            ("meter", meter.to_string()),
+            ("at", task.time_argument(at)),
+            ("register", format!("{}Wh", register.0)),
+        ];
+        for (band, register) in typed_bands("band", form)? {
+            request.bands[band] = Some(register);
+            flags.push(("band", format!("{}={}Wh", BAND_NAMES[band][0], register.0)));
+        }
+        correction(
+            reading::review(&request, park, task.records),
+            "reading",
+            &flags,
+            form,
+        )
+    })
+}
+
+/// The input for the key of a meter that a gateway reads.
+pub(super) fn key_input() -> Input {
+    let hint = tr!("Only for a meter that a gateway reads. The installer provides it.");
+    Input::new("key", InputKind::Text, tr!("Meter's public key"))
+        .optional()
+        .hint(Some(hint))
+}
+
+fn ratio_of(meter: MeterId, park: Park<'_>) -> Ratio {
+    park.installed(meter)
+        .map_or(Ratio::ONE, |it| it.ratio(park.now))
+}
+
+/// One input for each time-of-use register that a hand-read meter has.
+fn band_inputs(prefix: &str, meter: MeterId, park: Park<'_>) -> impl Iterator<Item = Input> {
+    let setup = park
+        .installed(meter)
+        .map(|it| it.setup(park.now))
+        .filter(|it| it.periodic);
+    let windows = setup.unwrap_or_default().windows;
+    let has_band = move |band: &u8| {
+        windows
+            .iter()
+            .any(|it| it.band == *band || *band == FLAT_BAND)
+    };
+    (0..BANDS as u8).filter(has_band).map(move |band| {
+        Input::new(
+            &format!("{prefix}{band}"),
+            InputKind::Number,
+            bands::name(band),
+        )
+        .optional()
+    })
+}
+
+fn typed_bands(prefix: &str, form: &Form) -> Result<Vec<(usize, WattHours)>, String> {
+    let one = |band| {
+        Some(
+            form.optional(&format!("{prefix}{band}"), kwh)
+                .transpose()?
+                .map(|it| (band, it)),
+        )
+    };
+    (0..BANDS).filter_map(one).collect()
+}

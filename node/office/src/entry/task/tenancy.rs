@@ -1,0 +1,151 @@
+//! A move-out, and a lease.
+
+use tr::tr;
+use wattle_formats::registration::{ParticipantId, TariffId};
+use wattle_market::interval::LocalMonth;
+use wattle_reports::leases::describe;
+use wattle_words::{amount, moment};
+
+use super::{Built, Task, correction, reason_input, what};
+use crate::entry::{Input, InputKind, kw, tariff, text, yuan};
+use crate::plan::lease::{LeaseChange, LeasePlanner, LeasePricing};
+use crate::plan::{Plan, tenancy};
+use crate::values;
+
+/// How many past months a lease can be corrected for.
+const MONTHS_BACK: u32 = 24;
+
+pub(super) fn move_out(task: Task<'_>) -> Built {
+    let ((form, point), park) = (task.about_point(tr!("Move out"))?, task.park);
+    let others = park
+        .registry
+        .participants
+        .iter()
+        .filter(|it| it.id != point.participant);
+    let others = others
+        .map(|it| (it.id.to_string(), it.name.clone()))
+        .collect();
+    let inputs = [
+        Input::new("from", InputKind::Date, tr!("First day after the tenancy")),
+        Input::new(
+            "successor",
+            InputKind::Choice(others),
+            tr!("Next tenant, if already registered"),
+        )
+        .optional(),
+        reason_input(),
+    ];
+    task.finish(form, inputs, |form, task| {
+        let from = form.required("from", |it| park.interval(it))?;
+        let successor = form.optional("successor", |it| it.parse().map_err(|_| tr!("Choose…")))?;
+        let plan = tenancy::move_out(point, from, successor.map(ParticipantId), park);
+        if !task.is_closed(from) {
+            return task.review(plan, form);
+        }
+        let mut flags = vec![
+            ("point", point.id.0.to_string()),
+            ("at", task.time_argument(from)),
+        ];
+        flags.extend(successor.map(|id| ("successor", format!("#{id}"))));
+        correction(plan, "move-out", &flags, form)
+    })
+}
+
+pub(super) fn lease(task: Task<'_>) -> Built {
+    let ((mut form, point), park) = (task.about_point(tr!("Lease"))?, task.park);
+    let (now, first) = (
+        park.today().month(),
+        LocalMonth::of(point.from, park.offset()),
+    );
+    let months = first.0.max(now.0 - MONTHS_BACK)..=first.0.max(now.0 + 2);
+    let months = months.rev().map(|it| LocalMonth(it).to_string());
+    let at = park.now.max(point.from);
+    let tariffs = tariff::in_force(at, park).into_keys();
+    let current = describe(&park.registry.lease(point, at), None, (park.registry, at));
+    form.facts.push((tr!("Current terms"), current));
+    form.note = Some(tr!("Empty fields keep their values."));
+    let number = |name, label| Input::new(name, InputKind::Number, label).optional();
+    let inputs = [
+        Input::new(
+            "month",
+            InputKind::Choice(months.map(|it| (it.clone(), it)).collect()),
+            tr!("First month"),
+        )
+        .value(Some(if first >= now {
+            first
+        } else {
+            LocalMonth(now.0 + 1)
+        })),
+        Input::new(
+            "tariff",
+            InputKind::Choice(
+                tariffs
+                    .map(|id| (id.to_string(), tr!("Tariff {}", id)))
+                    .collect(),
+            ),
+            tr!("Tariff"),
+        )
+        .optional(),
+        number("fixed-price", tr!("Fixed price, CNY/kWh")),
+        number("average-uplift", tr!("Uplift on the average price, %")),
+        number("demand", tr!("Demand price, CNY/kW")),
+        number("fee", tr!("Monthly fee, CNY")),
+        number("loss-uplift", tr!("Loss uplift, %")),
+        number("connection", tr!("Connection rating, kW")),
+        Input::new("end", InputKind::Check, tr!("Return to the park's terms")).optional(),
+        reason_input(),
+    ];
+    task.finish(form, inputs, |form, task| {
+        let month = form.required("month", moment::month)?;
+        let from =
+            moment::of_month(month, park.offset()).map_or(point.from, |it| it.0.max(point.from));
+        let tariff = form.optional("tariff", |it| it.parse().map_err(|_| tr!("Choose…")))?;
+        let pricing = [
+            tariff.map(|id| LeasePricing::Tariff(TariffId(id))),
+            form.optional("fixed-price", amount::price)?
+                .map(LeasePricing::Fixed),
+            form.optional("average-uplift", amount::percent)?
+                .map(LeasePricing::Average),
+        ];
+        let mut pricing = pricing.into_iter().flatten();
+        let change = LeaseChange {
+            pricing: pricing.next(),
+            connection_w: form.optional("connection", kw)?,
+            demand_price: form.optional("demand", values::demand)?.map(|it| it.0),
+            fee: form.optional("fee", yuan)?,
+            loss_bp: form.optional("loss-uplift", amount::percent)?,
+        };
+        let ends = form.optional("end", text)?.is_some();
+        if pricing.next().is_some() || ends && change != LeaseChange::default() {
+            return Err(tr!(
+                "Choose only one of a tariff, a fixed price, an average price and the park's terms."
+            ));
+        }
+        let mut plan = Plan::default();
+        let mut planner = LeasePlanner::new(park).map_err(what)?;
+        planner
+            .add((point, from), (!ends).then_some(&change), &mut plan)
+            .map_err(what)?;
+        if !task.is_closed(from) {
+            return task.review(plan, form);
+        }
+        if ends || matches!(change.pricing, Some(LeasePricing::Average(_))) {
+            return Err(tr!(
+                "For a closed month, enter the right tariff, price or fee."
+            ));
+        }
+        let mut flags = vec![
+            ("point", point.id.0.to_string()),
+            ("month", month.to_string()),
+        ];
+        for name in ["tariff", "fixed-price", "demand", "fee", "loss-uplift"] {
+            flags.extend(form.optional(name, text)?.map(|value| (name, value)));
+        }
+        flags.extend(
+            change
+                .connection_w
+                .map(|watts| ("connection", format!("{watts}W"))),
+        );
+        correction(plan, "lease", &flags, form)
+    })
+}
