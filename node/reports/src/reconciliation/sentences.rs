@@ -82,13 +82,13 @@ pub(super) fn failure(check: &Check, month: &Reconciliation) -> String {
         (CheckCode::Identity, Some(CheckPart::Residue)) => {
             tr!(
                 "The margin differs from the landlord's account by {}.",
-                shown::exact(value.into())
+                discrepancy(value)
             )
         }
         (CheckCode::Identity, _) => {
             tr!(
                 "The tenants' debts differ from their balances by {}.",
-                shown::exact(value.into())
+                discrepancy(value)
             )
         }
         (CheckCode::UtilityEnergy, Some(CheckPart::Export)) => tr!(
@@ -202,4 +202,13 @@ pub(super) fn overridden(warning: &Override) -> String {
     warning
         .meter
         .map_or(text.clone(), |meter| tr!("Meter {0}: {1}", meter, text))
+}
+
+/// An amount that must not be rounded to zero. The JSON report has its exact value.
+fn discrepancy(nano: i64) -> String {
+    const FEN: i64 = 10_000_000;
+    match nano.saturating_abs() < FEN {
+        true => tr!("less than {}", shown::money(FEN.into())),
+        false => shown::money(nano.into()),
+    }
 }
