@@ -28,8 +28,9 @@ use std::ffi::OsString;
 use std::process::ExitCode;
 use std::sync::OnceLock;
 
+use wattle_words::language::{self, Language};
+
 use crate::client::failure::Failure;
-use crate::client::language::{self, Language};
 use crate::client::output::Output;
 use crate::client::settings::Settings;
 use crate::command_line::{Args, dispatch};
@@ -45,11 +46,11 @@ fn version() -> &'static str {
 pub fn main(version: &'static str) -> ExitCode {
     VERSION.get_or_init(|| version);
     let typed: Vec<OsString> = std::env::args_os().collect();
-    let language = language::chosen(&typed, |name| std::env::var_os(name));
+    let language = Language::chosen(&typed, |name| std::env::var_os(name));
     speak(language);
     let parsed = match language {
-        Language::En => wattle_program::parse(version, typed),
-        Language::Zh => wattle_program::parse_in(version, typed, &language::translated),
+        Language::English => wattle_program::parse(version, typed),
+        Language::Chinese => wattle_program::parse_in(version, typed, &language::translated),
     };
     let args: Args = match parsed {
         Ok(args) => args,
@@ -74,7 +75,7 @@ fn speak(language: Language) {
     wattle_checks::speaks_here();
     wattle_verifier::speak();
     tr::set_translator!(language::Spoken);
-    language::speak(language.into());
+    language::speak(language);
 }
 
 fn run(args: &Args) -> Result<(), Failure> {

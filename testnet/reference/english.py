@@ -8,8 +8,8 @@ import re
 import sys
 from pathlib import Path
 
-# The gateway answers `wattle meter`, and is a service whose messages are English.
-CHECKED = re.compile(r"(^| |/)wattle( (?!meter )|$)")
+# A profile is printed as the file that it is, with its comments.
+CHECKED = re.compile(r"(^| |/)wattle( (?!meter profile \w)|$)")
 # Text that is typed or copied, and therefore the same in every language.
 VERBATIM = re.compile(
     r"""

@@ -160,6 +160,8 @@ fn every_text_is_there_in_chinese_with_the_same_figures() {
         "../node/reports/src",
         "../node/office/src",
         "../node/client/src",
+        "../node/devices/src",
+        "../node/gateway/src",
     ] {
         let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join(folder);
         sources(&folder, &mut files);

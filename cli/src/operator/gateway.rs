@@ -8,13 +8,22 @@ use std::path::PathBuf;
 use std::process::Command;
 
 use tr::tr;
+use wattle_words::language::{self, Language};
 
 use crate::client::failure::{Exit, Failure};
 
 const PROGRAM: &str = "wattle-gateway";
 
 pub(crate) fn run(arguments: &[OsString]) -> Failure {
-    let error = Command::new(program()).args(arguments).exec();
+    // A locale passes on `--lang` in a way that older gateways accept too.
+    let locale = match language::spoken() {
+        Language::English => "C.UTF-8",
+        Language::Chinese => "zh_CN.UTF-8",
+    };
+    let error = Command::new(program())
+        .args(arguments)
+        .env("LC_ALL", locale)
+        .exec();
     let next = match error.kind() {
         ErrorKind::NotFound => {
             tr!(

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::error::DeviceError;
 use crate::pace::Pace;
 use crate::snapshot::Direction;
+use tr::tr;
 
 /// Where a device is and how it speaks, as it stands in a configuration or on a command line.
 ///
@@ -161,11 +162,16 @@ pub(crate) const MODBUS_PORT: u16 = 502;
 /// The port of MQTT.
 const MQTT_PORT: u16 = 1883;
 const MQTT_TLS_PORT: u16 = 8883;
-const FORMS: &str = "use tcp://HOST:PORT/UNIT, rtu:///dev/ttyUSB0/UNIT, \
-     dlt645:///dev/ttyUSB0/METER or mqtt://HOST/TOPIC";
+
+fn forms() -> String {
+    tr!(
+        "use tcp://HOST:PORT/UNIT, rtu:///dev/ttyUSB0/UNIT, dlt645:///dev/ttyUSB0/METER or \
+         mqtt://HOST/TOPIC"
+    )
+}
 
 fn parse(at: &str) -> Result<Place, String> {
-    let (scheme, rest) = at.split_once("://").ok_or(FORMS)?;
+    let (scheme, rest) = at.split_once("://").ok_or_else(forms)?;
     let (speech, is_tcp) = match scheme {
         "tcp" => (Speech::ModbusTcp, true),
         "rtu+tcp" => (Speech::ModbusRtu, true),
@@ -173,7 +179,13 @@ fn parse(at: &str) -> Result<Place, String> {
         "dlt645+tcp" => (Speech::Dlt645, true),
         "dlt645" => (Speech::Dlt645, false),
         "mqtt" | "mqtts" => return parse_mqtt(at, rest, scheme == "mqtts"),
-        _ => return Err(format!("unknown scheme {scheme:?}; {FORMS}")),
+        _ => {
+            return Err(tr!(
+                "unknown scheme {0}; {1}",
+                format!("{scheme:?}"),
+                forms()
+            ));
+        }
     };
     // The number of the unit may stand before or behind the options.
     let (path, options) = rest.split_once('?').unwrap_or((rest, ""));
@@ -196,7 +208,9 @@ fn parse(at: &str) -> Result<Place, String> {
             path: path.to_owned(),
         },
         false => {
-            return Err("expected the full path of a serial port, such as /dev/ttyUSB0".to_owned());
+            return Err(tr!(
+                "expected the full path of a serial port, such as /dev/ttyUSB0"
+            ));
         }
     };
     let (unit, meter) = match speech {
@@ -220,16 +234,16 @@ fn parse_mqtt(at: &str, rest: &str, tls: bool) -> Result<Place, String> {
     let (broker, topic) = path.split_once('/').unwrap_or((path, ""));
     let is_topic = |c: char| !c.is_control() && !"+#".contains(c);
     if topic.is_empty() || !topic.chars().all(is_topic) {
-        return Err(
-            "expected a topic after the broker, such as mqtt://HOST/tele/meter/SENSOR".to_owned(),
-        );
+        return Err(tr!(
+            "expected a topic after the broker, such as mqtt://HOST/tele/meter/SENSOR"
+        ));
     }
     let options = Options {
         tls,
         ..parse_options(options)?
     };
     if options.ca_file.is_some() && !tls {
-        return Err("ca_file requires TLS; use mqtts://".to_owned());
+        return Err(tr!("ca_file requires TLS; use mqtts://"));
     }
     Ok(Place {
         at: at.to_owned(),
@@ -263,19 +277,27 @@ fn tcp_line(path: &str, default_port: Option<u16>) -> Result<Line, String> {
     let (host, port) = match path.rsplit_once(':') {
         // A bare IPv6 address has colons of its own.
         Some((host, port)) if !host.contains(':') || host.ends_with(']') => {
-            let odd = || format!("invalid port {port:?}; use 1 to 65535");
+            let odd = || {
+                tr!(
+                    "invalid port {port}; use 1 to 65535",
+                    port = format!("{port:?}")
+                )
+            };
             let port = port.parse().ok().filter(|port| *port != 0);
             (host, port.ok_or_else(odd)?)
         }
         _ => {
-            let missing = "expected the serial server's port after the host, such as :4001";
-            (path, default_port.ok_or(missing)?)
+            let missing = || tr!("expected the serial server's port after the host, such as :4001");
+            (path, default_port.ok_or_else(missing)?)
         }
     };
     let host = host.trim_start_matches('[').trim_end_matches(']');
     let is_host = |c: char| c.is_ascii_alphanumeric() || ".-_:%".contains(c);
     if host.is_empty() || !host.chars().all(is_host) {
-        return Err(format!("invalid host name or IP address {host:?}"));
+        return Err(tr!(
+            "invalid host name or IP address {host}",
+            host = format!("{host:?}")
+        ));
     }
     Ok(Line::Tcp {
         host: host.to_owned(),
@@ -285,7 +307,12 @@ fn tcp_line(path: &str, default_port: Option<u16>) -> Result<Line, String> {
 
 fn unit_number(number: &str) -> Result<u8, String> {
     let unit = number.parse().ok().filter(|unit| *unit <= 247);
-    unit.ok_or_else(|| format!("invalid Modbus unit ID {number:?}; use 0 to 247"))
+    unit.ok_or_else(|| {
+        tr!(
+            "invalid Modbus unit ID {number}; use 0 to 247",
+            number = format!("{number:?}")
+        )
+    })
 }
 
 /// Digits of a DL/T 645 meter's address.
@@ -295,9 +322,11 @@ pub(crate) fn meter_number(number: &str) -> Result<String, String> {
     let is_number = number.len() == METER_DIGITS && number.bytes().all(|b| b.is_ascii_digit());
     match is_number {
         true => Ok(number.to_owned()),
-        false => Err(format!(
-            "invalid meter address {number:?}; use {METER_DIGITS} digits with leading zeros, or \
-             omit it if this is the only meter on the bus"
+        false => Err(tr!(
+            "invalid meter address {number}; use {METER_DIGITS} digits with leading zeros, or \
+             omit it if this is the only meter on the bus",
+            number = format!("{number:?}"),
+            METER_DIGITS
         )),
     }
 }
@@ -306,7 +335,13 @@ fn parse_options(text: &str) -> Result<Options, String> {
     let mut options = Options::default();
     for part in text.split('&').filter(|part| !part.is_empty()) {
         let (name, value) = part.split_once('=').unwrap_or((part, ""));
-        let odd = || format!("invalid value {value:?} for {name}");
+        let odd = || {
+            tr!(
+                "invalid value {value} for {name}",
+                value = format!("{value:?}"),
+                name
+            )
+        };
         let number = || {
             value
                 .parse::<u32>()
@@ -324,7 +359,7 @@ fn parse_options(text: &str) -> Result<Options, String> {
                     "none" => Parity::None,
                     "odd" => Parity::Odd,
                     "even" => Parity::Even,
-                    _ => return Err(format!("{}; use none, odd or even", odd())),
+                    _ => return Err(tr!("{}; use none, odd or even", odd())),
                 });
             }
             "stop" => {
@@ -348,10 +383,11 @@ fn parse_options(text: &str) -> Result<Options, String> {
             "serial" => options.serial = Some(value.to_owned()),
             "counts" => options.counts = Some(value.parse().map_err(|()| odd())?),
             _ => {
-                return Err(format!(
-                    "unknown option {name:?}; use baud, parity, stop, timeout_ms, pause_ms, \
+                return Err(tr!(
+                    "unknown option {name}; use baud, parity, stop, timeout_ms, pause_ms, \
                      settle_ms, tries or zone (for MQTT: user, password_file, ca_file, counts or \
-                     serial)"
+                     serial)",
+                    name = format!("{name:?}")
                 ));
             }
         }

@@ -9,6 +9,7 @@ use wattle_market::units::WattHours;
 
 use crate::number::{Kind, Order};
 use crate::point::{Image, Point, Ten};
+use tr::tr;
 
 /// A battery as its device shows it.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -119,25 +120,27 @@ impl BatteryAt {
     pub(crate) fn check(&self) -> Result<(), String> {
         let parts = [&self.charge, &self.discharge, &self.release];
         if parts.iter().any(|writes| !writes.is_empty()) && !self.is_steered() {
-            return Err("battery control requires charge, discharge and release".into());
+            return Err(tr!(
+                "battery control requires charge, discharge and release"
+            ));
         }
         for pair in parts.iter().flat_map(|writes| writes.windows(2)) {
             let at = pair[1].at;
             if pair[1].joined && pair[0].at.checked_add(pair[0].kind.words()) != Some(at) {
-                return Err(format!(
-                    "joined register {at} must follow the preceding write"
+                return Err(tr!(
+                    "joined register {at} must follow the preceding write",
+                    at
                 ));
             }
         }
         for write in parts.into_iter().flatten() {
             if matches!(write.kind, Kind::F32 | Kind::F64) {
-                return Err(format!(
-                    "register {} must be written as an integer",
-                    write.at
-                ));
+                return Err(tr!("register {} must be written as an integer", write.at));
             }
             if write.value == Value::Asked(Asked::Percent) && self.full.is_none() {
-                return Err("a percentage setpoint requires `full`, the rated power".to_owned());
+                return Err(tr!(
+                    "a percentage setpoint requires `full`, the rated power"
+                ));
             }
         }
         Ok(())
@@ -180,7 +183,7 @@ impl BatteryAt {
         let Some(level) = level else {
             return Ok(None);
         };
-        let odd = |_| format!("state of charge out of range ({level}%)");
+        let odd = |_| tr!("state of charge out of range ({level}%)", level);
         Ok(Some(Battery {
             level: u8::try_from(level).map_err(odd)?.min(100),
             capacity: capacity.map(WattHours),
@@ -234,18 +237,18 @@ impl Write {
             Value::Asked(Asked::Minutes) => ((seconds + 59) / 60, 1),
             Value::Asked(Asked::Percent) => match full.filter(|full| *full > 0) {
                 Some(full) => (watts.min(full.into()) * 100, i128::from(full)),
-                None => return Err("the battery's rated power is not reported".to_owned()),
+                None => return Err(tr!("the battery's rated power is not reported")),
             },
         };
         let ten = match self.scale {
             Some(scale) => Ten::read(image, base.wrapping_add(scale))?
-                .ok_or_else(|| format!("register {scale} has no valid scale factor"))?,
+                .ok_or_else(|| tr!("register {scale} has no valid scale factor", scale))?,
             None => Ten::NONE,
         };
         let sign = if self.reversed { -1 } else { 1 };
         let number = sign * above * ten.by / (below * ten.times);
         let at = base.wrapping_add(self.at);
         let words = self.kind.written(self.order, number);
-        words.ok_or_else(|| format!("{number} is out of range for register {at}"))
+        words.ok_or_else(|| tr!("{number} is out of range for register {at}", number, at))
     }
 }

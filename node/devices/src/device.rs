@@ -16,6 +16,7 @@ use crate::profile::{Profile, Profiles};
 use crate::snapshot::{Basis, Direction, Snapshot};
 use crate::sunspec::SunSpec;
 use crate::topics::Topics;
+use tr::tr;
 
 /// The name under which SunSpec devices stand among the profiles.
 pub(crate) const SUNSPEC: &str = "sunspec";
@@ -309,7 +310,7 @@ impl Registers {
                 return Ok(snapshot);
             }
         }
-        let reason = "the SunSpec model list is no longer available".to_owned();
+        let reason = tr!("the SunSpec model list is no longer available");
         Err(DeviceError::Odd { at, reason })
     }
 }

@@ -14,6 +14,7 @@ use crate::line::{self, Fresh, Manners};
 use crate::snapshot::{Direction, Frozen, Identity, Register, Snapshot};
 use frame::{ANY, FROM_METER, MORE, REFUSED};
 pub use frame::{Frame, FrameError};
+use tr::tr;
 
 #[cfg(any(test, feature = "simulated"))]
 pub(crate) use data::{bytes, time_bytes};
@@ -101,7 +102,7 @@ impl Meter {
         let answer = self.ask(READ_ADDRESS, &[]).await;
         self.number = answer.map_err(|failure| self.trouble(failure))?.meter;
         if number_text(&self.number).is_none() {
-            return Err(self.odd("the meter address is not numeric".to_owned()));
+            return Err(self.odd(tr!("the meter address is not numeric")));
         }
         if self.number != before {
             self.missing.clear();
@@ -281,8 +282,9 @@ impl Meter {
             frames += 1;
             if frames > FRAMES_MAX {
                 return Err(self
-                    .odd(format!(
-                        "data item {item:08X} has too many continuation frames"
+                    .odd(tr!(
+                        "data item {item} has too many continuation frames",
+                        item = format!("{item:08X}")
                     ))
                     .into());
             }
@@ -294,9 +296,10 @@ impl Meter {
         match value.len() >= least {
             true => Ok(value),
             false => Err(self
-                .odd(format!(
-                    "data item {item:08X} has an unexpected length of {} bytes",
-                    value.len()
+                .odd(tr!(
+                    "data item {item} has an unexpected length of {} bytes",
+                    value.len(),
+                    item = format!("{item:08X}")
                 ))
                 .into()),
         }
@@ -358,7 +361,7 @@ impl Meter {
                     Some(reason) => DeviceError::Odd { at, reason },
                     None if received.is_empty() => DeviceError::Silent { at },
                     None => {
-                        let reason = "truncated response".to_owned();
+                        let reason = tr!("truncated response");
                         DeviceError::Odd { at, reason }
                     }
                 });
@@ -380,8 +383,7 @@ impl Meter {
                 }
             }
             if received.len() > NOISE_BYTES_MAX {
-                let reason =
-                    "garbled data, possibly from several meters responding at once".to_owned();
+                let reason = tr!("garbled data, possibly from several meters responding at once");
                 return Err(DeviceError::Odd { at, reason });
             }
         }
@@ -397,7 +399,7 @@ impl Meter {
             Failure::Trouble(error) => error,
             Failure::Absent(reason) => DeviceError::Refused {
                 at: self.place.at.clone(),
-                what: "the request".to_owned(),
+                what: tr!("the request"),
                 reason,
             },
         }
@@ -427,9 +429,9 @@ impl Frame {
 /// What a refusal's first byte says.
 fn refusal(reason: u8) -> String {
     match reason {
-        _ if reason & 0x02 != 0 => "data item not supported".to_owned(),
-        _ if reason & 0x04 != 0 => "password required".to_owned(),
-        _ => format!("error {reason:02X}"),
+        _ if reason & 0x02 != 0 => tr!("data item not supported"),
+        _ if reason & 0x04 != 0 => tr!("password required"),
+        _ => tr!("error {reason}", reason = format!("{reason:02X}")),
     }
 }
 

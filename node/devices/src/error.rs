@@ -1,13 +1,14 @@
 //! Why a device cannot be read, and what to do about it.
 
 use thiserror::Error;
+use tr::tr;
 
 /// Why a device cannot be read. Its text says what to do next.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 #[non_exhaustive]
 pub enum DeviceError {
     /// The address cannot be understood.
-    #[error("invalid device address {at:?}: {reason}")]
+    #[error("{}", tr!("invalid device address {at}: {reason}", at = format!("{at:?}"), reason))]
     Address {
         /// What was typed.
         at: String,
@@ -15,7 +16,7 @@ pub enum DeviceError {
         reason: String,
     },
     /// A profile cannot be found or read.
-    #[error("profile {name:?}: {reason}")]
+    #[error("{}", tr!("profile {name}: {reason}", name = format!("{name:?}"), reason))]
     Profile {
         /// Its name or file.
         name: String,
@@ -23,7 +24,10 @@ pub enum DeviceError {
         reason: String,
     },
     /// No connection can be made.
-    #[error("cannot reach {at} ({reason}); check the power, cabling, address and port")]
+    #[error("{}", tr!(
+        "cannot reach {at} ({reason}); check the power, cabling, address and port",
+        at, reason
+    ))]
     Unreachable {
         /// Where the device should be.
         at: String,
@@ -31,13 +35,19 @@ pub enum DeviceError {
         reason: String,
     },
     /// The user may not open the serial port.
-    #[error("no permission to open {at}; add this user to the port's group, usually dialout")]
+    #[error("{}", tr!(
+        "no permission to open {at}; add this user to the port's group, usually dialout",
+        at
+    ))]
     PortDenied {
         /// The device address.
         at: String,
     },
     /// The MQTT broker rejected the login or a subscription.
-    #[error("{at}: the broker rejected the {what}; check user, password_file and the broker's ACL")]
+    #[error("{}", tr!(
+        "{at}: the broker rejected the {1}; check user, password_file and the broker's ACL",
+        at, denied(what)
+    ))]
     BrokerDenied {
         /// The device address.
         at: String,
@@ -45,7 +55,10 @@ pub enum DeviceError {
         what: &'static str,
     },
     /// The TLS handshake with the MQTT broker failed.
-    #[error("{at}: TLS failed ({reason}); check the host name, the port and ca_file")]
+    #[error("{}", tr!(
+        "{at}: TLS failed ({reason}); check the host name, the port and ca_file",
+        at, reason
+    ))]
     Tls {
         /// The device address.
         at: String,
@@ -53,19 +66,21 @@ pub enum DeviceError {
         reason: String,
     },
     /// The battery would not return to local control by itself. No setpoint was written.
-    #[error(
+    #[error("{}", tr!(
         "{at} has no working revert timer, so a setpoint would outlast a gateway failure; to \
-         accept that risk, set allow_no_revert_timer = true for the battery"
-    )]
+         accept that risk, set allow_no_revert_timer = true for the battery",
+        at
+    ))]
     NoRevertTimer {
         /// The device address.
         at: String,
     },
     /// A write was acknowledged, but the register has a different value.
-    #[error(
+    #[error("{}", tr!(
         "{at} did not apply the write to register {register}; enable remote control on the \
-         device and check its power limits"
-    )]
+         device and check its power limits",
+        at, register
+    ))]
     NotApplied {
         /// The device address.
         at: String,
@@ -73,25 +88,30 @@ pub enum DeviceError {
         register: u16,
     },
     /// The device ends the connection.
-    #[error(
+    #[error("{}", tr!(
         "{at} closed the connection; check whether the device is asleep or another client is \
-         using its only connection"
-    )]
+         using its only connection",
+        at
+    ))]
     Closed {
         /// Where it was asked.
         at: String,
     },
     /// The device does not answer.
-    #[error(
+    #[error("{}", tr!(
         "{at} is not responding; check the unit ID or meter address, the serial settings, and \
-         whether the device sleeps at night"
-    )]
+         whether the device sleeps at night",
+        at
+    ))]
     Silent {
         /// Where it was asked.
         at: String,
     },
     /// An address at an MQTT broker does not say what is published there.
-    #[error("{at}: an MQTT profile is required; choose one of: {profiles}")]
+    #[error("{}", tr!(
+        "{at}: an MQTT profile is required; choose one of: {profiles}",
+        at, profiles
+    ))]
     Unnamed {
         /// Where it is.
         at: String,
@@ -99,22 +119,29 @@ pub enum DeviceError {
         profiles: String,
     },
     /// Nothing is published of the device.
-    #[error(
+    #[error("{}", tr!(
         "{at}: no current energy reading was received; check the topic, and that the publisher \
-         and its sensor are online, and any serial number in the address"
-    )]
+         and its sensor are online, and any serial number in the address",
+        at
+    ))]
     Unheard {
         /// Where it should be.
         at: String,
     },
     /// The device has no time for the question.
-    #[error("{at} is busy; reduce the number of clients polling it, or try again in a minute")]
+    #[error("{}", tr!(
+        "{at} is busy; reduce the number of clients polling it, or try again in a minute",
+        at
+    ))]
     Busy {
         /// Where it was asked.
         at: String,
     },
     /// The device does not have what it was asked for.
-    #[error("{at} rejected {what}: {reason}; check that the profile matches the device model")]
+    #[error("{}", tr!(
+        "{at} rejected {what}: {reason}; check that the profile matches the device model",
+        at, what, reason
+    ))]
     Refused {
         /// Where it was asked.
         at: String,
@@ -124,17 +151,21 @@ pub enum DeviceError {
         reason: String,
     },
     /// The device has no battery, or none that its profile can tell anything.
-    #[error(
-        "{at} does not support battery control; see docs/reference/devices.md for supported devices"
-    )]
+    #[error("{}", tr!(
+        "{at} does not support battery control; see docs/reference/devices.md for supported \
+         devices",
+        at
+    ))]
     NoBattery {
         /// Where it is.
         at: String,
     },
     /// The answer makes no sense.
-    #[error(
-        "invalid response from {at}: {reason}; check that the address and profile match the device"
-    )]
+    #[error("{}", tr!(
+        "invalid response from {at}: {reason}; check that the address and profile match the \
+         device",
+        at, reason
+    ))]
     Odd {
         /// Where it was asked.
         at: String,
@@ -142,13 +173,23 @@ pub enum DeviceError {
         reason: String,
     },
     /// It answers, but nothing tells what it is.
-    #[error(
-        "{at} responded but could not be identified; specify one of these profiles: {profiles}"
-    )]
+    #[error("{}", tr!(
+        "{at} responded but could not be identified; specify one of these profiles: {profiles}",
+        at, profiles
+    ))]
     Unrecognized {
         /// Where it was asked.
         at: String,
         /// The names to choose from.
         profiles: String,
     },
+}
+
+/// Translates what a broker rejected.
+fn denied(what: &str) -> String {
+    match what {
+        "login" => tr!("login"),
+        "subscription" => tr!("subscription"),
+        other => other.to_owned(),
+    }
 }

@@ -8,6 +8,7 @@ use crate::battery::BatteryAt;
 use crate::number::text;
 use crate::point::{Image, Point};
 use crate::snapshot::{Direction, Identity, Snapshot};
+use tr::tr;
 
 /// Registers that one request may ask for, by the Modbus specification.
 pub(crate) const WORDS_MOST: u16 = 125;
@@ -120,7 +121,7 @@ impl Layout {
         let texts = texts.into_iter().flatten().filter_map(TextAt::span);
         self.battery.as_ref().map_or(Ok(()), BatteryAt::check)?;
         if self.billing.bands.len() > 5 {
-            return Err("a meter has at most five time-of-use bands".to_owned());
+            return Err(tr!("a meter has at most five time-of-use bands"));
         }
         let values = self
             .points()
@@ -128,9 +129,12 @@ impl Layout {
             .flat_map(Point::needs);
         for (at, words) in texts.chain(values) {
             if !(1..=WORDS_MOST).contains(&words) || at.checked_add(words).is_none() {
-                return Err(format!(
+                return Err(tr!(
                     "invalid range of {words} registers starting at {at}; read 1 to {WORDS_MOST} \
-                     registers below address 65535"
+                     registers below address 65535",
+                    words,
+                    at,
+                    WORDS_MOST
                 ));
             }
         }

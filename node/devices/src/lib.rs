@@ -62,3 +62,8 @@ pub use scan::{Found, ScanTarget, scan};
 pub use snapshot::{
     Arrival, Basis, BillingRegisters, Direction, Frozen, Identity, Register, Snapshot,
 };
+
+/// Translates the messages of this package's errors, which are English by default.
+pub fn set_translator(translator: impl tr::Translator + 'static) {
+    tr::set_translator!(translator);
+}

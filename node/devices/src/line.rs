@@ -7,6 +7,7 @@ use std::pin::Pin;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::task::{Context, Poll};
 use std::time::Duration;
+use tr::tr;
 
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
@@ -111,7 +112,7 @@ pub(crate) async fn open(line: &Line, speech: Speech, options: &Options) -> io::
             let connecting = TcpStream::connect((host.as_str(), *port));
             let stream = tokio::time::timeout(limit, connecting)
                 .await
-                .map_err(|_| io::Error::new(io::ErrorKind::TimedOut, "no response"))??;
+                .map_err(|_| io::Error::new(io::ErrorKind::TimedOut, tr!("no response")))??;
             stream.set_nodelay(true)?;
             Box::new(stream)
         }
@@ -168,7 +169,9 @@ impl Fresh {
                 Poll::Ready(Ok(())) => discarded += buffer.filled().len(),
             }
             if discarded > STALE_BYTES_MAX {
-                return Err(io::Error::other("the device is sending unsolicited data"));
+                return Err(io::Error::other(tr!(
+                    "the device is sending unsolicited data"
+                )));
             }
         }
     }

@@ -14,6 +14,7 @@ use crate::layout::Span;
 use crate::line::{self, Manners};
 use crate::point::Image;
 use crate::profile::RegisterTable;
+use tr::tr;
 
 /// The connection to a Modbus device. It is made when it is needed and made again when it breaks.
 pub(crate) struct Bus {
@@ -187,7 +188,11 @@ impl Bus {
         let response = match answer {
             Ok(Ok(response)) => response,
             Ok(Err(exception)) => {
-                let what = format!("registers {first} to {}", first.saturating_add(count - 1));
+                let what = tr!(
+                    "registers {first} to {}",
+                    first.saturating_add(count - 1),
+                    first
+                );
                 return Err(refusal(at(), what, exception));
             }
             // The answer to an older request, or to somebody else's.
@@ -218,13 +223,17 @@ impl Bus {
                 Ok(words)
             }
             Response::ReadHoldingRegisters(words) | Response::ReadInputRegisters(words) => {
-                let reason = format!("received {} registers, expected {count}", words.len());
+                let reason = tr!(
+                    "received {} registers, expected {count}",
+                    words.len(),
+                    count
+                );
                 Err(Failure::Stray(odd(reason)))
             }
             Response::WriteSingleRegister(..) | Response::WriteMultipleRegisters(..) => {
                 Ok(Vec::new())
             }
-            _ => Err(Failure::Broken(odd("no registers".to_owned()))),
+            _ => Err(Failure::Broken(odd(tr!("no registers")))),
         }
     }
 }

@@ -17,6 +17,7 @@ use crate::record::{self, Record};
 use crate::snapshot::{Arrival, Direction, Register, Snapshot};
 use crate::topics::{Topics, ValueAt};
 use connection::Broker;
+use tr::tr;
 
 /// How long the first read waits for a message.
 const FIRST_MESSAGE: Duration = Duration::from_secs(60);
@@ -113,8 +114,10 @@ impl Listener {
         }
         let state = self.state.borrow_and_update();
         if let (Some(first), Some(other)) = (&state.serial, &state.neighbor) {
-            let reason = format!(
-                "meters {first:?} and {other:?} share this topic; add ?serial=NUMBER to select one"
+            let reason = tr!(
+                "meters {first} and {other} share this topic; add ?serial=NUMBER to select one",
+                first = format!("{first:?}"),
+                other = format!("{other:?}")
             );
             return Err(DeviceError::Address {
                 at: self.at.clone(),

@@ -5,6 +5,7 @@ use wattle_market::units::WattHours;
 
 use crate::number::{Kind, Number, Order};
 use crate::snapshot::{Basis, Direction, Register};
+use tr::tr;
 
 /// Registers as they were read, by the address of the first one of each block.
 #[derive(Debug, Default)]
@@ -163,9 +164,10 @@ impl Point {
             return Ok(None);
         };
         if energy < 0 {
-            return Err(format!(
+            return Err(tr!(
                 "implausible reading of {energy} Wh in register {}",
-                self.start(base)
+                self.start(base),
+                energy
             ));
         }
         let mut register = Register::new(direction, WattHours(energy));
@@ -212,7 +214,13 @@ impl Point {
             Number::Whole(raw) => (factor.whole(raw), factor.whole(1)),
             Number::Real { value, step } => (factor.real(value), factor.real(step)),
         };
-        let odd = || format!("value {number:?} in register {at} is out of range");
+        let odd = || {
+            tr!(
+                "value {number} in register {at} is out of range",
+                number = format!("{number:?}"),
+                at
+            )
+        };
         let sign = |value: i64| match (self.absolute, self.reversed) {
             (true, _) => value.checked_abs(),
             (false, true) => value.checked_neg(),
@@ -253,7 +261,11 @@ impl Ten {
             Some(words) => words[0] as i16,
         };
         if power.abs() > SCALE_MOST {
-            return Err(format!("invalid scale factor 10^{power} in register {at}"));
+            return Err(tr!(
+                "invalid scale factor 10^{power} in register {at}",
+                power,
+                at
+            ));
         }
         let ten = 10_i128.pow(u32::from(power.unsigned_abs()));
         Ok(Some(match power {

@@ -13,6 +13,7 @@ use crate::number::text;
 use crate::point::Image;
 use crate::snapshot::Snapshot;
 use crate::topics::{self, Topics};
+use tr::tr;
 
 /// The profiles that come with this library.
 const EMBEDDED: [(&str, &str); 14] = [
@@ -174,17 +175,21 @@ impl Profile {
     fn from_table(mut table: Table, chosen: &[&str]) -> Result<Profile, String> {
         let variants = match table.remove("variant") {
             Some(Value::Table(variants)) => variants,
-            Some(_) => return Err("`variant` must be a table; use [variant.NAME]".to_owned()),
+            Some(_) => return Err(tr!("`variant` must be a table; use [variant.NAME]")),
             None => Table::new(),
         };
         for name in chosen {
             let Some(Value::Table(variant)) = variants.get(*name) else {
                 let known: Vec<&str> = variants.keys().map(String::as_str).collect();
                 let known = match known.is_empty() {
-                    true => "the profile has no variants".to_owned(),
-                    false => format!("choose one of: {}", known.join(", ")),
+                    true => tr!("the profile has no variants"),
+                    false => tr!("choose one of: {}", known.join(", ")),
                 };
-                return Err(format!("unknown variant {name:?}; {known}"));
+                return Err(tr!(
+                    "unknown variant {name}; {known}",
+                    name = format!("{name:?}"),
+                    known
+                ));
             };
             for (key, value) in variant {
                 // `generation` replaces one register, whereas `register` replaces all of them.
@@ -201,7 +206,10 @@ impl Profile {
         if let Some(recognize) = &head.recognize
             && !(1..=WORDS_MOST).contains(&recognize.words)
         {
-            return Err(format!("`recognize` must read 1 to {WORDS_MOST} words"));
+            return Err(tr!(
+                "`recognize` must read 1 to {WORDS_MOST} words",
+                WORDS_MOST
+            ));
         }
         Ok(Profile { head, layout })
     }
@@ -243,7 +251,7 @@ impl Profiles {
     pub fn add_folder(&mut self, folder: &Path) -> Result<(), DeviceError> {
         let trouble = |reason: std::io::Error| DeviceError::Profile {
             name: folder.display().to_string(),
-            reason: format!("{reason}; check the profile directory"),
+            reason: tr!("{reason}; check the profile directory", reason),
         };
         let entries = std::fs::read_dir(folder).map_err(trouble)?;
         let mut files = Vec::new();
@@ -284,7 +292,7 @@ impl Profiles {
                 let known = self.tables.iter().find(|(known, _)| known == base);
                 let missing = || DeviceError::Profile {
                     name: name.to_owned(),
-                    reason: format!("not found; choose one of: {}", self.list()),
+                    reason: tr!("not found; choose one of: {}", self.list()),
                 };
                 known.ok_or_else(missing)?.1.clone()
             }
@@ -337,12 +345,13 @@ pub(crate) fn read_text(file: &Path) -> Result<String, DeviceError> {
     };
     let size = std::fs::metadata(file).map(|metadata| metadata.len());
     if size.is_ok_and(|size| size > FILE_BYTES_MAX) {
-        return Err(trouble(format!(
+        return Err(trouble(tr!(
             "the file exceeds {} KiB",
             FILE_BYTES_MAX / 1024
         )));
     }
-    std::fs::read_to_string(file).map_err(|error| trouble(format!("{error}; check the file path")))
+    std::fs::read_to_string(file)
+        .map_err(|error| trouble(tr!("{error}; check the file path", error)))
 }
 
 fn parse_table(name: &str, text: &str) -> Result<Table, DeviceError> {

@@ -12,6 +12,7 @@ use crate::device::Device;
 use crate::error::DeviceError;
 use crate::profile::Profiles;
 use crate::snapshot::Snapshot;
+use tr::tr;
 
 /// Hosts that are asked at the same time.
 const AT_ONCE: usize = 32;
@@ -107,24 +108,28 @@ fn parse(text: &str) -> Result<Places, String> {
     let (range, port) = match text.rsplit_once(':') {
         Some((range, port)) if !range.contains(':') || range.ends_with(']') => {
             let port = port.parse().ok().filter(|port| *port != 0);
-            (range, port.ok_or("the port must be 1 to 65535")?)
+            (
+                range,
+                port.ok_or_else(|| tr!("the port must be 1 to 65535"))?,
+            )
         }
         _ => (text, MODBUS_PORT),
     };
-    let hosts = match range.split_once(['/', '-']) {
-        Some((first, end)) if first.parse::<Ipv4Addr>().is_ok() => {
-            let first = first.parse().map_err(|_| "invalid start address")?;
-            range_hosts(first, end, range.contains('/'))?
-        }
-        _ => {
-            let device = format!("tcp://{range}:{port}");
-            DeviceAddress::new(&device).check().map_err(|_| {
-                "expected a host, a network (10.0.0.0/24), a range (10.0.0.10-40) or a serial \
-                 port (/dev/ttyUSB0)"
+    let hosts =
+        match range.split_once(['/', '-']) {
+            Some((first, end)) if first.parse::<Ipv4Addr>().is_ok() => {
+                let first = first.parse().map_err(|_| tr!("invalid start address"))?;
+                range_hosts(first, end, range.contains('/'))?
+            }
+            _ => {
+                let device = format!("tcp://{range}:{port}");
+                DeviceAddress::new(&device).check().map_err(|_| {
+                tr!("expected a host, a network (10.0.0.0/24), a range (10.0.0.10-40) or a serial \
+                 port (/dev/ttyUSB0)")
             })?;
-            vec![range.to_owned()]
-        }
-    };
+                vec![range.to_owned()]
+            }
+        };
     Ok(Places::Hosts { hosts, port })
 }
 
@@ -133,7 +138,8 @@ fn range_hosts(first: Ipv4Addr, end: &str, is_network: bool) -> Result<Vec<Strin
     let number = u32::from(first);
     let (start, last) = if is_network {
         let bits = end.parse::<u32>().ok().filter(|bits| *bits <= 32);
-        let bits = bits.ok_or("the prefix length must be 0 to 32, as in 10.0.0.0/24")?;
+        let bits =
+            bits.ok_or_else(|| tr!("the prefix length must be 0 to 32, as in 10.0.0.0/24"))?;
         let size = 1_u64 << (32 - bits);
         let start = u64::from(number) / size * size;
         // The first and last address of a network are no hosts.
@@ -144,17 +150,18 @@ fn range_hosts(first: Ipv4Addr, end: &str, is_network: bool) -> Result<Vec<Strin
             Ok(last) => number & !0xFF | u32::from(last),
             Err(_) => end
                 .parse::<Ipv4Addr>()
-                .map_err(|_| "invalid end of range")?
+                .map_err(|_| tr!("invalid end of range"))?
                 .into(),
         };
         (u64::from(number), u64::from(last))
     };
     if start > last {
-        return Err("the range ends before it begins".to_owned());
+        return Err(tr!("the range ends before it begins"));
     }
     if last - start >= u64::from(HOSTS_MAX) {
-        return Err(format!(
-            "the range has more than {HOSTS_MAX} hosts; use a smaller range"
+        return Err(tr!(
+            "the range has more than {HOSTS_MAX} hosts; use a smaller range",
+            HOSTS_MAX
         ));
     }
     // Both ends are addresses of 32 bits.

@@ -11,6 +11,7 @@ use crate::layout::{Layout, WORDS_MOST};
 use crate::modbus::Bus;
 use crate::profile::{RegisterTable, split_layout};
 use crate::snapshot::Snapshot;
+use tr::tr;
 
 /// Where a device may keep its list of models.
 const BASES: [u16; 4] = [40_000, 0, 50_000, ACCUENERGY_BASE];
@@ -61,7 +62,7 @@ fn known_models() -> Result<Vec<Known>, String> {
     let text = include_str!("../profiles/sunspec.toml");
     let mut table: Table = text.parse().map_err(|error| format!("{error}"))?;
     let Some(Value::Array(models)) = table.remove("model") else {
-        return Err("no SunSpec models found".to_owned());
+        return Err(tr!("no SunSpec models found"));
     };
     let mut known = Vec::new();
     for model in models {
@@ -97,7 +98,12 @@ fn next(at: u16, id: u16, length: u16) -> Result<Next, String> {
     }
     let next = at.checked_add(2).and_then(|at| at.checked_add(length));
     next.map(Next::Model).ok_or_else(|| {
-        format!("SunSpec model {id} at {at} reports an invalid length of {length} registers")
+        tr!(
+            "SunSpec model {id} at {at} reports an invalid length of {length} registers",
+            id,
+            at,
+            length
+        )
     })
 }
 
@@ -187,7 +193,7 @@ impl SunSpec {
             true => Ok(Some((*at, battery))),
             false => Err(DeviceError::Odd {
                 at: bus.place().at.clone(),
-                reason: "the SunSpec battery model's address has changed".to_owned(),
+                reason: tr!("the SunSpec battery model's address has changed"),
             }),
         }
     }

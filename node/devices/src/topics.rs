@@ -11,6 +11,7 @@ use crate::error::DeviceError;
 use crate::point::Unit;
 use crate::record::find;
 use crate::snapshot::Direction;
+use tr::tr;
 
 /// The files that come with this library.
 pub(crate) const EMBEDDED: [(&str, &str); 7] = [
@@ -121,14 +122,14 @@ impl Topics {
             None if name.ends_with(".toml") => crate::profile::read_text(Path::new(name))?,
             None => {
                 let names = Topics::names();
-                return Err(odd(format!("the available MQTT profiles are {names}")));
+                return Err(odd(tr!("the available MQTT profiles are {names}", names)));
             }
         };
         let topics: Topics = toml::from_str(&text).map_err(|error| odd(error.to_string()))?;
         match topics.total.is_empty() {
-            true => Err(odd(
-                "expected at least one energy register, such as [total.import]".to_owned(),
-            )),
+            true => Err(odd(tr!(
+                "expected at least one energy register, such as [total.import]"
+            ))),
             false => Ok(topics),
         }
     }
@@ -151,7 +152,9 @@ impl Topics {
                 }
                 Ok(())
             }
-            _ => Err("`counts` requires a profile with exactly one energy register".to_owned()),
+            _ => Err(tr!(
+                "`counts` requires a profile with exactly one energy register"
+            )),
         }
     }
 

@@ -3,7 +3,7 @@
 use crate::config::Config;
 use crate::files::Store;
 use crate::meter::MeterError;
-use crate::printed::{Printed, name};
+use crate::printed::{Printed, label, name};
 use crate::stall::own_power;
 use anyhow::{Context as _, bail, ensure};
 use clap::Args;
@@ -11,6 +11,7 @@ use std::fmt::Write as _;
 use std::fs;
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
+use tr::tr;
 use wattle_client::{durable, keyfile};
 use wattle_devices::{Basis, Device, DeviceAddress, Direction, Snapshot};
 
@@ -39,15 +40,18 @@ pub(crate) struct AddArgs {
 fn pair(text: &str) -> Result<(Direction, u32), String> {
     let (total, id) = text
         .split_once('=')
-        .ok_or("expected TOTAL=ID, such as import=3")?;
+        .ok_or_else(|| tr!("expected TOTAL=ID, such as import=3"))?;
     let odd = || {
-        format!(
-            "unknown energy register {total:?}; use import, export, generation, charge or \
-             discharge"
+        tr!(
+            "unknown energy register {total}; use import, export, generation, charge or \
+             discharge",
+            total = format!("{total:?}")
         )
     };
     let direction = total.parse().map_err(|()| odd())?;
-    let id = id.parse().map_err(|_| format!("invalid meter ID {id:?}"))?;
+    let id = id
+        .parse()
+        .map_err(|_| tr!("invalid meter ID {id}", id = format!("{id:?}")))?;
     Ok((direction, id))
 }
 
@@ -62,7 +66,14 @@ pub(crate) async fn run(args: &AddArgs) -> anyhow::Result<()> {
         }
         Err(error) => {
             let file = args.config.display();
-            bail!("cannot read {file}: {error}; pass --node URL to create it");
+            bail!(
+                "{}",
+                tr!(
+                    "cannot read {file}: {error}; pass --node URL to create it",
+                    file,
+                    error
+                )
+            );
         }
     };
     let existing = Config::parse(&args.config, &text)?;
@@ -82,9 +93,12 @@ pub(crate) async fn run(args: &AddArgs) -> anyhow::Result<()> {
             .is_some_and(|it| it.energy.0 == 0);
         if is_zero && own_power(&snapshot, *direction, 1).is_some_and(|watts| watts > 0) {
             eprintln!(
-                "warning: the {} counter is zero although power flows; compare it with the display, \
-                 because a counter that does not move is never billed",
-                name(*direction)
+                "{}",
+                tr!(
+                    "warning: the {} counter is zero although power flows; compare it with the \
+                     display, because a counter that does not move is never billed",
+                    label(*direction)
+                )
             );
         }
     }
@@ -112,16 +126,19 @@ pub(crate) async fn run(args: &AddArgs) -> anyhow::Result<()> {
     if needs_connection {
         writeln!(
             output,
-            "these meters need a point that is registered with --metering connection"
+            "{}",
+            tr!("these meters need a point that is registered with --metering connection")
         )?;
     }
-    writeln!(
-        output,
-        "start or restart the gateway now, so that it reads the meters at their starting \
-         boundary:\n  wattle-gateway run --config {0}\nthe registers above are provisional; two \
-         minutes after that boundary, get the final ones:\n  wattle meter opening --config {0}",
-        args.config.display()
-    )?;
+    let file = args.config.display();
+    let start = tr!(
+        "start or restart the gateway now, so that it reads the meters at their starting boundary:"
+    );
+    let finish = tr!(
+        "the registers above are provisional; two minutes after that boundary, get the final ones:"
+    );
+    writeln!(output, "{start}\n  wattle-gateway run --config {file}")?;
+    writeln!(output, "{finish}\n  wattle meter opening --config {file}")?;
     Ok(())
 }
 
@@ -131,7 +148,7 @@ pub(crate) fn check_total(
     direction: Direction,
     allow_hybrid_generation: bool,
 ) -> anyhow::Result<()> {
-    let missing = || format!("the device does not report {} energy", name(direction));
+    let missing = || tr!("the device does not report {} energy", label(direction));
     let basis = snapshot.register(direction).with_context(missing)?.basis;
     ensure!(
         basis != Basis::IncludesBattery || allow_hybrid_generation,
@@ -162,7 +179,7 @@ fn section(args: &AddArgs, at: &str, profile: Option<&str>) -> String {
 fn write(file: &Path, text: &str) -> anyhow::Result<Config> {
     let config = Config::parse(file, text)?;
     let written = durable::replace(file, text.as_bytes());
-    written.with_context(|| format!("cannot write {}", file.display()))?;
+    written.with_context(|| tr!("cannot write {}", file.display()))?;
     Ok(config)
 }
 
@@ -187,10 +204,13 @@ fn registration(
     let register = snapshot
         .register(direction)
         .map_or(0, |register| register.energy.0);
+    let advice = tr!(
+        "ask the registrar to register meter {} with its point and rating:",
+        meter
+    );
     Ok(format!(
-        "ask the registrar to register meter {meter} with its point and rating:\n  wattle \
-         metering install --id {meter} --point POINT --kind {kind} --rated POWER --register \
-         {register}Wh --meter-key {}",
+        "{advice}\n  wattle metering install --id {meter} --point POINT --kind {kind} --rated \
+         POWER --register {register}Wh --meter-key {}",
         key.public()
     ))
 }

@@ -7,6 +7,7 @@ use std::net::SocketAddr;
 use std::num::NonZeroI32;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
+use tr::tr;
 use wattle_client::clock::{ClockSettings, SPEED_MAX};
 use wattle_client::{Client, Trust};
 use wattle_devices::{DeviceAddress, Direction, Profiles};
@@ -135,9 +136,9 @@ impl Config {
             file: file.to_owned(),
             reason,
         };
-        let size = std::fs::metadata(file).map_err(|e| odd(format!("{e}; check the path")))?;
+        let size = std::fs::metadata(file).map_err(|e| odd(tr!("{e}; check the path", e)))?;
         if size.len() > FILE_BYTES_MAX {
-            return Err(odd("the configuration file is too large".to_owned()));
+            return Err(odd(tr!("the configuration file is too large")));
         }
         let text = std::fs::read_to_string(file).map_err(|error| odd(error.to_string()))?;
         Config::parse(file, &text)
@@ -181,10 +182,17 @@ impl Written {
         let ca = ca.transpose().map_err(|error| format!("ca: {error}"))?;
         let speed_min = self.clock.speed_min();
         if !(speed_min..=SPEED_MAX).contains(&self.clock.speed) {
-            return Err(format!("clock.speed must be {speed_min} to {SPEED_MAX}"));
+            return Err(tr!(
+                "clock.speed must be {speed_min} to {SPEED_MAX}",
+                speed_min,
+                SPEED_MAX
+            ));
         }
         if self.device.len() > DEVICES_MAX {
-            return Err(format!("a gateway supports at most {DEVICES_MAX} devices"));
+            return Err(tr!(
+                "a gateway supports at most {DEVICES_MAX} devices",
+                DEVICES_MAX
+            ));
         }
         let mut profiles = Profiles::embedded().map_err(|error| error.to_string())?;
         if let Some(own) = &self.profiles {
@@ -207,24 +215,29 @@ impl Written {
             }
             device
                 .check(&profiles, grids.contains(&at))
-                .map_err(|reason| format!("device {at}: {reason}"))?;
+                .map_err(|reason| tr!("device {at}: {reason}", at, reason))?;
             if let Some(battery) = &device.battery {
                 if !names.insert(battery.name.clone()) {
-                    return Err(format!(
+                    return Err(tr!(
                         "device {at}: duplicate battery name {}",
-                        battery.name
+                        battery.name,
+                        at
                     ));
                 }
                 if let Some(grid) = battery.grid.as_ref().filter(|grid| !places.contains(*grid)) {
-                    return Err(format!(
-                        "device {at}: the battery's grid meter {grid} is not a configured device"
+                    return Err(tr!(
+                        "device {at}: the battery's grid meter {grid} is not a configured device",
+                        at,
+                        grid
                     ));
                 }
             }
             for meter in device.meters.values() {
                 if !taken.insert(*meter) {
-                    return Err(format!(
-                        "device {at}: meter {meter} is already assigned to a device"
+                    return Err(tr!(
+                        "device {at}: meter {meter} is already assigned to a device",
+                        at,
+                        meter
                     ));
                 }
             }
@@ -294,10 +307,10 @@ impl DeviceConfig {
         self.battery.as_ref().map_or(Ok(()), BatteryConfig::check)?;
         // A battery may be steered though its meters are elsewhere.
         if self.meters.is_empty() && self.battery.is_none() && !is_grid_meter {
-            return Err("assign a meter ID, such as `meters = { import = 3 }`".to_owned());
+            return Err(tr!("assign a meter ID, such as `meters = { import = 3 }`"));
         }
         if !(1..=900).contains(&self.every_s) {
-            return Err("every_s must be 1 to 900 seconds".to_owned());
+            return Err(tr!("every_s must be 1 to 900 seconds"));
         }
         Ok(())
     }

@@ -5,6 +5,7 @@ use crate::config::{map_files, profile_file};
 use anyhow::Context as _;
 use std::fs;
 use std::path::{Path, PathBuf};
+use tr::tr;
 use wattle_client::durable;
 
 /// The `files` directory of a gateway.
@@ -28,8 +29,7 @@ impl Store {
     /// Copies a file without replacing a different one, and returns its path for the configuration.
     pub(crate) fn file(&self, file: &str) -> anyhow::Result<String> {
         let source = self.source.join(file);
-        let bytes =
-            fs::read(&source).with_context(|| format!("cannot read {}", source.display()))?;
+        let bytes = fs::read(&source).with_context(|| tr!("cannot read {}", source.display()))?;
         let name = source.file_name().unwrap_or_default().to_string_lossy();
         let (mut copy, mut number) = (self.folder.join(&*name), 1);
         while fs::read(&copy).is_ok_and(|other| other != bytes) {
@@ -38,7 +38,7 @@ impl Store {
         }
         durable::create_folder(&self.folder)
             .and_then(|()| durable::replace(&copy, &bytes))
-            .with_context(|| format!("cannot write {}", copy.display()))?;
+            .with_context(|| tr!("cannot write {}", copy.display()))?;
         Ok(copy
             .strip_prefix(&self.home)
             .unwrap_or(&copy)

@@ -160,10 +160,10 @@ pub enum MeterError {
     )]
     Swapped,
     /// The generation register is not solar generation.
-    #[error(
+    #[error("{}", tr::tr!(
         "this inverter's generation register includes battery flows and cannot be billed as solar; \
          use a separate solar meter, or see \"Hybrid inverters\" in docs/reference/devices.md"
-    )]
+    ))]
     IncludesBattery,
     /// DC generation would be credited with the inverter's losses.
     #[error(

@@ -10,20 +10,23 @@ use anyhow::{Context as _, ensure};
 use std::fs::{self, File};
 use std::path::Path;
 use toml::{Table, Value};
+use tr::tr;
 use wattle_client::durable;
 
 pub(crate) fn run(from: &Path, to: &Path) -> anyhow::Result<()> {
     let old = Config::load(from)?;
     ensure!(
         !to.exists(),
-        "{} already exists; merge the two configurations by hand",
-        to.display()
+        tr!(
+            "{} already exists; merge the two configurations by hand",
+            to.display()
+        )
     );
     durable::create_folder(&old.data_dir)?;
     let lock = File::create(old.data_dir.join(LOCK_FILE))?;
     ensure!(
         lock.try_lock().is_ok(),
-        "the gateway is running; stop it first"
+        tr!("the gateway is running; stop it first")
     );
     let (source, data_dir) = (from.with_file_name(""), to.with_file_name("gateway"));
     durable::create_folder(&data_dir)?;
@@ -31,7 +34,7 @@ pub(crate) fn run(from: &Path, to: &Path) -> anyhow::Result<()> {
         !data_dir
             .canonicalize()?
             .starts_with(old.data_dir.canonicalize()?),
-        "the new data directory is within the old one; choose another directory"
+        tr!("the new data directory is within the old one; choose another directory")
     );
     let meters = old.devices.iter().flat_map(|device| device.meters.values());
     let keys: Vec<String> = meters.map(|id| format!("meter-{id}.pem")).collect();
@@ -78,7 +81,14 @@ pub(crate) fn run(from: &Path, to: &Path) -> anyhow::Result<()> {
         ];
         // A device that was already broken does not hold up the others.
         for error in results.into_iter().filter_map(Result::err) {
-            eprintln!("warning: {error:#}; correct the path in {}", to.display());
+            eprintln!(
+                "{}",
+                tr!(
+                    "warning: {error}; correct the path in {}",
+                    to.display(),
+                    error = format!("{error:#}")
+                )
+            );
         }
     }
     let text = table.to_string();
@@ -89,7 +99,7 @@ pub(crate) fn run(from: &Path, to: &Path) -> anyhow::Result<()> {
     for key in keys.iter().filter(|key| data_dir.join(key).exists()) {
         fs::remove_file(old.data_dir.join(key))?;
     }
-    println!("moved the gateway to {}", to.display());
+    println!("{}", tr!("moved the gateway to {}", to.display()));
     Ok(())
 }
 
@@ -115,7 +125,7 @@ fn copy(from: &Path, to: &Path, is_wanted: &dyn Fn(&Path) -> bool) -> anyhow::Re
         }
     } else if from.is_file() {
         let copied = fs::read(from).and_then(|bytes| durable::replace(to, &bytes));
-        copied.with_context(|| format!("cannot copy {}", from.display()))?;
+        copied.with_context(|| tr!("cannot copy {}", from.display()))?;
     }
     Ok(())
 }

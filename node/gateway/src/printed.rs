@@ -2,8 +2,10 @@
 
 use serde::Serialize;
 use std::fmt::{self, Display, Formatter};
+use tr::tr;
+use unicode_width::UnicodeWidthStr as _;
 use wattle_client::battery::{BatteryState, Limit};
-use wattle_devices::{Basis, DeviceAddress, Direction, Found, Snapshot};
+use wattle_devices::{Basis, DeviceAddress, Direction, Found, Register, Snapshot};
 use wattle_words::{moment, shown};
 
 /// A device with what it says.
@@ -24,71 +26,90 @@ impl<'a> From<&'a Found> for Printed<'a> {
 
 impl Display for Printed<'_> {
     fn fmt(&self, formatter: &mut Formatter<'_>) -> fmt::Result {
-        let profile = self.address.profile.as_deref().unwrap_or("not recognized");
+        let profile = self.address.profile.clone();
+        let profile = profile.unwrap_or_else(|| tr!("not recognized"));
         writeln!(formatter, "{}  ({profile})", self.address.at)?;
         let Some(snapshot) = self.snapshot else {
-            return writeln!(
-                formatter,
-                "  the device responded; specify its profile with --profile NAME"
-            );
+            let advice = tr!("the device responded; specify its profile with --profile NAME");
+            return writeln!(formatter, "  {advice}");
+        };
+        // Devices leave out what they do not know.
+        let mut line = |name: String, value: Option<String>| match value.as_deref().map(str::trim) {
+            None | Some("") => Ok(()),
+            Some(value) => {
+                let padding = 11_usize.saturating_sub(name.width());
+                writeln!(formatter, "  {name}{:padding$} {value}", "")
+            }
         };
         let identity = &snapshot.identity;
         let parts = [&identity.manufacturer, &identity.model, &identity.serial];
         let parts: Vec<&str> = parts.into_iter().map(|part| part.trim()).collect();
         let known: Vec<&str> = parts.into_iter().filter(|part| !part.is_empty()).collect();
-        line(formatter, "device", &known.join(" "))?;
-        for register in &snapshot.registers {
-            let note = match register.basis {
-                Basis::IncludesBattery => " (includes battery flows; not billable as solar)",
-                Basis::PvInput => " (DC input)",
-                _ => "",
+        line(tr!("device" => "device"), Some(known.join(" ")))?;
+        for Register {
+            direction,
+            energy,
+            basis,
+            ..
+        } in &snapshot.registers
+        {
+            let value = match basis {
+                Basis::IncludesBattery => {
+                    tr!("{} (includes battery flows; not billable as solar)", energy)
+                }
+                Basis::PvInput => tr!("{} (DC input)", energy),
+                _ => energy.to_string(),
             };
-            line(
-                formatter,
-                name(register.direction),
-                &format!("{}{note}", register.energy),
-            )?;
+            line(label(*direction), Some(value))?;
         }
-        let power = |watts| with_way(watts, ["toward the grid", "0.000 kW", "from the grid"]);
+        line(tr!("device" => "power"), snapshot.power_w.map(own_power))?;
         line(
-            formatter,
-            "power",
-            &snapshot.power_w.map_or_else(String::new, power),
+            tr!("device" => "connection"),
+            snapshot.grid_w.map(grid_power),
         )?;
-        let grid = |watts| with_way(watts, GRID_WAYS);
+        let battery = snapshot.battery.map(|battery| match battery.power_w {
+            Some(watts) => format!("{} %, {}", battery.level, battery_power(watts)),
+            None => format!("{} %", battery.level),
+        });
+        line(tr!("device" => "battery"), battery)?;
+        let clock = snapshot.clock.and_then(|clock| u64::try_from(clock).ok());
+        line(tr!("device" => "clock"), clock.map(moment::seconds_text))?;
         line(
-            formatter,
-            "connection",
-            &snapshot.grid_w.map_or_else(String::new, grid),
-        )?;
-        if let Some(battery) = snapshot.battery {
-            let power = |watts| format!(", {}", with_way(watts, BATTERY_WAYS));
-            let power = battery.power_w.map_or_else(String::new, power);
-            line(formatter, "battery", &format!("{} %{power}", battery.level))?;
-        }
-        if let Some(clock) = snapshot.clock.and_then(|clock| u64::try_from(clock).ok()) {
-            line(formatter, "clock", &moment::seconds_text(clock))?;
-        }
-        line(
-            formatter,
-            "state",
-            snapshot.state.as_deref().unwrap_or_default(),
+            tr!("device" => "state"),
+            snapshot
+                .state
+                .as_deref()
+                .map(|state| tr!("device" => state)),
         )
     }
 }
 
-/// What a power means below, at and above zero.
-const GRID_WAYS: [&str; 3] = ["to the grid", "no grid import", "from the grid"];
-const BATTERY_WAYS: [&str; 3] = ["given", "rests", "taken"];
+fn kilowatts(watts: i64) -> String {
+    shown::kwh(watts.unsigned_abs().into())
+}
 
-/// A power and its direction.
-fn with_way(watts: i64, [below, zero, above]: [&str; 3]) -> String {
-    let way = match watts {
-        ..0 => below,
-        0 => return zero.to_owned(),
-        1.. => above,
-    };
-    format!("{} kW {way}", shown::kwh(watts.unsigned_abs().into()))
+fn own_power(watts: i64) -> String {
+    match watts {
+        ..0 => tr!("{} kW toward the grid", kilowatts(watts)),
+        0 => "0.000 kW".to_owned(),
+        1.. => grid_power(watts),
+    }
+}
+
+fn grid_power(watts: i64) -> String {
+    match watts {
+        ..0 => tr!("{} kW to the grid", kilowatts(watts)),
+        0 => tr!("no grid import"),
+        1.. => tr!("{} kW from the grid", kilowatts(watts)),
+    }
+}
+
+fn battery_power(watts: i64) -> String {
+    match watts {
+        ..0 => tr!("{} kW given", kilowatts(watts)),
+        0 => tr!("rests"),
+        1.. => tr!("{} kW taken", kilowatts(watts)),
+    }
 }
 
 /// A battery in one line.
@@ -97,40 +118,43 @@ pub(crate) struct PrintedBattery<'a>(pub(crate) &'a BatteryState);
 impl Display for PrintedBattery<'_> {
     fn fmt(&self, formatter: &mut Formatter<'_>) -> fmt::Result {
         let state = self.0;
-        write!(formatter, "{}:", state.battery)?;
-        match state.level {
-            Some(level) => write!(formatter, " {level} %")?,
-            None => formatter.write_str(" no recent state of charge")?,
-        }
+        let level = state.level.map(|level| format!("{level} %"));
+        let level = level.unwrap_or_else(|| tr!("no recent state of charge"));
+        write!(formatter, "{}: {level}", state.battery)?;
         if let Some(watts) = state.power_w {
-            write!(formatter, ", {}", with_way(watts, BATTERY_WAYS))?;
+            write!(formatter, ", {}", battery_power(watts))?;
         }
         if let Some(watts) = state.grid_w {
-            write!(formatter, "; {}", with_way(watts, GRID_WAYS))?;
+            write!(formatter, "; {}", grid_power(watts))?;
         }
         if let Some(fault) = &state.fault {
-            write!(formatter, "; last setpoint failed ({fault})")?;
+            write!(formatter, "; {}", tr!("last setpoint failed ({})", fault))?;
         }
-        match state.told_w {
+        let control = match state.told_w {
             _ if state.releasing => {
-                return formatter.write_str("; release NOT confirmed, retrying");
+                return write!(formatter, "; {}", tr!("release NOT confirmed, retrying"));
             }
-            Some(watts) => write!(formatter, "; told: {}", with_way(watts, BATTERY_WAYS))?,
-            None => formatter.write_str("; under device control")?,
-        }
-        match state.limit {
-            Some(Limit::Power) => formatter.write_str(" (power limit reached)"),
-            Some(Limit::Level) => formatter.write_str(" (state of charge limit reached)"),
-            _ => Ok(()),
-        }
+            Some(watts) => tr!("told: {}", battery_power(watts)),
+            None => tr!("under device control"),
+        };
+        let control = match state.limit {
+            Some(Limit::Power) => tr!("{} (power limit reached)", control),
+            Some(Limit::Level) => tr!("{} (state of charge limit reached)", control),
+            _ => control,
+        };
+        write!(formatter, "; {control}")
     }
 }
 
-/// Devices leave out what they do not know.
-fn line(formatter: &mut Formatter<'_>, name: &str, value: &str) -> fmt::Result {
-    match value.trim() {
-        "" => Ok(()),
-        value => writeln!(formatter, "  {name:<11} {value}"),
+/// The name of an energy register, in the current language.
+pub(crate) fn label(direction: Direction) -> String {
+    match direction {
+        Direction::Import => tr!("device" => "import"),
+        Direction::Export => tr!("device" => "export"),
+        Direction::Generation => tr!("device" => "generation"),
+        Direction::Charge => tr!("device" => "charge"),
+        Direction::Discharge => tr!("device" => "discharge"),
+        _ => tr!("device" => "total"),
     }
 }
 

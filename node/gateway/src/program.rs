@@ -14,10 +14,12 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use tokio::signal::unix::{SignalKind, signal};
+use tr::tr;
 use tracing_subscriber::EnvFilter;
 use wattle_client::battery::{self, Order, Question};
 use wattle_client::durable;
 use wattle_devices::{Device, DeviceAddress, Profiles, ScanTarget, scan};
+use wattle_words::language::{self, Language, Spoken};
 
 /// Says in the data folder where a started gateway listens.
 const READY_FILE: &str = "gateway.json";
@@ -28,6 +30,9 @@ const READY_FILE: &str = "gateway.json";
 struct Arguments {
     #[command(subcommand)]
     command: Command,
+    /// Output language; JSON is not translated [default: from the locale]
+    #[arg(long, global = true, value_name = "LANGUAGE", value_parser = ["en", "zh"])]
+    lang: Option<String>,
 }
 
 #[derive(Debug, Subcommand)]
@@ -135,7 +140,7 @@ fn units(text: &str) -> Result<Units, String> {
         .map(|(first, last)| first..=last);
     let units: Units = range.into_iter().flatten().collect();
     match units.is_empty() {
-        true => Err("expected unit IDs from 0 to 247, such as 3 or 1-5".to_owned()),
+        true => Err(tr!("expected unit IDs from 0 to 247, such as 3 or 1-5")),
         false => Ok(units),
     }
 }
@@ -143,17 +148,31 @@ fn units(text: &str) -> Result<Units, String> {
 /// Runs the program with its arguments, of which the first is its name: 0 after a success or a stop
 /// that was asked for, 1 after a failure, 2 for wrong usage. `version` is what `--version` tells.
 pub fn main(version: &'static str, arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
-    let arguments: Arguments = match wattle_program::parse(version, arguments) {
+    let typed: Vec<OsString> = arguments.into_iter().collect();
+    let chosen = Language::chosen(&typed, |name| std::env::var_os(name));
+    wattle_client::set_translator(Spoken);
+    wattle_devices::set_translator(Spoken);
+    wattle_words::speaks_here();
+    tr::set_translator!(Spoken);
+    let parsed = language::within(chosen, || match chosen {
+        Language::English => wattle_program::parse(version, typed),
+        Language::Chinese => wattle_program::parse_in(version, typed, &language::translated),
+    });
+    let arguments: Arguments = match parsed {
         Ok(arguments) => arguments,
         Err(code) => return code,
     };
+    // The service's messages go to logs, monitors and nodes, whatever the machine's locale.
+    if !matches!(arguments.command, Command::Run { .. }) {
+        language::speak(chosen);
+    }
     log_to_stderr();
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(2)
         .enable_all()
         .build();
     let result = runtime
-        .context("cannot start the runtime")
+        .with_context(|| tr!("cannot start the runtime"))
         .and_then(|runtime| runtime.block_on(arguments.command.run()));
     match result {
         Ok(()) => ExitCode::SUCCESS,
@@ -244,16 +263,17 @@ fn print_profile(name: Option<&str>) -> anyhow::Result<()> {
         for (name, text) in Profiles::files() {
             let title = text.lines().find_map(|line| line.strip_prefix("title = "));
             let title = title.unwrap_or_default().trim_matches('"');
-            writeln!(output, "{name:<25} {title}")?;
+            writeln!(output, "{name:<25} {}", language::translated(title))?;
         }
         return Ok(());
     };
     let found = Profiles::files().find(|(known, _)| *known == name);
     let (_, text) = found.with_context(|| {
         let names: Vec<&str> = Profiles::files().map(|(name, _)| name).collect();
-        format!(
-            "unknown profile {name:?}; choose one of: {}",
-            names.join(", ")
+        tr!(
+            "unknown profile {name}; choose one of: {}",
+            names.join(", "),
+            name = format!("{name:?}")
         )
     })?;
     output.write_all(text.as_bytes())?;
@@ -309,7 +329,7 @@ async fn check(file: &Path) -> anyhow::Result<()> {
                     let is_allowed = configured.allow_hybrid_generation;
                     if let Err(error) = add::check_total(&snapshot, *direction, is_allowed) {
                         failed += 1;
-                        eprintln!("meter {meter}: {error}");
+                        eprintln!("{}", tr!("meter {meter}: {error}", meter, error));
                     }
                 }
             }
@@ -321,7 +341,10 @@ async fn check(file: &Path) -> anyhow::Result<()> {
     }
     anyhow::ensure!(
         failed == 0,
-        "cannot read {failed} of the configured devices or meters"
+        tr!(
+            "cannot read {failed} of the configured devices or meters",
+            failed
+        )
     );
     Ok(())
 }
@@ -340,7 +363,7 @@ async fn look_around(target: &ScanTarget, json: bool) -> anyhow::Result<()> {
     printing?;
     anyhow::ensure!(
         count > 0,
-        "no devices responded; check the power, cabling, address and serial settings"
+        tr!("no devices responded; check the power, cabling, address and serial settings")
     );
     if json {
         let printed: Vec<Printed<'_>> = found.iter().map(Printed::from).collect();

@@ -6,6 +6,7 @@ use crate::meter::{Kept, Opening};
 use anyhow::{Context as _, ensure};
 use std::io::{self, Write as _};
 use std::path::Path;
+use tr::tr;
 use wattle_formats::registration::MeterId;
 
 /// The stored state of each configured meter, if it has any.
@@ -22,7 +23,7 @@ fn meters(config: &Path) -> anyhow::Result<Vec<(MeterId, Option<Kept>)>> {
         };
         Ok((
             MeterId(*id),
-            kept.with_context(|| format!("cannot read {}", file.display()))?,
+            kept.with_context(|| tr!("cannot read {}", file.display()))?,
         ))
     };
     config
@@ -44,16 +45,23 @@ pub(crate) fn opening(config: &Path) -> anyhow::Result<()> {
         match kept.map_or(Opening::Unknown, |kept| kept.opening) {
             Opening::Unknown => waiting.push(id.to_string()),
             Opening::Missed => eprintln!(
-                "meter {id}: not read at its starting boundary, so the registered value applies"
+                "{}",
+                tr!(
+                    "meter {id}: not read at its starting boundary, so the registered value \
+                     applies",
+                    id
+                )
             ),
-            _ => eprintln!("meter {id}: nothing to correct"),
+            _ => eprintln!("{}", tr!("meter {id}: nothing to correct", id)),
         }
     }
     ensure!(
         waiting.is_empty(),
-        "no opening register yet for meter {}; keep the gateway running, and try again two \
-         minutes after the registered start",
-        waiting.join(", ")
+        tr!(
+            "no opening register yet for meter {}; keep the gateway running, and try again two \
+             minutes after the registered start",
+            waiting.join(", ")
+        )
     );
     Ok(())
 }
@@ -86,8 +94,10 @@ pub(crate) fn billing(config: &Path, date: Option<&str>) -> anyhow::Result<()> {
         .collect();
     ensure!(
         !rows.is_empty(),
-        "no billing registers were collected for that day; use a date such as 2026-04-01 within \
-         the last 70 days, and check that the meters have such registers"
+        tr!(
+            "no billing registers were collected for that day; use a date such as 2026-04-01 \
+             within the last 70 days, and check that the meters have such registers"
+        )
     );
     let kilo = |value: Option<i64>| {
         value.map_or_else(String::new, |value| {
@@ -107,9 +117,17 @@ pub(crate) fn billing(config: &Path, date: Option<&str>) -> anyhow::Result<()> {
             let note = read
                 .values
                 .demand_w
-                .map(|_| format!(" (maximum demand {demand} kW)"));
+                .map(|_| tr!(" (maximum demand {demand} kW)", demand));
             let note = note.unwrap_or_default();
-            eprintln!("meter {id}: omitted, because the ledger has no total for {date}{note}");
+            eprintln!(
+                "{}",
+                tr!(
+                    "meter {id}: omitted, because the ledger has no total for {date}{note}",
+                    id,
+                    date,
+                    note
+                )
+            );
             continue;
         };
         let bands = [0, 1, 2, 3, 4].map(|band| kilo(read.values.bands.map(|all| all[band].0)));

@@ -12,6 +12,7 @@ pub mod pattern;
 use std::borrow::Cow;
 use std::cell::Cell;
 use std::collections::BTreeMap;
+use std::ffi::{OsStr, OsString};
 use std::sync::OnceLock;
 
 pub use tr::{set_translator, tr};
@@ -26,6 +27,27 @@ pub enum Language {
 }
 
 impl Language {
+    /// The language that `--lang` names, or else the locale's. The flag is found before the
+    /// arguments are parsed, because the parser's messages are translated too.
+    pub fn chosen(typed: &[OsString], env: impl Fn(&str) -> Option<OsString>) -> Language {
+        let flag = typed.iter().enumerate().find_map(|(place, word)| {
+            match word.to_str()?.strip_prefix("--lang")? {
+                "" => typed.get(place + 1)?.to_str(),
+                value => value.strip_prefix('='),
+            }
+        });
+        let locale = ["LC_ALL", "LC_MESSAGES", "LANG"]
+            .into_iter()
+            .find_map(|name| env(name).filter(|value| !value.is_empty()));
+        let locale = locale.as_deref().and_then(OsStr::to_str);
+        match flag.map(str::to_ascii_lowercase).as_deref() {
+            Some("zh") => Language::Chinese,
+            Some("en") => Language::English,
+            _ if locale.is_some_and(|locale| locale.starts_with("zh")) => Language::Chinese,
+            _ => Language::English,
+        }
+    }
+
     /// Its name in HTML.
     pub fn code(self) -> &'static str {
         match self {
@@ -170,5 +192,24 @@ mod tests {
         let both = || [tr!("column" => "enrolled"), tr!("enrolled")];
         assert_eq!(both(), ["enrolled", "enrolled"]);
         assert_eq!(within(Language::Chinese, both), ["是否加入", "已加入"]);
+    }
+
+    #[test]
+    fn the_flag_goes_before_the_locale_and_english_is_the_default() {
+        let of = |line: &str, locale: &[(&str, &str)]| {
+            let typed: Vec<OsString> = line.split(' ').map(OsString::from).collect();
+            Language::chosen(&typed, |name| {
+                let found = locale.iter().find(|(key, _)| *key == name);
+                found.map(|(_, value)| OsString::from(value))
+            })
+        };
+        assert_eq!(of("wattle balance", &[]), Language::English);
+        assert_eq!(of("wattle", &[("LANG", "zh_CN.UTF-8")]), Language::Chinese);
+        let mixed = [("LC_ALL", "C"), ("LANG", "zh_CN.UTF-8")];
+        assert_eq!(of("wattle", &mixed), Language::English);
+        let empty = [("LC_ALL", ""), ("LANG", "zh_CN.UTF-8")];
+        assert_eq!(of("wattle", &empty), Language::Chinese);
+        assert_eq!(of("wattle --lang zh balance", &[]), Language::Chinese);
+        assert_eq!(of("wattle balance --lang=en", &empty), Language::English);
     }
 }

@@ -3,6 +3,7 @@
 
 use jiff::civil::DateTime;
 use jiff::tz::Offset;
+use tr::tr;
 
 /// The number that `bytes` have. An error says which byte has no digits.
 pub(crate) fn digits(bytes: &[u8]) -> Result<i64, String> {
@@ -10,12 +11,12 @@ pub(crate) fn digits(bytes: &[u8]) -> Result<i64, String> {
     for byte in bytes.iter().rev() {
         let (high, low) = (byte >> 4, byte & 0x0F);
         if high > 9 || low > 9 {
-            return Err(format!("invalid BCD byte {byte:02X}"));
+            return Err(tr!("invalid BCD byte {byte}", byte = format!("{byte:02X}")));
         }
         number = number
             .checked_mul(100)
             .and_then(|number| number.checked_add(i64::from(high * 10 + low)))
-            .ok_or("the number is too long")?;
+            .ok_or_else(|| tr!("the number is too long"))?;
     }
     Ok(number)
 }
@@ -42,7 +43,7 @@ pub(crate) fn time(parts: [u8; 6], zone_s: i64) -> Result<i64, String> {
     let [second, minute, hour, day, month, year] = numbers;
     let local = DateTime::new(2000 + i16::from(year), month, day, hour, minute, second, 0)
         .and_then(|local| Offset::UTC.to_timestamp(local))
-        .map_err(|error| format!("invalid clock value: {error}"))?;
+        .map_err(|error| tr!("invalid clock value: {error}", error))?;
     Ok(local.as_second() - zone_s)
 }
 

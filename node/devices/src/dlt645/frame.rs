@@ -4,6 +4,7 @@
 //! is sent with 0x33 added, and the check sum is the sum of all bytes before it.
 
 use thiserror::Error;
+use tr::tr;
 
 /// Bytes of a frame beside its data.
 const AROUND: usize = 12;
@@ -39,7 +40,7 @@ pub struct Frame {
 #[non_exhaustive]
 pub enum FrameError {
     /// The frame is not complete; read on.
-    #[error("incomplete frame")]
+    #[error("{}", tr!("incomplete frame"))]
     Short,
     /// There is no frame at this place.
     #[error("{0}")]
@@ -54,12 +55,15 @@ impl Frame {
     pub fn parse(bytes: &[u8]) -> Result<(Frame, usize), FrameError> {
         let odd = |reason: String| Err(FrameError::Odd(reason));
         if bytes.first().is_some_and(|byte| *byte != START) {
-            return odd(format!("invalid start byte {:02X}: expected 68", bytes[0]));
+            return odd(tr!(
+                "invalid start byte {}: expected 68",
+                format!("{:02X}", bytes[0])
+            ));
         }
         if bytes.get(7).is_some_and(|byte| *byte != START) {
-            return odd(format!(
-                "invalid second start byte {:02X}: expected 68",
-                bytes[7]
+            return odd(tr!(
+                "invalid second start byte {}: expected 68",
+                format!("{:02X}", bytes[7])
             ));
         }
         let Some(length) = bytes.get(9) else {
@@ -72,7 +76,11 @@ impl Frame {
         let (sum, end) = (frame[size - 2], frame[size - 1]);
         let right = check_sum(&frame[..size - 2]);
         if end != END || sum != right {
-            return odd(format!("invalid checksum {sum:02X}: expected {right:02X}"));
+            return odd(tr!(
+                "invalid checksum {sum}: expected {right}",
+                sum = format!("{sum:02X}"),
+                right = format!("{right:02X}")
+            ));
         }
         let mut meter = [0; 6];
         meter.copy_from_slice(&frame[1..7]);

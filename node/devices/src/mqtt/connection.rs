@@ -25,6 +25,7 @@ use tokio_rustls::rustls::{ClientConfig, RootCertStore, crypto};
 use crate::address::{Line, Place};
 use crate::error::DeviceError;
 use crate::line::Stream;
+use tr::tr;
 
 /// The time between pings, and the time allowed for any response.
 const PING: Duration = Duration::from_secs(10);
@@ -48,7 +49,7 @@ impl Broker {
             reason,
         };
         let Line::Tcp { host, port } = place.line.clone() else {
-            return Err(invalid("the broker host is missing".to_owned()));
+            return Err(invalid(tr!("the broker host is missing")));
         };
         let options = &place.options;
         let secret = match options.user.as_ref().and(options.password_file.as_ref()) {
@@ -66,7 +67,7 @@ impl Broker {
             host,
             port,
             login: options.user.as_ref().map(|user| Login::new(user, password)),
-            tls: tls.map_err(|error| invalid(format!("{error}; check ca_file")))?,
+            tls: tls.map_err(|error| invalid(tr!("{error}; check ca_file", error)))?,
         })
     }
 
@@ -93,7 +94,7 @@ impl Broker {
         loop {
             if Instant::now() >= ping_at {
                 if is_waiting {
-                    return Err(self.lost("the broker stopped responding"));
+                    return Err(self.lost(tr!("the broker stopped responding")));
                 }
                 self.send(&mut stream, Packet::PingReq).await?;
                 (ping_at, is_waiting) = (Instant::now() + PING, true);
@@ -121,7 +122,7 @@ impl Broker {
                 Err(mqttbytes::Error::InsufficientBytes(_)) => {
                     buffer.reserve(4_096);
                     match timeout_at(ping_at, stream.read_buf(&mut buffer)).await {
-                        Ok(Ok(0)) => return Err(self.lost("the broker closed the connection")),
+                        Ok(Ok(0)) => return Err(self.lost(tr!("the broker closed the connection"))),
                         Ok(Err(error)) => return Err(self.lost(error)),
                         Ok(Ok(_)) | Err(_) => {}
                     }
@@ -176,7 +177,7 @@ fn connector(ca_file: Option<&str>) -> Result<TlsConnector, Box<dyn Error>> {
     let mut roots = RootCertStore::empty();
     roots.add_parsable_certificates(certificates);
     if roots.is_empty() {
-        return Err("no CA certificate was found".into());
+        return Err(tr!("no CA certificate was found").into());
     }
     let config = ClientConfig::builder_with_provider(Arc::new(crypto::ring::default_provider()))
         .with_safe_default_protocol_versions()?
