@@ -22,6 +22,17 @@ const ended = async () => JSON.parse((await printed(/^ENDED (.*)/))[1]);
 const waiting = () => json("", "sign");
 const names = (registry) => registry.participants.map((it) => it.name);
 
+/** What a visitor without a key receives. The live stream is read up to its first event. */
+async function anonymous(path) {
+  const { body } = await fetch(url + path);
+  let text = "";
+  for await (const chunk of body.pipeThrough(new TextDecoderStream())) {
+    text += chunk;
+    if (path === "/live" && /^data:.*\n\n/m.test(text)) break;
+  }
+  return text;
+}
+
 async function review(fields) {
   for (const [name, value] of Object.entries(fields)) {
     const input = page.locator(`[name="${name}"]`);
@@ -81,15 +92,11 @@ test("the node hides names and asset numbers only from anonymous visitors", asyn
   paper = await ended();
   page = await enroll("office");
   page.on("dialog", (dialog) => dialog.accept());
-  for (const path of [
-    "/v1/registry",
-    "/v1/identifiers",
-    "/v1/keys",
-    "/v1/status",
-    "/",
-    "/metrics",
-  ]) {
-    assert.doesNotMatch(await (await fetch(url + path)).text(), /cold-store|kiosk|SH-0/, path);
+  const { paths } = await (await fetch(`${url}/openapi.json`)).json();
+  const routes = Object.keys(paths).filter((it) => paths[it].get && !it.includes("{"));
+  assert.ok(routes.includes("/v1/registry"));
+  for (const path of [...routes, "/", "/live", "/verify", "/participants"]) {
+    assert.doesNotMatch(await anonymous(path), /cold-store|kiosk|SH-0/, path);
   }
   assert.match(JSON.stringify(await api(page, "/v1/registry")), /cold-store.*SH-01/);
   assert.match(cli("", "park", "list", "participants"), /cold-store/);
