@@ -222,7 +222,7 @@ pub(crate) fn backdated(
     let is_past = action
         .effective_from()
         .is_none_or(|from| from < park.status.next_open());
-    match is_past && registry.billing.is_some() {
+    match is_past && park.office(registry).allows_backdating() {
         true => action.backdate(reason),
         false => action,
     }

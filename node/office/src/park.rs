@@ -42,6 +42,11 @@ impl<'a> Park<'a> {
         self.now.plus(2)
     }
 
+    /// Whether the park's rules accept a change that starts in the past, given a reason.
+    pub fn allows_backdating(self) -> bool {
+        self.registry.billing.is_some()
+    }
+
     /// The interval that contains a typed date or time.
     pub(crate) fn interval(self, text: &str) -> Result<DeliveryInterval, String> {
         let time = moment::standardized(text)

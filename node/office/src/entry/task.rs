@@ -219,7 +219,7 @@ impl<'a> Task<'a> {
         if plan.actions.is_empty() {
             return Err(tr!("There is nothing new to record."));
         }
-        if self.park.registry.billing.is_some() {
+        if self.park.allows_backdating() {
             let (reason, open) = (reason(form)?, self.park.next_open());
             let all = plan.actions.into_iter();
             plan.actions = all.map(|it| dated(it, &reason, open)).collect();

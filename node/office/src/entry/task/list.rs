@@ -226,7 +226,7 @@ impl Task<'_> {
         form: &Form,
     ) -> Result<Plan, String> {
         let mut start = Start::new(from, self.park.next_open());
-        start.reason = Some(reason(form)?).filter(|_| self.park.registry.billing.is_some());
+        start.reason = Some(reason(form)?).filter(|_| self.park.allows_backdating());
         let ListPlan {
             planned,
             opening,
