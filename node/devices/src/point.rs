@@ -165,7 +165,7 @@ impl Point {
         };
         if energy < 0 {
             return Err(tr!(
-                "implausible reading of {energy} Wh in register {}",
+                "implausible reading of {energy} Wh in register {0}",
                 self.start(base),
                 energy
             ));

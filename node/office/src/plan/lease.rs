@@ -354,7 +354,7 @@ pub fn price_month(
         let applied = formula.applied(month.month, bill, charges);
         let price = applied.price().filter(|it| it.0 > 0);
         let price = price.ok_or_else(|| tr!("the utility bill has no positive average price"))?;
-        let points: Vec<String> = points.iter().map(ToString::to_string).collect();
+        let points: Vec<String> = points.iter().copied().map(point_name).collect();
         plan.show(
             points.join(", "),
             format!(

@@ -15,6 +15,7 @@ use wattle_formats::registration::{
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::{BuildingId, PointId};
 use wattle_market::units::Money;
+use wattle_reports::labels::point_name;
 
 use super::columns::{Key, Line, heading};
 use super::{ListPlan, Planned, Sources, Start, check_new, next_id, normalized};
@@ -28,12 +29,21 @@ const LANDLORD: [&str; 2] = [wattle_defaults::park::OPERATOR_NAME, "园区"];
 #[derive(Default)]
 pub(super) struct Work {
     pub(super) plan: ListPlan,
+    /// The names of the registered and the new participants.
+    names: BTreeMap<ParticipantId, String>,
     /// The legal details in the list, each with its first line.
     pub(super) details: BTreeMap<ParticipantId, (u64, Party)>,
     /// The opening balances in the list, each with its first line.
     pub(super) balances: BTreeMap<ParticipantId, (u64, Money)>,
     /// The leases in the list, each with its point and first line.
     pub(super) leases: BTreeMap<PointId, (u64, Point, LeaseChange)>,
+}
+
+impl Work {
+    pub(super) fn name(&self, id: ParticipantId) -> String {
+        let name = self.names.get(&id).cloned();
+        name.unwrap_or_else(|| format!("#{id}"))
+    }
 }
 
 /// The registry as it will be.
@@ -88,6 +98,7 @@ pub(super) fn plan<'a>(
     }
     plan.install_meters()?;
     plan.work.plan.known = plan.known.len();
+    plan.work.names = BTreeMap::from_iter(plan.participants.into_iter().map(|it| (it.id, it.name)));
     Ok(plan.work)
 }
 
@@ -410,10 +421,6 @@ impl<'a> Plan<'a> {
         self.push(line.line, what, Registration::Point(point.clone()).into());
         Ok(point)
     }
-}
-
-pub(super) fn point_name(id: PointId) -> String {
-    tr!("point {}", id.0)
 }
 
 #[cfg(test)]

@@ -2,9 +2,10 @@
 
 use tr::tr;
 use wattle_formats::event::Action;
+use wattle_reports::labels::point_name;
 use wattle_words::shown;
 
-use super::registrations::{Work, point_name, updated};
+use super::registrations::{Work, updated};
 use super::{Planned, Sources};
 use crate::Park;
 use crate::plan::lease::LeasePlanner;
@@ -32,7 +33,7 @@ pub(super) fn plan_details(work: &mut Work, park: Park<'_>, sources: &mut dyn So
             let all = Vec::from_iter(texts.chain(days)).join(" ");
             work.plan.planned.push(Planned {
                 line: *line,
-                what: tr!("details of #{0}: {1}", participant, all),
+                what: tr!("details of {0}: {1}", work.name(participant), all),
                 action: Action::RecordParty { participant, party },
             });
         }
@@ -101,8 +102,16 @@ pub(super) fn plan_balances(work: &mut Work, park: Park<'_>, sources: &mut dyn S
         let action = payment::opening_balance((id, balance), account.as_ref(), park);
         let amount = shown::money(balance.0.unsigned_abs().into());
         let what = match balance.0 {
-            ..0 => tr!("balance of #{0}: an opening debt of {1}", id, amount),
-            _ => tr!("balance of #{0}: an opening credit of {1}", id, amount),
+            ..0 => tr!(
+                "balance of {0}: an opening debt of {1}",
+                work.name(id),
+                amount
+            ),
+            _ => tr!(
+                "balance of {0}: an opening credit of {1}",
+                work.name(id),
+                amount
+            ),
         };
         work.plan
             .balances

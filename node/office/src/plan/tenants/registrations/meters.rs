@@ -12,8 +12,9 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::units::WattHours;
 use wattle_reports::bands::Bands;
+use wattle_reports::labels::point_name;
 
-use super::{Plan, point_name};
+use super::Plan;
 use crate::plan::Refusal;
 use crate::plan::tenants::columns::{Key, Line, Windows};
 use crate::plan::tenants::next_id;
