@@ -36,6 +36,14 @@ pub(super) fn waste(waste: Waste) -> String {
         );
     }
     let (identified, goal) = (waste.identified_wh_per_year, waste.goal_wh_per_year);
+    if identified == 0 && waste.identified_value_per_year == 0 {
+        return tr!(
+            "No waste stands out from ordinary variation, against a goal of 10% ({} kWh a year). \
+             The opening hours were inferred; stating them in an efficiency report can reveal \
+             more.",
+            kilo(goal)
+        );
+    }
     tr!(
         "Identified waste is {0} kWh a year, worth {1}. That is {2}% of consumption, against a \
          goal of 10% ({3} kWh). It is a potential: nothing is saved until a measure is taken and \
