@@ -209,7 +209,7 @@ test("the bills equal the independent calculation, and the files equal the CLI's
 });
 
 test("a tenant downloads their entries, and the verifier prints their bill offline", async () => {
-  const [view, verifier] = ["view.zip", "verifier.html"].map((name) => join(out, name));
+  const [view, verifier] = ["view.zip", "verifier.html"].map((name) => join(HOME, name));
   const tenant = await signIn(`tenant-${CAFE}`);
   await tenant.goto(`${url}/participants/${CAFE}/bills`);
   const link = await tenant.getAttribute("#offline a[download]", "href");
