@@ -28,6 +28,7 @@ const SCRIPTS: &[(&str, &str)] = scripts!(
     "move_in.py",
     "node.py",
     "office.py",
+    "quarter.py",
     "small_parks.py",
     "truth.py"
 );
