@@ -32,20 +32,13 @@ pub struct EfficiencyPage {
     pub preview: Option<Preview>,
 }
 
-/// What a form records.
-#[derive(Debug)]
-pub enum Record {
-    /// A measure, as `NAME=DATE`.
-    Measure(String),
-    /// The opening hours.
-    OpeningHours(OpeningHours),
-}
-
-/// The request that saves a record.
+/// The request that saves a measure or opening hours.
 #[derive(Debug)]
 pub struct Preview {
-    /// The record.
-    pub record: Record,
+    /// The measure, as `NAME=DATE`. It is empty if the request saves opening hours.
+    pub measure: String,
+    /// The opening hours, if the request saves them.
+    pub opening_hours: Option<OpeningHours>,
     /// The path and query.
     pub target: String,
     /// The JSON body.
@@ -136,14 +129,14 @@ fn draw(document: &mut Document, chart: &Chart) {
 }
 
 fn save(preview: &Preview, point: PointId, base: &str) -> Markup {
-    let (title, button, flag, value) = match &preview.record {
-        Record::Measure(measure) => (
+    let (title, button, flag, value) = match preview.opening_hours {
+        None => (
             tr!("This measure is not saved yet"),
             tr!("Save measure"),
             "--measure",
-            measure.clone(),
+            preview.measure.clone(),
         ),
-        Record::OpeningHours(hours) => (
+        Some(hours) => (
             tr!("These opening hours are not saved yet"),
             tr!("Save opening hours"),
             "--opening-hours",

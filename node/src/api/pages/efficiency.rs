@@ -12,7 +12,7 @@ use axum::response::Response;
 use serde::Deserialize;
 use wattle_client::Client;
 use wattle_efficiency::inputs::Inputs;
-use wattle_pages::efficiency::{EfficiencyPage, Preview, Record, efficiency};
+use wattle_pages::efficiency::{EfficiencyPage, Preview, efficiency};
 use wattle_pages::frame::Part;
 use wattle_words::language::within;
 
@@ -25,21 +25,22 @@ pub(super) struct Form {
 }
 
 impl Form {
-    /// What the submitted form records, and the update that does so.
-    fn record(&self) -> Result<Option<(Record, Inputs)>, String> {
+    /// The typed measure, if any, and the update that the submitted form asks for.
+    fn record(&self) -> Result<Option<(String, Inputs)>, String> {
         let mut update = Inputs::default();
-        let record = match (&self.name, &self.date, &self.hours) {
+        let measure = match (&self.name, &self.date, &self.hours) {
             (Some(name), Some(date), _) => {
                 let measure = format!("{name}={date}");
                 update.measures.push(measure.parse()?);
-                Record::Measure(measure)
+                measure
             }
             (_, _, Some(hours)) => {
-                Record::OpeningHours(*update.opening_hours.insert(hours.parse()?))
+                update.opening_hours = Some(hours.parse()?);
+                String::new()
             }
             _ => return Ok(None),
         };
-        Ok(Some((record, update)))
+        Ok(Some((measure, update)))
     }
 }
 
@@ -60,12 +61,14 @@ pub(super) async fn page(
     let point = point.ok_or_else(|| Failure::not_found("the metering point was not found"))?;
     let (mut inputs, mut preview) = (inputs::of(&api, point.id)?, None);
     let record = within(asked.language, || form.record()).map_err(Failure::malformed)?;
-    if let Some((record, update)) = record {
+    if let Some((measure, update)) = record {
+        let opening_hours = update.opening_hours;
         let body = serde_json::json!(update).to_string();
         inputs = within(asked.language, || inputs.with(update)).map_err(Failure::malformed)?;
         let target = Client::efficiency_target(Some((participant, point.id)), body.as_bytes());
         preview = Some(Preview {
-            record,
+            measure,
+            opening_hours,
             target,
             body,
         });
