@@ -369,6 +369,16 @@ fn waste_is_that_of_the_efficiency_reports_together() {
 }
 
 #[test]
+fn a_park_without_waste_gets_its_goal_and_no_row_of_zeros() {
+    let desk = Desk::new(30, &ROOF_AND_MILL);
+    assert_eq!(desk.json(FLAT)["waste"]["identified_wh_per_year"], 0);
+    let report = desk.read("study.html");
+    // A tenth of 100 kW for 8,760 hours.
+    assert!(report.contains("No waste stands out") && report.contains("87,600 kWh a year"));
+    assert!(!report.contains("Identified waste is"));
+}
+
+#[test]
 fn mistakes_are_named() {
     let desk = Desk::new(1, &ROOF_AND_MILL);
     let readings = desk.read("park.csv");
