@@ -137,14 +137,14 @@ test("a delegate key that version 0.1 stored in a browser still trades within li
 
   // Opening hours are saved only after their preview, and keep the measure.
   const point = new URL(page.url()).searchParams.get("point");
-  const inputs = `${url}/v1/efficiency/inputs?participant=${mine.split("/").pop()}&point=${point}`;
-  const saved = async () => (await page.request.get(inputs)).text();
+  // The demo's one day is too short for a report to name the hours.
+  const saved = () => readFileSync(`${PARK}/node-1/efficiency/point-${point}.json`, "utf8");
   await page.fill("[name=hours]", "Mon-Fri 08:00-18:00");
   await submit(page, "form:has([name=hours]) button");
   assert.match(await page.textContent("main"), /--opening-hours 'Mon-Fri 08:00-18:00'/);
-  assert.doesNotMatch(await saved(), /Mon-Fri/);
+  assert.doesNotMatch(saved(), /Mon-Fri/);
   await submit(page, "form[data-post] button");
-  for (const text of [/Mon-Fri 08:00-18:00/, /LED 照明/]) assert.match(await saved(), text);
+  for (const text of [/Mon-Fri 08:00-18:00/, /LED 照明/]) assert.match(saved(), text);
 
   // The key also opens the pages again.
   await page.context().clearCookies();
