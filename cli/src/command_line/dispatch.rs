@@ -39,7 +39,7 @@ pub(crate) fn run(
         Command::Orders(args) => order::list(args, &Park::open(settings)?, output),
         Command::Cancel(args) => order::cancel(args, &Park::open(settings)?, output),
         Command::Commands { all } => catalog::run(*all, output),
-        Command::Study(args) => study::run(args, output),
+        Command::Study(args) => study::run(args, settings, output),
         Command::Park(command) => park::run(command, settings, output),
         Command::Doctor => doctor::run(settings, output),
         Command::Backup(args) => backup::run(args, settings, output),

@@ -27,6 +27,8 @@ use wattle_words::text::one_line;
 
 use crate::client::failure::Failure;
 use crate::client::output::Output;
+use crate::client::review;
+use crate::client::settings::Settings;
 use accounts::Accounts;
 use args::StudyArgs;
 use investment::Investment;
@@ -34,12 +36,22 @@ use park::Park;
 use prices::Prices;
 use results::Study;
 
-pub(crate) fn run(args: &StudyArgs, output: &mut Output<'_>) -> Result<(), Failure> {
+pub(crate) fn run(
+    args: &StudyArgs,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
     check_out(&args.out)?;
     let prices = Prices::of(args)?;
     let park = Park::read(args)?;
     let reader = args.tenant.as_deref().map(|name| park.tenant(name));
     let reader = reader.transpose()?;
+    let doubts = [
+        prices.doubt(park.period.start),
+        investment::doubt(&args.investment),
+    ];
+    output.doubts.extend(doubts.into_iter().flatten());
+    review::doubts(&output.doubts, settings, args.yes)?;
     let investment = Investment::of(&args.investment, &park, &prices)?;
 
     let measured = Accounts::settle(&park, None, &prices)?;

@@ -203,7 +203,7 @@ fn solar_gains_what_it_takes_off_the_utility_bill() {
 #[test]
 fn new_solar_follows_the_plants_of_the_park() {
     // Whenever the sun shines, the park already exports.
-    let study = Desk::new(2, &ROOF_AND_MILL).json(&format!("{FLAT} --solar 50kW --cost 1"));
+    let study = Desk::new(2, &ROOF_AND_MILL).json(&format!("{FLAT} --solar 50kW --cost 150000"));
     assert_eq!(study["investment"]["solar"]["modeled_months"], 0);
     assert_eq!(study["investment"]["annual_co2_avoided_kg"], 0);
     assert!(yuan(&study["investment"]["annual_gain"]) > 20_000.0);
@@ -386,7 +386,7 @@ fn mistakes_are_named() {
         ("--out park.csv", "--out"),
         ("--solar 10kW", "--cost"),
         ("--battery 10kWh --cost 1", "--power"),
-        ("--solar 10kW --cost 1 --at mil", "mill"),
+        ("--solar 10kW --cost 30000 --at mil", "mill"),
         ("--tenant mil", "mill"),
         ("--landlord mil", "mill"),
         ("--demand 4480", "--demand"),
@@ -400,6 +400,36 @@ fn mistakes_are_named() {
     let desk = Desk::new(3, &[("mill load", nothing)]);
     desk.refused("", "--yes");
     desk.run("--yes").succeeded();
+}
+
+#[test]
+fn prices_and_costs_in_the_wrong_unit_need_confirmation() {
+    let desk = Desk::new(1, &ROOF_AND_MILL);
+    for options in [
+        "--uniform 80",
+        "--uniform 0.08",
+        "--feed-in 41.55",
+        "--feed-in 0.04155",
+        "--wheeling 5",
+        "--demand 448",
+        "--tenant-demand 448",
+        "--solar 300kW --cost 90",
+        "--solar 300kW --cost 3000",
+        "--battery 400kWh --power 200kW --cost 36",
+    ] {
+        desk.refused(options, "[implausible_price]");
+        let study = desk.json(&format!("{options} --yes"));
+        assert_eq!(study["doubts"][0]["code"], "implausible_price", "{options}");
+    }
+    for options in [
+        "--uniform 0.45 --feed-in 0 --demand 0",
+        "--uniform 1.2 --feed-in 0.15 --wheeling 0.6",
+        "--demand 51.2 --tenant-demand 5",
+        "--solar 300kW --cost 0",
+        "--battery 400kWh --power 200kW --cost 200000",
+    ] {
+        assert_eq!(desk.json(options).get("doubts"), None, "{options}");
+    }
 }
 
 #[test]

@@ -135,24 +135,39 @@ impl PriceChange {
             ..PriceChange::default()
         };
         change.terms([Some(*terms), Some(park.terms)]);
-        let mean = |tariff: &Tariff| {
-            let period =
-                (0..4 * DeliveryInterval::PER_WEEK).map(|step| park.first_interval.plus(step));
-            let sum: i128 = period
-                .map(|at| i128::from(tariff.price(at, park.utc_offset_minutes).0))
-                .sum();
-            i64::try_from(sum / i128::from(4 * DeliveryInterval::PER_WEEK)).ok()
-        };
         for (_, prices) in park
             .tariffs
             .iter()
             .filter(|(_, prices)| prices.check().is_ok())
         {
-            change.add(
-                tr!("four-week average, CNY/kWh"),
-                [tariff, prices].map(mean),
-                &AVERAGE,
-            );
+            let offset = park.utc_offset_minutes;
+            change.average([&|at| tariff.price(at, offset), &|at| {
+                prices.price(at, offset)
+            }]);
+        }
+        change
+    }
+
+    /// Compares a study's terms and retail prices with the default ones, which come first.
+    pub fn of_study(
+        from: DeliveryInterval,
+        [usual, terms]: [ParkTerms; 2],
+        retail: [&dyn Fn(DeliveryInterval) -> Price; 2],
+        demand: [Price; 2],
+    ) -> PriceChange {
+        let mut change = PriceChange {
+            effective: from,
+            ..PriceChange::default()
+        };
+        // A study explores wheeling charges far from the default one.
+        let usual = ParkTerms {
+            wheeling: Price::ZERO,
+            ..usual
+        };
+        change.terms([Some(usual), Some(terms)]);
+        change.average(retail);
+        for Price(price) in demand {
+            change.add(tr!("demand charge, CNY/kW"), [None, Some(price)], &DEMAND);
         }
         change
     }
@@ -187,6 +202,16 @@ impl PriceChange {
                 .map(|at| tr!("The version that starts at {} is not replaced.", time(at))),
         );
         document
+    }
+
+    fn average(&mut self, pair: [&dyn Fn(DeliveryInterval) -> Price; 2]) {
+        let count = 4 * DeliveryInterval::PER_WEEK;
+        let means = pair.map(|price| {
+            let prices = (0..count).map(|step| price(self.effective.plus(step)));
+            let sum: i128 = prices.map(|price| i128::from(price.0)).sum();
+            i64::try_from(sum / i128::from(count)).ok()
+        });
+        self.add(tr!("four-week average, CNY/kWh"), means, &AVERAGE);
     }
 
     fn terms(&mut self, pair: [Option<ParkTerms>; 2]) {

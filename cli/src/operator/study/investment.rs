@@ -3,6 +3,8 @@
 use serde::Serialize;
 use tr::tr;
 use wattle_market::units::{Money, WattHours};
+use wattle_office::plan::Doubt;
+use wattle_office::plan::prices::review_cost;
 
 use super::args::InvestmentArgs;
 use super::park::{self, LANDLORD, Park, Point};
@@ -79,6 +81,12 @@ impl Investment {
     pub(super) fn annual_cost(&self) -> i128 {
         i128::from(self.cost.0) / i128::from(self.life_years)
     }
+}
+
+/// Checks the cost against the size of the equipment.
+pub(super) fn doubt(args: &InvestmentArgs) -> Option<Doubt> {
+    let (solar, battery) = (args.solar.unwrap_or(0), args.battery.unwrap_or_default());
+    review_cost(args.cost?, battery.0.saturating_add(solar.into()))
 }
 
 /// A copy of the named point. A landlord without any meters gets a new one.

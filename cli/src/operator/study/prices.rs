@@ -2,6 +2,7 @@
 
 use serde::Serialize;
 use tr::tr;
+use wattle_checks::price_change::PriceChange;
 use wattle_defaults::park::{self, TERMS};
 use wattle_market::calendar::Calendar;
 use wattle_market::days::Days;
@@ -11,6 +12,8 @@ use wattle_market::limits::PRICE_MAX;
 use wattle_market::settlement::ParkTerms;
 use wattle_market::tariff::{CalendarTariff, PriceRange};
 use wattle_market::units::Price;
+use wattle_office::plan::Doubt;
+use wattle_office::plan::prices::implausible;
 use wattle_words::shown;
 
 use super::args::StudyArgs;
@@ -82,6 +85,18 @@ impl Prices {
 
     pub(super) fn retail(&self, at: DeliveryInterval) -> Price {
         self.rates.price(at, self.offset(), self.days.kind(at))
+    }
+
+    /// Checks for typing errors, as `wattle park init` does.
+    pub(super) fn doubt(&self, from: DeliveryInterval) -> Option<Doubt> {
+        let usual = &park::tariff().prices;
+        let usual = |at| usual.price(at, self.offset(), self.days.kind(at));
+        implausible(&PriceChange::of_study(
+            from,
+            [TERMS, self.terms],
+            [&usual, &|at| self.retail(at)],
+            [self.demand, self.tenant_demand],
+        ))
     }
 
     /// The wheeling charges to compare, in rising order. They include the chosen one.

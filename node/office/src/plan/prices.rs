@@ -12,7 +12,7 @@ use wattle_formats::spot::SpotTerms;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::settlement::ParkTerms;
 use wattle_market::tariff::{CalendarTariff, Tariff};
-use wattle_market::units::Price;
+use wattle_market::units::{Money, Price};
 use wattle_words::shown;
 
 use super::{Doubt, DoubtCode};
@@ -67,6 +67,19 @@ pub fn review_new_park(park: &GenesisBody, terms: &ParkTerms, tariff: &Tariff) -
     Vec::from_iter(implausible(&PriceChange::of_new_park(park, terms, tariff)))
 }
 
+/// Doubts a cost below 100 CNY per kW or kWh of equipment, whose size is in W or Wh. Quotations
+/// in China are often in units of 10,000 CNY, or per watt. Equipment may also be free.
+pub fn review_cost(cost: Money, size: i64) -> Option<Doubt> {
+    let text = tr!(
+        "{} CNY looks too low for this equipment; enter its whole cost in CNY",
+        shown::yuan(cost.0.into())
+    );
+    let least = size.saturating_mul(10 * Money::FEN.0);
+    (1..least)
+        .contains(&cost.0)
+        .then(|| Doubt::probable(DoubtCode::ImplausiblePrice, text))
+}
+
 /// Compares an uplift on the utility's price with the legal limit, both in basis points.
 pub fn review_uplift(uplift: u32, limit: u32) -> Option<Doubt> {
     let [shown, allowed] = [uplift, limit].map(|it| shown::percent(i128::from(it)));
@@ -78,7 +91,8 @@ pub fn review_uplift(uplift: u32, limit: u32) -> Option<Doubt> {
     (uplift > limit).then(|| Doubt::probable(DoubtCode::UpliftAboveLimit, text))
 }
 
-fn implausible(change: &PriceChange) -> Option<Doubt> {
+/// The doubt about the first price that looks mistyped.
+pub fn implausible(change: &PriceChange) -> Option<Doubt> {
     Some(Doubt::probable(
         DoubtCode::ImplausiblePrice,
         change.doubt()?,
