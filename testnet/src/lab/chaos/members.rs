@@ -248,8 +248,12 @@ impl<'a> Members<'a> {
         }
         let process = self.node(node)?;
         process.stop()?;
-        // A run of hours has hundreds of them, each with the whole log.
-        fs::remove_dir_all(process.data())?;
+        // A run of hours has hundreds of them, each with the whole log. The small disk is a mount
+        // point, which cannot be deleted, and is released at the end.
+        if self.disk.is_none_or(|disk| disk.node() != node) {
+            let data = process.data();
+            fs::remove_dir_all(data).with_context(|| format!("deleting {}", data.display()))?;
+        }
         self.network.remove(node);
         Ok(None)
     }
