@@ -22,8 +22,9 @@ fn copy(from: &Path, to: &Path) {
 
 const CHECKS: &str = "/readyz?verbose";
 
-/// Puts back a folder of the third node as it was a few seals before. Returns the other nodes.
-fn put_back(folder: &str) -> (Park, Vec<Node>) {
+/// Puts back a folder of the third node as it was a few seals before. Returns the other nodes,
+/// and a term in which the third node acknowledged entries that the copy lacks.
+fn put_back(folder: &str) -> (Park, Vec<Node>, u64) {
     // The first gate, which the leader would tell the node of, is far away.
     let park = Park::fast(3, 30);
     let mut nodes: Vec<Node> = (1..=3).map(|node| park.start(node)).collect();
@@ -37,6 +38,7 @@ fn put_back(folder: &str) -> (Park, Vec<Node>) {
 
     let third = park.start(3);
     let leaf = submit(&client, &mut registrar, participant(2)).leaf;
+    let term = nodes[0].status().term;
     wait_for("a later seal", || {
         let sealed = third.status().sealed?;
         (sealed.size > leaf).then_some(())
@@ -47,20 +49,38 @@ fn put_back(folder: &str) -> (Park, Vec<Node>) {
 
     fs::remove_dir_all(&own).unwrap();
     fs::rename(&old, &own).unwrap();
-    (park, nodes)
+    (park, nodes, term)
+}
+
+/// Starts the third node with an old data folder, and waits for its quarantine. Only the leader
+/// that it last answered knows what is missing, so an attempt is repeated if a slow disk causes an
+/// election first.
+fn quarantined() -> (Park, Vec<Node>, Node) {
+    for _ in 0..5 {
+        let (park, nodes, term) = put_back("node-3");
+        let third = park.start(3);
+        let has_same_leader = wait_for("the quarantine", || {
+            let has_forgotten = third.status().has_forgotten;
+            let has_same_leader = nodes.iter().all(|node| node.status().term == term);
+            (has_forgotten || !has_same_leader).then_some(has_same_leader)
+        });
+        if has_same_leader {
+            return (park, nodes, third);
+        }
+    }
+    panic!("an election interrupted every attempt");
 }
 
 #[test]
 fn node_with_an_old_wal_does_not_start() {
-    let (park, _nodes) = put_back("node-3/wal");
+    let (park, _nodes, _) = put_back("node-3/wal");
     let (code, stderr) = park.start_failing(3);
     assert_eq!(code, Some(4), "{stderr}");
 }
 
 #[test]
 fn node_with_an_old_data_folder_hears_from_the_leader_what_it_has_forgotten() {
-    let (park, nodes) = put_back("node-3");
-    let third = park.start(3);
+    let (park, nodes, third) = quarantined();
     let advice = |told: &str| {
         let mut lines = told.lines();
         let line = lines.find_map(|line| line.strip_prefix("[!] memory: "))?;
@@ -84,11 +104,7 @@ fn node_with_an_old_data_folder_hears_from_the_leader_what_it_has_forgotten() {
 
 #[test]
 fn a_restart_does_not_end_a_quarantine() {
-    let (park, nodes) = put_back("node-3");
-    let third = park.start(3);
-    wait_for("the quarantine", || {
-        third.status().has_forgotten.then_some(())
-    });
+    let (park, nodes, third) = quarantined();
     nodes.into_iter().chain([third]).for_each(Node::kill);
     assert!(metrics(&park.start(3)).contains("\nwattle_log_incomplete 1\n"));
 }
