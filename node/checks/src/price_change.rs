@@ -141,9 +141,10 @@ impl PriceChange {
             .filter(|(_, prices)| prices.check().is_ok())
         {
             let offset = park.utc_offset_minutes;
-            change.average([&|at| tariff.price(at, offset), &|at| {
-                prices.price(at, offset)
-            }]);
+            change.average(
+                |at| Some(tariff.price(at, offset).0),
+                |at| prices.price(at, offset),
+            );
         }
         change
     }
@@ -152,7 +153,7 @@ impl PriceChange {
     pub fn of_study(
         from: DeliveryInterval,
         [usual, terms]: [ParkTerms; 2],
-        retail: [&dyn Fn(DeliveryInterval) -> Price; 2],
+        [usual_retail, retail]: [&dyn Fn(DeliveryInterval) -> Price; 2],
         demand: [Price; 2],
     ) -> PriceChange {
         let mut change = PriceChange {
@@ -165,7 +166,7 @@ impl PriceChange {
             ..usual
         };
         change.terms([Some(usual), Some(terms)]);
-        change.average(retail);
+        change.average(|at| Some(usual_retail(at).0), retail);
         for Price(price) in demand {
             change.add(tr!("demand charge, CNY/kW"), [None, Some(price)], &DEMAND);
         }
@@ -204,13 +205,17 @@ impl PriceChange {
         document
     }
 
-    fn average(&mut self, pair: [&dyn Fn(DeliveryInterval) -> Price; 2]) {
+    fn average(
+        &mut self,
+        old: impl Fn(DeliveryInterval) -> Option<i64>,
+        new: impl Fn(DeliveryInterval) -> Price,
+    ) {
         let count = 4 * DeliveryInterval::PER_WEEK;
-        let means = pair.map(|price| {
-            let prices = (0..count).map(|step| price(self.effective.plus(step)));
-            let sum: i128 = prices.map(|price| i128::from(price.0)).sum();
-            i64::try_from(sum / i128::from(count)).ok()
-        });
+        let mean = |price: &dyn Fn(DeliveryInterval) -> Option<i64>| {
+            let prices = (0..count).map(|step| price(self.effective.plus(step)).map(i128::from));
+            i64::try_from(prices.sum::<Option<i128>>()? / i128::from(count)).ok()
+        };
+        let means = [mean(&old), mean(&|at| Some(new(at).0))];
         self.add(tr!("four-week average, CNY/kWh"), means, &AVERAGE);
     }
 
@@ -392,12 +397,7 @@ impl PriceChange {
                 implausible: has_slipped || RETAIL.doubts(old, *new),
             });
         }
-        let sums = [
-            period().map(old_price).sum(),
-            Some(period().map(|at| price(at).0).sum::<i64>()),
-        ];
-        let means = sums.map(|sum| Some(sum? / period().count() as i64));
-        self.add(tr!("four-week average, CNY/kWh"), means, &AVERAGE);
+        self.average(old_price, price);
         let later = highest.filter(|price| !bands.contains_key(price));
         self.add(
             tr!("highest price of the year, CNY/kWh"),
