@@ -2,7 +2,9 @@
 
 use std::fs;
 use std::path::Path;
+use std::process::Command;
 
+use wattle_formats::edition::EDITIONS;
 use wattle_formats::hash::sha256;
 use wattle_testnet::doctor::Files;
 use wattle_testnet::scenario::play;
@@ -97,13 +99,15 @@ fn what_cannot_be_verified_is_said_and_never_holds() {
     assert!(!empty.contains(PASSED), "{empty}");
 }
 
-/// `inputs` lists every file that the compiler read and every package version. A new source file or
-/// dependency changes one of the listed files.
+/// The browser tests compare its results with the CLI's. This finds a forgotten edition sooner.
 #[test]
-fn the_committed_webassembly_was_built_from_the_current_sources() {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
-    let inputs = fs::read_to_string(root.join("cli/verifier/inputs")).unwrap();
-    let lock = fs::read_to_string(root.join("Cargo.lock")).unwrap();
+fn the_committed_webassembly_knows_the_current_edition() {
+    let inputs = include_str!("../../cli/verifier/inputs");
+    let edition = format!("edition {}", EDITIONS.newest());
+    assert!(
+        inputs.lines().any(|line| line == edition),
+        "the browser verifier is stale; run cli/verifier/make"
+    );
     for required in [
         "verifier.wasm.gz",
         "signer.wasm",
@@ -116,18 +120,41 @@ fn the_committed_webassembly_was_built_from_the_current_sources() {
         !inputs.contains(".po "),
         "rewording must not change the WebAssembly file"
     );
-    let is_current = |line: &str| match line.split(' ').collect::<Vec<_>>()[..] {
-        ["file", path, hash] => {
-            fs::read(root.join(path)).is_ok_and(|bytes| sha256(&[&bytes]).to_string() == hash)
-        }
-        ["package", name, version] => {
-            lock.contains(&format!("name = {name:?}\nversion = {version:?}"))
-        }
-        _ => false,
-    };
-    let changed: Vec<&str> = inputs.lines().filter(|line| !is_current(line)).collect();
-    assert!(
-        changed.is_empty(),
-        "the browser verifier is stale; run cli/verifier/make. Changed: {changed:#?}"
+}
+
+#[test]
+fn a_verifier_whose_sources_or_packages_changed_cannot_be_released() {
+    let (root, copy) = (
+        Path::new(env!("CARGO_MANIFEST_DIR")).join(".."),
+        tempfile::tempdir().unwrap(),
     );
+    let write = |path: &str, text: &str| fs::write(copy.path().join(path), text).unwrap();
+    for script in ["cli/verifier/check-inputs", "packaging/release"] {
+        fs::create_dir_all(copy.path().join(script).parent().unwrap()).unwrap();
+        fs::copy(root.join(script), copy.path().join(script)).unwrap();
+    }
+    let hash = sha256(&[b"// A comment."]);
+    write(
+        "cli/verifier/inputs",
+        &format!("edition 6\nfile lib.rs {hash}\npackage sha2 0.11.0\n"),
+    );
+    let is_stale = |script: &str, (source, version): (&str, &str)| {
+        write("lib.rs", source);
+        write(
+            "Cargo.lock",
+            &format!("name = \"sha2\"\nversion = \"{version}\"\n"),
+        );
+        let mut command = Command::new("bash");
+        command.arg(copy.path().join(script)).arg(copy.path());
+        let done = command.output().unwrap();
+        let is_stale = String::from_utf8_lossy(&done.stderr).contains("verifier is stale");
+        assert_eq!(done.status.success(), !is_stale, "{done:?}");
+        is_stale
+    };
+    assert!(!is_stale(
+        "cli/verifier/check-inputs",
+        ("// A comment.", "0.11.0")
+    ));
+    assert!(is_stale("packaging/release", ("// Reworded.", "0.11.0")));
+    assert!(is_stale("packaging/release", ("// A comment.", "0.11.1")));
 }
