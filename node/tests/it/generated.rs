@@ -40,7 +40,7 @@ pub fn assert_current(file: &str, page: &str) {
     assert!(
         fs::read_to_string(&path).unwrap_or_default() == page,
         "{file} is out of date; regenerate it with \
-         WATTLE_WRITE_PAGES=1 cargo test --workspace --all-features --test it page_is_made_from"
+         WATTLE_WRITE_PAGES=1 cargo test --workspace --all-features --test node page_is_made_from"
     );
 }
 
