@@ -99,6 +99,17 @@ impl Rehearsal {
         self.0.perform_unsigned(role, action)
     }
 
+    /// Performs an unsigned action as the ledger would at `time`, so a locked month stays locked.
+    /// Scheduled work that is due by then is not done.
+    ///
+    /// # Errors
+    /// The rejection of the action, or of its first rejected item.
+    pub fn submit(&mut self, role: Role, action: Action, time: Timestamp) -> Result<(), Rejection> {
+        let clock = self.0.state_mut().clock_mut();
+        clock.time = clock.time.max(time);
+        self.0.perform_unsigned(role, action)
+    }
+
     /// The state with the corrections so far.
     pub fn state(&self) -> &State {
         self.0.state()
