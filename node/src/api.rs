@@ -35,7 +35,7 @@ mod history;
 mod invitations;
 mod log;
 mod market;
-mod metering;
+
 mod metrics;
 mod months;
 mod notice;

@@ -31,6 +31,8 @@ pub mod limits;
 mod park;
 pub mod plan;
 pub mod readings;
+#[cfg(feature = "correction")]
+pub mod records;
 pub mod upload;
 pub mod utility_bill;
 pub mod values;

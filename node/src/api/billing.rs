@@ -2,12 +2,12 @@
 
 use axum::Json;
 use axum::extract::{RawQuery, State};
-use wattle_checks::draft::unclosed_months;
-use wattle_client::api::{BillingStatus, Corrections, PendingNote};
+
+use wattle_client::api::{BillingStatus, Corrections};
 use wattle_formats::derived::BillingFact;
 use wattle_formats::derived::Fact;
 use wattle_formats::registration::ParticipantId;
-use wattle_market::point::PointId;
+use wattle_office::records::status_of;
 
 use super::Api;
 use super::access::Reader;
@@ -40,58 +40,7 @@ pub(super) async fn status(
         &Parameters::parse(query.as_deref(), &["participant"])?,
         reader,
     )?;
-    let status = api.ask(move |view| {
-        let state = view.ledger().state();
-        let is_visible = |id| only.is_none_or(|only| only == id);
-        let is_party = |point: &PointId| {
-            state
-                .registry
-                .points()
-                .get(point)
-                .is_some_and(|row| is_visible(row.participant))
-        };
-        let contracts = state.billing.contracts().filter(|contract| {
-            is_party(&contract.offer.plant)
-                || contract
-                    .offer
-                    .buyers
-                    .iter()
-                    .any(|(point, _)| is_party(point))
-                || state
-                    .awaited_by_revision(contract.id)
-                    .is_some_and(|(buyers, _)| buyers.into_iter().any(|it| is_party(&it)))
-        });
-        let notes = state
-            .billing
-            .pending_notes()
-            .filter(|(_, note)| is_visible(note.participant));
-        let months = unclosed_months(state).into_iter();
-        BillingStatus {
-            months: months
-                .map(|month| {
-                    if only.is_some() {
-                        month.without_metering()
-                    } else {
-                        month
-                    }
-                })
-                .collect(),
-            bill_lines: state
-                .months
-                .grid()
-                .lines()
-                .map(|(month, lines)| (*month, *lines))
-                .collect(),
-            pending_notes: notes
-                .map(|(event, note)| PendingNote {
-                    event,
-                    note: note.clone(),
-                })
-                .collect(),
-            contracts: contracts.cloned().collect(),
-            log: extent(view),
-        }
-    });
+    let status = api.ask(move |view| status_of(view.ledger().state(), only, extent(view)));
     Ok(Json(status.await?))
 }
 

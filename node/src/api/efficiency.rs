@@ -8,7 +8,7 @@ use super::extent::extent;
 use super::failure::Failure;
 use super::profile::{Priced, measured, requested_point};
 use super::query::Parameters;
-use super::registry::capacity;
+
 use axum::Json;
 use axum::extract::{RawQuery, State};
 use wattle_client::api::{Efficiency, MeasuredInterval};
@@ -22,6 +22,7 @@ use wattle_formats::registration::{MeterKind, Point};
 use wattle_market::calendar::DayKind;
 use wattle_market::interval::{DeliveryInterval, LocalQuarter};
 use wattle_market::units::{Price, WattHours};
+use wattle_office::records::capacity;
 use wattle_ordered::Set;
 use wattle_state::State as LedgerState;
 

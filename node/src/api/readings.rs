@@ -9,12 +9,11 @@ use crate::event_loop::View;
 use axum::Json;
 use axum::extract::{RawQuery, State};
 use axum::response::{IntoResponse, Response};
-use wattle_client::api::{Extent, MeterReading, MeterRegisters, RegisterSegment};
-use wattle_formats::event::Reading;
+use wattle_client::api::MeterReading;
 use wattle_formats::limits::READING_AGE_INTERVALS_MAX;
-use wattle_formats::registration::{MeterId, ParticipantId, Ratio};
+use wattle_formats::registration::{MeterId, ParticipantId};
 use wattle_market::interval::DeliveryInterval;
-use wattle_state::State as LedgerState;
+use wattle_office::records::registers_of;
 
 /// `GET /v1/readings?meter=N`, then `&interval=N` for one register or `&from=N&to=N` for many: for
 /// the meter itself and the offices, and one register for its tenant too. Of many some may be from
@@ -84,53 +83,4 @@ fn reading_of(view: &View, meter: MeterId, interval: DeliveryInterval) -> Option
         register: readings.register(meter, interval),
         log: extent(view),
     })
-}
-
-pub(super) fn registers_of(
-    (state, log): (&LedgerState, Extent),
-    meter: MeterId,
-    (from, to): (DeliveryInterval, DeliveryInterval),
-) -> Option<MeterRegisters> {
-    let readings = &state.readings;
-    let device = state.registry.device(meter)?;
-    let (interval, register) = readings.latest(meter)?;
-    let now = DeliveryInterval::containing(state.clock().time);
-    let breaks = readings.breaks().of(meter);
-    let segment = breaks.at(now);
-    let all = (from.0..=to.0).map(DeliveryInterval);
-    let mut segments: Vec<_> = all.clone().map(|at| (at, breaks.at(at))).collect();
-    segments.dedup_by_key(|(_, segment)| *segment);
-    let segments = segments.into_iter().map(|(from, segment)| RegisterSegment {
-        from,
-        last: segment.last,
-        start: segment.start,
-        numerator: segment.ratio.numerator,
-        denominator: segment.ratio.denominator,
-    });
-    let reported = all.filter_map(|interval| {
-        let register = readings.register(meter, interval)?;
-        Some(Reading { interval, register })
-    });
-    Some(MeterRegisters {
-        billing: super::metering::readings(state, &device, (from, to)),
-        meter,
-        registers: reported.collect(),
-        latest: Reading { interval, register },
-        adds_up: segment.ratio == Ratio::ONE && segment == breaks.at(interval),
-        segments: segments.collect(),
-        open_from: open_from(state, now).max(device.from),
-        log,
-    })
-}
-
-/// The first interval whose register is still taken (rules.md, section 7): no month that is locked
-/// or due, and before the billing rules at most 40 days back.
-fn open_from(state: &LedgerState, now: DeliveryInterval) -> DeliveryInterval {
-    let oldest = now
-        .minus(READING_AGE_INTERVALS_MAX)
-        .min(state.billing.first_unlocked());
-    let is_closed =
-        |at: &DeliveryInterval| state.rules_at(*at).has_final_run() && state.is_past_last_run(*at);
-    let mut all = (oldest.0..now.0).map(DeliveryInterval);
-    all.find(|interval| !is_closed(interval)).unwrap_or(now)
 }

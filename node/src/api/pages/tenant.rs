@@ -9,7 +9,7 @@ use super::super::Api;
 use super::super::access::Reader;
 use super::super::failure::Failure;
 use super::super::history::indexed;
-use super::super::registry::point_of;
+
 use super::{Asked, framed};
 use crate::event_loop::View;
 use axum::extract::State;
@@ -20,6 +20,7 @@ use wattle_client::api::RegisteredPoint;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::Price;
+use wattle_office::records::point_of;
 use wattle_pages::frame::Part;
 use wattle_pages::market::Ahead;
 use wattle_pages::{notice, tenant};

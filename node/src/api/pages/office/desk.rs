@@ -26,7 +26,7 @@ use super::Page;
 use crate::api::access::Identified;
 use crate::api::failure::Failure;
 use crate::api::pages::{asked::Asked, framed};
-use crate::api::{Api, billing, draft, months, readings, reconciliation, registry};
+use crate::api::{Api, billing, draft, months, reconciliation, registry};
 
 pub(super) struct Desk {
     pub(super) api: Api,
@@ -202,7 +202,11 @@ struct Scratch<'a> {
 
 impl Records for Scratch<'_> {
     fn registers(&self, meter: MeterId, period: Period) -> Option<MeterRegisters> {
-        readings::registers_of((self.ledger.state(), Extent::default()), meter, period)
+        wattle_office::records::registers_of(
+            (self.ledger.state(), Extent::default()),
+            meter,
+            period,
+        )
     }
 
     fn latest(&self, meter: MeterId) -> Option<Reading> {

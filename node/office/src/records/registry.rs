@@ -1,0 +1,235 @@
+//! The registry that clients see, read from a ledger's state.
+
+use wattle_client::api::{
+    Extent, InstalledMeter, PriceBounds, RegisteredBilling, RegisteredCapacity,
+    RegisteredCapacityPrices, RegisteredContract, RegisteredGridTerms, RegisteredMonthTerms,
+    RegisteredNode, RegisteredPoint, RegisteredSpot, RegisteredSpotTerms, RegisteredTariff,
+    RegisteredTerms, Registry,
+};
+use wattle_formats::limits::ORDER_HORIZON_INTERVALS;
+use wattle_formats::nodes::NodeRecord;
+use wattle_formats::record::Record;
+use wattle_formats::registration::{MeterId, Point, RuleSet, TariffId};
+use wattle_market::interval::DeliveryInterval;
+use wattle_market::tariff::Tariff;
+use wattle_state::State;
+use wattle_state::ledger::Ledger;
+
+/// The registry of a ledger. `records` are the log's records that everyone may read, in order.
+pub fn registry_of<'a>(
+    ledger: &Ledger,
+    records: impl Iterator<Item = &'a Record>,
+    log: Extent,
+) -> Registry {
+    let state = ledger.state();
+    let registry = &state.registry;
+    let gate = state.clock().next_gate;
+    let bounds = |interval| {
+        let (floor, cap) = state.trading.bounds.at(interval);
+        Some(PriceBounds { floor, cap })
+    };
+    let tariff = |id: TariffId, from: DeliveryInterval, prices: &Tariff| RegisteredTariff {
+        id,
+        from,
+        lowest: prices.price_min(),
+        prices: Some(prices.clone()),
+        by_calendar: None,
+        price: registry
+            .retail_at(id, gate.max(from))
+            .expect("a tariff is in force at its own first interval"),
+    };
+    let plain = registry.tariffs().iter();
+    let plain = plain.map(|((id, from), prices)| tariff(*id, *from, prices));
+    let dated = registry.calendars().tariffs().iter();
+    let dated = dated.map(|((id, from), prices)| RegisteredTariff {
+        id: *id,
+        from: *from,
+        lowest: prices.price_min(),
+        prices: None,
+        by_calendar: Some(prices.clone()),
+        price: registry
+            .retail_at(*id, gate.max(*from))
+            .expect("a tariff is in force at its own first interval"),
+    });
+    let mut served = Registry {
+        billing: billing(state),
+        park: ledger.genesis().park(),
+        display_name: None,
+        participants: registry
+            .participants()
+            .iter()
+            .map(|(_, row)| row.clone())
+            .collect(),
+        points: registry
+            .points()
+            .iter()
+            .map(|(_, row)| point_of(state, row))
+            .collect(),
+        meters: registry
+            .meters()
+            .iter()
+            .map(|(_id, row): (&MeterId, _)| row.clone())
+            .collect(),
+        boundary: registry.boundary().iter().cloned().collect(),
+        month_terms: state
+            .months
+            .terms()
+            .map(|(from, terms)| RegisteredMonthTerms {
+                from: *from,
+                terms: *terms,
+            })
+            .collect(),
+        month_close_from: state.months.from(),
+        fair_from: state.fair_from(),
+        nodes: nodes(ledger),
+        tariffs: plain.chain(dated).collect(),
+        calendars: registry
+            .calendars()
+            .years()
+            .iter()
+            .map(|(_, one)| one.clone())
+            .collect(),
+        terms: registry.terms_at(gate),
+        fixed_terms: registry
+            .terms()
+            .map(|(&from, &terms)| RegisteredTerms { from, terms })
+            .collect(),
+        spot: spot(state),
+        capacity: capacity(state),
+        grid: state
+            .months
+            .grid()
+            .terms()
+            .map(|(from, terms)| RegisteredGridTerms {
+                from: *from,
+                terms: terms.clone(),
+            })
+            .collect(),
+        factor: registry.factor_at(gate).clone(),
+        // Released clients reject a list that has an unknown rule set.
+        rules: Some(
+            ledger
+                .activated()
+                .filter(|it| *it != RuleSet::Leases)
+                .collect(),
+        ),
+        bounds: bounds(gate),
+        bounds_later: bounds(DeliveryInterval(u64::MAX)),
+        halted: state.trading.halts.is_halted(gate),
+        log,
+    };
+    if let Some(from) = registry.leases().from() {
+        served.start_leases(from).versions = registry.leases().iter().collect();
+    }
+    records.for_each(|record| served.add_record(record));
+    served
+}
+
+/// Prices that follow the market's; none where that was never signed.
+fn spot(state: &State) -> Option<RegisteredSpot> {
+    let spot = state.registry.spot();
+    let terms = spot.terms().map(|(from, terms)| RegisteredSpotTerms {
+        from: *from,
+        terms: terms.clone(),
+    });
+    let terms: Vec<RegisteredSpotTerms> = terms.collect();
+    let next = state.clock().next_gate;
+    let estimate = |at| spot.expected(at).map(|(_, price)| price);
+    let ahead = (0..=ORDER_HORIZON_INTERVALS).map(|later| estimate(next.plus(later)));
+    let recent = (1..=2 * DeliveryInterval::PER_HOUR).map(|back| estimate(next.minus(back)));
+    let listed = |mut prices: Vec<Option<_>>| {
+        while prices.pop_if(|price| price.is_none()).is_some() {}
+        prices.into_iter().map(Option::unwrap_or_default).collect()
+    };
+    (!terms.is_empty()).then(|| RegisteredSpot {
+        terms,
+        next,
+        expected: listed(ahead.collect()),
+        recent: listed(recent.collect()),
+        missing_since: state.first_unpriced(),
+    })
+}
+
+/// What the connection costs and who has contracted it; none where neither was ever signed.
+pub fn capacity(state: &State) -> Option<RegisteredCapacity> {
+    let capacity = state.months.capacity();
+    let prices = capacity
+        .prices()
+        .map(|(from, prices)| RegisteredCapacityPrices {
+            from: *from,
+            prices: *prices,
+        });
+    let contracts = capacity
+        .contracts()
+        .map(|((point, from), watts)| RegisteredContract {
+            point: *point,
+            from: *from,
+            watts: *watts,
+        });
+    RegisteredCapacity::new(prices.collect(), contracts.collect())
+}
+
+/// A point and how it takes part in the surplus pool at the next gate.
+pub fn point_of(state: &State, point: &Point) -> RegisteredPoint {
+    let (registry, gate) = (&state.registry, state.clock().next_gate);
+    let (schedules, offset) = (&state.trading.schedules, registry.utc_offset_minutes());
+    let instruction = state.instruction(point.id, gate.max(point.from));
+    RegisteredPoint {
+        point: point.clone(),
+        enrolled: instruction.enrolled,
+        ask_limit: instruction.ask_limit,
+        bid_limit: instruction.bid_limit,
+        retail: registry.point_terms(point, gate).map(|terms| terms.retail),
+        scheduled: schedules.entry(point.id, gate, offset).cloned(),
+        until: registry.tenancy().end(point.id),
+    }
+}
+
+/// All nodes that the park ever had.
+fn nodes(ledger: &Ledger) -> Vec<RegisteredNode> {
+    let members = ledger.members();
+    let membership = members.membership();
+    let node = |record: &NodeRecord| RegisteredNode {
+        standing: membership.standing(record.id),
+        wanted: members.wanted(record.id),
+        ..RegisteredNode::of(record)
+    };
+    members.records().map(node).collect()
+}
+
+fn billing(state: &State) -> Option<RegisteredBilling> {
+    let from = state.billing.from()?;
+    let own = state
+        .registry
+        .meters()
+        .iter()
+        .map(|(id, meter)| (*id, meter.rated_w));
+    let main = state
+        .registry
+        .boundary()
+        .iter()
+        .map(|meter| (meter.id, meter.rated_w));
+    let meters = own.chain(main).map(|(meter, rated_w)| {
+        let breaks = state.readings.breaks().since(meter, DeliveryInterval(0));
+        let setups = state.billing.setups(meter);
+        let own = state.registry.meters().get(&meter).into_iter();
+        InstalledMeter {
+            points: own
+                .flat_map(|own| state.registry.tenancy().points_of(own))
+                .collect(),
+            meter,
+            rated_w,
+            ratios: breaks.map(|(from, row)| (from, row.ratio)).collect(),
+            setups: setups.map(|(from, setup)| (from, setup.clone())).collect(),
+        }
+    });
+    Some(RegisteredBilling {
+        from,
+        meters: meters.collect(),
+        terms: state
+            .registry
+            .billing_terms()
+            .map(|(from, terms)| (*from, *terms))
+            .collect(),
+    })
+}
