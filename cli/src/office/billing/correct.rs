@@ -3,7 +3,7 @@
 pub(crate) mod args;
 mod check;
 pub(super) mod inputs;
-mod replay;
+
 mod request;
 
 use tr::tr;
@@ -17,6 +17,7 @@ use crate::client::billing_rules::rules;
 use crate::client::failure::Failure;
 use crate::client::output::Output;
 use crate::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
+use crate::client::replay;
 use crate::client::review;
 use crate::client::settings::Settings;
 use args::CorrectCommand;

@@ -21,10 +21,10 @@ use wattle_words::shown;
 use wattle_words::table::Table;
 
 use super::inputs::Earlier;
-use super::replay;
 use crate::client::export::{Export, ExportArgs, worth};
 use crate::client::failure::{Exit, Failure};
 use crate::client::output::{Output, PageFormat};
+use crate::client::replay;
 
 #[derive(Debug, Serialize)]
 struct CheckResult {

@@ -19,7 +19,7 @@ use crate::client::verified::progress;
 
 /// Gives `pricing` its months, and returns the current ledger. Like a draft, the result relies on
 /// the office's own node.
-pub(super) fn online(
+pub(crate) fn online(
     client: &Client,
     genesis: &Genesis,
     pricing: &mut Pricing,
@@ -40,7 +40,7 @@ pub(super) fn online(
 }
 
 /// The same with the entries of an export.
-pub(super) fn offline(
+pub(crate) fn offline(
     entries: impl Iterator<Item = Result<Entry, Failure>>,
     genesis: &Genesis,
     pricing: &mut Pricing,
