@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::plan::payment::PaymentRequest;
 use crate::plan::payment::TYPING_DELAY_DAYS;
+use crate::plan::{DoubtCode, Plan};
 use serde::Serialize;
 use tr::tr;
 use unicode_normalization::UnicodeNormalization as _;
@@ -241,6 +242,18 @@ fn plain(text: &str) -> String {
         .filter(|sign| sign.is_alphanumeric())
         .flat_map(char::to_lowercase)
         .collect()
+}
+
+/// Plans the deposits of the new rows, in their order. The bank has confirmed their amounts and
+/// dates, and [`rows`] has held those that do not fit the debt or may be entered already.
+pub fn plan(rows: &[Row]) -> Plan {
+    let mut plan = Plan::of(rows.iter().filter_map(Row::deposit));
+    plan.answered = vec![
+        DoubtCode::SimilarPayment,
+        DoubtCode::PaymentAboveDebt,
+        DoubtCode::OldPayment,
+    ];
+    plan
 }
 
 /// The total of the new payments, in nano-yuan.

@@ -1,5 +1,7 @@
 //! Values that the office types in. Each form lists its inputs, and asks a planner about them.
 
+mod checked;
+mod compat;
 pub mod demand;
 pub mod payment;
 pub mod read;
@@ -7,7 +9,9 @@ pub mod tariff;
 pub mod task;
 pub mod utility_bill;
 
-use crate::plan::{DoubtCode, Plan};
+pub use checked::CheckedForm;
+
+use crate::plan::DoubtCode;
 use tr::tr;
 use wattle_formats::event::Action;
 use wattle_formats::rejection::Rejection;
@@ -15,8 +19,6 @@ use wattle_market::units::Money;
 use wattle_words::amount::{kw, kwh};
 use wattle_words::language::translated;
 use wattle_words::{amount, shown};
-
-use crate::{Fields, Records};
 
 /// A form with its current values.
 #[derive(Debug, Default)]
@@ -93,26 +95,6 @@ pub struct Review {
 }
 
 impl Form {
-    /// Takes the submitted values, and reviews them unless the user went back to edit.
-    fn submit(
-        mut self,
-        fields: &Fields,
-        review: impl FnOnce(&Form) -> Result<Review, String>,
-    ) -> Form {
-        let step = fields.get("step").filter(|_| !self.inputs.is_empty());
-        for input in self
-            .inputs
-            .iter_mut()
-            .filter(|it| step.is_some() && it.kind != InputKind::Hidden)
-        {
-            input.value = fields.get(&input.name).unwrap_or_default().to_owned();
-        }
-        if step.is_some_and(|step| step != "edit") {
-            self.review = Some(review(&self));
-        }
-        self
-    }
-
     fn optional<T>(
         &self,
         name: &str,
@@ -185,29 +167,6 @@ impl Input {
     }
 }
 
-impl Review {
-    /// Accepts a plan if the ledger would accept all its actions.
-    fn of(plan: Plan, records: &mut dyn Records) -> Result<Review, String> {
-        if let Some(obstacle) = plan.obstacle {
-            return Err(obstacle.what);
-        }
-        for action in &plan.actions {
-            records
-                .rehearse(task::signer(action), action)
-                .map_err(rejected)?;
-        }
-        let (codes, doubts) = plan.doubts.into_iter().map(|it| (it.code, it.text)).unzip();
-        Ok(Review {
-            facts: plan.preview,
-            doubts,
-            codes,
-            notes: plan.notes,
-            actions: plan.actions,
-            ..Review::default()
-        })
-    }
-}
-
 /// Explains a rejection to someone who typed or uploaded the value.
 pub(crate) fn rejected(rejection: Rejection) -> String {
     match rejection {
@@ -215,7 +174,7 @@ pub(crate) fn rejected(rejection: Rejection) -> String {
             "This is more energy than the meter's rating allows. Check the decimal point, and \
              use the displayed value without the ratio."
         ),
-        Rejection::AfterFinal => frozen(),
+        Rejection::AfterFinal | Rejection::MonthLocked => frozen(),
         other => translated(other.sentence()),
     }
 }

@@ -9,6 +9,8 @@
 //!
 //! # Layout
 //! * [`plan`] has one planner for each task that ends in a signature.
+//! * [`review`] stands between every plan and its signature.
+//! * `records` answers the planners from a ledger, for a node and for tests.
 //! * [`readings`], [`bank`] and [`utility_bill`] compare inputs with the ledger.
 //! * [`layout`] collects the questions about a file, and [`values`] parses typed values.
 //! * [`upload`] previews a file from a browser, and [`entry`] reviews a form.
@@ -33,13 +35,14 @@ pub mod plan;
 pub mod readings;
 #[cfg(feature = "correction")]
 pub mod records;
+pub mod review;
 pub mod upload;
 pub mod utility_bill;
 pub mod values;
 pub mod xlsx;
 
 pub use fields::Fields;
-pub use park::{Park, Period, Records};
+pub use park::{FetchedRecords, Park, Period, Records};
 
 /// Enables translation of the messages of this package and of `wattle-files`.
 pub fn speaks_here() {

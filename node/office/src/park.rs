@@ -1,6 +1,8 @@
 //! What the office's checks know about a park.
 
-use wattle_client::api::{ClosedMonth, DraftMonth, InstalledMeter, MeterRegisters, Registry};
+use wattle_client::api::{
+    BillingStatus, ClosedMonth, DraftMonth, InstalledMeter, MeterRegisters, OpenOrder, Registry,
+};
 use wattle_formats::event::{Action, Reading};
 use wattle_formats::genesis::Genesis;
 use wattle_formats::keys::PublicKey;
@@ -8,9 +10,14 @@ use wattle_formats::registration::{MeterId, ParticipantId, Point, Role};
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::point::PointId;
+use wattle_market::units::Money;
 use wattle_reports::account::Customer;
 use wattle_reports::payment::Date;
 use wattle_words::moment;
+
+use crate::plan::Refusal;
+use crate::plan::correction::{Correction, CorrectionPlan};
+use crate::review::{Impact, Trial};
 
 /// A first and a last interval.
 pub type Period = (DeliveryInterval, DeliveryInterval);
@@ -125,6 +132,81 @@ pub trait Records {
     fn keys(&self) -> Vec<(PublicKey, Role)> {
         Vec::new()
     }
+    /// The unclosed months and pending notes, if they are available.
+    fn billing(&self) -> Option<BillingStatus> {
+        None
+    }
+    /// A participant's credit limit, if it is available.
+    fn credit_limit(&self, _id: ParticipantId) -> Option<Money> {
+        None
+    }
+    /// The open orders of the tenant who signs.
+    fn open_orders(&self) -> Vec<OpenOrder> {
+        Vec::new()
+    }
+    /// Calculates a correction, if the states of its closed months are available.
+    fn correction(
+        &self,
+        _new: &Correction,
+        _reason: &str,
+    ) -> Option<Result<CorrectionPlan, Refusal>> {
+        None
+    }
+    /// Tries a whole plan on a copy of the ledger, if there is one and the plan is worth it.
+    fn trial(&self, _steps: &[(Role, &Action)], _impact: Impact) -> Option<Trial> {
+        None
+    }
     /// Tries an action before anyone signs it, if there is a copy of the ledger to try it on.
     fn rehearse(&mut self, role: Role, action: &Action) -> Result<(), Rejection>;
+}
+
+/// Records that a page has already fetched. It has no meters' values and no copy of the ledger.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct FetchedRecords<'a> {
+    customers: &'a [Customer],
+    orders: &'a [OpenOrder],
+}
+
+impl<'a> FetchedRecords<'a> {
+    /// Some participants' accounts.
+    pub fn of_customers(customers: &'a [Customer]) -> Self {
+        FetchedRecords {
+            customers,
+            orders: &[],
+        }
+    }
+
+    /// A tenant's open orders.
+    pub fn of_orders(orders: &'a [OpenOrder]) -> Self {
+        FetchedRecords {
+            customers: &[],
+            orders,
+        }
+    }
+}
+
+impl Records for FetchedRecords<'_> {
+    fn registers(&self, _: MeterId, _: Period) -> Option<MeterRegisters> {
+        None
+    }
+
+    fn latest(&self, _: MeterId) -> Option<Reading> {
+        None
+    }
+
+    fn demand(&self, _: LocalMonth, _: PointId) -> Option<u32> {
+        None
+    }
+
+    fn customer(&self, id: ParticipantId) -> Option<Customer> {
+        self.customers.iter().find(|it| it.id == id).cloned()
+    }
+
+    fn open_orders(&self) -> Vec<OpenOrder> {
+        self.orders.to_vec()
+    }
+
+    fn rehearse(&mut self, _: Role, _: &Action) -> Result<(), Rejection> {
+        Ok(())
+    }
 }

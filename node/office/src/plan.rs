@@ -1,12 +1,12 @@
 //! The planners: one for each task that ends in a signature.
 //!
-//! A planner takes a typed request and returns a [`Plan`]: what will happen, what looks wrong, and
-//! the actions to sign. Commands and pages only parse the request, show the plan and sign it, so a
-//! guard that is added here applies to both.
+//! A planner takes a typed request and returns a [`Plan`]: the request as it was understood, and
+//! the actions to sign. It raises only the doubts that need the request itself. Those about the
+//! values in the actions belong in [`crate::review`], which every plan passes before it is signed.
 
 pub mod approval;
+mod compat;
 pub mod contract;
-#[cfg(feature = "correction")]
 pub mod correction;
 pub mod demand;
 pub mod dispute;
@@ -29,6 +29,7 @@ pub use history::Usage;
 
 use serde::Serialize;
 use wattle_formats::event::Action;
+use wattle_formats::registration::MeterId;
 use wattle_formats::rejection::Rejection;
 use wattle_words::language::translated;
 
@@ -47,6 +48,12 @@ pub struct Plan {
     pub obstacle: Option<Refusal>,
     /// The actions to sign, in order.
     pub actions: Vec<Action>,
+    /// The doubts that the request has already answered, such as by `--again`.
+    pub answered: Vec<DoubtCode>,
+    /// The highest uplift that is allowed locally, in basis points, unless it is the usual one.
+    pub uplift_limit_bp: Option<u32>,
+    /// The inputs from which a correction's notes follow. They are reviewed, but never signed.
+    pub(crate) corrected_inputs: Vec<Action>,
 }
 
 /// A possible mistake. It is a question on a terminal or a page.
@@ -59,6 +66,9 @@ pub struct Doubt {
     pub text: String,
     /// Whether the input is probably wrong, so that a script stops too.
     pub is_probably_wrong: bool,
+    /// The meter whose values it concerns, if any.
+    #[serde(skip)]
+    pub meter: Option<MeterId>,
 }
 
 /// The kinds of doubts. Their names never change (docs/reference/doubts.md).
@@ -121,6 +131,12 @@ pub enum DoubtCode {
     PendingCorrection,
     /// Both a fixed or average price and a demand price recover the utility's demand charge.
     DemandPaidTwice,
+    /// A transformer ratio changes several times over.
+    RatioJump,
+    /// A limit for the surplus pool is many times the grid price.
+    PoolLimitTooHigh,
+    /// A tenant's details return to a bank account that was replaced.
+    EarlierBankAccount,
 }
 
 impl DoubtCode {
@@ -137,6 +153,7 @@ impl Doubt {
             code,
             text,
             is_probably_wrong: false,
+            meter: None,
         }
     }
 
@@ -146,7 +163,13 @@ impl Doubt {
             code,
             text,
             is_probably_wrong: true,
+            meter: None,
         }
+    }
+
+    pub(crate) fn of_meter(self, meter: MeterId) -> Doubt {
+        let meter = Some(meter);
+        Doubt { meter, ..self }
     }
 }
 
@@ -206,6 +229,25 @@ impl From<Rejection> for Refusal {
 }
 
 impl Plan {
+    /// A plan that only signs some actions.
+    pub fn of(actions: impl IntoIterator<Item = Action>) -> Plan {
+        Plan {
+            actions: actions.into_iter().collect(),
+            ..Plan::default()
+        }
+    }
+
+    /// Appends the rows, doubts and actions of another plan.
+    pub fn append(&mut self, other: Plan) {
+        self.preview.extend(other.preview);
+        self.doubts.extend(other.doubts);
+        self.notes.extend(other.notes);
+        self.obstacle = self.obstacle.take().or(other.obstacle);
+        self.actions.extend(other.actions);
+        self.answered.extend(other.answered);
+        self.corrected_inputs.extend(other.corrected_inputs);
+    }
+
     pub(crate) fn show(&mut self, label: String, value: impl ToString) {
         self.preview.push((label, value.to_string()));
     }

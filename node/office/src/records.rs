@@ -3,7 +3,131 @@
 mod registers;
 mod registry;
 mod status;
+mod trial;
 
 pub use registers::registers_of;
 pub use registry::{capacity, point_of, registry_of};
 pub use status::status_of;
+pub use trial::trial;
+
+use std::sync::Mutex;
+
+use wattle_client::api::{BillingStatus, ClosedMonth, DraftMonth, Extent, MeterRegisters};
+use wattle_formats::event::{Action, Reading};
+use wattle_formats::keys::PublicKey;
+use wattle_formats::registration::{MeterId, ParticipantId, Role};
+use wattle_formats::rejection::Rejection;
+use wattle_market::interval::LocalMonth;
+use wattle_market::point::PointId;
+use wattle_market::units::Money;
+use wattle_reports::account::Customer;
+use wattle_state::billing::Rehearsal;
+use wattle_state::journal::AccountId;
+use wattle_state::ledger::Ledger;
+
+use crate::plan::Refusal;
+use crate::plan::correction::{self, Archive, Correction, CorrectionPlan};
+use crate::review::{Impact, Trial};
+use crate::{Park, Period, Records};
+
+/// Calculations take turns, which bounds a node's memory and CPU use.
+static TURN: Mutex<()> = Mutex::new(());
+
+/// Answers the planners from a ledger, and from what only its log has.
+pub struct LedgerRecords<'a> {
+    /// Queries go to this unchanged ledger, because a rehearsal reopens a locked month.
+    ledger: &'a Ledger,
+    park: Park<'a>,
+    rehearsal: Rehearsal,
+    /// The closed months.
+    pub closed: &'a [ClosedMonth],
+    /// The accounts that were loaded.
+    pub customers: &'a [Customer],
+    /// The drafts that were calculated.
+    pub drafts: &'a [DraftMonth],
+    /// The log, if the effect of plans on the bills is to be calculated. That takes seconds.
+    pub archive: Option<&'a dyn Archive>,
+}
+
+impl<'a> LedgerRecords<'a> {
+    /// The records of a ledger's state alone.
+    pub fn new(ledger: &'a Ledger, park: Park<'a>) -> Self {
+        LedgerRecords {
+            ledger,
+            park,
+            rehearsal: Rehearsal::new(ledger.clone()),
+            closed: &[],
+            customers: &[],
+            drafts: &[],
+            archive: None,
+        }
+    }
+}
+
+impl Records for LedgerRecords<'_> {
+    fn registers(&self, meter: MeterId, period: Period) -> Option<MeterRegisters> {
+        registers_of((self.ledger.state(), Extent::default()), meter, period)
+    }
+
+    fn latest(&self, meter: MeterId) -> Option<Reading> {
+        let (interval, register) = self.ledger.state().readings.latest(meter)?;
+        Some(Reading { interval, register })
+    }
+
+    fn demand(&self, month: LocalMonth, point: PointId) -> Option<u32> {
+        self.ledger.state().billing.demand(month, point)
+    }
+
+    fn closed_months(&self) -> Vec<ClosedMonth> {
+        self.closed.to_vec()
+    }
+
+    fn draft(&self, month: LocalMonth) -> Option<DraftMonth> {
+        self.drafts
+            .iter()
+            .find(|it| it.status.month == month)
+            .cloned()
+    }
+
+    fn customer(&self, id: ParticipantId) -> Option<Customer> {
+        self.customers.iter().find(|it| it.id == id).cloned()
+    }
+
+    fn keys(&self) -> Vec<(PublicKey, Role)> {
+        let all = self.ledger.state().registry.keys().iter();
+        all.map(|(key, record)| (*key, record.role)).collect()
+    }
+
+    fn billing(&self) -> Option<BillingStatus> {
+        Some(status_of(self.ledger.state(), None, Extent::default()))
+    }
+
+    fn credit_limit(&self, id: ParticipantId) -> Option<Money> {
+        let accounts = &self.ledger.state().accounts;
+        Some(accounts.get(AccountId::Participant(id)).credit_limit)
+    }
+
+    fn correction(
+        &self,
+        new: &Correction,
+        reason: &str,
+    ) -> Option<Result<CorrectionPlan, Refusal>> {
+        let (archive, _turn) = (self.archive?, TURN.lock());
+        correction::calculate((new, reason), self.park, self, archive)
+    }
+
+    fn trial(&self, steps: &[(Role, &Action)], impact: Impact) -> Option<Trial> {
+        let impact = self.archive.map_or(Impact::Routine, |_| impact);
+        let _turn = (impact > Impact::Routine).then(|| TURN.lock());
+        Some(trial(
+            self.ledger,
+            self.ledger.state().clock().time,
+            steps,
+            impact,
+        ))
+    }
+
+    fn rehearse(&mut self, role: Role, action: &Action) -> Result<(), Rejection> {
+        self.rehearsal.apply(role, action.clone())
+    }
+}

@@ -4,18 +4,21 @@ use tr::tr;
 use wattle_formats::registration::Point;
 use wattle_words::shown;
 
-use super::{Form, Input, InputKind, Review, frozen, kw, text};
+use super::{CheckedForm, Form, Input, InputKind, frozen, kw, text};
 use crate::checklist::Month;
 use crate::{Fields, Park, Records, plan};
 
+#[allow(deprecated)]
+pub use super::compat::demand_form as form;
+
 /// The form.
-pub fn form(
+pub fn check(
     point: &Point,
     stage: Month<'_>,
     fields: &Fields,
     park: Park<'_>,
     records: &mut dyn Records,
-) -> Form {
+) -> CheckedForm {
     let month = stage.month;
     let form = Form {
         title: tr!("Maximum demand"),
@@ -36,14 +39,11 @@ pub fn form(
         ],
         ..Form::default()
     };
-    form.submit(fields, |form| {
+    form.submit(fields, (park, records), |form, _| {
         if stage.is_frozen() {
             return Err(frozen());
         }
         let (watts, reason) = (form.required("demand", kw)?, form.required("reason", text)?);
-        Review::of(
-            plan::demand::plan(point.id, month, watts, &reason, park),
-            records,
-        )
+        Ok(plan::demand::plan(point.id, month, watts, &reason, park))
     })
 }

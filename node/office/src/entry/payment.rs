@@ -4,17 +4,20 @@ use tr::tr;
 use wattle_reports::account::Customer;
 use wattle_reports::payment::Date;
 
-use super::{Form, Input, InputKind, Review, text, yuan};
-use crate::plan::payment::{PaymentRequest, deposit, deposits_numbered};
+use super::{CheckedForm, Form, Input, InputKind, text, yuan};
+use crate::plan::payment::{PaymentRequest, deposits_numbered, receive};
 use crate::{Fields, Park, Records};
 
+#[allow(deprecated)]
+pub use super::compat::payment_form as form;
+
 /// The form.
-pub fn form(
+pub fn check(
     customers: &[Customer],
     fields: &Fields,
     park: Park<'_>,
     records: &mut dyn Records,
-) -> Form {
+) -> CheckedForm {
     let inputs = vec![
         Input::new(
             "participant",
@@ -35,7 +38,7 @@ pub fn form(
         inputs,
         ..Form::default()
     }
-    .submit(fields, |form| {
+    .submit(fields, (park, records), |form, _| {
         let find = |id: &str| {
             customers
                 .iter()
@@ -52,8 +55,7 @@ pub fn form(
         );
         let mut request = PaymentRequest::new(customer.id, amount, &number);
         (request.date, request.earlier_uses) = (Some(date), deposits_numbered(&number, customers));
-        let plan = deposit(&request, Some(customer), park).map_err(|it| it.what)?;
-        Review::of(plan, records)
+        receive(&request, park).map_err(|it| it.what)
     })
 }
 

@@ -9,8 +9,9 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_reports::bands;
 use wattle_words::shown;
 
-use super::{Form, Input, InputKind, Review, kw, kwh, rejected, text, typed};
+use super::{CheckedForm, Form, Input, InputKind, kw, kwh, rejected, text, typed};
 use crate::directory::Listed;
+use crate::plan::Plan;
 use crate::plan::history::{HISTORY, History};
 use crate::plan::reading::{self, ReadingRequest};
 use crate::{Fields, Park, Records};
@@ -26,7 +27,7 @@ pub struct MeterRead<'a> {
 impl<'a> MeterRead<'a> {
     /// Looks up the readings.
     pub fn new(meter: &'a Listed, park: Park<'a>, records: &dyn Records) -> Option<Self> {
-        let history = History::whole(meter.id, park.now, records)?;
+        let history = History::whole(meter.id, (park.now, park.now), records)?;
         Some(MeterRead {
             meter,
             history,
@@ -45,7 +46,7 @@ impl<'a> MeterRead<'a> {
     }
 
     /// The form. At the time of a recorded reading, it corrects that reading.
-    pub fn form(&self, fields: &Fields, records: &mut dyn Records) -> Form {
+    pub fn check(&self, fields: &Fields, records: &mut dyn Records) -> CheckedForm {
         let time = fields
             .get("at")
             .and_then(|text| self.time(text).ok())
@@ -96,7 +97,9 @@ impl<'a> MeterRead<'a> {
                 .optional(),
             );
         }
-        form.submit(fields, |form| self.review(form, is_correction, records))
+        form.submit(fields, (self.park, records), |form, records| {
+            self.plan(form, is_correction, records)
+        })
     }
 
     fn inputs(
@@ -143,12 +146,12 @@ impl<'a> MeterRead<'a> {
         inputs
     }
 
-    fn review(
+    fn plan(
         &self,
         form: &Form,
         is_correction: bool,
         records: &mut dyn Records,
-    ) -> Result<Review, String> {
+    ) -> Result<Plan, String> {
         let time = form.required("at", |text| self.time(text))?;
         let is_removed = form
             .optional("remove", text)?
@@ -163,16 +166,11 @@ impl<'a> MeterRead<'a> {
         }
         request.demand_w = form.optional("demand", kw)?;
         (request.is_correction, request.reason) = (is_correction, form.optional("reason", text)?);
-        let mut plan = reading::plan(&request, self.park, records).map_err(|it| it.what)?;
+        let plan = reading::enter(&request, self.park, records).map_err(|it| it.what)?;
         if plan.actions.is_empty() {
             return Err(tr!("This reading is already recorded."));
         }
-        plan.actions = plan
-            .actions
-            .into_iter()
-            .map(|it| it.entered_for(self.meter.id))
-            .collect();
-        Review::of(plan, records)
+        Ok(plan)
     }
 
     /// Rounds down to the start of an interval.

@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use super::checked::Submission;
 use crate::plan::Plan;
-use crate::plan::prices::{Prices, review};
+use crate::plan::prices::Prices;
 use tr::tr;
 use wattle_client::api::RegisteredTariff;
 use wattle_formats::record::BandNames;
@@ -14,8 +15,11 @@ use wattle_market::units::Price;
 use wattle_reports::bands::{self, Bands};
 use wattle_words::{amount, shown};
 
-use super::{Form, Input, InputKind, Review};
+use super::{CheckedForm, Form, Input, InputKind};
 use crate::{Fields, Park, Records};
+
+#[allow(deprecated)]
+pub use super::compat::tariff_form as form;
 
 /// The start of next month, and the version of each tariff that would apply then.
 pub fn upcoming(park: Park<'_>) -> (DeliveryInterval, BTreeMap<TariffId, &RegisteredTariff>) {
@@ -39,13 +43,13 @@ pub fn in_force(from: DeliveryInterval, park: Park<'_>) -> BTreeMap<TariffId, &R
 type Rate = (Price, Option<u8>);
 
 /// The form, with one input for each band and price that occurs in the month.
-pub fn form(
+pub fn check(
     tariff: &RegisteredTariff,
     from: DeliveryInterval,
     fields: &Fields,
     park: Park<'_>,
     records: &mut dyn Records,
-) -> Form {
+) -> CheckedForm {
     let (month, names) = (
         LocalMonth::of(from, park.offset()),
         Bands::of(tariff, park.registry),
@@ -83,10 +87,21 @@ pub fn form(
         );
     }
     form.inputs.extend((from <= park.now).then(Input::reason));
-    form.submit(fields, |form| {
+    form.submit(fields, (park, records), |form, _| {
         let (mut plan, mut prices) = (Plan::default(), BTreeMap::new());
+        // A field is named after the price that it replaces.
+        let is_current = |name: &str| {
+            form.inputs
+                .iter()
+                .any(|it| it.name == format!("price{name}"))
+        };
+        if !fields.prefixed("price").all(|(name, _)| is_current(name)) {
+            return Err(tr!(
+                "These prices have changed since the form was filled in. Enter them again."
+            ));
+        }
         for old in hours.keys().rev() {
-            let new = form.required(&field(old), amount::price)?;
+            let new = form.optional(&field(old), amount::price)?.unwrap_or(old.0);
             plan.show(
                 label(old),
                 format!("{} → {}", shown::price(old.0), shown::price(new)),
@@ -102,18 +117,16 @@ pub fn form(
                     .push(BandNames::new(*id, new, windows).action());
             }
             let action = prices.action(from);
-            plan.doubts.extend(
-                review(&action, park)
-                    .into_iter()
-                    .flat_map(|(_, doubts)| doubts),
-            );
             plan.actions
                 .push(match form.optional("reason", super::text)? {
                     Some(reason) => action.backdate(&reason),
                     None => action,
                 });
         }
-        Review::of(plan, records)
+        Ok(Submission {
+            is_edit: true,
+            ..plan.into()
+        })
     })
 }
 

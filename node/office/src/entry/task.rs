@@ -10,12 +10,16 @@ mod tenancy;
 
 use tr::tr;
 use wattle_formats::event::Action;
-use wattle_formats::record::{RECORD_BYTES_MAX, Record, Request};
+use wattle_formats::record::Request;
 use wattle_formats::registration::{MeterId, ParticipantId, Point, Role, TariffId};
 use wattle_market::interval::DeliveryInterval;
 use wattle_words::moment;
 
-use super::{Form, Input, InputKind, Review, tariff, text};
+use super::checked::Submission;
+#[allow(deprecated)]
+pub use super::compat::{delegate, reopen, task_form as form};
+use super::{CheckedForm, Form, Input, InputKind, tariff, text};
+use crate::plan::correction::Correction;
 use crate::plan::tenants::dated;
 use crate::plan::{Plan, Refusal};
 use crate::{Fields, Park, Records, directory};
@@ -29,10 +33,10 @@ struct Task<'a> {
 }
 
 /// A form, or the question which tenant, point or meter it concerns.
-type Built = Result<Form, Box<Form>>;
+type Built = Result<CheckedForm, Box<Form>>;
 
 /// The form that the field `form` names.
-pub fn form(fields: &Fields, park: Park<'_>, records: &mut dyn Records) -> Option<Form> {
+pub fn check(fields: &Fields, park: Park<'_>, records: &mut dyn Records) -> Option<CheckedForm> {
     let (name, task) = (
         fields.get("form")?,
         Task {
@@ -57,72 +61,36 @@ pub fn form(fields: &Fields, park: Park<'_>, records: &mut dyn Records) -> Optio
         "note" => account::note(task),
         _ => return None,
     };
-    let mut form = built.unwrap_or_else(|question| *question);
-    form.inputs.push(Input::hidden("form", name));
-    Some(form)
+    let mut checked = built.unwrap_or_else(|question| (*question).into());
+    checked.form.inputs.push(Input::hidden("form", name));
+    Some(checked)
 }
 
 /// Reviews a form from the waiting list against the current ledger.
-pub fn reopen(request: &Request, park: Park<'_>, records: &mut dyn Records) -> Form {
+pub fn check_request(request: &Request, park: Park<'_>, records: &mut dyn Records) -> CheckedForm {
     let fields = request.fields.iter();
     let fields = fields.fold(Fields::default(), |all, (name, value)| {
         all.with(name, value)
     });
     let fields = fields.with("form", &request.form).with("step", "review");
-    let mut form = form(&fields, park, records).unwrap_or_else(|| Form {
-        title: request.form.clone(),
-        ..Form::default()
+    let mut checked = check(&fields, park, records).unwrap_or_else(|| {
+        CheckedForm::from(Form {
+            title: request.form.clone(),
+            ..Form::default()
+        })
     });
-    form.review
-        .get_or_insert_with(|| Err(tr!("This form is incomplete, or from a newer version.")));
-    form
-}
-
-/// Replaces what a browser may not sign by the action that puts the form on the waiting list.
-pub fn delegate(form: &mut Form, permits: &dyn Fn(&Action) -> bool) {
-    let Some(Ok(review)) = &mut form.review else {
-        return;
-    };
-    let allowed = review.actions.iter().take_while(|it| permits(it)).count();
-    if allowed == review.actions.len() && review.command.is_empty() {
-        return;
-    }
-    let filled = form.inputs.iter().filter(|it| !it.value.is_empty());
-    let (name, fields): (Vec<_>, Vec<_>) = filled.partition(|it| it.name == "form");
-    let name = name.first().map_or("", |it| &it.value);
-    let fields = fields.iter().map(|it| (it.name.clone(), it.value.clone()));
-    let request = Record::of_request(name, fields.collect());
-    if matches!(&request, Action::Record(it) if it.content.len() > RECORD_BYTES_MAX) {
-        form.review = Some(Err(tr!(
-            "This list needs a signature, and is too long to wait for it. Split it into lists of \
-             100 rows."
-        )));
-        return;
-    }
-    // Only a list skips what is already done when it is planned again.
-    review
-        .actions
-        .truncate(if name == "list" { allowed } else { 0 });
-    review.actions.push(request);
-    review.is_waiting = true;
+    let incomplete = || Err(tr!("This form is incomplete, or from a newer version."));
+    checked.form.review.get_or_insert_with(incomplete);
+    checked
 }
 
 /// The office that signs an action.
 pub fn signer(action: &Action) -> Role {
-    match action {
-        Action::Deposit { .. }
-        | Action::ReversePayment { .. }
-        | Action::Withdraw { .. }
-        | Action::SetCreditLimit { .. }
-        | Action::RecordUtilityBill { .. }
-        | Action::ReverseUtilityBill { .. }
-        | Action::SetGridLines { .. } => Role::Treasurer,
-        _ => Role::Registrar,
-    }
+    crate::review::office(action).unwrap_or(Role::Registrar)
 }
 
 /// Next month's prices, or those of the month in the field `month`.
-fn prices(task: Task<'_>) -> Option<Form> {
+fn prices(task: Task<'_>) -> Option<CheckedForm> {
     let Task {
         fields,
         park,
@@ -143,7 +111,7 @@ fn prices(task: Task<'_>) -> Option<Form> {
         .parse("tariff")
         .map(TariffId)
         .or(all.keys().next().copied())?;
-    Some(tariff::form(all.get(&id)?, from, fields, park, records))
+    Some(tariff::check(all.get(&id)?, from, fields, park, records))
 }
 
 impl<'a> Task<'a> {
@@ -200,13 +168,35 @@ impl<'a> Task<'a> {
 
     /// Adds the inputs and, once they are submitted, their review.
     fn finish(
-        mut self,
+        self,
         mut form: Form,
         inputs: impl IntoIterator<Item = Input>,
-        review: impl FnOnce(&Form, &mut Task<'a>) -> Result<Review, String>,
+        plan: impl FnOnce(&Form, &mut Task<'_>) -> Result<Submission, String>,
     ) -> Built {
         form.inputs.extend(inputs);
-        Ok(form.submit(self.fields, |form| review(form, &mut self)))
+        Ok(self.submit(form, plan))
+    }
+
+    fn submit(
+        self,
+        form: Form,
+        plan: impl FnOnce(&Form, &mut Task<'_>) -> Result<Submission, String>,
+    ) -> CheckedForm {
+        let Task {
+            fields,
+            park,
+            records,
+        } = self;
+        form.submit(fields, (park, records), |form, records| {
+            plan(
+                form,
+                &mut Task {
+                    fields,
+                    park,
+                    records,
+                },
+            )
+        })
     }
 
     /// Whether an interval belongs to a closed month, which only notes can correct.
@@ -214,8 +204,8 @@ impl<'a> Task<'a> {
         self.records.closed_months().iter().any(|it| at <= it.last)
     }
 
-    /// Backdates what starts in the past, and tries the actions.
-    fn review(&mut self, mut plan: Plan, form: &Form) -> Result<Review, String> {
+    /// Backdates what starts in the past.
+    fn dated(&self, mut plan: Plan, form: &Form) -> Result<Submission, String> {
         if plan.actions.is_empty() {
             return Err(tr!("There is nothing new to record."));
         }
@@ -224,7 +214,31 @@ impl<'a> Task<'a> {
             let all = plan.actions.into_iter();
             plan.actions = all.map(|it| dated(it, &reason, open)).collect();
         }
-        Review::of(plan, self.records)
+        Ok(plan.into())
+    }
+
+    /// A correction that `wattle correct` signs. `preview` describes it, and `flags` state it.
+    fn correction(
+        &self,
+        (mut preview, correction): (Plan, Correction),
+        (what, flags): (&str, &[(&str, String)]),
+        form: &Form,
+    ) -> Result<Submission, String> {
+        let reason = form.required("reason", text)?;
+        let calculated = match self.records.correction(&correction, &reason) {
+            Some(calculated) => calculated.map(|it| it.plan),
+            None => correction.stated(&reason, self.park).map(|mut plan| {
+                plan.notes.push(tr!(
+                    "The bills are recalculated when this is signed. Closed months get debit and \
+                     credit notes for the differences."
+                ));
+                plan
+            }),
+        };
+        preview.append(calculated.map_err(|it| it.what)?);
+        preview.show(tr!("Reason"), &reason);
+        let flags = [flags, &[("reason", reason)]].concat();
+        Ok(command(preview, &format!("correct {what}"), &flags))
     }
 
     fn time_argument(&self, at: DeliveryInterval) -> String {
@@ -232,41 +246,16 @@ impl<'a> Task<'a> {
     }
 }
 
-/// The review of work that a command does. Each value is joined to its flag, so that no text can
-/// become an option.
-fn command(mut plan: Plan, words: &str, flags: &[(&str, String)]) -> Review {
+/// Work that a command signs. Each value is joined to its flag, so that no text can become an
+/// option.
+fn command(plan: Plan, words: &str, flags: &[(&str, String)]) -> Submission {
     let flags = flags
         .iter()
         .map(|(name, value)| format!("--{name}={value}"));
-    let (codes, doubts) = plan.doubts.drain(..).map(|it| (it.code, it.text)).unzip();
-    Review {
-        facts: plan.preview,
-        doubts,
-        codes,
-        notes: plan.notes,
+    Submission {
         command: words.split(' ').map(str::to_owned).chain(flags).collect(),
-        ..Review::default()
+        ..plan.into()
     }
-}
-
-/// The review of a correction that `wattle correct` calculates.
-fn correction(
-    mut plan: Plan,
-    what: &str,
-    flags: &[(&str, String)],
-    form: &Form,
-) -> Result<Review, String> {
-    let reason = form.required("reason", text)?;
-    plan.show(tr!("Reason"), &reason);
-    plan.notes = vec![tr!(
-        "The bills are recalculated when this is signed. Closed months get debit and credit notes \
-         for the differences."
-    )];
-    Ok(command(
-        plan,
-        &format!("correct {what}"),
-        &[flags, &[("reason", reason)]].concat(),
-    ))
 }
 
 fn reason_input() -> Input {

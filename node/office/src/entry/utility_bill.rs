@@ -1,26 +1,30 @@
 //! The utility's bill to the park, or its correction.
 
-use crate::plan::utility_bill::{UtilityBillRequest, facts, item_labels, plan};
+use crate::plan::Plan;
+use crate::plan::utility_bill::{UtilityBillRequest, facts, item_labels, record};
 use tr::tr;
 use wattle_client::api::BillingStatus;
 use wattle_formats::billing::UtilityBill;
 use wattle_words::shown;
 
-use super::{Form, Input, InputKind, Review, frozen, kwh, rejected, text, typed, yuan};
+use super::{CheckedForm, Form, Input, InputKind, frozen, kwh, rejected, text, typed, yuan};
 use crate::checklist::Month;
 use crate::{Fields, Park, Records, utility_bill};
+
+#[allow(deprecated)]
+pub use super::compat::utility_bill_form as form;
 
 /// The field names of a bill's optional items.
 const ITEMS: [&str; 3] = ["power_factor", "overrun", "exports"];
 
 /// The form. If a bill is recorded, it replaces that bill.
-pub fn form(
+pub fn check(
     month: Month<'_>,
     status: &BillingStatus,
     fields: &Fields,
     park: Park<'_>,
     records: &mut dyn Records,
-) -> Form {
+) -> CheckedForm {
     let old = month.utility_bill();
     let mut form = Form {
         title: tr!("Utility bill"),
@@ -34,7 +38,7 @@ pub fn form(
             Some(_) => tr!("Enter the bill once the month has ended."),
             None => tr!("Enter the bill once the month has closed."),
         });
-        return form;
+        return form.into();
     }
     let main = month
         .unclosed
@@ -78,16 +82,18 @@ pub fn form(
         );
     }
     form.inputs.extend(old.map(|_| Input::reason()));
-    form.submit(fields, |form| review(form, month, status, park, records))
+    form.submit(fields, (park, records), |form, records| {
+        plan(form, month, status, park, records)
+    })
 }
 
-fn review(
+fn plan(
     form: &Form,
     stage: Month<'_>,
     status: &BillingStatus,
     park: Park<'_>,
     records: &mut dyn Records,
-) -> Result<Review, String> {
+) -> Result<Plan, String> {
     let bill = UtilityBill {
         imported: form.required("imported", kwh)?,
         exported: form.optional("exported", kwh)?.unwrap_or_default(),
@@ -104,5 +110,5 @@ fn review(
         .utility_bill()
         .map(|_| form.required("reason", text))
         .transpose()?;
-    Review::of(plan(&request, status, park, records), records)
+    Ok(record(&request, status, park, records))
 }

@@ -1,15 +1,18 @@
 //! Pay-as-produced solar contracts.
 
 use tr::tr;
-use wattle_checks::advice::is_usual_contract_price;
+
 use wattle_formats::event::Action;
 use wattle_formats::supply::SupplyOffer;
 use wattle_market::point::PointId;
 use wattle_market::settlement::supply::{Sharing, SupplyPrice};
 use wattle_market::units::Price;
 
-use super::{Doubt, DoubtCode, Plan, Refusal};
+use super::{Plan, Refusal};
 use crate::Period;
+
+#[allow(deprecated)]
+pub use super::compat::offer;
 
 /// A plant owner's proposal.
 #[derive(Debug, Clone)]
@@ -44,7 +47,7 @@ impl OfferRequest {
 }
 
 /// Plans a proposal, and returns its terms for the preview.
-pub fn offer(request: &OfferRequest) -> Result<(SupplyOffer, Plan), Refusal> {
+pub fn propose(request: &OfferRequest) -> Result<(SupplyOffer, Plan), Refusal> {
     let weights = || request.buyers.iter().filter_map(|(_, weight)| *weight);
     let sharing = match weights().count() {
         _ if request.buyers.is_empty() => return Err(tr!("Select at least one buyer.").into()),
@@ -72,15 +75,7 @@ pub fn offer(request: &OfferRequest) -> Result<(SupplyOffer, Plan), Refusal> {
         price: request.price,
         wheeling: request.wheeling,
     };
-    let mut plan = Plan {
-        actions: vec![Action::OfferSupply(offer.clone())],
-        ..Plan::default()
-    };
-    if !is_usual_contract_price(offer.price) {
-        let text = tr!("the contract price looks like a typing error");
-        plan.doubts
-            .push(Doubt::probable(DoubtCode::ImplausiblePrice, text));
-    }
+    let plan = Plan::of([Action::OfferSupply(offer.clone())]);
     Ok((offer, plan))
 }
 

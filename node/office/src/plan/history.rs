@@ -10,7 +10,7 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_words::shown;
 
 use super::{Doubt, DoubtCode};
-use crate::Records;
+use crate::{Period, Records};
 
 const DAY: u64 = DeliveryInterval::PER_DAY;
 /// How far back the readings of a hand-read meter are compared.
@@ -24,9 +24,25 @@ const DOUBTFUL_FACTOR: i128 = 3;
 /// Below this daily energy a unit was probably vacant, or a park had hardly any surplus to export.
 const STANDSTILL_DAILY_WH: i128 = 2_000;
 /// A typed rise by this factor is more likely a mistake than the end of a shutdown.
-pub(super) const TYPED_WRONG_FACTOR: i128 = 5;
+pub(crate) const TYPED_WRONG_FACTOR: i128 = 5;
 /// Values that a device logged have no typing errors, but they can have the wrong unit or ratio.
-pub(super) const LOGGED_WRONG_FACTOR: i128 = 50;
+const LOGGED_WRONG_FACTOR: i128 = 50;
+
+/// The rise that is probably a mistake. More than one value a day shows that a device logged them.
+pub(crate) fn wrong_factor(count: usize, (first, last): Period) -> i128 {
+    match count as u64 > 2 + (last.0 - first.0) / DAY {
+        true => LOGGED_WRONG_FACTOR,
+        false => TYPED_WRONG_FACTOR,
+    }
+}
+
+/// A read without its time-of-use registers.
+pub(crate) fn total(read: &BillingRead) -> Reading {
+    Reading {
+        interval: read.interval,
+        register: read.register,
+    }
+}
 
 /// Primary energy over a period.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
@@ -65,6 +81,7 @@ impl Usage {
                 shown::short_kwh(usual)
             ),
             is_probably_wrong: usual >= STANDSTILL_DAILY_WH && daily > usual * wrong_factor,
+            meter: None,
         })
     }
 }
@@ -82,23 +99,52 @@ impl History {
         until: DeliveryInterval,
         records: &dyn Records,
     ) -> Option<History> {
-        let known = records.registers(meter, (until.minus(MONTH), until))?;
-        match known.registers.len() as u64 > PERIOD_MIN {
+        History::covering(meter, (until, until), records)
+    }
+
+    /// Loads the same before a period, and the period itself.
+    pub(crate) fn covering(
+        meter: MeterId,
+        (first, last): Period,
+        records: &dyn Records,
+    ) -> Option<History> {
+        let known = records.registers(meter, (first.minus(MONTH), last))?;
+        match known.registers.partition_point(|it| it.interval <= first) as u64 > PERIOD_MIN {
             true => Some(History { known }),
-            false => History::whole(meter, until, records),
+            false => History::whole(meter, (first, last), records),
         }
     }
 
     pub(crate) fn whole(
         meter: MeterId,
-        until: DeliveryInterval,
+        (first, last): Period,
         records: &dyn Records,
     ) -> Option<History> {
-        let mut known = records.registers(meter, (until.minus(HISTORY), until))?;
-        if known.registers.is_empty() && known.latest.interval <= until {
+        let mut known = records.registers(meter, (first.minus(HISTORY), last))?;
+        if known.registers.is_empty() && known.latest.interval <= first {
             known.registers.push(known.latest);
         }
         Some(History { known })
+    }
+
+    /// Enters new reads, which are in order, and removes the values that they replace.
+    pub(crate) fn replace(
+        &mut self,
+        reads: &[BillingRead],
+        is_replaced: impl Fn(DeliveryInterval) -> bool,
+    ) {
+        let is_kept =
+            |at| !is_replaced(at) && reads.binary_search_by_key(&at, |it| it.interval).is_err();
+        let registers = &mut self.known.registers;
+        registers.retain(|it| is_kept(it.interval));
+        registers.extend(reads.iter().map(total));
+        registers.sort_by_key(|it| it.interval);
+        if let Some(billing) = &mut self.known.billing {
+            billing.reads.retain(|it| is_kept(it.interval));
+            billing
+                .reads
+                .extend(reads.iter().filter(|it| it.bands.is_some()));
+        }
     }
 
     /// The energy between two readings, unless the register restarted in between.

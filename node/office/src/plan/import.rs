@@ -4,9 +4,8 @@ use serde::Serialize;
 use wattle_client::api::MeterRegisters;
 use wattle_files::{ReadOptions, Values};
 use wattle_formats::event::{Action, Reading};
-use wattle_market::interval::DeliveryInterval;
 
-use super::history::{History, LOGGED_WRONG_FACTOR, TYPED_WRONG_FACTOR};
+use super::history::{History, wrong_factor};
 use super::{Doubt, Usage};
 use crate::readings::{Converted, Import, Problem, is_primary};
 use crate::{Park, Period, Records, directory};
@@ -82,12 +81,7 @@ pub fn review(
         }
     };
     let previous = History::load(import.meter, start, records).and_then(|it| it.previous(start));
-    let is_logged = readings.len() as u64 > 2 + (last.0 - first.0) / DeliveryInterval::PER_DAY;
-    let factor = if is_logged {
-        LOGGED_WRONG_FACTOR
-    } else {
-        TYPED_WRONG_FACTOR
-    };
+    let factor = wrong_factor(readings.len(), (first, last));
     let doubt = usage
         .zip(previous)
         .and_then(|(usage, previous)| usage.doubt(previous, factor));

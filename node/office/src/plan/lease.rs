@@ -23,7 +23,7 @@ use super::{Doubt, DoubtCode, Plan, Refusal};
 use crate::Park;
 
 /// A larger uplift, in basis points, is above any local limit that Wattle knows.
-const UPLIFT_BP_MAX: u32 = 1_000;
+pub(crate) const UPLIFT_BP_MAX: u32 = 1_000;
 /// An energy charge below this percentage of the bill suggests a slipped decimal point.
 const ENERGY_PERCENT_MIN: i128 = 30;
 
@@ -212,7 +212,11 @@ impl<'a> LeasePlanner<'a> {
             }
             _ => {}
         }
-        plan.doubts.extend(self.monthly_doubts(&change, from));
+        plan.doubts.extend(monthly_doubts(
+            (change.demand_price, change.loss_bp),
+            from,
+            self.park,
+        ));
         lease
     }
 
@@ -225,31 +229,30 @@ impl<'a> LeasePlanner<'a> {
         plan.actions.push(action);
         id
     }
+}
 
-    /// Applies the checks of the park's monthly terms to a lease's own.
-    fn monthly_doubts(&self, change: &LeaseChange, from: DeliveryInterval) -> Vec<Doubt> {
-        let row = self
-            .park
-            .registry
-            .month_terms
-            .iter()
-            .rfind(|row| row.from <= from);
-        let monthly = row
-            .filter(|_| change.demand_price > Some(0))
-            .and_then(|row| {
-                let mut terms = row.terms;
-                terms.prices.demand = change.demand_price?;
-                prices::review(&Prices::Monthly(terms).action(from), self.park)
-            });
-        let loss = change
-            .loss_bp
-            .and_then(|it| prices::review_uplift(it, UPLIFT_BP_MAX));
-        monthly
-            .into_iter()
-            .flat_map(|(_, doubts)| doubts)
-            .chain(loss)
-            .collect()
-    }
+/// Applies the checks of the park's monthly terms to a lease's demand price and loss uplift.
+pub(crate) fn monthly_doubts(
+    (demand_price, loss_bp): (Option<i64>, Option<u32>),
+    from: DeliveryInterval,
+    park: Park<'_>,
+) -> Vec<Doubt> {
+    let row = park
+        .registry
+        .month_terms
+        .iter()
+        .rfind(|row| row.from <= from);
+    let monthly = row.filter(|_| demand_price > Some(0)).and_then(|row| {
+        let mut terms = row.terms;
+        terms.prices.demand = demand_price?;
+        prices::review(&Prices::Monthly(terms).action(from), park)
+    });
+    let loss = loss_bp.and_then(|it| prices::review_uplift(it, UPLIFT_BP_MAX));
+    monthly
+        .into_iter()
+        .flat_map(|(_, doubts)| doubts)
+        .chain(loss)
+        .collect()
 }
 
 fn inactive() -> Refusal {

@@ -12,8 +12,11 @@ use wattle_words::shown;
 
 use super::history::History;
 use super::{Doubt, DoubtCode, Plan, Refusal};
-use crate::readings::check_bands;
+
 use crate::{Park, Records, directory};
+
+#[allow(deprecated)]
+pub use super::compat::meter_change_plan as plan;
 
 /// What one of the two meters displayed: its total, and any time-of-use registers.
 pub type Registers = (WattHours, Option<[WattHours; BANDS]>);
@@ -61,7 +64,11 @@ impl MeterChange {
 }
 
 /// Plans the old device's reading, the replacement, and the new device's reading 15 minutes later.
-pub fn plan(change: &MeterChange, park: Park<'_>, records: &dyn Records) -> Result<Plan, Refusal> {
+pub fn replace(
+    change: &MeterChange,
+    park: Park<'_>,
+    records: &dyn Records,
+) -> Result<Plan, Refusal> {
     let MeterChange {
         meter,
         interval,
@@ -102,18 +109,18 @@ pub fn plan(change: &MeterChange, park: Park<'_>, records: &dyn Records) -> Resu
         ratio,
         key,
     });
-    let installed = park.installed(meter).filter(|it| {
+    let has_bands = park.installed(meter).is_some_and(|it| {
         let setup = it.setup(interval);
         setup.periodic && !setup.windows.is_empty()
     });
-    let Some(installed) = installed else {
+    if !has_bands {
         if last.1.or(start.1).is_some() {
             plan.notes.push(tr!(
                 "This meter is not billed by time-of-use registers, so they are not recorded."
             ));
         }
         return Ok(plan);
-    };
+    }
     if interval >= park.now && start.1.is_some() {
         return Err(Refusal::new(
             tr!("the new meter's registers can be recorded only after this interval"),
@@ -133,9 +140,6 @@ pub fn plan(change: &MeterChange, park: Park<'_>, records: &dyn Records) -> Resu
             bands,
         };
         if bands.is_some() {
-            let mismatch = check_bands(installed, &read).err();
-            plan.doubts
-                .extend(mismatch.map(|it| Doubt::probable(DoubtCode::BandMismatch, it.what)));
             let action = super::reading::opening(read).entered_for(meter);
             plan.actions.insert(place.min(plan.actions.len()), action);
         }

@@ -19,6 +19,9 @@ use wattle_words::shown;
 use super::{Doubt, DoubtCode, Plan, Refusal};
 use crate::Park;
 
+#[allow(deprecated)]
+pub use super::compat::issue;
+
 /// A note of one line, whose amount the office has calculated itself.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
@@ -133,30 +136,24 @@ pub fn reversal(posted: &IssuedNote, standing: &[&Note], reason: &str) -> Result
     Ok(opposite(&posted.note, reason))
 }
 
-/// Plans the treasurer's signature on new notes. `customers` includes those whom they concern.
-pub fn issue(
-    notes: &[Note],
-    standing: &[&Note],
-    customers: &[Customer],
-    park: Park<'_>,
-) -> Result<Plan, Refusal> {
-    if !notes.iter().all(Note::is_valid) {
-        return Err(Rejection::NoteInvalid.into());
+/// Plans the treasurer's signature on new notes.
+pub fn submit(notes: &[Note]) -> Result<Plan, Refusal> {
+    match notes.iter().all(Note::is_valid) {
+        true => Ok(Plan::of(notes.iter().cloned().map(Action::IssueNote))),
+        false => Err(Rejection::NoteInvalid.into()),
     }
-    let mut plan = review(notes, customers, park);
-    if notes.iter().any(|note| standing.contains(&note)) {
-        plan.doubts.push(Doubt::probable(
-            DoubtCode::RepeatedNote,
-            tr!("an identical note already exists"),
-        ));
-    }
-    plan.actions
-        .extend(notes.iter().cloned().map(Action::IssueNote));
-    Ok(plan)
 }
 
-/// Compares notes with their accounts. This is repeated at the countersignature, because a debt may
-/// have been paid in between.
+pub(crate) fn repetition<'a>(
+    mut new: impl Iterator<Item = &'a Note>,
+    standing: &[&Note],
+) -> Option<Doubt> {
+    let text = tr!("an identical note already exists");
+    new.any(|note| standing.contains(&note))
+        .then(|| Doubt::probable(DoubtCode::RepeatedNote, text))
+}
+
+/// Compares notes with their accounts.
 pub fn review(notes: &[Note], customers: &[Customer], park: Park<'_>) -> Plan {
     let (mut plan, mut sums) = (Plan::default(), BTreeMap::<_, (i128, i128)>::new());
     for note in notes {

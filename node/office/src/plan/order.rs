@@ -1,12 +1,14 @@
 //! New orders, and changes and cancellations of open ones.
 
 use tr::tr;
-use wattle_checks::advice::Warning;
+use wattle_formats::rejection::Rejection;
+use wattle_market::collateral::bundle_collateral;
+
 use wattle_checks::order::{self, Now, Refused};
-use wattle_checks::price::{dearest_grid_price, expected_pool_price, grid_price, worst_case};
+use wattle_checks::price::{expected_pool_price, grid_price, worst_case};
 use wattle_client::api::OpenOrder;
 use wattle_formats::event::{Action, OrderChange, OrderId, OrderItem, OrderWithMinimum};
-use wattle_formats::registration::ParticipantId;
+use wattle_formats::registration::{ParticipantId, RuleSet};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::joint::Leg;
 use wattle_market::order::Side;
@@ -14,8 +16,11 @@ use wattle_market::point::PointId;
 use wattle_market::units::{Money, Price, WattHours};
 use wattle_words::shown;
 
-use super::{Doubt, DoubtCode, Plan, Refusal};
+use super::{Plan, Refusal};
 use crate::Park;
+
+#[allow(deprecated)]
+pub use super::compat::{block, change, place};
 
 /// Who orders, as far as that is known.
 #[derive(Debug, Clone, Copy)]
@@ -53,13 +58,13 @@ pub struct Execution {
 }
 
 /// Plans independent orders.
-pub fn place(
+pub fn submit(
     items: &[OrderItem],
     execution: Execution,
     trader: Trader<'_>,
     park: Park<'_>,
 ) -> Plan {
-    let mut plan = review(items, &[], trader, park);
+    let mut plan = check(items, &[], trader, park);
     if let Some(text) = pool_price_text(items, park) {
         plan.show(tr!("Expected pool price"), text);
     }
@@ -120,35 +125,35 @@ pub fn placement(items: &[OrderItem], execution: Execution) -> Action {
 }
 
 /// Plans new quantities and limits. An order that is not among the trader's is left to the ledger.
-pub fn change(changes: Vec<OrderChange>, trader: Trader<'_>, park: Park<'_>) -> Plan {
-    let (mut items, mut replaced, mut is_riskier) = (Vec::new(), Vec::new(), false);
-    for change in &changes {
-        let mut open = trader.funds.iter().flat_map(|(open, _)| *open);
-        if let Some(old) = open.find(|it| it.order == change.order.to_string()) {
-            items.push(OrderItem {
-                quantity: change.quantity,
-                limit: change.limit,
-                ..item(old)
-            });
-            replaced.push(old);
-            is_riskier |= match old.side {
-                Side::Buy => change.limit > old.limit,
-                Side::Sell => change.limit < old.limit,
-            };
-        }
-    }
-    let mut plan = if items.is_empty() {
-        Plan::default()
-    } else {
-        review(&items, &replaced, trader, park)
+pub fn amend(changes: Vec<OrderChange>, trader: Trader<'_>, park: Park<'_>) -> Plan {
+    let open = trader.funds.map_or(&[][..], |(open, _)| open);
+    let (replaced, items): (Vec<_>, Vec<_>) = amended(&changes, open).unzip();
+    let mut plan = match items.is_empty() {
+        true => Plan::default(),
+        false => check(&items, &replaced, trader, park),
     };
-    if !is_riskier {
-        // The limit was confirmed when the order was placed.
-        plan.notes
-            .extend(plan.doubts.drain(..).map(|doubt| doubt.text));
-    }
     plan.actions.push(Action::ChangeOrders(changes));
     plan
+}
+
+/// Each open order that is changed, with its new values.
+pub(crate) fn amended<'a>(
+    changes: &[OrderChange],
+    open: &'a [OpenOrder],
+) -> impl Iterator<Item = (&'a OpenOrder, OrderItem)> {
+    changes.iter().filter_map(|change| {
+        let name = change.order.to_string();
+        let old = open.iter().find(|it| it.order == name)?;
+        let (quantity, limit) = (change.quantity, change.limit);
+        Some((
+            old,
+            OrderItem {
+                quantity,
+                limit,
+                ..item(old)
+            },
+        ))
+    })
 }
 
 /// Cancels some orders.
@@ -162,49 +167,42 @@ pub fn cancel_all(point: Option<PointId>, interval: Option<DeliveryInterval>) ->
 }
 
 /// Plans an all-or-none block order. Its limit is the least that the tenant receives, so one that
-/// only buys has a negative limit.
-pub fn block(point: PointId, legs: &[Leg], limit: Money, park: Park<'_>) -> Result<Plan, Refusal> {
-    let mut plan = Plan {
-        actions: vec![block_placement(point, legs, limit)],
-        ..Plan::default()
-    };
-    let volume = legs
-        .iter()
-        .map(|leg| leg.quantity.0)
-        .fold(0, i64::saturating_add);
-    if volume <= 0 {
-        return Ok(plan);
+/// only buys has a negative limit. `available` is the tenant's free collateral, if it is known.
+pub fn submit_block(
+    point: PointId,
+    legs: &[Leg],
+    (limit, available): (Money, Option<Money>),
+    park: Park<'_>,
+) -> Result<Plan, Refusal> {
+    let has_volume = legs.iter().any(|leg| leg.quantity.0 > 0);
+    if has_volume && limit > Money::ZERO && legs.iter().all(|leg| leg.side == Side::Buy) {
+        return Err(Refusal::new(
+            tr!(
+                "this order only buys, but its limit requires that you receive {}",
+                shown::amount(limit)
+            ),
+            tr!("enter the most that you will pay as a negative amount: --limit -10"),
+        ));
     }
-    let mut average = Price(limit.0 / volume);
-    if legs.iter().all(|leg| leg.side == Side::Buy) {
-        if limit > Money::ZERO {
-            return Err(Refusal::new(
-                tr!(
-                    "this order only buys, but its limit requires that you receive {}",
-                    shown::amount(limit)
-                ),
-                tr!("enter the most that you will pay as a negative amount: --limit -10"),
-            ));
+    let schedule = park.registry.price_schedule(park.genesis);
+    let collateral = bundle_collateral(legs, limit, |at| schedule.collateral(at));
+    let rules = park.registry.rules.as_ref();
+    let mut plan = Plan::of([block_placement(point, legs, limit)]);
+    plan.obstacle = match collateral.zip(available) {
+        _ if rules.is_some_and(|it| !it.contains(&RuleSet::JointAuction)) => {
+            Some(Rejection::NoJointAuction.into())
         }
-        average = Price(average.0.saturating_neg());
-        let grid =
-            |leg: &Leg| dearest_grid_price(point, leg.interval, (park.registry, park.genesis));
-        let text = order::too_dear(average, legs.iter().filter_map(grid).max());
-        plan.doubts
-            .extend(text.map(|text| Doubt::probable(DoubtCode::BidTooHigh, text)));
-    }
-    let item = |leg: &Leg| OrderItem {
-        point,
-        interval: leg.interval,
-        side: leg.side,
-        quantity: leg.quantity,
-        limit: average,
+        Some((needed, free)) if needed > free => Some(Refusal {
+            what: tr!(
+                "this order requires collateral of {0}, but only {1} is available",
+                shown::amount(needed),
+                shown::amount(free)
+            ),
+            remedy: Some(tr!("reduce the quantity, or top up your account")),
+            rule: Some(Rejection::InsufficientCollateral),
+        }),
+        _ => None,
     };
-    add_warning(
-        [&legs.iter().map(item).collect::<Vec<_>>()[..]],
-        park,
-        &mut plan,
-    );
     Ok(plan)
 }
 
@@ -227,12 +225,8 @@ fn item(open: &OpenOrder) -> OrderItem {
     }
 }
 
-fn review(
-    items: &[OrderItem],
-    replaced: &[&OpenOrder],
-    trader: Trader<'_>,
-    park: Park<'_>,
-) -> Plan {
+/// The first rejection that the registry, the clock and the trader's funds foretell.
+fn check(items: &[OrderItem], replaced: &[&OpenOrder], trader: Trader<'_>, park: Park<'_>) -> Plan {
     let prices @ (registry, genesis) = (park.registry, park.genesis);
     let fits = |(open, available): (&[OpenOrder], Money)| {
         let others: Vec<_> = open
@@ -255,50 +249,9 @@ fn review(
     let refused = possible
         .and_then(|()| trader.funds.map_or(Ok(()), fits))
         .err();
-    let mut plan = Plan {
+    Plan {
         obstacle: refused.map(refusal),
         ..Plan::default()
-    };
-    let mut bids = items.iter().filter(|it| it.side == Side::Buy);
-    let text = bids.find_map(|it| {
-        order::too_dear(it.limit, dearest_grid_price(it.point, it.interval, prices))
-    });
-    plan.doubts
-        .extend(text.map(|text| Doubt::probable(DoubtCode::BidTooHigh, text)));
-    add_warning(items.chunks(1), park, &mut plan);
-    plan
-}
-
-/// Adds the most serious price warning. A low offer stops no script, because it is a valid way to
-/// accept the clearing price.
-fn add_warning<'a>(
-    orders: impl IntoIterator<Item = &'a [OrderItem]>,
-    park: Park<'_>,
-    plan: &mut Plan,
-) {
-    let check = |legs: &[OrderItem]| {
-        Some((
-            Warning::of(legs, park.registry, park.genesis)?,
-            legs[0].interval,
-        ))
-    };
-    let all: Vec<_> = orders.into_iter().filter_map(check).collect();
-    let typo = all.iter().find(|(warning, _)| warning.is_likely_typo());
-    let Some((warning, at)) = typo.or(all.first()) else {
-        return;
-    };
-    let text = tr!("{0}: {1}", park.time(*at), warning.text());
-    match typo {
-        Some(_) => plan
-            .doubts
-            .push(Doubt::question(DoubtCode::OfferTooLow, text)),
-        None => plan.notes.push(text),
-    }
-    if all.len() > 1 {
-        plan.notes.push(tr!(
-            "Other intervals with a price warning: {}",
-            all.len() - 1
-        ));
     }
 }
 

@@ -7,22 +7,18 @@ use wattle_formats::limits::TREASURY_AMOUNT_MAX;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::units::Money;
 use wattle_reports::account::Customer;
-use wattle_reports::payment::{self, Date, Payment};
-use wattle_reports::receivables::Receivable;
+use wattle_reports::payment::{self, Date};
+
 use wattle_words::shown;
 
 use super::{Doubt, DoubtCode, Plan, Refusal};
 use crate::Park;
 
+#[allow(deprecated)]
+pub use super::compat::deposit;
+
 /// How long after its value date a payment may have been entered by hand.
 pub(crate) const TYPING_DELAY_DAYS: i64 = 14;
-
-/// A payment of this many times the debt and the last bill suggests a slipped decimal point.
-const ABOVE_DEBT_FACTOR: i128 = 10;
-/// An older value date suggests a mistyped year.
-const AGE_DAYS_MAX: i64 = 366;
-/// Scripts repeat top-ups below this amount on purpose, and give them no value date.
-const TOP_UP_MAX: Money = Money(1_000 * Money::YUAN.0);
 
 /// A transfer between a participant and the park.
 #[derive(Debug, Clone)]
@@ -74,8 +70,8 @@ impl PaymentRequest {
         }
     }
 
-    /// The preview and doubts that deposits and payouts share.
-    pub(super) fn review(&self, park: Park<'_>) -> Result<Plan, Refusal> {
+    /// The preview that deposits and payouts share. Only the request knows the uses of its number.
+    pub(super) fn preview(&self, park: Park<'_>) -> Result<Plan, Refusal> {
         check_date(self.date, park)?;
         let (date, mut plan) = (self.date.unwrap_or(park.today()), Plan::default());
         plan.show(
@@ -91,10 +87,8 @@ impl PaymentRequest {
                 self.repetition(),
             ));
         }
-        if park.today().since(date) > AGE_DAYS_MAX {
-            let text = tr!("the value date {} is more than a year ago", date);
-            plan.doubts
-                .push(Doubt::probable(DoubtCode::OldPayment, text));
+        if self.is_separate {
+            plan.answered.push(DoubtCode::SimilarPayment);
         }
         Ok(plan)
     }
@@ -126,96 +120,11 @@ pub fn deposits_numbered(reference: &str, customers: &[Customer]) -> Vec<String>
     .collect()
 }
 
-/// Plans a deposit. Without the payer's account, it cannot be compared with bills and payments.
-pub fn deposit(
-    request: &PaymentRequest,
-    payer: Option<&Customer>,
-    park: Park<'_>,
-) -> Result<Plan, Refusal> {
-    let mut plan = request.review(park)?;
-    if let Some(payer) = payer {
-        compare_with_debt(request.amount, payer, park, &mut plan);
-        if !request.is_separate {
-            compare_with_payments(request, payer, park, &mut plan)?;
-        }
-    }
+/// Plans a deposit.
+pub fn receive(request: &PaymentRequest, park: Park<'_>) -> Result<Plan, Refusal> {
+    let mut plan = request.preview(park)?;
     plan.actions.push(request.deposit());
     Ok(plan)
-}
-
-fn compare_with_debt(amount: Money, payer: &Customer, park: Park<'_>, plan: &mut Plan) {
-    let (amount, owed) = (
-        i128::from(amount.0),
-        Receivable::of(payer, park.today()).outstanding,
-    );
-    let last = payer
-        .invoices
-        .invoices
-        .last()
-        .map(|it| (it.month, i128::from(it.total().0)));
-    plan.preview
-        .extend(last.map(|(month, total)| (tr!("Bill for {}", month), shown::money(total))));
-    plan.show(tr!("Unpaid bills"), shown::money(owed));
-    if owed > 0 {
-        plan.show(
-            tr!("Unpaid after this payment"),
-            shown::money((owed - amount).max(0)),
-        );
-    }
-    let is_shifted = [10, 100, 1_000]
-        .iter()
-        .any(|factor| owed * factor == amount);
-    let usual = owed.max(last.map_or(0, |(_, total)| total));
-    if owed > 0 && (is_shifted || amount >= usual * ABOVE_DEBT_FACTOR) {
-        plan.doubts.push(Doubt {
-            code: DoubtCode::PaymentAboveDebt,
-            text: tr!(
-                "{0} is far above the debt of {1}",
-                shown::money(amount),
-                shown::money(owed)
-            ),
-            is_probably_wrong: is_shifted || !payer.is_prepaid,
-        });
-    }
-}
-
-fn compare_with_payments(
-    request: &PaymentRequest,
-    payer: &Customer,
-    park: Park<'_>,
-    plan: &mut Plan,
-) -> Result<(), Refusal> {
-    let date = request.date.unwrap_or(park.today());
-    let is_similar = |it: &&Payment| {
-        it.is_effective()
-            && !it.is_opening()
-            && it.amount == request.amount
-            && it.date.since(date).abs() <= TYPING_DELAY_DAYS
-    };
-    if payer
-        .payments()
-        .filter(is_similar)
-        .any(|it| it.reference == request.reference)
-    {
-        return Err(Refusal::new(
-            tr!("This payment is already recorded: {}", request.repetition()),
-            tr!("check the bank statement, and add --again if this is a separate transfer"),
-        ));
-    }
-    if let Some(similar) = payer.payments().filter(is_similar).last() {
-        plan.doubts.push(Doubt {
-            code: DoubtCode::SimilarPayment,
-            text: tr!(
-                "A similar payment is recorded: {0}, {1} on {2}, number {3}.",
-                payer.name,
-                shown::amount(similar.amount),
-                similar.date,
-                similar.reference
-            ),
-            is_probably_wrong: request.date.is_some() || request.amount >= TOP_UP_MAX,
-        });
-    }
-    Ok(())
 }
 
 fn check_date(date: Option<Date>, park: Park<'_>) -> Result<(), Refusal> {

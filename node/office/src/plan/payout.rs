@@ -15,9 +15,12 @@ use super::payment::PaymentRequest;
 use super::{Plan, Refusal};
 use crate::Park;
 
+#[allow(deprecated)]
+pub use super::compat::payout_plan as plan;
+
 /// Plans a payout to a participant.
-pub fn plan(request: &PaymentRequest, park: Park<'_>) -> Result<Plan, Refusal> {
-    let mut plan = request.review(park)?;
+pub fn pay(request: &PaymentRequest, park: Park<'_>) -> Result<Plan, Refusal> {
+    let mut plan = request.preview(park)?;
     let reference = payment::reference(&request.reference, request.date);
     plan.actions
         .push(action(request.participant, request.amount, reference));

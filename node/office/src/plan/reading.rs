@@ -2,7 +2,7 @@
 
 use tr::tr;
 use wattle_client::api::InstalledMeter;
-use wattle_files::ratio_text;
+
 use wattle_formats::event::{Action, Reading};
 use wattle_formats::metering::{BANDS, BillingRead};
 use wattle_formats::registration::{MeterId, Role};
@@ -12,11 +12,14 @@ use wattle_market::units::WattHours;
 use wattle_reports::bands;
 use wattle_words::shown;
 
-use super::history::{History, TYPED_WRONG_FACTOR};
+use super::history::{History, total};
 use super::{Doubt, DoubtCode, Plan, Refusal, demand};
+use crate::readings::Converted;
 use crate::readings::demand::Status;
-use crate::readings::{Converted, check_bands};
 use crate::{Park, Records, directory};
+
+#[allow(deprecated)]
+pub use super::compat::{reading_plan as plan, reading_review as review};
 
 /// What a meter displayed, without its ratio.
 #[derive(Debug, Clone)]
@@ -55,7 +58,7 @@ impl ReadingRequest {
         }
     }
 
-    fn read(&self, register: WattHours) -> BillingRead {
+    pub(crate) fn read(&self, register: WattHours) -> BillingRead {
         let has_bands = self.bands.iter().any(Option::is_some);
         let bands = has_bands.then(|| self.bands.map(Option::unwrap_or_default));
         BillingRead {
@@ -66,21 +69,22 @@ impl ReadingRequest {
     }
 }
 
-/// Plans a reading. A new one is the meter's own action, which the registrar may enter for it. The
-/// plan has no actions if everything is recorded already.
-pub fn plan(
+/// Plans a reading, as the office enters it for the meter. The plan has no actions if everything is
+/// recorded already.
+pub fn enter(
     request: &ReadingRequest,
     park: Park<'_>,
     records: &dyn Records,
 ) -> Result<Plan, Refusal> {
     let (meter, at) = (request.meter, request.time.minus(1));
     // The ledger explains an unknown meter, or a key that may not read it.
-    let history = History::load(meter, at, records);
+    let history = records
+        .registers(meter, (at, at))
+        .map(|known| History { known });
     let old = history.as_ref().and_then(|it| it.recorded(at));
-    let mut plan = preview(request, history.as_ref(), park);
+    let mut plan = preview(request, park);
     let Some(register) = request.register else {
-        let old = old.ok_or_else(|| tr!("No reading is recorded at this time."))?;
-        plan.show(tr!("Reading to remove"), shown::energy(old.register));
+        old.ok_or_else(|| tr!("No reading is recorded at this time."))?;
         plan.actions.push(correction(request, None, park, records)?);
         return Ok(plan);
     };
@@ -91,13 +95,11 @@ pub fn plan(
             ..read
         });
     if old != Some(read) {
-        plan.actions.push(if request.is_correction && !adds_bands {
-            plan.preview
-                .extend(old.map(|it| (tr!("Replaces"), shown::energy(it.register))));
-            correction(request, Some(read), park, records)?
-        } else {
-            submission(request, register, park)
-        });
+        plan.actions
+            .push(match request.is_correction && !adds_bands {
+                true => correction(request, Some(read), park, records)?,
+                false => submission(request, register, park).entered_for(meter),
+            });
     }
     if history.is_some_and(|it| at < it.known.open_from) && park.registry.billing.is_some() {
         plan.notes.push(tr!(
@@ -108,39 +110,24 @@ pub fn plan(
     Ok(plan)
 }
 
-/// The preview and doubts of a reading that a correction will enter.
-pub fn review(request: &ReadingRequest, park: Park<'_>, records: &dyn Records) -> Plan {
-    let at = request.time.minus(1);
-    let history = History::load(request.meter, at, records);
-    let mut plan = preview(request, history.as_ref(), park);
-    let old = history.and_then(|it| it.recorded(at));
-    plan.preview
-        .extend(old.map(|it| (tr!("Replaces"), shown::energy(it.register))));
-    plan
-}
-
-fn preview(request: &ReadingRequest, history: Option<&History>, park: Park<'_>) -> Plan {
-    let (meter, at, mut plan) = (request.meter, request.time.minus(1), Plan::default());
-    plan.preview
-        .extend(history.map(|_| (tr!("Meter"), directory::label(meter, at, park))));
-    plan.show(tr!("Time of the reading"), park.time(request.time));
-    let Some(register) = request.register else {
-        return plan;
-    };
-    let read = request.read(register);
-    plan.show(tr!("New reading"), shown::energy(register));
-    for (band, register) in request.bands.iter().enumerate() {
-        if let Some(register) = *register {
-            plan.show(bands::name(band as u8), shown::energy(register));
-        }
+/// A reading as it was understood.
+pub fn preview(request: &ReadingRequest, park: Park<'_>) -> Plan {
+    let (meter, mut plan) = (request.meter, Plan::default());
+    if directory::devices(park).any(|it| it.0 == meter) {
+        plan.show(
+            tr!("Meter"),
+            directory::label(meter, request.time.minus(1), park),
+        );
     }
-    let mismatch = park
-        .installed(meter)
-        .and_then(|it| check_bands(it, &read).err());
-    plan.doubts
-        .extend(mismatch.map(|it| Doubt::probable(DoubtCode::BandMismatch, it.what)));
-    if let Some(history) = history {
-        compare(&read, history, &mut plan);
+    plan.show(tr!("Time of the reading"), park.time(request.time));
+    plan.preview.extend(
+        request
+            .register
+            .map(|it| (tr!("New reading"), shown::energy(it))),
+    );
+    for (band, register) in (0..).zip(request.bands) {
+        plan.preview
+            .extend(register.map(|it| (bands::name(band), shown::energy(it))));
     }
     plan
 }
@@ -183,55 +170,6 @@ pub fn registers_of(action: &Action) -> Vec<Reading> {
         Action::SubmitBillingReads(reads) => reads.iter().map(total).collect(),
         _ => Vec::new(),
     }
-}
-
-fn total(read: &BillingRead) -> Reading {
-    Reading {
-        interval: read.interval,
-        register: read.register,
-    }
-}
-
-/// Shows the energy to be billed, and doubts what does not fit the earlier readings.
-fn compare(read: &BillingRead, history: &History, plan: &mut Plan) {
-    let Some(previous) = history.before(read.interval) else {
-        return;
-    };
-    let Some(usage) = history.usage(total(&previous), total(read)) else {
-        return;
-    };
-    plan.show(tr!("Previous reading"), shown::energy(previous.register));
-    if usage.energy_wh < 0 {
-        let text = tr!(
-            "This is below the previous reading of {}. Check both readings. If the meter \
-             was replaced, ask the registrar to record that first.",
-            shown::energy(previous.register)
-        );
-        plan.obstacle = Some(text.into());
-        return;
-    }
-    plan.show(
-        tr!("Transformer ratio"),
-        ratio_text(history.ratio(read.interval)),
-    );
-    plan.show(tr!("Energy since then, kWh"), shown::kwh(usage.energy_wh));
-    if let Some(usual) = history.previous(previous.interval) {
-        plan.show(tr!("Previous period"), usual.text());
-        plan.doubts.extend(usage.doubt(usual, TYPED_WRONG_FACTOR));
-    }
-    plan.doubts.extend(match (previous.bands, read.bands) {
-        (Some(_), None) => Some(Doubt::question(
-            DoubtCode::BandsMissing,
-            tr!("Without time-of-use registers, the split between prices is estimated."),
-        )),
-        (Some(old), Some(new)) if old.iter().zip(new).any(|(old, new)| new < *old) => {
-            Some(Doubt::question(
-                DoubtCode::BandDecrease,
-                tr!("A time-of-use register is below its previous reading."),
-            ))
-        }
-        _ => None,
-    });
 }
 
 fn correction(

@@ -15,6 +15,9 @@ use super::{Doubt, DoubtCode, Plan};
 use crate::utility_bill::{items, unallocated};
 use crate::{Park, Records};
 
+#[allow(deprecated)]
+pub use super::compat::utility_bill_plan as plan;
+
 /// Other average prices, in micro-yuan per kWh, suggest a slipped decimal point.
 const USUAL_PRICES: std::ops::RangeInclusive<i64> = 200_000..=3_000_000;
 /// The usual charges in percent of the main meter's energy at tariff prices.
@@ -95,36 +98,70 @@ pub(crate) fn facts(bill: &UtilityBill) -> Vec<(String, String)> {
 }
 
 /// Plans a bill. If the month takes none, the ledger explains why when it is submitted.
-pub fn plan(
+pub fn record(
     request: &UtilityBillRequest,
     status: &BillingStatus,
     park: Park<'_>,
     records: &dyn Records,
 ) -> Plan {
-    let (month, bill, mut closed) = (request.month, &request.bill, records.closed_months());
+    let (month, bill) = (request.month, request.bill.clone());
     let mut plan = Plan {
-        preview: facts(bill),
+        preview: facts(&bill),
         ..Plan::default()
     };
     for (label, amount) in item_labels().into_iter().zip(request.items) {
-        plan.preview.extend(
-            amount
-                .filter(|it| it.0 != 0)
-                .map(|it| (label, shown::yuan(it.0.into()))),
-        );
+        let amount = amount.filter(|it| it.0 != 0);
+        plan.preview
+            .extend(amount.map(|it| (label, shown::yuan(it.0.into()))));
     }
-    let previous = closed.iter().find(|it| it.month.0 + 1 == month.0).cloned();
-    let mut status = status.clone();
-    if let Some(reason) = &request.reason {
-        plan.actions.push(reversal(month, reason));
+    plan.actions.extend(
+        request
+            .reason
+            .as_ref()
+            .map(|reason| reversal(month, reason)),
+    );
+    plan.actions
+        .extend(assessment(request, (status, &records.closed_months()), park).changed_items);
+    plan.actions.push(Action::RecordUtilityBill { month, bill });
+    plan
+}
+
+/// Assesses a bill as if the one that it replaces were already reversed.
+fn assessment(
+    request: &UtilityBillRequest,
+    (status, closed): (&BillingStatus, &[ClosedMonth]),
+    park: Park<'_>,
+) -> Assessment {
+    let (mut status, mut closed) = (status.clone(), closed.to_vec());
+    if request.reason.is_some() {
         status
             .months
             .iter_mut()
             .for_each(|it| it.utility_bill = None);
         closed.iter_mut().for_each(|it| it.bill = None);
     }
-    let assessed =
-        assess((month, bill), request.items, (&status, &closed), park).unwrap_or_default();
+    assess(
+        (request.month, &request.bill),
+        request.items,
+        (&status, &closed),
+        park,
+    )
+    .unwrap_or_default()
+}
+
+/// Compares a bill with the park's meters and with the previous bill. The result has no actions.
+pub(crate) fn compare(
+    request: &UtilityBillRequest,
+    status: &BillingStatus,
+    park: Park<'_>,
+    records: &dyn Records,
+) -> Plan {
+    let (month, bill, closed) = (request.month, &request.bill, records.closed_months());
+    let previous = closed.iter().find(|it| it.month.0 + 1 == month.0).cloned();
+    let (assessed, mut plan) = (
+        assessment(request, (status, &closed), park),
+        Plan::default(),
+    );
     // Under average-price resale, a recorded bill has already set the draft's prices.
     let has_tariff_prices = |it: &DraftMonth| it.average_price.is_none();
     let draft = assessed
@@ -165,11 +202,6 @@ pub fn plan(
             "If the amount is net of an export credit, enter that credit too."
         ));
     }
-    plan.actions.extend(assessed.changed_items);
-    plan.actions.push(Action::RecordUtilityBill {
-        month,
-        bill: bill.clone(),
-    });
     plan
 }
 

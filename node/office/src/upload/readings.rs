@@ -1,7 +1,7 @@
 //! The preview of a file of readings. A meter is imported only if the ledger takes all its values.
 
 use crate::plan::demand::DemandEntry;
-use crate::plan::{self, Doubt, Usage};
+use crate::plan::{self, Doubt, Plan, Usage};
 use tr::tr;
 use wattle_client::api::MeterRegisters;
 use wattle_files::{ReadOptions, Series, Values};
@@ -15,7 +15,7 @@ use super::{Parsed, SKIP, options};
 use crate::entry::rejected;
 use crate::readings::meters::{Claims, Mapping, check_identity, drop_idle_exports, find};
 use crate::readings::{Cause, Counts, Import, Problem, demand};
-use crate::{Fields, Park, Period, Records};
+use crate::{Fields, Park, Period, Records, review};
 
 /// Room for an event's header and signature.
 const ENVELOPE_BYTES: usize = 200;
@@ -207,7 +207,7 @@ impl Planner<'_> {
             )?;
         }
         self.add_demand(row, meter, series)?;
-        row.doubts = preview.doubts;
+        row.doubts = review::doubts(&row.actions, self.park, self.records);
         let is_checked = self.fields.get(&format!("checked:{}", row.title)).is_some();
         match row.doubts.first().filter(|_| !is_checked) {
             Some(doubt) => Err(Question::of(&doubt.text)),
@@ -318,4 +318,12 @@ impl From<Problem> for Question {
             options: options.iter().map(|it| (*it).to_owned()).collect(),
         }
     }
+}
+
+/// The plan of the rows that are ready. Their doubts were answered one row at a time.
+pub fn plan_of(rows: &[Row]) -> Plan {
+    let mut plan = Plan::of(rows.iter().flat_map(|row| row.actions.clone()));
+    plan.answered
+        .extend(rows.iter().flat_map(|row| &row.doubts).map(|it| it.code));
+    plan
 }

@@ -3,7 +3,7 @@
 use tr::tr;
 use wattle_formats::bill::LineKind;
 use wattle_formats::event::Action;
-use wattle_formats::hash::Hash;
+use wattle_formats::hash::sha256;
 use wattle_formats::registration::Role;
 use wattle_formats::rejection::Rejection;
 use wattle_reports::payment::Date;
@@ -24,7 +24,7 @@ pub(super) fn credit(task: Task<'_>) -> Built {
         plan.show(tr!("Credit limit"), shown::amount(limit));
         plan.actions
             .push(Action::SetCreditLimit { participant, limit });
-        task.review(plan, form)
+        task.dated(plan, form)
     })
 }
 
@@ -46,7 +46,7 @@ pub(super) fn payout(task: Task<'_>) -> Built {
         );
         let mut request = PaymentRequest::new(id, amount, &form.required("reference", text)?);
         request.date = Some(date);
-        let mut plan = payout::plan(&request, task.park).map_err(what)?;
+        let mut plan = payout::pay(&request, task.park).map_err(what)?;
         for action in &plan.actions {
             match task.records.rehearse(Role::Treasurer, action) {
                 // The treasurer confirms the deposits before signing the payout.
@@ -139,20 +139,16 @@ pub(super) fn note(task: Task<'_>) -> Built {
             form.required("month", moment::month)?,
             form.required("amount", yuan)?,
         );
-        let mut request = NoteRequest::new(
-            id,
-            (kind, amount),
-            &form.required("reason", text)?,
-            Hash::ZERO,
-        );
+        let reason = form.required("reason", text)?;
+        let mut request =
+            NoteRequest::new(id, (kind, amount), &reason, sha256(&[reason.as_bytes()]));
         request.is_credit = is_credit;
         let closed = closed
             .iter()
             .find(|it| it.month == month)
             .ok_or_else(|| rejected(Rejection::MonthNotClosed))?;
         let notes = [request.note(closed, task.park).map_err(what)?];
-        let customer = Vec::from_iter(task.records.customer(id));
-        let mut plan = note::issue(&notes, &[], &customer, task.park).map_err(what)?;
+        let mut plan = note::submit(&notes).map_err(what)?;
         plan.show(label, shown::amount(amount));
         plan.show(tr!("Closed month"), month);
         plan.show(tr!("Reason"), &request.reason);

@@ -11,7 +11,8 @@ use wattle_reports::account::Customer;
 
 use super::meter::key_input;
 use super::{Built, Task, reason, reason_input, what};
-use crate::entry::{Form, Input, InputKind, kw, kwh, text};
+use crate::entry::checked::Submission;
+use crate::entry::{CheckedForm, Form, Input, InputKind, kw, kwh, text};
 use crate::plan::tenants::{self, FIELDS, ListPlan, Sources, Start};
 use crate::plan::{Plan, reading, tenancy};
 use crate::{Fields, Park, directory};
@@ -29,7 +30,7 @@ pub fn list_fields(rows: &[(u64, Vec<String>)], park: Park<'_>) -> Fields {
     })
 }
 
-pub(super) fn list(mut task: Task<'_>) -> Form {
+pub(super) fn list(task: Task<'_>) -> CheckedForm {
     let fields = task.fields;
     let mut form = Form {
         title: tr!("Tenant list"),
@@ -47,10 +48,10 @@ pub(super) fn list(mut task: Task<'_>) -> Form {
         cells.resize(FIELDS.len(), String::new());
         rows.push(ListRow::new(line.parse().unwrap_or_default(), cells));
     }
-    form.submit(fields, |form| {
+    task.submit(form, |form, task| {
         let from = form.required("from", |it| task.park.interval(it))?;
         let plan = task.plan_rows(&rows, from, form)?;
-        task.review(plan, form)
+        task.dated(plan, form)
     })
 }
 
@@ -148,7 +149,7 @@ pub(super) fn tenant(task: Task<'_>) -> Built {
         if let Some(meter) = existing {
             tenancy::hand_over(meter, (&point, point.from), park, &mut plan);
         }
-        task.review(plan, form)
+        task.dated(plan, form)
     })
 }
 
@@ -185,7 +186,10 @@ pub(super) fn details(task: Task<'_>) -> Built {
         let cells = visible.map(|it| (it.name.as_str(), Some(it.value.clone())));
         let name = ("participant", Some(form.subject.clone()));
         let plan = task.plan_row(cells.chain([name]).collect(), task.park.next_open(), form)?;
-        task.review(plan, form)
+        Ok(Submission {
+            is_edit: true,
+            ..task.dated(plan, form)?
+        })
     })
 }
 

@@ -10,8 +10,9 @@ use wattle_formats::registration::{MeterId, Ratio};
 use wattle_market::units::WattHours;
 use wattle_reports::bands;
 
-use super::{Built, Task, correction, reason_input, what};
+use super::{Built, Task, reason_input, what};
 use crate::entry::{Form, Input, InputKind, kwh, text};
+use crate::plan::correction::{self, Correction};
 use crate::plan::meter_change::{self, MeterChange};
 use crate::plan::reading::{self, ReadingRequest};
 use crate::plan::{Plan, demand, tenancy};
@@ -51,7 +52,7 @@ pub(super) fn handover(task: Task<'_>) -> Built {
         );
         tenancy::hand_over(meter, (&row.point, from), park, &mut plan);
         plan.show(tr!("First day"), park.time(from));
-        task.review(plan, form)
+        task.dated(plan, form)
     })
 }
 
@@ -107,7 +108,7 @@ pub(super) fn replacement(task: Task<'_>) -> Built {
             key.unwrap_or_else(|| unowned_key(meter, Some(at))),
         );
         change.ratio = Some(form.required("ratio", values::ratio)?);
-        let mut plan = meter_change::plan(&change, park, task.records).map_err(what)?;
+        let mut plan = meter_change::replace(&change, park, task.records).map_err(what)?;
         plan.show(tr!("Time of the replacement"), park.time(at));
         plan.preview
             .extend(key.map(|key| (tr!("Key"), key.to_string())));
@@ -121,7 +122,7 @@ pub(super) fn replacement(task: Task<'_>) -> Built {
                  its readings."
             ));
         }
-        task.review(plan, form)
+        task.dated(plan, form)
     })
 }
 
@@ -168,7 +169,12 @@ pub(super) fn ratio(task: Task<'_>) -> Built {
                 ),
                 ("from", task.time_argument(from)),
             ];
-            return correction(plan, "ratio", &flags, form);
+            let input = correction::Input::Ratio { meter, ratio };
+            return task.correction(
+                (plan, Correction::new(from, None, input)),
+                ("ratio", &flags),
+                form,
+            );
         }
         let amendment = Amendment {
             meter,
@@ -182,10 +188,8 @@ pub(super) fn ratio(task: Task<'_>) -> Built {
         plan.actions.extend(
             (ratio != installed.ratio(from)).then(|| Action::AmendMeter(Box::new(amendment))),
         );
-        plan.actions.extend(demands.actions);
-        plan.preview.extend(demands.preview);
-        plan.notes.extend(demands.notes);
-        task.review(plan, form)
+        plan.append(demands);
+        task.dated(plan, form)
     })
 }
 
@@ -216,10 +220,10 @@ pub(super) fn reading(task: Task<'_>) -> Built {
             request.bands[band] = Some(register);
             flags.push(("band", format!("{}={}Wh", BAND_NAMES[band][0], register.0)));
         }
-        correction(
-            reading::review(&request, park, task.records),
-            "reading",
-            &flags,
+        let correction = Correction::of_reading(meter, request.read(register), park);
+        task.correction(
+            (reading::preview(&request, park), correction),
+            ("reading", &flags),
             form,
         )
     })

@@ -6,8 +6,9 @@ use wattle_market::interval::LocalMonth;
 use wattle_reports::leases::describe;
 use wattle_words::{amount, moment};
 
-use super::{Built, Task, correction, reason_input, what};
+use super::{Built, Task, reason_input, what};
 use crate::entry::{Input, InputKind, kw, tariff, text, yuan};
+use crate::plan::correction::{self, Correction};
 use crate::plan::lease::{LeaseChange, LeasePlanner, LeasePricing};
 use crate::plan::{Plan, tenancy};
 use crate::values;
@@ -38,16 +39,27 @@ pub(super) fn move_out(task: Task<'_>) -> Built {
     task.finish(form, inputs, |form, task| {
         let from = form.required("from", |it| park.interval(it))?;
         let successor = form.optional("successor", |it| it.parse().map_err(|_| tr!("Choose…")))?;
-        let plan = tenancy::move_out(point, from, successor.map(ParticipantId), park);
+        let mut plan = tenancy::move_out(point, from, successor.map(ParticipantId), park);
         if !task.is_closed(from) {
-            return task.review(plan, form);
+            return task.dated(plan, form);
         }
         let mut flags = vec![
             ("point", point.id.0.to_string()),
             ("at", task.time_argument(from)),
         ];
         flags.extend(successor.map(|id| ("successor", format!("#{id}"))));
-        correction(plan, "move-out", &flags, form)
+        let next = park
+            .registry
+            .participants
+            .iter()
+            .find(|it| Some(it.id.0) == successor);
+        let input = correction::Input::MoveOut(point.id, next.cloned());
+        (plan.actions, plan.notes) = Default::default();
+        task.correction(
+            (plan, Correction::new(from, None, input)),
+            ("move-out", &flags),
+            form,
+        )
     })
 }
 
@@ -127,7 +139,7 @@ pub(super) fn lease(task: Task<'_>) -> Built {
             .add((point, from), (!ends).then_some(&change), &mut plan)
             .map_err(what)?;
         if !task.is_closed(from) {
-            return task.review(plan, form);
+            return task.dated(plan, form);
         }
         if ends || matches!(change.pricing, Some(LeasePricing::Average(_))) {
             return Err(tr!(
@@ -146,6 +158,7 @@ pub(super) fn lease(task: Task<'_>) -> Built {
                 .connection_w
                 .map(|watts| ("connection", format!("{watts}W"))),
         );
-        correction(plan, "lease", &flags, form)
+        let correction = Correction::new(from, None, correction::Input::Lease(point.id, change));
+        task.correction((Plan::default(), correction), ("lease", &flags), form)
     })
 }

@@ -10,7 +10,8 @@ use wattle_market::point::PointId;
 use wattle_market::tariff::Tariff;
 use wattle_state::State;
 
-use super::input::{Correction, Input, ratio_at};
+use super::input::{Correction, Input};
+use super::reach::ratio_at;
 use crate::plan::lease::{LeaseChange, LeasePricing, unused_tariff};
 use crate::plan::prices::Prices;
 use crate::plan::{Plan, Refusal, demand};

@@ -1,18 +1,18 @@
-//! A corrected input, and how long the wrong value lasted.
+//! A corrected input.
 
 use serde::{Deserialize, Serialize};
-use tr::tr;
-use wattle_formats::metering::BillingRead;
-use wattle_formats::registration::{MeterId, Participant, ParticipantId, Ratio, TariffId};
+use wattle_formats::event::Action;
+use wattle_formats::metering::{Amendment, BillingRead, Revision};
+use wattle_formats::registration::{MeterId, Participant, Ratio, TariffId};
+use wattle_formats::rejection::Rejection;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::point::PointId;
 use wattle_market::tariff::{CalendarTariff, Tariff};
-use wattle_ordered::Set;
-use wattle_state::State;
 
-use crate::Period;
-use crate::plan::Refusal;
-use crate::plan::lease::{LeaseChange, LeasePricing};
+use crate::Park;
+use crate::plan::lease::{LeaseChange, LeasePlanner};
+use crate::plan::prices::Prices;
+use crate::plan::{Plan, Refusal};
 use crate::readings::Converted;
 
 /// A corrected input. Its JSON is recorded in the ledger, and its notes cite the hash of that.
@@ -26,12 +26,14 @@ pub struct Correction {
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub keeps_demand: bool,
     #[serde(skip)]
-    error: Error,
+    #[cfg_attr(not(feature = "correction"), allow(dead_code))]
+    pub(super) error: Error,
 }
 
 /// What the months so far have shown about the wrong value.
 #[derive(Debug, Clone, Default)]
-enum Error {
+#[cfg_attr(not(feature = "correction"), allow(dead_code))]
+pub(super) enum Error {
     #[default]
     NotReached,
     /// The value at the start, after all earlier corrections.
@@ -84,52 +86,6 @@ impl Input {
             },
         )
     }
-
-    /// The same input with the value that a state has, if it is one that lasts until it is changed.
-    pub(super) fn current(&self, state: &State, at: DeliveryInterval) -> Option<Input> {
-        let registry = &state.registry;
-        Some(match *self {
-            Input::Ratio { meter, .. } => Input::Ratio {
-                meter,
-                ratio: ratio_at(state, meter, at)?,
-            },
-            Input::Tariff(id, _) | Input::CalendarTariff(id, _) => {
-                let earlier = tariff_versions(state, id).filter(|(from, _)| *from <= at);
-                earlier.max_by_key(|(from, _)| *from)?.1
-            }
-            Input::DemandPrice { .. } => Input::DemandPrice {
-                price: state.months.terms_at(at)?.prices.demand,
-            },
-            Input::Parent(meter, _) => {
-                let at = at.max(registry.device(meter)?.from);
-                Input::Parent(
-                    meter,
-                    state.billing.setup(meter, at).and_then(|it| it.parent),
-                )
-            }
-            Input::Lease(id, change) => {
-                let point = registry.points().get(&id)?;
-                let lease = registry.lease_of(point, at.max(point.from));
-                let prices = lease.prices(state.months.terms_at(at)?.prices);
-                let loss_bp = lease
-                    .loss_bp
-                    .unwrap_or(registry.billing_terms_at(at).loss_bp);
-                let pricing = match fixed_price(state, lease.tariff, at) {
-                    Some(price) if lease.tariff != point.tariff => LeasePricing::Fixed(price),
-                    _ => LeasePricing::Tariff(lease.tariff),
-                };
-                let terms = LeaseChange {
-                    pricing: change.pricing.and(Some(pricing)),
-                    connection_w: change.connection_w.and(Some(lease.connection_w)),
-                    demand_price: change.demand_price.and(Some(prices.demand)),
-                    fee: change.fee.and(Some(prices.fee)),
-                    loss_bp: change.loss_bp.and(Some(loss_bp)),
-                };
-                Input::Lease(id, terms)
-            }
-            Input::Readings(..) | Input::UtilityBill(_) | Input::MoveOut(..) => return None,
-        })
-    }
 }
 
 impl Correction {
@@ -144,6 +100,94 @@ impl Correction {
         }
     }
 
+    /// The correction of one reading. An opening register belongs to the interval before the
+    /// billing rules.
+    pub fn of_reading(meter: MeterId, read: BillingRead, park: Park<'_>) -> Self {
+        let start = park.registry.billing.as_ref().map(|it| it.from);
+        let from = read.interval.max(start.unwrap_or(read.interval));
+        Correction::new(from, None, Input::reading(meter, read))
+    }
+
+    /// Limits it to the months up to and including one.
+    #[must_use]
+    pub fn through(self, through: Option<LocalMonth>) -> Self {
+        Correction { through, ..self }
+    }
+
+    /// A plan without actions, through which the review examines the corrected input as it would
+    /// examine a first entry.
+    pub(crate) fn stated(&self, reason: &str, park: Park<'_>) -> Result<Plan, Refusal> {
+        let (from, reason, mut plan) = (self.from, reason.to_owned(), Plan::default());
+        let amendment = |meter| {
+            let installed = park.installed(meter).ok_or(Rejection::UnknownMeter)?;
+            let from = from.max(installed.setups.first().map_or(from, |it| it.0));
+            Ok::<_, Refusal>(Box::new(Amendment {
+                meter,
+                from,
+                ratio: installed.ratio(from),
+                rated_w: installed.rated_w,
+                setup: installed.setup(from),
+                reason: reason.clone(),
+            }))
+        };
+        let action = match self.input.clone() {
+            Input::Ratio { meter, ratio } => {
+                let mut amendment = amendment(meter)?;
+                amendment.ratio = ratio;
+                Action::AmendMeter(amendment)
+            }
+            Input::Parent(meter, parent) => {
+                let mut amendment = amendment(meter)?;
+                amendment.setup.parent = parent;
+                Action::AmendMeter(amendment)
+            }
+            Input::Tariff(id, prices) => Prices::Tariff(id, prices).action(from),
+            Input::CalendarTariff(id, prices) => Prices::CalendarTariff(id, prices).action(from),
+            Input::DemandPrice { price } => {
+                let row = park
+                    .registry
+                    .month_terms
+                    .iter()
+                    .rfind(|row| row.from <= from);
+                let mut terms = row.ok_or(Rejection::MonthNotClosed)?.terms;
+                terms.prices.demand = price;
+                Prices::Monthly(terms).action(from)
+            }
+            Input::Readings(meter, values) => {
+                let ends = values.intervals().min().zip(values.intervals().max());
+                let (first, last) = ends.ok_or(Rejection::ListEmpty)?;
+                let Converted {
+                    registers,
+                    reads,
+                    energies,
+                } = values;
+                Action::ReviseReadings(Revision {
+                    meter,
+                    first,
+                    last,
+                    registers,
+                    reads,
+                    energies,
+                    reason,
+                })
+            }
+            Input::Lease(id, change) => {
+                let mut points = park.registry.points.iter().map(|row| &row.point);
+                let point = points
+                    .find(|it| it.id == id)
+                    .ok_or(Rejection::UnknownPoint)?;
+                LeasePlanner::new(park)?.add((point, from), Some(&change), &mut plan)?;
+                plan.notes.clear();
+                plan.corrected_inputs = std::mem::take(&mut plan.actions);
+                return Ok(plan);
+            }
+            Input::MoveOut(point, _) => Action::EndPoint { point, from },
+            Input::UtilityBill(_) => return Ok(plan),
+        };
+        plan.corrected_inputs.push(action);
+        Ok(plan)
+    }
+
     /// Whether a month, which ends with `last`, is in the requested period.
     pub fn concerns(&self, month: LocalMonth, last: DeliveryInterval) -> bool {
         let through = match self.input {
@@ -156,154 +200,5 @@ impl Correction {
     /// Its first interval.
     pub fn from(&self) -> DeliveryInterval {
         self.from
-    }
-
-    /// Whether it corrects this meter only up to the end of this month.
-    pub(super) fn ends_with(&self, id: MeterId, month: LocalMonth) -> bool {
-        self.through == Some(month)
-            && matches!(self.input, Input::Ratio { meter, .. } | Input::Readings(meter, _)
-                if meter == id)
-    }
-
-    /// Whether the month that starts with `first` has the error. It must be given the months in
-    /// order, each with the `earlier` corrections applied.
-    pub(super) fn reaches(
-        &mut self,
-        state: &State,
-        first: DeliveryInterval,
-        earlier: &[Correction],
-    ) -> bool {
-        let offset = state.registry.utc_offset_minutes();
-        if !self.concerns(LocalMonth::of(first, offset), first.last_of_month(offset)) {
-            return false;
-        }
-        let start = first.max(self.from);
-        let value = self.input.current(state, start).map(Box::new);
-        if let Input::Tariff(id, _) | Input::CalendarTariff(id, _) = self.input {
-            // A correction that went on into a later month has left a version of its own there.
-            let is_correction = |prices: &Input| {
-                self.input == *prices || earlier.iter().any(|other| other.input == *prices)
-            };
-            let mut later =
-                tariff_versions(state, id).filter(|it| self.from < it.0 && it.0 <= start);
-            if later.any(|(_, prices)| !is_correction(&prices)) {
-                self.error = Error::Ended;
-            }
-        }
-        match &self.error {
-            Error::Ended => false,
-            // The meter or point may start later than the correction.
-            Error::NotReached | Error::Lasting(None) => {
-                self.error = Error::Lasting(value);
-                true
-            }
-            Error::Lasting(wrong) if *wrong == value => true,
-            Error::Lasting(_) => {
-                if value.as_deref() != Some(&self.input) {
-                    self.error = Error::Ended;
-                }
-                false
-            }
-        }
-    }
-
-    /// Whether a value that was entered later has ended the error.
-    pub(super) fn is_superseded(&self) -> bool {
-        matches!(self.error, Error::Ended)
-    }
-
-    /// A register that the month closed without is settled by a true-up. A note would repeat it.
-    pub(super) fn check_closing_read(
-        &self,
-        state: &State,
-        last: DeliveryInterval,
-    ) -> Result<(), Refusal> {
-        if let Input::Readings(meter, values) = &self.input
-            && let Some((latest, _)) = state.readings.latest(*meter)
-            && latest < last
-            && values
-                .totals()
-                .any(|(at, _)| latest < at && at < DeliveryInterval::containing(state.clock().time))
-        {
-            return Err(Refusal::new(
-                tr!(
-                    "the file has readings after the last one billed, which the next bill \
-                     settles by itself"
-                ),
-                tr!("submit those with wattle reading import, and leave them out of this file"),
-            ));
-        }
-        Ok(())
-    }
-
-    /// Who pays the full difference: the occupants of the meter and its parent, or everyone who
-    /// was billed on the wrong terms.
-    pub(super) fn liable(&self, state: &State, (first, last): Period) -> Set<ParticipantId> {
-        let registry = &state.registry;
-        let mut metered = Set::new();
-        if let Input::Ratio { meter, .. } | Input::Readings(meter, _) | Input::Parent(meter, _) =
-            &self.input
-            && let Some(meter) = registry.meters().get(meter)
-        {
-            // The month's true-up can belong to an earlier occupant.
-            for at in (first.min(self.from).max(meter.from).0..=last.0).map(DeliveryInterval) {
-                let meters = [meter].into_iter().chain(state.parent_meter(meter, at));
-                metered.extend(meters.map(|meter| registry.tenancy().point_of(meter, at)));
-            }
-        }
-        let points = registry
-            .points()
-            .iter()
-            .filter(|(id, point)| match &self.input {
-                Input::Ratio { .. } | Input::Readings(..) | Input::Parent(..) => {
-                    metered.contains(*id)
-                }
-                Input::Tariff(tariff, _) | Input::CalendarTariff(tariff, _) => {
-                    registry.lease_of(point, last).tariff == *tariff
-                }
-                Input::DemandPrice { .. } => registry.lease_of(point, last).demand_price.is_none(),
-                Input::UtilityBill(_) => false,
-                Input::Lease(own, _) => own == *id,
-                Input::MoveOut(own, next) => {
-                    own == *id || next.as_ref().is_some_and(|it| it.id == point.participant)
-                }
-            });
-        points.map(|(_, point)| point.participant).collect()
-    }
-}
-
-pub(super) fn ratio_at(state: &State, meter: MeterId, at: DeliveryInterval) -> Option<Ratio> {
-    let start = state.registry.device(meter)?.from;
-    Some(state.readings.breaks().of(meter).at(at.max(start)).ratio)
-}
-
-fn tariff_versions(state: &State, id: TariffId) -> impl Iterator<Item = (DeliveryInterval, Input)> {
-    let plain = state
-        .registry
-        .tariffs()
-        .iter()
-        .filter(move |(key, _)| key.0 == id);
-    let by_day = state
-        .registry
-        .calendars()
-        .tariffs()
-        .iter()
-        .filter(move |(key, _)| key.0 == id);
-    plain
-        .map(move |(key, prices)| (key.1, Input::Tariff(id, prices.clone())))
-        .chain(by_day.map(move |(key, prices)| (key.1, Input::CalendarTariff(id, prices.clone()))))
-}
-
-fn fixed_price(
-    state: &State,
-    id: TariffId,
-    at: DeliveryInterval,
-) -> Option<wattle_market::units::Price> {
-    let earlier = tariff_versions(state, id).filter(|(from, _)| *from <= at);
-    match earlier.max_by_key(|(from, _)| *from)?.1 {
-        Input::Tariff(_, prices) => prices
-            .price_min()
-            .filter(|it| Some(*it) == prices.price_max()),
-        _ => None,
     }
 }

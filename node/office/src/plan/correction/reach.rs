@@ -1,0 +1,211 @@
+//! How long a wrong value lasted in a ledger's state, and whom it concerned.
+
+use tr::tr;
+use wattle_formats::registration::{MeterId, ParticipantId, Ratio, TariffId};
+use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_ordered::Set;
+use wattle_state::State;
+
+use super::input::{Correction, Error, Input};
+use crate::Period;
+use crate::plan::Refusal;
+use crate::plan::lease::{LeaseChange, LeasePricing};
+
+impl Input {
+    /// The same input with the value that a state has, if it is one that lasts until it is changed.
+    pub(super) fn current(&self, state: &State, at: DeliveryInterval) -> Option<Input> {
+        let registry = &state.registry;
+        Some(match *self {
+            Input::Ratio { meter, .. } => Input::Ratio {
+                meter,
+                ratio: ratio_at(state, meter, at)?,
+            },
+            Input::Tariff(id, _) | Input::CalendarTariff(id, _) => {
+                let earlier = tariff_versions(state, id).filter(|(from, _)| *from <= at);
+                earlier.max_by_key(|(from, _)| *from)?.1
+            }
+            Input::DemandPrice { .. } => Input::DemandPrice {
+                price: state.months.terms_at(at)?.prices.demand,
+            },
+            Input::Parent(meter, _) => {
+                let at = at.max(registry.device(meter)?.from);
+                Input::Parent(
+                    meter,
+                    state.billing.setup(meter, at).and_then(|it| it.parent),
+                )
+            }
+            Input::Lease(id, change) => {
+                let point = registry.points().get(&id)?;
+                let lease = registry.lease_of(point, at.max(point.from));
+                let prices = lease.prices(state.months.terms_at(at)?.prices);
+                let loss_bp = lease
+                    .loss_bp
+                    .unwrap_or(registry.billing_terms_at(at).loss_bp);
+                let pricing = match fixed_price(state, lease.tariff, at) {
+                    Some(price) if lease.tariff != point.tariff => LeasePricing::Fixed(price),
+                    _ => LeasePricing::Tariff(lease.tariff),
+                };
+                let terms = LeaseChange {
+                    pricing: change.pricing.and(Some(pricing)),
+                    connection_w: change.connection_w.and(Some(lease.connection_w)),
+                    demand_price: change.demand_price.and(Some(prices.demand)),
+                    fee: change.fee.and(Some(prices.fee)),
+                    loss_bp: change.loss_bp.and(Some(loss_bp)),
+                };
+                Input::Lease(id, terms)
+            }
+            Input::Readings(..) | Input::UtilityBill(_) | Input::MoveOut(..) => return None,
+        })
+    }
+}
+
+impl Correction {
+    /// Whether it corrects this meter only up to the end of this month.
+    pub(super) fn ends_with(&self, id: MeterId, month: LocalMonth) -> bool {
+        self.through == Some(month)
+            && matches!(self.input, Input::Ratio { meter, .. } | Input::Readings(meter, _)
+                if meter == id)
+    }
+
+    /// Whether the month that starts with `first` has the error. It must be given the months in
+    /// order, each with the `earlier` corrections applied.
+    pub(super) fn reaches(
+        &mut self,
+        state: &State,
+        first: DeliveryInterval,
+        earlier: &[Correction],
+    ) -> bool {
+        let offset = state.registry.utc_offset_minutes();
+        if !self.concerns(LocalMonth::of(first, offset), first.last_of_month(offset)) {
+            return false;
+        }
+        let start = first.max(self.from);
+        let value = self.input.current(state, start).map(Box::new);
+        if let Input::Tariff(id, _) | Input::CalendarTariff(id, _) = self.input {
+            // A correction that went on into a later month has left a version of its own there.
+            let is_correction = |prices: &Input| {
+                self.input == *prices || earlier.iter().any(|other| other.input == *prices)
+            };
+            let mut later =
+                tariff_versions(state, id).filter(|it| self.from < it.0 && it.0 <= start);
+            if later.any(|(_, prices)| !is_correction(&prices)) {
+                self.error = Error::Ended;
+            }
+        }
+        match &self.error {
+            Error::Ended => false,
+            // The meter or point may start later than the correction.
+            Error::NotReached | Error::Lasting(None) => {
+                self.error = Error::Lasting(value);
+                true
+            }
+            Error::Lasting(wrong) if *wrong == value => true,
+            Error::Lasting(_) => {
+                if value.as_deref() != Some(&self.input) {
+                    self.error = Error::Ended;
+                }
+                false
+            }
+        }
+    }
+
+    /// Whether a value that was entered later has ended the error.
+    pub(super) fn is_superseded(&self) -> bool {
+        matches!(self.error, Error::Ended)
+    }
+
+    /// A register that the month closed without is settled by a true-up. A note would repeat it.
+    pub(super) fn check_closing_read(
+        &self,
+        state: &State,
+        last: DeliveryInterval,
+    ) -> Result<(), Refusal> {
+        if let Input::Readings(meter, values) = &self.input
+            && let Some((latest, _)) = state.readings.latest(*meter)
+            && latest < last
+            && values
+                .totals()
+                .any(|(at, _)| latest < at && at < DeliveryInterval::containing(state.clock().time))
+        {
+            return Err(Refusal::new(
+                tr!(
+                    "the file has readings after the last one billed, which the next bill \
+                     settles by itself"
+                ),
+                tr!("submit those with wattle reading import, and leave them out of this file"),
+            ));
+        }
+        Ok(())
+    }
+
+    /// Who pays the full difference: the occupants of the meter and its parent, or everyone who
+    /// was billed on the wrong terms.
+    pub(super) fn liable(&self, state: &State, (first, last): Period) -> Set<ParticipantId> {
+        let registry = &state.registry;
+        let mut metered = Set::new();
+        if let Input::Ratio { meter, .. } | Input::Readings(meter, _) | Input::Parent(meter, _) =
+            &self.input
+            && let Some(meter) = registry.meters().get(meter)
+        {
+            // The month's true-up can belong to an earlier occupant.
+            for at in (first.min(self.from).max(meter.from).0..=last.0).map(DeliveryInterval) {
+                let meters = [meter].into_iter().chain(state.parent_meter(meter, at));
+                metered.extend(meters.map(|meter| registry.tenancy().point_of(meter, at)));
+            }
+        }
+        let points = registry
+            .points()
+            .iter()
+            .filter(|(id, point)| match &self.input {
+                Input::Ratio { .. } | Input::Readings(..) | Input::Parent(..) => {
+                    metered.contains(*id)
+                }
+                Input::Tariff(tariff, _) | Input::CalendarTariff(tariff, _) => {
+                    registry.lease_of(point, last).tariff == *tariff
+                }
+                Input::DemandPrice { .. } => registry.lease_of(point, last).demand_price.is_none(),
+                Input::UtilityBill(_) => false,
+                Input::Lease(own, _) => own == *id,
+                Input::MoveOut(own, next) => {
+                    own == *id || next.as_ref().is_some_and(|it| it.id == point.participant)
+                }
+            });
+        points.map(|(_, point)| point.participant).collect()
+    }
+}
+
+pub(super) fn ratio_at(state: &State, meter: MeterId, at: DeliveryInterval) -> Option<Ratio> {
+    let start = state.registry.device(meter)?.from;
+    Some(state.readings.breaks().of(meter).at(at.max(start)).ratio)
+}
+
+fn tariff_versions(state: &State, id: TariffId) -> impl Iterator<Item = (DeliveryInterval, Input)> {
+    let plain = state
+        .registry
+        .tariffs()
+        .iter()
+        .filter(move |(key, _)| key.0 == id);
+    let by_day = state
+        .registry
+        .calendars()
+        .tariffs()
+        .iter()
+        .filter(move |(key, _)| key.0 == id);
+    plain
+        .map(move |(key, prices)| (key.1, Input::Tariff(id, prices.clone())))
+        .chain(by_day.map(move |(key, prices)| (key.1, Input::CalendarTariff(id, prices.clone()))))
+}
+
+fn fixed_price(
+    state: &State,
+    id: TariffId,
+    at: DeliveryInterval,
+) -> Option<wattle_market::units::Price> {
+    let earlier = tariff_versions(state, id).filter(|(from, _)| *from <= at);
+    match earlier.max_by_key(|(from, _)| *from)?.1 {
+        Input::Tariff(_, prices) => prices
+            .price_min()
+            .filter(|it| Some(*it) == prices.price_max()),
+        _ => None,
+    }
+}

@@ -1,0 +1,109 @@
+//! Tries a plan on a copy of a ledger, and compares the drafts with and without it.
+
+use std::collections::BTreeSet;
+
+use wattle_checks::{draft, reconciliation};
+use wattle_formats::books::{Books, Check, Reconciliation};
+use wattle_formats::event::Action;
+use wattle_formats::registration::{Participant, Role};
+use wattle_market::interval::Timestamp;
+use wattle_market::invoice::round_to_fen;
+use wattle_market::units::Money;
+use wattle_reports::reconciliation::ReconciliationReport;
+use wattle_state::State;
+use wattle_state::billing::{MonthDraft, Rehearsal};
+use wattle_state::ledger::Ledger;
+
+use crate::review::{BillChange, Effect, Impact, ResultChange, Trial};
+
+/// Performs the steps as the ledger would at `now`. Unless they are routine or rejected, this also
+/// costs two drafts.
+pub fn trial(ledger: &Ledger, now: Timestamp, steps: &[(Role, &Action)], impact: Impact) -> Trial {
+    let mut rehearsal = Rehearsal::new(ledger.clone());
+    let rejection = steps
+        .iter()
+        .enumerate()
+        .find_map(|(index, (role, action))| {
+            let result = rehearsal.submit(*role, (*action).clone(), now);
+            Some((index, result.err()?))
+        });
+    let is_drafted =
+        rejection.is_none() && impact > Impact::Routine && draft::is_available(ledger.state());
+    let effect = is_drafted.then(|| compare(ledger.state(), rehearsal.state()));
+    Trial {
+        rejection,
+        effect: effect.unwrap_or_default(),
+    }
+}
+
+/// The open months, and their reconciliations as far as they need no earlier month.
+fn drafts(state: &State) -> (Vec<MonthDraft>, Vec<Reconciliation>) {
+    let months = state.clone().into_draft().months;
+    let reconciled = reconciliation::drafted(&Books::default(), state, &months);
+    (months, reconciled)
+}
+
+fn compare(before: &State, after: &State) -> Effect {
+    let ((old_months, old_reconciled), (new_months, new_reconciled)) =
+        (drafts(before), drafts(after));
+    let participants = after.registry.participants().iter();
+    let participants: Vec<Participant> = participants.map(|(_, it)| it.clone()).collect();
+    let mut effect = Effect {
+        is_drafted: !new_months.is_empty(),
+        ..Effect::default()
+    };
+    for (old, new) in old_months.iter().zip(&new_months) {
+        let (month, mut billed) = (new.month, 0_i64);
+        for Participant { id, name } in &participants {
+            let total = |draft: &MonthDraft| draft.bills.get(id).map_or(Money::ZERO, |it| it.total);
+            let (old, new) = (total(old), total(new));
+            billed = billed.saturating_add(new.0.saturating_sub(old.0));
+            if old != new {
+                let (participant, name) = (*id, name.clone());
+                effect.bills.push(BillChange {
+                    participant,
+                    name,
+                    month,
+                    old,
+                    new,
+                    is_note: false,
+                });
+            }
+        }
+        let [old, new] =
+            [&old_reconciled, &new_reconciled].map(|all| all.iter().find(|it| it.month == month));
+        let [old_margin, new_margin] =
+            [old, new].map(|it| round_to_fen(it?.money.margin?.0.into()));
+        if old_margin != new_margin || new_margin.is_none() && billed != 0 {
+            effect.landlord.push(ResultChange {
+                month,
+                old: old_margin,
+                new: new_margin,
+                billed: Money(billed),
+            });
+        }
+        if let Some((old, new)) = old.zip(new) {
+            effect
+                .new_failures
+                .extend(failures_only_in(new, old, &participants));
+            effect
+                .resolved_failures
+                .extend(failures_only_in(old, new, &participants));
+        }
+    }
+    effect
+}
+
+fn failures_only_in(
+    own: &Reconciliation,
+    other: &Reconciliation,
+    participants: &[Participant],
+) -> Vec<String> {
+    let subject = |it: &Check| (it.code, it.participant, it.meter);
+    let shared: BTreeSet<_> = other.failures().map(subject).collect();
+    let report = ReconciliationReport::among(own, participants);
+    let failures = own.failures().filter(|it| !shared.contains(&subject(it)));
+    failures
+        .map(|it| format!("{}: {}", own.month, report.failure(it)))
+        .collect()
+}

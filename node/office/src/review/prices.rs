@@ -1,0 +1,265 @@
+//! The guards on the park's prices and on leases.
+
+use tr::tr;
+use wattle_checks::billing::time_argument;
+use wattle_checks::price_change::PriceChange;
+use wattle_formats::event::Action;
+use wattle_formats::lease::Lease;
+use wattle_formats::registration::{Point, TariffId};
+use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_market::point::PointId;
+use wattle_market::resale::BillingTerms;
+use wattle_market::units::{Money, Price};
+use wattle_reports::labels::point_name;
+use wattle_reports::leases;
+use wattle_words::{moment, shown};
+
+use super::statement::Statement;
+use super::{ABSENT, Examiner, Impact};
+use crate::plan::lease::{UPLIFT_BP_MAX, monthly_doubts};
+use crate::plan::prices::{self, least_spread};
+use crate::plan::{Doubt, DoubtCode};
+
+/// Monthly fees up to this amount are usual, whatever they replace.
+const USUAL_FEE_MAX: Money = Money(500 * Money::YUAN.0);
+/// A higher monthly fee looks mistyped, whatever it replaces.
+const FEE_MAX: Money = Money(10_000 * Money::YUAN.0);
+/// A fee that rises by this factor suggests a slipped decimal point.
+const FEE_FACTOR: i64 = 10;
+
+impl Examiner<'_> {
+    pub(super) fn prices(&mut self, action: &Action) {
+        let from = action.effective_from().unwrap_or(self.park.now);
+        let tariff = match action {
+            Action::SetTariff { tariff, .. } | Action::SetCalendarTariff { tariff, .. } => {
+                Some(*tariff)
+            }
+            _ => None,
+        };
+        let is_new =
+            tariff.is_some_and(|id| self.park.registry.tariffs.iter().all(|it| it.id != id));
+        self.affects(
+            from,
+            if is_new {
+                Impact::Addition
+            } else {
+                Impact::Replacement
+            },
+        );
+        if let Some((change, doubts)) = prices::review(action, self.park) {
+            // A lease shows the price of its own tariff.
+            if !(is_new && tariff.is_some_and(|id| self.is_leased(id))) {
+                self.price_rows(&change, tariff);
+                self.late_start(from, &change);
+            }
+            self.raise(doubts);
+        }
+        match action {
+            Action::SetBillingTerms { terms, .. } => self.resale_terms(from, terms),
+            Action::SetSpotTerms {
+                terms: Some(terms), ..
+            } => {
+                let schedule = self.park.registry.price_schedule(self.park.genesis);
+                let wheeling = schedule.terms(from).wheeling;
+                if least_spread(terms) <= wheeling {
+                    self.note(tr!(
+                        "the wheeling charge ({}) is at least the spread between retail and \
+                         feed-in prices, so the surplus pool will rarely trade",
+                        shown::unit_price(wheeling)
+                    ));
+                }
+            }
+            _ => {}
+        }
+    }
+
+    pub(super) fn uplift(&mut self, basis_points: u32) {
+        let limit = self.plan.uplift_limit_bp.unwrap_or(UPLIFT_BP_MAX);
+        self.raise(prices::review_uplift(basis_points, limit));
+    }
+
+    pub(super) fn lease(&mut self, id: PointId, from: DeliveryInterval, lease: Option<Lease>) {
+        let registry = self.park.registry;
+        let point = registry
+            .points
+            .iter()
+            .map(|it| &it.point)
+            .find(|it| it.id == id);
+        let old = point.map(|point| registry.lease(point, from));
+        let Some(new) = lease.or(point.map(Lease::of)) else {
+            return;
+        };
+        let changed = |term: fn(&Lease) -> Option<i64>| {
+            term(&new).filter(|_| old.is_none_or(|old| term(&old) != term(&new)))
+        };
+        let loss = new
+            .loss_bp
+            .filter(|_| old.is_none_or(|old| old.loss_bp != new.loss_bp));
+        self.raise(monthly_doubts(
+            (changed(|it| it.demand_price), loss),
+            from,
+            self.park,
+        ));
+        if let Some(fee) = changed(|it| Some(it.fee?.0)) {
+            let row = registry.month_terms.iter().rfind(|row| row.from <= from);
+            let before = old.and_then(|it| it.fee.or(Some(row?.terms.prices.fee)));
+            self.raise(fee_doubt(id, before, Money(fee)));
+        }
+        match point.zip(old) {
+            Some((point, old)) => {
+                self.affects(from, Impact::Replacement);
+                self.lease_rows((point, from), (&old, &new));
+            }
+            None => self.affects(from, Impact::Addition),
+        }
+    }
+
+    fn price_rows(&mut self, change: &PriceChange, tariff: Option<TariffId>) {
+        let text =
+            |value: Option<i64>| value.map_or(ABSENT.to_owned(), |it| shown::price(Price(it)));
+        let label = match tariff {
+            Some(id) => tr!("Tariff {} applies from", id),
+            None => tr!("Applies from"),
+        };
+        // A correction repeats its prices for the open months.
+        let is_repeated = self.plan.preview.iter().any(|(own, _)| *own == label);
+        if is_repeated && !self.plan.corrected_inputs.is_empty() {
+            return;
+        }
+        self.show(label, self.park.time(change.effective));
+        for row in &change.prices {
+            self.change(row.label.clone(), text(row.old), text(row.new));
+        }
+        // The next version may be that of an earlier correction, which a new one does replace.
+        if let Some(at) = change
+            .until
+            .filter(|_| self.plan.corrected_inputs.is_empty())
+        {
+            self.note(tr!(
+                "The version that starts at {} is not replaced.",
+                self.park.time(at)
+            ));
+        }
+    }
+
+    /// Monthly terms that start during a month apply only from the next one.
+    fn late_start(&mut self, from: DeliveryInterval, change: &PriceChange) {
+        let (registry, offset) = (self.park.registry, self.park.offset());
+        if from >= change.effective || registry.month_close_from.is_none_or(|first| first >= from) {
+            return;
+        }
+        let month = LocalMonth::of(from, offset);
+        self.note(tr!(
+            "{} keeps its current terms; the new terms apply from the next month",
+            month
+        ));
+        let billing = registry.billing.as_ref().filter(|it| it.from <= from);
+        if let Some((billing, (first, _))) = billing.zip(moment::of_month(month, offset)) {
+            let first = time_argument(first.max(billing.from), offset);
+            self.note(tr!(
+                "To change {0} too, use --from {1} --reason TEXT.",
+                month,
+                first
+            ));
+        }
+    }
+
+    fn resale_terms(&mut self, from: DeliveryInterval, new: &BillingTerms) {
+        let old = self
+            .park
+            .registry
+            .billing
+            .as_ref()
+            .map(|it| it.terms_at(from));
+        let uplifts = |it: &BillingTerms| [it.loss_bp, it.average.map_or(0, |it| it.uplift_bp)];
+        for (old, new) in old
+            .as_ref()
+            .map_or([0; 2], uplifts)
+            .into_iter()
+            .zip(uplifts(new))
+        {
+            if old != new {
+                self.uplift(new);
+            }
+        }
+        if new.average.is_some() {
+            self.note(tr!(
+                "at the average price, night work and batteries lose their advantage, and demand \
+                 charges, fees, tiers, the loss uplift and the resale cap do not apply"
+            ));
+        }
+    }
+
+    fn is_leased(&self, tariff: TariffId) -> bool {
+        let mut all = self.statements.iter();
+        all.any(|it| matches!(it, Statement::Lease(_, _, Some(lease)) if lease.tariff == tariff))
+    }
+
+    fn lease_rows(
+        &mut self,
+        (point, from): (&Point, DeliveryInterval),
+        (old, new): (&Lease, &Lease),
+    ) {
+        let (registry, name) = (self.park.registry, point_name(point.id));
+        let monthly = registry.month_terms.iter().rfind(|row| row.from <= from);
+        let monthly = monthly.map(|row| row.terms.prices).unwrap_or_default();
+        let loss_bp = registry
+            .billing
+            .as_ref()
+            .map_or(0, |it| it.terms_at(from).loss_bp);
+        let terms = |lease: &Lease| {
+            let prices = lease.prices(monthly);
+            [
+                self.price_text(lease.tariff, from),
+                shown::kwh(lease.connection_w.into()),
+                shown::price(Price(prices.demand)),
+                shown::yuan(prices.fee.0.into()),
+                shown::percent(i128::from(lease.loss_bp.unwrap_or(loss_bp))),
+            ]
+        };
+        let labels = [
+            tr!("Energy price of {}", name),
+            tr!("Connection rating of {}, kW", name),
+            tr!("Demand price of {}, CNY/kW", name),
+            tr!("Monthly fee of {}, CNY", name),
+            tr!("Loss uplift of {}", name),
+        ];
+        let pairs = terms(old).into_iter().zip(terms(new));
+        for (label, (old, new)) in labels.into_iter().zip(pairs) {
+            self.change(label, old, new);
+        }
+    }
+
+    /// A lease's price in words. Its tariff may be new in this plan.
+    fn price_text(&self, id: TariffId, from: DeliveryInterval) -> String {
+        let registry = self.park.registry;
+        let records = self.plan.actions.iter().filter_map(|it| match it {
+            Action::Record(record) => record.average_price().filter(|it| it.tariff == id),
+            _ => None,
+        });
+        let formula = registry.leases().and_then(|it| it.average(id));
+        if let Some(formula) = records.chain(formula).next() {
+            return leases::average(formula.uplift_bp);
+        }
+        let planned = self.statements.iter().find_map(|it| match it {
+            Statement::Prices(action) => match &**action {
+                Action::SetTariff { tariff, prices, .. } if *tariff == id => prices.price_min(),
+                _ => None,
+            },
+            _ => None,
+        });
+        let fixed = leases::fixed_price(id, registry, from).or(planned);
+        fixed.map_or_else(|| tr!("tariff {}", id), shown::unit_price)
+    }
+}
+
+fn fee_doubt(point: PointId, old: Option<Money>, new: Money) -> Option<Doubt> {
+    let jumps = old.is_some_and(|old| old.0 > 0 && new.0 / FEE_FACTOR >= old.0);
+    let text = tr!(
+        "{0} looks like a typing error ({1})",
+        shown::yuan(new.0.into()),
+        tr!("Monthly fee of {}, CNY", point_name(point))
+    );
+    (new > FEE_MAX || jumps && new > USUAL_FEE_MAX)
+        .then(|| Doubt::probable(DoubtCode::ImplausiblePrice, text))
+}

@@ -1,0 +1,456 @@
+//! The guards on registers, ratios and demand.
+
+use std::collections::BTreeMap;
+
+use tr::tr;
+use wattle_files::ratio_text;
+use wattle_formats::metering::{Amendment, BillingRead, MeterSetup};
+use wattle_formats::registration::{MeterId, Ratio};
+use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_market::point::PointId;
+use wattle_market::units::WattHours;
+use wattle_reports::bands;
+use wattle_reports::labels::point_name;
+use wattle_words::{moment, shown};
+
+use super::statement::{Readings, Restart, Statement};
+use super::{ABSENT, Examiner, Impact};
+use crate::plan::history::{History, TYPED_WRONG_FACTOR, total, wrong_factor};
+use crate::plan::{Doubt, DoubtCode, Usage};
+use crate::readings::check_bands;
+use crate::{Period, directory};
+
+/// Readings this far apart are monthly ones, and each is compared with the period before it.
+/// Closer ones vary with the day of the week, so only their sum is compared.
+const MONTHLY_GAP_MIN: u64 = 20 * DeliveryInterval::PER_DAY;
+/// The preview lists this many replaced registers of one meter.
+const CHANGES_SHOWN_MAX: usize = 6;
+/// A ratio that changes by this factor suggests a slipped digit, or 400/5 typed as 400.
+const RATIO_FACTOR: i128 = 5;
+/// The average power of a meter in use, in thousandths of its rating.
+const USUAL_LOAD: std::ops::Range<i128> = 10..700;
+/// Below this share of the rating, in thousandths, a meter is nearly idle.
+const IDLE_LOAD: i128 = 3;
+
+/// Everything that a plan states about one meter's values.
+#[derive(Default)]
+struct MeterValues {
+    reads: BTreeMap<DeliveryInterval, BillingRead>,
+    energies: BTreeMap<DeliveryInterval, WattHours>,
+    replaced: Vec<Period>,
+}
+
+impl MeterValues {
+    fn of(all: &[&Readings]) -> MeterValues {
+        let mut merged = MeterValues::default();
+        for Readings {
+            values, replaces, ..
+        } in all
+        {
+            let registers = values
+                .registers
+                .iter()
+                .map(|it| without_bands(it.interval, it.register));
+            let reads = registers.chain(values.reads.iter().copied());
+            merged.reads.extend(reads.map(|it| (it.interval, it)));
+            merged
+                .energies
+                .extend(values.energies.iter().map(|it| (it.interval, it.energy)));
+            merged.replaced.extend(replaces);
+        }
+        merged
+    }
+
+    fn period(&self) -> Option<Period> {
+        let ends = self.replaced.iter().flat_map(|(first, last)| [first, last]);
+        let all = self.reads.keys().chain(self.energies.keys()).chain(ends);
+        Some((*all.clone().min()?, *all.max()?))
+    }
+
+    fn replaces(&self, at: DeliveryInterval) -> bool {
+        let mut periods = self.replaced.iter();
+        periods.any(|(first, last)| (*first..=*last).contains(&at))
+    }
+}
+
+impl Examiner<'_> {
+    /// Examines each meter's values together, because a file spans several events.
+    pub(super) fn registers(&mut self) {
+        let (mut meters, mut count) = (BTreeMap::<MeterId, Vec<&Readings>>::new(), 0);
+        for statement in self.statements {
+            if let Statement::Readings(readings) = statement {
+                count += readings.values.intervals().count();
+                meters.entry(readings.meter).or_default().push(readings);
+            }
+        }
+        for (meter, own) in &meters {
+            let values = &MeterValues::of(own);
+            let Some(period @ (first, _)) = values.period() else {
+                continue;
+            };
+            match (values.replaced.is_empty(), count) {
+                (false, _) => self.affects(first, Impact::Replacement),
+                (true, 2..) => self.affects(first, Impact::Addition),
+                (true, _) => {}
+            }
+            let installed = self.park.installed(*meter);
+            let mut reads = values.reads.values();
+            let mismatch = reads.find_map(|read| check_bands(installed?, read).err());
+            let mismatch = mismatch.map(|it| Doubt::probable(DoubtCode::BandMismatch, it.what));
+            self.raise(mismatch.map(|it| it.of_meter(*meter)));
+            // The ledger explains an unknown meter, or a key that may not read it.
+            if let Some(history) = History::covering(*meter, period, self.records) {
+                self.replaced_values(values, &history);
+                self.energies(values, &history);
+                self.reads(
+                    values,
+                    history,
+                    meters.len() == 1 && values.reads.len() == 1,
+                );
+            }
+        }
+    }
+
+    pub(super) fn restart(&mut self, Restart { meter, last, ratio }: &Restart) {
+        let at = last.interval.next();
+        self.affects(at, Impact::Replacement);
+        let Some(history) = History::load(*meter, last.interval, self.records) else {
+            return;
+        };
+        let read = without_bands(last.interval, last.register);
+        let is_recorded =
+            history.recorded(last.interval).map(|it| it.register) == Some(last.register);
+        if let Some(previous) = history.before(last.interval).filter(|_| !is_recorded) {
+            self.compare((previous, read), &history, (TYPED_WRONG_FACTOR, true));
+        }
+        if let Some(ratio) = *ratio {
+            self.ratio((*meter, at), (history.ratio(last.interval), ratio), None);
+        }
+    }
+
+    pub(super) fn setup(&mut self, new: &Amendment) {
+        let (meter, from) = (new.meter, new.from);
+        self.affects(from, Impact::Replacement);
+        let Some(installed) = self.park.installed(meter) else {
+            return;
+        };
+        let (old, old_ratio) = (installed.setup(from), installed.ratio(from));
+        if old_ratio != new.ratio {
+            let load = self.load(new, old_ratio);
+            self.ratio((meter, from), (old_ratio, new.ratio), load);
+        }
+        let kw = |watts: u32| shown::kwh(watts.into());
+        self.change(
+            tr!("Rating of meter {}, kW", meter),
+            kw(installed.rated_w),
+            kw(new.rated_w),
+        );
+        for ((label, old), (_, new)) in attributes(meter, &old)
+            .into_iter()
+            .zip(attributes(meter, &new.setup))
+        {
+            self.change(label, old, new);
+        }
+        // A correction enters the later setups again.
+        let is_correction = !self.plan.corrected_inputs.is_empty();
+        for (at, _) in installed
+            .setups
+            .iter()
+            .filter(|it| it.0 > from && !is_correction)
+        {
+            self.note(tr!("this replaces the setup of {}", self.park.time(*at)));
+        }
+        self.new_meter(from, &new.setup);
+    }
+
+    pub(super) fn new_meter(&mut self, from: DeliveryInterval, setup: &MeterSetup) {
+        self.affects(from, Impact::Addition);
+        if setup.periodic && setup.parent.is_some() {
+            self.note(tr!(
+                "the parent of a periodic sub-meter gets no park certificates"
+            ));
+        }
+    }
+
+    pub(super) fn demand(&mut self, point: PointId, month: LocalMonth, watts: u32) {
+        let first = moment::of_month(month, self.park.offset()).map_or(self.park.now, |it| it.0);
+        let Some(old) = self.records.demand(month, point) else {
+            return self.affects(first, Impact::Addition);
+        };
+        self.affects(first, Impact::Replacement);
+        let label = tr!("Maximum demand of {0} in {1}, kW", point_name(point), month);
+        self.change(label, shown::kwh(old.into()), shown::kwh(watts.into()));
+    }
+
+    /// Lists the recorded registers that change or disappear, and the sum of replaced energy.
+    fn replaced_values(&mut self, values: &MeterValues, history: &History) {
+        let meter = history.known.meter;
+        let recorded = history
+            .known
+            .registers
+            .iter()
+            .filter(|it| values.replaces(it.interval));
+        let changed: Vec<_> = recorded
+            .map(|old| (old, values.reads.get(&old.interval)))
+            .filter(|(old, new)| {
+                new.is_none_or(|it| it.register != old.register || it.bands.is_some())
+            })
+            .collect();
+        for (old, new) in changed.iter().take(CHANGES_SHOWN_MAX) {
+            let (owner, time) = (
+                directory::owner(meter, old.interval, self.park),
+                self.park.time(old.interval.next()),
+            );
+            let label = tr!("Reading of meter {0} ({1}) at {2}", meter, owner, time);
+            let register = new.map_or(ABSENT.to_owned(), |it| shown::energy(it.register));
+            self.change(label.clone(), shown::energy(old.register), register);
+            let old_bands = history.recorded(old.interval).and_then(|it| it.bands);
+            let pairs = old_bands.zip(new.and_then(|it| it.bands)).into_iter();
+            for (band, (old, new)) in
+                (0..).zip(pairs.flat_map(|(old, new)| old.into_iter().zip(new)))
+            {
+                let label = format!("{label} · {}", bands::name(band));
+                self.change(label, shown::energy(old), shown::energy(new));
+            }
+        }
+        if changed.len() > CHANGES_SHOWN_MAX {
+            let label = tr!("Other replaced readings of meter {}", meter);
+            self.show(label, changed.len() - CHANGES_SHOWN_MAX);
+        }
+        let recorded = history.known.billing.iter().flat_map(|it| &it.energies);
+        let old: Vec<_> = recorded.filter(|it| values.replaces(it.interval)).collect();
+        if !old.is_empty() {
+            let old: i128 = old.iter().map(|it| i128::from(it.energy.0)).sum();
+            let new: i128 = values.energies.values().map(|it| i128::from(it.0)).sum();
+            let label = tr!("Load curve of meter {}, kWh", meter);
+            self.change(label, shown::kwh(old), shown::kwh(new));
+        }
+    }
+
+    fn energies(&mut self, values: &MeterValues, history: &History) {
+        let recorded = history.known.billing.iter().flat_map(|it| &it.energies);
+        let unchanged = recorded.filter(|it| values.energies.get(&it.interval) == Some(&it.energy));
+        let mut intervals = values.energies.keys().copied();
+        let Some(first) = intervals
+            .next()
+            .filter(|_| unchanged.count() < values.energies.len())
+        else {
+            return;
+        };
+        let usage = Usage {
+            energy_wh: values.energies.values().map(|it| i128::from(it.0)).sum(),
+            intervals: values.energies.len() as u64,
+        };
+        let factor = wrong_factor(
+            values.energies.len(),
+            (first, intervals.next_back().unwrap_or(first)),
+        );
+        let doubt = history
+            .previous(first.minus(1))
+            .and_then(|it| usage.doubt(it, factor));
+        self.raise_about(history.known.meter, first, doubt);
+    }
+
+    /// Compares new registers with the earlier ones, as they will be once the plan is signed.
+    fn reads(&mut self, values: &MeterValues, mut history: History, is_single: bool) {
+        let reads: Vec<BillingRead> = values.reads.values().copied().collect();
+        let Some((first, last)) = reads.first().zip(reads.last()) else {
+            return;
+        };
+        let is_new = |read: &BillingRead| {
+            let old = history.recorded(read.interval);
+            old.is_none_or(|it| it.register != read.register || read.bands.is_some() && it != *read)
+        };
+        let is_monthly = reads
+            .windows(2)
+            .all(|it| it[0].interval.plus(MONTHLY_GAP_MIN) <= it[1].interval);
+        let (compared, factor) = match is_monthly {
+            true => (
+                reads.iter().copied().filter(is_new).collect(),
+                TYPED_WRONG_FACTOR,
+            ),
+            false => (
+                Vec::from_iter((is_new(first) || is_new(last)).then_some(*last)),
+                wrong_factor(reads.len(), (first.interval, last.interval)),
+            ),
+        };
+        history.replace(&reads, |at| values.replaces(at));
+        for read in compared {
+            let start = match is_monthly {
+                true => history.before(read.interval),
+                false => history.before(first.interval).or(Some(*first)),
+            };
+            if let Some(start) = start {
+                self.compare((start, read), &history, (factor, is_single));
+                self.compare_bands(history.known.meter, (start, read));
+            }
+        }
+    }
+
+    /// Doubts energy that does not fit the period before it. A single reading is shown in detail.
+    fn compare(
+        &mut self,
+        (previous, read): (BillingRead, BillingRead),
+        history: &History,
+        (factor, is_single): (i128, bool),
+    ) {
+        let Some(usage) = history.usage(total(&previous), total(&read)) else {
+            return;
+        };
+        let usual = history.previous(previous.interval);
+        let doubt = usual.and_then(|usual| usage.doubt(usual, factor));
+        self.raise_about(history.known.meter, read.interval, doubt);
+        if !is_single {
+            return;
+        }
+        self.show(tr!("Previous reading"), shown::energy(previous.register));
+        if usage.energy_wh < 0 {
+            let text = tr!(
+                "This is below the previous reading of {}. Check both readings. If the meter \
+                 was replaced, ask the registrar to record that first.",
+                shown::energy(previous.register)
+            );
+            self.plan.obstacle.get_or_insert(text.into());
+            return;
+        }
+        self.show(
+            tr!("Transformer ratio"),
+            ratio_text(history.ratio(read.interval)),
+        );
+        self.show(tr!("Energy since then, kWh"), shown::kwh(usage.energy_wh));
+        if let Some(usual) = usual {
+            self.show(tr!("Previous period"), usual.text());
+        }
+    }
+
+    fn compare_bands(&mut self, meter: MeterId, (previous, read): (BillingRead, BillingRead)) {
+        let is_hand_read = self
+            .park
+            .installed(meter)
+            .is_some_and(|it| it.setup(read.interval).periodic);
+        let doubt = match (previous.bands, read.bands) {
+            (Some(_), None) if is_hand_read => Doubt::question(
+                DoubtCode::BandsMissing,
+                tr!("Without time-of-use registers, the split between prices is estimated."),
+            ),
+            (Some(old), Some(new)) if old.iter().zip(new).any(|(old, new)| new < *old) => {
+                Doubt::question(
+                    DoubtCode::BandDecrease,
+                    tr!("A time-of-use register is below its previous reading."),
+                )
+            }
+            _ => return,
+        };
+        self.raise_about(meter, read.interval, Some(doubt));
+    }
+
+    /// The recent average power at the old and the new ratio, in thousandths of the rating.
+    fn load(&self, new: &Amendment, old: Ratio) -> Option<(i128, i128)> {
+        let history = History::load(new.meter, self.park.now, self.records)?;
+        let usage = history.previous(self.park.now)?;
+        let limit = i128::from(new.rated_w) * i128::from(usage.intervals) / 4;
+        let load = (usage.energy_wh * 1_000).checked_div(limit)?;
+        let (over, under) = cross_products(new.ratio, old);
+        let corrected = (usage.energy_wh * 1_000 * over).checked_div(limit * under)?;
+        (history.ratio(self.park.now) == old).then_some((load, corrected))
+    }
+
+    /// A wrong ratio and its correction differ by the same factor, so only the resulting load can
+    /// show which of them is being entered.
+    fn ratio(
+        &mut self,
+        (meter, from): (MeterId, DeliveryInterval),
+        (old, new): (Ratio, Ratio),
+        load: Option<(i128, i128)>,
+    ) {
+        let (old_text, new_text) = (ratio_text(old), ratio_text(new));
+        self.change(
+            tr!("Transformer ratio of meter {}", meter),
+            &old_text,
+            &new_text,
+        );
+        let (over, under) = cross_products(new, old);
+        let is_probably_wrong = load.is_some_and(|(old, new)| {
+            USUAL_LOAD.contains(&old) && !(IDLE_LOAD..USUAL_LOAD.end).contains(&new)
+        });
+        // A ratio that was left out is registered as 1.
+        let was_omitted = old.numerator == old.denominator && !is_probably_wrong;
+        if over.max(under) >= over.min(under) * RATIO_FACTOR && !was_omitted {
+            let text = tr!(
+                "The ratio changes from {0} to {1}, and the billed energy changes with it. Check \
+                 the transformer's nameplate.",
+                old_text,
+                new_text
+            );
+            let mut doubt = Doubt::question(DoubtCode::RatioJump, text);
+            doubt.is_probably_wrong = is_probably_wrong;
+            self.raise_about(meter, from, Some(doubt));
+        }
+    }
+
+    fn raise_about(&mut self, meter: MeterId, at: DeliveryInterval, doubt: Option<Doubt>) {
+        let owner = || directory::owner(meter, at, self.park);
+        let named = doubt.map(|mut doubt| {
+            doubt.text = tr!("meter {0} ({1}): {2}", meter, owner(), doubt.text);
+            doubt.of_meter(meter)
+        });
+        self.raise(named);
+    }
+}
+
+fn without_bands(interval: DeliveryInterval, register: WattHours) -> BillingRead {
+    BillingRead {
+        interval,
+        register,
+        bands: None,
+    }
+}
+
+/// Two numbers whose quotient is that of the ratios.
+fn cross_products(a: Ratio, b: Ratio) -> (i128, i128) {
+    (
+        i128::from(a.numerator) * i128::from(b.denominator),
+        i128::from(b.numerator) * i128::from(a.denominator),
+    )
+}
+
+/// A setup as labeled values.
+fn attributes(meter: MeterId, setup: &MeterSetup) -> [(String, String); 6] {
+    let text = |value: Option<String>| value.unwrap_or_else(|| ABSENT.to_owned());
+    let clock = |quarter: u8| format!("{:02}:{:02}", quarter / 4, quarter % 4 * 15);
+    let windows = setup.windows.iter().map(|it| {
+        format!(
+            "{} {}–{}",
+            bands::name(it.band),
+            clock(it.from_quarter),
+            clock(it.until_quarter)
+        )
+    });
+    let mode = match setup.periodic {
+        true => tr!("read by hand"),
+        false => tr!("15-minute readings"),
+    };
+    [
+        (
+            tr!("Asset number of meter {}", meter),
+            text(setup.asset.clone()),
+        ),
+        (
+            tr!("Plant code of meter {}", meter),
+            text(setup.plant.clone()),
+        ),
+        (
+            tr!("Parent of meter {}", meter),
+            text(setup.parent.map(|it| it.to_string())),
+        ),
+        (tr!("Reading mode of meter {}", meter), mode),
+        (
+            tr!("Load profile of meter {}", meter),
+            text(setup.profile.as_ref().map(|it| it.name.clone())),
+        ),
+        (
+            tr!("Time-of-use hours of meter {}", meter),
+            text(windows.reduce(|a, b| format!("{a}, {b}"))),
+        ),
+    ]
+}
