@@ -128,7 +128,7 @@ impl Devices {
 
     fn revoke(&self, key: PublicKey, name: &str, here: &str) -> Markup {
         let then = if self.is_viewer(key) { "/" } else { here };
-        let form = Sign::new(&[Action::RevokeDelegate { key }], tr!("Revoke"), then)
+        let form = Sign::plain(Action::RevokeDelegate { key }, tr!("Revoke"), then)
             .class("danger small")
             .confirm(tr!("Revoke {}? It loses access immediately.", name));
         html! { @if self.viewer.is_some() { (form.form()) } }

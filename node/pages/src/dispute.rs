@@ -5,6 +5,7 @@ use tr::tr;
 use wattle_client::api::DisputeThread;
 use wattle_market::interval::LocalMonth;
 use wattle_office::plan::{Plan, Refusal, dispute};
+use wattle_office::review;
 use wattle_words::text::one_line;
 
 use crate::frame::Content;
@@ -69,7 +70,7 @@ pub(crate) fn review(plan: Result<Plan, Refusal>, label: &str, then: &str) -> Ma
     match plan {
         Ok(plan) => html! {
             dl.facts { @for (name, text) in &plan.preview { dt { (name) } dd { bdi { (text) } } } }
-            (Sign::new(&plan.actions, label.to_owned(), then).direct().form())
+            (Sign::of(&review::plain(plan.actions), label.to_owned(), then).direct().form())
         },
         Err(refusal) => sign::problem(&refusal.what),
     }

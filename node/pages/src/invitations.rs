@@ -146,7 +146,7 @@ fn grant(page: &Office, id: &str, code: &str) -> Result<Markup, String> {
     }));
     // Whoever holds the invitation can compose this address, so a link must offer no button.
     Ok(html! {
-        div hidden { (Sign::new(&[action], String::new(), HERE).direct().form()) }
+        div hidden { (Sign::plain(action, String::new(), HERE).direct().form()) }
         (self::request(page, invitation))
     })
 }

@@ -17,6 +17,7 @@ mod warnings;
 use maud::{Markup, html};
 use tr::tr;
 use wattle_office::Fields;
+use wattle_office::review::Effect;
 use wattle_words::amount::plain;
 use wattle_words::shown;
 use wattle_words::text::one_line;
@@ -78,6 +79,23 @@ fn facts(rows: &[(String, String)]) -> Markup {
     html! { @if !rows.is_empty() { dl.facts { @for (label, value) in rows {
         dt { (sentence(label)) } dd { (name(value)) }
     } } } }
+}
+
+/// The effect of a plan on the bills. A long list is folded.
+fn effect(effect: &Effect) -> Markup {
+    const ROWS_VISIBLE: usize = 12;
+    let rows = effect.rows();
+    let row =
+        |(label, value): &(String, String)| html! { dt { (name(label)) } dd { (name(value)) } };
+    let (first, rest) = rows.split_at(rows.len().min(ROWS_VISIBLE));
+    html! { @if !rows.is_empty() { div data-effect {
+        h3 { (Effect::heading()) }
+        dl.facts { @for one in first { (row(one)) } }
+        @if !rest.is_empty() { details {
+            summary { (tr!("Show {0} of {1}", rows.len(), rows.len())) }
+            dl.facts { @for one in rest { (row(one)) } }
+        } }
+    } } }
 }
 
 fn amount(symbol: Icon, color: &str, label: &str, nano: i128) -> Markup {

@@ -1,16 +1,19 @@
 //! Forms that have the browser key sign and submit actions. `assets/page.js` runs them.
 
+mod compat;
+
 use maud::{Markup, html};
 use tr::tr;
 use wattle_formats::event::Action;
 use wattle_formats::rejection::Rejection;
 use wattle_formats::{codec, hex};
+use wattle_office::review::{self, Reviewed};
 use wattle_words::language::translated;
 use wattle_words::text::one_line;
 
 use crate::ui::{Tone, notice};
 
-/// A button that submits one event per action, in order, and stops at the first rejection.
+/// A button that submits one event per reviewed action, in order, and stops at the first rejection.
 #[derive(Debug, Clone, Default)]
 #[must_use]
 pub struct Sign {
@@ -22,11 +25,29 @@ pub struct Sign {
     names: Option<String>,
     is_on: Option<bool>,
     is_direct: bool,
+    /// The doubts that the page has not asked about.
+    doubts: Vec<String>,
+    /// Why the ledger would reject the actions.
+    obstacle: Option<String>,
 }
 
 impl Sign {
-    /// The browser opens the address `then` once every action is accepted.
-    pub fn new(actions: &[Action], label: String, then: &str) -> Sign {
+    /// The browser asks about any doubts, and opens the address `then` once every action is
+    /// accepted.
+    pub fn of(reviewed: &Reviewed, label: String, then: &str) -> Sign {
+        Sign {
+            doubts: reviewed.doubts().iter().map(|it| it.text.clone()).collect(),
+            obstacle: reviewed.obstacle().map(|it| it.what.clone()),
+            ..Sign::encoding(reviewed.actions(), label, then)
+        }
+    }
+
+    /// The same for an action that states no value, such as a cancellation.
+    pub(crate) fn plain(action: Action, label: String, then: &str) -> Sign {
+        Sign::of(&review::plain([action]), label, then)
+    }
+
+    fn encoding(actions: &[Action], label: String, then: &str) -> Sign {
         let encoded = |action| hex::encode(&codec::encode(action));
         Sign {
             actions: actions.iter().map(encoded).collect(),
@@ -34,6 +55,18 @@ impl Sign {
             then: then.to_owned(),
             ..Sign::default()
         }
+    }
+
+    /// Sets the label, and the address that follows.
+    pub(crate) fn labeled(mut self, label: String, then: &str) -> Sign {
+        (self.label, self.then) = (label, then.to_owned());
+        self
+    }
+
+    /// States that the user has confirmed the doubts in a form of the page.
+    pub(crate) fn answered(mut self) -> Sign {
+        self.doubts.clear();
+        self
     }
 
     /// Sets the button's CSS classes.
@@ -70,11 +103,22 @@ impl Sign {
 
     /// Renders the form.
     pub fn form(self) -> Markup {
+        if let Some(obstacle) = &self.obstacle {
+            return problem(obstacle);
+        }
+        let is_ready = self.is_direct && self.doubts.is_empty();
+        let question = match self.doubts.is_empty() {
+            true => self.question,
+            false => {
+                let question = self.question.unwrap_or_else(|| tr!("Continue?"));
+                Some(format!("{}\n{question}", self.doubts.join("\n")))
+            }
+        };
         let progress = tr!("{0} of {1} submitted.", "{0}", "{1}");
         let partial = tr!("Only {0} of {1} items were accepted.", "{0}", "{1}");
         html! {
             form data-sign=(self.actions.join(" ")) data-then=(self.then) data-names=[self.names]
-                data-question=[self.question] data-ready[self.is_direct]
+                data-question=[question] data-ready[is_ready]
                 data-progress=(progress) data-partial=(partial) {
                 button class=[self.class] role=[self.is_on.map(|_| "switch")]
                     aria-checked=[self.is_on] { (self.label) }

@@ -23,13 +23,16 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::settlement::ParkTerms;
 use wattle_market::units::{Money, Price};
-use wattle_office::Park;
+use wattle_office::plan::Plan;
 use wattle_office::plan::order::Trader;
+use wattle_office::review::Reviewed;
+use wattle_office::{FetchedRecords, Park};
 use wattle_reports::balance::AccountSummary;
 
 use crate::assets::FORMS;
 use crate::frame::Content;
 use crate::market::Ahead;
+use crate::sign::Sign;
 use crate::ui::{Icon, Tone, empty, heading, notice};
 use crate::{market, sign};
 
@@ -164,6 +167,12 @@ impl Account {
         trader
     }
 
+    fn review(&self, plan: Plan) -> Reviewed {
+        let records = FetchedRecords::of_orders(&self.orders);
+        wattle_office::review::review(plan, self.park(), &records)
+            .expect("tenants sign no payments")
+    }
+
     fn path(&self, rest: &str) -> String {
         format!("/participants/{}/trade{rest}", self.participant)
     }
@@ -212,12 +221,36 @@ fn review_page(title: String, back: &str, content: Markup) -> Content {
     Content { title, body }
 }
 
-fn price_warning(text: &str) -> Markup {
-    notice(
-        Tone::Warn,
-        html! {
-            p data-warning { (text) }
-            p { (tr!("Prices are in CNY/kWh: enter 0.55 for 55 fen.")) }
-        },
-    )
+/// The doubts about some prices, or else the first remark.
+fn price_warnings(reviewed: &Reviewed) -> Markup {
+    let warning = |text: &str| {
+        notice(
+            Tone::Warn,
+            html! {
+                p data-warning { (text) }
+                p { (tr!("Prices are in CNY/kWh: enter 0.55 for 55 fen.")) }
+            },
+        )
+    };
+    let remark = reviewed
+        .notes()
+        .first()
+        .filter(|_| reviewed.doubts().is_empty());
+    html! {
+        @for doubt in reviewed.doubts() {
+            div data-doubt=(doubt.code.name()) { (warning(&doubt.text)) }
+        }
+        @if let Some(remark) = remark { div { (warning(remark)) } }
+    }
+}
+
+/// The button of a review page. A doubtful price must be confirmed.
+fn confirmation(reviewed: &Reviewed, label: String, then: &str) -> Sign {
+    let sign = Sign::of(reviewed, label, then);
+    match reviewed.doubts().is_empty() {
+        true => sign.class("block"),
+        false => sign
+            .class("block danger")
+            .confirm(tr!("Is this price correct?")),
+    }
 }

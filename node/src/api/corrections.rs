@@ -30,6 +30,11 @@ pub(super) async fn state(
     reader.check_office()?;
     let parameters = Parameters::parse(query.as_deref(), &["month"])?;
     let month: Option<LocalMonth> = parameters.optional("month")?;
+    snapshot(&api, month).await.map(bytes)
+}
+
+/// The current state, or the one in which a month was locked.
+pub(super) async fn snapshot(api: &Api, month: Option<LocalMonth>) -> Result<Vec<u8>, Failure> {
     let turn = TURN.acquire().await.map_err(|_| Failure::stopping())?;
     let find = |view: &View| (view.ledger().clone(), view.index.months());
     let data_dir = api.data_dir.clone();
@@ -56,7 +61,6 @@ pub(super) async fn state(
             })
     })
     .await
-    .map(bytes)
 }
 
 /// `GET /v1/corrections/{hash}`.
@@ -69,6 +73,11 @@ pub(super) async fn inputs(
     let evidence: Hash = hash
         .parse()
         .map_err(|error| Failure::malformed(format!("invalid hash {hash:?}: {error}")))?;
+    inputs_of(&api, evidence).await.map(bytes)
+}
+
+/// The inputs of the correction that notes cite with this hash.
+pub(super) async fn inputs_of(api: &Api, evidence: Hash) -> Result<Vec<u8>, Failure> {
     let find = move |view: &View| view.index.correction_records(&evidence);
     api.read(find, move |found, log| {
         let all = log.leaves(&indexed(found.leaves())?)?;
@@ -80,7 +89,6 @@ pub(super) async fn inputs(
         })
     })
     .await
-    .map(bytes)
 }
 
 fn bytes(body: Vec<u8>) -> Response {

@@ -5,6 +5,7 @@ use tr::tr;
 use wattle_checks::billing::stage;
 use wattle_client::api::{Draft, DraftMonth, MonthState};
 use wattle_market::interval::LocalMonth;
+use wattle_office::FetchedRecords;
 use wattle_office::bills::{BillList, fingerprint};
 use wattle_office::plan::approval::{self, Review, Warning};
 use wattle_office::plan::{Doubt, DoubtCode};
@@ -112,7 +113,8 @@ fn decision(draft: &DraftMonth, review: Review<'_>, fields: &Fields, park: Park<
             .to_owned();
     }
     let (plan, count) = (
-        approval::approve(draft, review, &overridden, park),
+        approval::approve(draft, review, &overridden, park)
+            .and_then(|plan| wattle_office::review::review(plan, park, &FetchedRecords::default())),
         warnings::count(draft),
     );
     let is_confirmed = fields.get("step") == Some("sign")
@@ -139,7 +141,7 @@ fn decision(draft: &DraftMonth, review: Review<'_>, fields: &Fields, park: Park<
             MonthState::Open => @match plan.as_ref().map(|it| is_confirmed.then_some(it)) {
                 Ok(Some(plan)) => {
                     @let then = reviewed.with("saved", 1).address("/office/draft");
-                    (Sign::new(&plan.actions, label, &then).direct().form())
+                    (Sign::of(plan, label, &then).answered().direct().form())
                 }
                 unsigned => { form.form data-direct action="/office/draft#approval" {
                     @if let Err(refusal) = unsigned { (sign::problem(&sentence(&refusal.what))) }
@@ -181,8 +183,8 @@ fn questions(overridden: &[Warning], doubts: &[Doubt], count: usize) -> Markup {
 }
 
 fn withdrawal(month: LocalMonth) -> Markup {
-    Sign::new(
-        &[approval::withdraw(month)],
+    Sign::plain(
+        approval::withdraw(month),
         tr!("Withdraw approval"),
         "/office?saved=1",
     )

@@ -6,7 +6,7 @@ use maud::{Markup, html};
 use tr::tr;
 use wattle_market::interval::LocalMonth;
 use wattle_office::entry::tariff::upcoming;
-use wattle_office::entry::{Form, Input, InputKind, Review};
+use wattle_office::entry::{CheckedForm, Form, Input, InputKind, Review};
 use wattle_office::{Fields, Park};
 
 use super::{facts, hidden, message, sentence};
@@ -14,14 +14,29 @@ use crate::frame::Content;
 use crate::sign::{self, Sign};
 use crate::ui::{self, Tone};
 #[allow(deprecated)]
-pub use compat::tariffs;
+pub use compat::{page, tariffs};
 
 /// Shows the form with `more` below it, or its review. Saving returns to the path `back`.
-pub fn page(form: &Form, fields: &Fields, back: &str, more: &Markup) -> Content {
+pub fn render(checked: &CheckedForm, fields: &Fields, back: &str, more: &Markup) -> Content {
+    let reviewed = checked.reviewed();
+    let effect = html! { @if let Some(it) = reviewed { (super::effect(it.effect())) } };
+    let sign = |label, then: &str| Some(Sign::of(reviewed?, label, then));
+    layout((&checked.form, &effect), &sign, (fields, back), more)
+}
+
+/// Makes the button that signs a form, from its label and the address that follows.
+type Button<'a> = &'a dyn Fn(String, &str) -> Option<Sign>;
+
+fn layout(
+    (form, effect): (&Form, &Markup),
+    sign: Button<'_>,
+    (fields, back): (&Fields, &str),
+    more: &Markup,
+) -> Content {
     let body = html! { div.narrow {
         (ui::heading(&form.title, &form.subject, html! {}))
         @match &form.review {
-            Some(Ok(checked)) => (review(checked, fields, back)),
+            Some(Ok(checked)) => (review((checked, effect), sign, fields, back)),
             other => {
                 @if let Some(Err(problem)) = other { (sign::problem(&sentence(problem))) }
                 (editor(form, back))
@@ -105,16 +120,24 @@ fn input(input: &Input) -> Markup {
     } }
 }
 
-fn review(review: &Review, fields: &Fields, back: &str) -> Markup {
+fn review(
+    (review, effect): (&Review, &Markup),
+    sign: Button<'_>,
+    fields: &Fields,
+    back: &str,
+) -> Markup {
     let is_confirmed = review.doubts.is_empty() || fields.get("checked").is_some();
     let step = |name| fields.clone().with("checked", "").with("step", name);
     let (label, back) = match review.is_waiting {
         true => (tr!("Send for signature"), super::waiting::HERE),
         false => (tr!("Confirm and save"), back),
     };
+    let sign = sign(label.clone(), &format!("{back}?saved=1"));
+    let sign = sign.filter(|_| is_confirmed && fields.get("step") == Some("sign"));
     html! { section data-review {
         h2 { (tr!("Check before saving")) }
         (facts(&review.facts))
+        (effect)
         @for (index, doubt) in review.doubts.iter().enumerate() {
             div data-doubt=[review.codes.get(index).map(|it| it.name())] {
                 (message(Tone::Warn, doubt))
@@ -124,8 +147,8 @@ fn review(review: &Review, fields: &Fields, back: &str) -> Markup {
         @if review.is_waiting {
             div data-waits { (message(Tone::Neutral, &super::waiting::reason())) }
         }
-        @if is_confirmed && fields.get("step") == Some("sign") {
-            (Sign::new(&review.actions, label, &format!("{back}?saved=1")).direct().form())
+        @if let Some(sign) = sign {
+            (sign.answered().direct().form())
         } @else { form.form data-direct {
             (hidden(&step("sign")))
             @if !review.doubts.is_empty() { label.check {

@@ -6,7 +6,10 @@ use std::collections::BTreeMap;
 use maud::{Markup, html};
 use tr::tr;
 use wattle_formats::browser::UnconfirmedDeposit;
+use wattle_office::FetchedRecords;
+use wattle_office::plan::Plan;
 use wattle_office::plan::payment::reversal;
+use wattle_office::review::review;
 use wattle_office::{Fields, Park};
 use wattle_reports::payment::{self, Date};
 use wattle_words::shown;
@@ -77,8 +80,10 @@ fn row(deposit: &UnconfirmedDeposit, is_repeated: bool, park: Park<'_>) -> Marku
         date.unwrap_or(Date::of(deposit.time, park.offset())),
         park.name(participant).unwrap_or_default(),
     );
-    let action = reversal(participant, amount, entry, date);
-    let reverse = Sign::new(&[action], tr!("Reverse"), "/office/payments?saved=1")
+    let plan = Plan::of([reversal(participant, amount, entry, date)]);
+    let reviewed =
+        review(plan, park, &FetchedRecords::default()).expect("a reversal is no repeated payment");
+    let reverse = Sign::of(&reviewed, tr!("Reverse"), "/office/payments?saved=1")
         .class("secondary small")
         .confirm(tr!(
             "Reverse the payment of {0} by {1}?",

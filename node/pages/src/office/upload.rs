@@ -2,14 +2,15 @@
 
 mod answers;
 mod bank;
+mod compat;
 mod readings;
 
 use maud::{Markup, html};
 use tr::tr;
-use wattle_formats::event::Action;
 use wattle_office::Fields;
-use wattle_office::entry::Review;
+use wattle_office::entry::{CheckedForm, Review};
 use wattle_office::limits::UPLOAD_BYTES_MAX;
+use wattle_office::review::Reviewed;
 use wattle_office::upload::question::Question;
 use wattle_office::upload::{Kind, Parsed, SKIP};
 use wattle_words::text::one_line;
@@ -19,7 +20,9 @@ use crate::frame::Content;
 use crate::sign::{self, Sign};
 use crate::ui::{self, Tone};
 pub use bank::bank;
-pub use readings::readings;
+#[allow(deprecated)]
+pub use compat::{readings, tenants};
+pub use readings::reviewed_readings;
 
 /// The page for files of readings.
 pub fn page(fields: &Fields) -> Content {
@@ -53,9 +56,21 @@ pub fn tenant_page() -> Content {
 }
 
 /// The preview of a tenant list.
-pub fn tenants(
+pub fn reviewed_tenants(file: Parsed, form: Option<CheckedForm>, fields: &Fields) -> Markup {
+    let reviewed = form.and_then(|mut it| Some((it.take_reviewed(), it.form.review?)));
+    let (reviewed, review) = reviewed.unzip();
+    tenant_preview(
+        file,
+        review,
+        reviewed.flatten().as_ref().map(Signable::of),
+        fields,
+    )
+}
+
+fn tenant_preview(
     mut file: Parsed,
     review: Option<Result<Review, String>>,
+    signable: Option<Signable>,
     fields: &Fields,
 ) -> Markup {
     let question = |text: String| Question {
@@ -69,7 +84,7 @@ pub fn tenants(
             Review::default()
         });
     let waits = review.is_waiting.then(super::waiting::reason);
-    let warnings = waits.into_iter().chain(review.doubts).chain(review.notes);
+    let warnings = waits.into_iter().chain(review.notes);
     file.warnings.extend(warnings.map(question));
     let direct = review.actions.len() - usize::from(review.is_waiting);
     let row = |(line, what): &(String, String)| {
@@ -84,7 +99,7 @@ pub fn tenants(
             (tr!("Steps that this browser signs"), direct.to_string()),
         ],
         undecided: 0,
-        actions: (review.actions, Vec::new()),
+        signable: signable.unwrap_or_default(),
         questions: html! {},
         rows: review.facts.iter().map(row).collect(),
         choices: Vec::new(),
@@ -117,13 +132,42 @@ pub(super) fn picker(target: &str, label: &str) -> Markup {
     }
 }
 
-/// What the two kinds of preview have in common.
+/// What a preview's button signs, with what the review found.
+#[derive(Default)]
+struct Signable {
+    sign: Sign,
+    count: usize,
+    obstacle: Option<String>,
+    /// The code and the text of each doubt that no row has asked about.
+    doubts: Vec<(&'static str, String)>,
+    effect: Markup,
+}
+
+impl Signable {
+    fn of(reviewed: &Reviewed) -> Signable {
+        let doubts = reviewed.doubts().iter();
+        Signable {
+            sign: Sign::of(reviewed, String::new(), "").answered(),
+            count: reviewed.actions().len(),
+            obstacle: reviewed.obstacle().map(|it| it.what.clone()),
+            doubts: doubts.map(|it| (it.code.name(), it.text.clone())).collect(),
+            effect: super::effect(reviewed.effect()),
+        }
+    }
+
+    /// Names the row of each action.
+    fn named(mut self, names: Vec<String>) -> Signable {
+        self.sign = self.sign.names(names);
+        self
+    }
+}
+
+/// What the kinds of preview have in common.
 struct Preview {
     kind: Kind,
     figures: Vec<(String, String)>,
     undecided: usize,
-    /// The actions, each with the name of its row.
-    actions: (Vec<Action>, Vec<String>),
+    signable: Signable,
     /// Questions that concern several rows.
     questions: Markup,
     rows: Vec<Markup>,
@@ -154,7 +198,13 @@ impl Preview {
             Kind::Bank => (tr!("Record payments"), "/office/payments?saved=1"),
             Kind::Tenants => (tr!("Import the list"), "/office/tenants?saved=1"),
         };
-        let (actions, names) = &self.actions;
+        let Signable {
+            sign,
+            count,
+            obstacle,
+            doubts,
+            effect,
+        } = &self.signable;
         let changed = tr!("The ledger has changed since the preview. Check the rows again.");
         let undecided = tr!("{n} row needs your decision below."
             | "{n} rows need your decision below." % self.undecided);
@@ -165,21 +215,30 @@ impl Preview {
             div.figures { @for (label, value) in &self.figures {
                 div { b { (value) } span { (label) } }
             } }
-            @if self.undecided > 0 { (message(Tone::Warn, &undecided)) }
-            @else if actions.is_empty() {
+            @if let Some(text) = obstacle { (message(Tone::Bad, text)) }
+            @else if self.undecided > 0 { (message(Tone::Warn, &undecided)) }
+            @else if *count == 0 {
                 (message(Tone::Neutral, &tr!("There is nothing new to record.")))
             } @else if !file.warnings.is_empty() { (message(Tone::Warn, &warned)) }
-            @if !actions.is_empty() {
+            (effect)
+            @if *count > 0 && obstacle.is_none() {
                 form.form data-import {
+                    @for (code, text) in doubts {
+                        div data-doubt=(code) { (message(Tone::Warn, text)) }
+                    }
+                    @if !doubts.is_empty() { label.check {
+                        input type="checkbox" required;
+                        (tr!("I have checked these values, and they are correct."))
+                    } }
                     @if self.undecided > 0 { label.check {
                         input type="checkbox" required;
                         (tr!("Leave those rows for later"))
                     } }
                     div { button { (label) } }
-                    progress hidden max=(actions.len()) aria-label=(label) {}
+                    progress hidden max=(count) aria-label=(label) {}
                     (sign::status())
                 }
-                div hidden { (Sign::new(actions, label, then).names(names.clone()).form()) }
+                div hidden { (sign.clone().labeled(label, then).form()) }
             }
         } }
     }

@@ -71,8 +71,8 @@ pub fn page(
 }
 
 fn card(entry: u64, form: &Form) -> Markup {
-    let withdraw = Sign::new(
-        &[Record::of_decision(entry, false)],
+    let withdraw = Sign::plain(
+        Record::of_decision(entry, false),
         tr!("Discard"),
         &format!("{HERE}?saved=1"),
     )

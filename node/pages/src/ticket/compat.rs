@@ -60,6 +60,7 @@ pub struct Ticket {
 
 /// The review of an order for one interval.
 #[deprecated(since = "0.2.0", note = "use `trade::review`")]
+#[allow(deprecated)]
 pub fn ticket(ticket: &Ticket) -> Content {
     let (items, back) = (
         [ticket.order],

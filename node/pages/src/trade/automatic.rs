@@ -2,17 +2,16 @@
 
 use maud::{Markup, html};
 use tr::tr;
-use wattle_checks::order::too_dear;
 use wattle_client::api::RegisteredPoint;
 use wattle_formats::event::{Action, ScheduleEntry};
-use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::units::Price;
+use wattle_office::plan::Plan;
 use wattle_reports::schedule::{day_names, period_text};
 use wattle_words::shown;
 
 use super::fields::{self, Fields};
-use super::{Account, price_warning, review_page};
+use super::{Account, confirmation, price_warnings, review_page};
 use crate::frame::Content;
 use crate::sign::Sign;
 
@@ -35,7 +34,7 @@ pub(super) fn card(account: &Account, point: &RegisteredPoint) -> Markup {
                  price than the grid's.")),
         } }
         @if account.points.len() > 1 && !all_on.is_empty() {
-            (Sign::new(&all_on, tr!("Turn on for all points"), &here).class("plain").form())
+            (sign(account, all_on, tr!("Turn on for all points"), &here).class("plain").form())
         }
         details.setting id="limits" {
             summary { (tr!("Price limits")) span.soft { (limit_lines) } }
@@ -50,7 +49,7 @@ pub(super) fn card(account: &Account, point: &RegisteredPoint) -> Markup {
         ul.rows.signing id="periods" { @for entry in entries { li {
             div { b { (period_text(entry)) } span.soft { (mode_text(entry)) } }
             @let entries = entries.iter().filter(|it| *it != entry).copied().collect();
-            (Sign::new(&[Action::SetSchedule { point: id, entries }], tr!("Remove"), &here)
+            (sign(account, [Action::SetSchedule { point: id, entries }], tr!("Remove"), &here)
                 .class("secondary small")
                 .form())
         } } }
@@ -66,7 +65,7 @@ pub(super) fn review_limits(account: &Account, fields: &Fields) -> Result<Conten
         ask_limit,
         bid_limit,
     };
-    Ok(review(account, point, limits, action, &limits_text(limits)))
+    Ok(review(account, point, action, &limits_text(limits)))
 }
 
 pub(super) fn review_schedule(account: &Account, fields: &Fields) -> Result<Content, String> {
@@ -78,7 +77,7 @@ pub(super) fn review_schedule(account: &Account, fields: &Fields) -> Result<Cont
     }
     let (from_quarter, until_quarter) = fields.hours()?;
     let enrolled = fields.text("mode") == "trade";
-    let limits @ (ask_limit, bid_limit) = if enrolled {
+    let (ask_limit, bid_limit) = if enrolled {
         limits_of(fields)?
     } else {
         (Price::ZERO, None)
@@ -107,35 +106,35 @@ pub(super) fn review_schedule(account: &Account, fields: &Fields) -> Result<Cont
     Ok(review(
         account,
         point,
-        limits,
         Action::SetSchedule { point, entries },
         &summary,
     ))
 }
 
-/// Signs at once, unless a limit is far above every grid price of the next day.
-fn review(
-    account: &Account,
-    point: PointId,
-    (ask, bid): Limits,
-    action: Action,
-    summary: &str,
-) -> Content {
-    let day = (0..DeliveryInterval::PER_DAY).map(|later| account.now.next_open.plus(later));
-    let peak = day.filter_map(|at| account.retail(point, at)).max();
-    let back = account.address(point, "");
-    let sign = Sign::new(&[action], tr!("Save"), &back).class("block");
+/// Signs at once, unless a limit is in doubt.
+fn review(account: &Account, point: PointId, action: Action, summary: &str) -> Content {
+    let (reviewed, back) = (
+        account.review(Plan::of([action])),
+        account.address(point, ""),
+    );
     review_page(
         tr!("Automatic trading"),
         &back,
         html! {
             p { (tr!("Point {}", point.0)) " · " (summary) }
-            @match too_dear(ask.max(bid.unwrap_or(ask)), peak) {
-                Some(warning) => { (price_warning(&warning)) (sign.form()) }
-                None => (sign.direct().form()),
-            }
+            (price_warnings(&reviewed))
+            (confirmation(&reviewed, tr!("Save"), &back).direct().form())
         },
     )
+}
+
+fn sign(
+    account: &Account,
+    actions: impl IntoIterator<Item = Action>,
+    label: String,
+    then: &str,
+) -> Sign {
+    Sign::of(&account.review(Plan::of(actions)), label, then)
 }
 
 /// A schedule overrides the standing instruction, so turning off also removes trading periods.
@@ -146,8 +145,9 @@ fn switch(account: &Account, known: &RegisteredPoint) -> Sign {
         .copied()
         .partition(|it| it.enrolled);
     let sign = |actions: &[Action]| {
-        Sign::new(
-            actions,
+        sign(
+            account,
+            actions.to_vec(),
             tr!("Automatic trading"),
             &account.address(point, ""),
         )

@@ -18,6 +18,7 @@ use wattle_words::text::one_line;
 
 use super::fields::{self, Fields};
 use super::{Account, review_page};
+use super::{confirmation, price_warnings};
 use crate::frame::Content;
 use crate::sign::Sign;
 use crate::ui::{Tone, badge, notice};
@@ -79,23 +80,19 @@ pub(super) fn review(account: &Account, fields: &Fields) -> Result<Content, Stri
     }
     let mut request = OfferRequest::new(plant, (from, until), price);
     (request.buyers, request.notice_days) = (buyers, fields.number("notice")?);
-    let (offer, plan) = plan::contract::offer(&request).map_err(|it| it.what)?;
+    let (offer, plan) = plan::contract::propose(&request).map_err(|it| it.what)?;
     let (terms, back) = (
         contracts::offer(&offer, &account.registry, offset),
         account.address(plant, "#contracts"),
     );
-    let sign = Sign::new(&plan.actions, tr!("Send proposal"), &back);
-    let typo =
-        html! { p data-warning { (tr!("This price is unusual. Check it before you sign.")) } };
+    let reviewed = account.review(plan);
     Ok(review_page(
         tr!("Review contract"),
         &back,
         html! {
             (terms.body())
-            @if let Some(doubt) = plan.doubts.first() {
-                div data-doubt=(doubt.code.name()) { (notice(Tone::Warn, typo)) }
-                (sign.class("block danger").confirm(tr!("Is this price correct?")).form())
-            } @else { (sign.class("block").form()) }
+            (price_warnings(&reviewed))
+            (confirmation(&reviewed, tr!("Send proposal"), &back).form())
         },
     ))
 }
@@ -137,9 +134,9 @@ fn contract(account: &Account, contract: &SupplyContract, point: PointId) -> Opt
         (false, false) => (tr!("Withdraw proposal"), tr!("Withdraw this proposal?")),
     };
     let here = account.address(point, "#contracts");
-    let end = Sign::new(&[plan::contract::end(contract.id, point)], label, &here);
-    let accept = Sign::new(
-        &[plan::contract::accept(contract.id)],
+    let end = Sign::plain(plan::contract::end(contract.id, point), label, &here);
+    let accept = Sign::plain(
+        plan::contract::accept(contract.id),
         tr!("Accept contract"),
         &here,
     );

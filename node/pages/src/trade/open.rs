@@ -8,7 +8,7 @@ use wattle_client::api::{OpenOrder, Trade};
 use wattle_formats::event::{OrderChange, OrderId, OrderItem};
 use wattle_market::point::PointId;
 use wattle_market::units::WattHours;
-use wattle_office::plan::order::{cancel, cancel_all, change};
+use wattle_office::plan::order::{amend, cancel, cancel_all};
 use wattle_words::shown;
 
 use super::fields::{self, Fields};
@@ -36,7 +36,7 @@ pub(super) fn orders(account: &Account, point: PointId, done: &str) -> Markup {
     };
     let then = account.address(point, "&done=cancelled#orders");
     let all = cancel_all(Some(point), None);
-    let all = Sign::new(&[all], tr!("Cancel all"), &then)
+    let all = Sign::plain(all, tr!("Cancel all"), &then)
         .class("plain")
         .confirm(tr!("Cancel all open orders of this point?"));
     html! { section id="orders" {
@@ -107,8 +107,8 @@ pub(super) fn review(account: &Account, fields: &Fields) -> Result<Content, Stri
         limit,
     });
     let then = account.address(point, "&done=amended#orders");
-    let plan = change(changes.collect(), account.trader(), account.park());
-    let content = order::checked(account, &items, &plan, (tr!("Amend order"), &then))?;
+    let plan = amend(changes.collect(), account.trader(), account.park());
+    let content = order::checked(account, &items, plan, (tr!("Amend order"), &then))?;
     Ok(review_page(
         tr!("Review order"),
         &account.address(point, "#orders"),
@@ -131,7 +131,7 @@ impl Range<'_> {
 
     fn row(&self, account: &Account, then: &str) -> Markup {
         let (first, last) = (self.0[0], self.last());
-        let cancel = Sign::new(&[cancel(self.ids().collect())], tr!("Cancel order"), then);
+        let cancel = Sign::plain(cancel(self.ids().collect()), tr!("Cancel order"), then);
         let inputs = html! {
             input type="hidden" name="order" value=(last.order);
             input type="hidden" name="count" value=(self.0.len());

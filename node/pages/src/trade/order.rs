@@ -13,7 +13,7 @@ use wattle_market::interval::{DeliveryInterval, LocalQuarter};
 use wattle_market::order::Side;
 use wattle_market::point::PointId;
 use wattle_market::units::{Money, WattHours};
-use wattle_office::plan::order::{Execution, place};
+use wattle_office::plan::order::{Execution, submit};
 use wattle_office::plan::{Plan, Refusal};
 use wattle_reports::quote::Quote;
 use wattle_reports::schedule::time;
@@ -21,9 +21,9 @@ use wattle_words::moment::day_and_time;
 use wattle_words::shown;
 
 use super::fields::{self, Fields};
-use super::{Account, invalid, price_warning, review_page};
+use super::{Account, confirmation, invalid, price_warnings, review_page};
 use crate::frame::Content;
-use crate::sign::{self, Sign};
+use crate::sign;
 
 pub(super) fn card(account: &Account, point: &RegisteredPoint, fields: &Fields) -> Markup {
     // Orders for the next gate may be firm at once, and could then not be cancelled.
@@ -115,13 +115,13 @@ pub(super) fn review(account: &Account, fields: &Fields) -> Result<Content, Stri
     };
     let items: Vec<_> = (0..).zip(split(total, count.into())?).map(item).collect();
     let then = account.address(point, "&done=placed#orders");
-    let plan = place(
+    let plan = submit(
         &items,
         Execution::default(),
         account.trader(),
         account.park(),
     );
-    let content = match checked(account, &items, &plan, (tr!("Place order"), &then)) {
+    let content = match checked(account, &items, plan, (tr!("Place order"), &then)) {
         Ok(content) => content,
         // The request is well-formed, so this route responds with 200.
         Err(problem) => return Ok(invalid(account, &problem)),
@@ -154,7 +154,7 @@ pub(super) fn split(total: WattHours, count: usize) -> Result<Vec<WattHours>, St
 pub(super) fn checked(
     account: &Account,
     items: &[OrderItem],
-    plan: &Plan,
+    plan: Plan,
     (label, then): (String, &str),
 ) -> Result<Markup, String> {
     // A price beyond the device's limit explains a lack of collateral better.
@@ -167,23 +167,13 @@ pub(super) fn checked(
     }
     let quote = Quote::of(items, &account.registry, &account.genesis)
         .ok_or_else(|| tr!("No grid price is set for this time."))?;
-    let (sign, doubt) = (Sign::new(&plan.actions, label, then), plan.doubts.first());
-    let sign = match doubt {
-        Some(doubt) => sign.class("block danger").confirm(format!(
-            "{}\n{}",
-            doubt.text,
-            tr!("Is this price correct?")
-        )),
-        None => sign.class("block"),
-    };
+    let reviewed = account.review(plan);
     Ok(html! {
         (summary(items, quote.collateral, account.offset()))
         (comparison(&quote, items[0].side, account.offset()))
-        @for (label, value) in &plan.preview { dl.facts { dt { (label) } dd { (value) } } }
-        @if let Some(warning) = doubt.map(|it| &it.text).or(plan.notes.first()) {
-            div data-doubt=[doubt.map(|it| it.code.name())] { (price_warning(warning)) }
-        }
-        (sign.form())
+        @for (label, value) in reviewed.preview() { dl.facts { dt { (label) } dd { (value) } } }
+        (price_warnings(&reviewed))
+        (confirmation(&reviewed, label, then).form())
     })
 }
 

@@ -180,7 +180,7 @@ async fn waiting_list(desk: Desk) -> Page {
         desk.with_accounts().await?
     };
     desk.page(move |desk| {
-        let reopen = |it: &_| task::reopen(it, desk.park(), &mut desk.records());
+        let reopen = |it: &_| task::check_request(it, desk.park(), &mut desk.records()).form;
         let others = (
             desk.ledger.state().browsers.deposits().count(),
             desk.status.pending_notes.len(),

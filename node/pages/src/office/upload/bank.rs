@@ -4,14 +4,15 @@ use std::collections::BTreeMap;
 
 use maud::{Markup, html};
 use tr::tr;
-use wattle_office::bank::{Row, Status, total};
+use wattle_office::bank::{Row, Status, plan, total};
 use wattle_office::entry::payment::tenants;
+use wattle_office::review::review;
 use wattle_office::upload::{Kind, Parsed};
-use wattle_office::{Fields, Park};
+use wattle_office::{FetchedRecords, Fields, Park};
 use wattle_reports::account::Customer;
 use wattle_words::shown;
 
-use super::{Preview, answers, chooser};
+use super::{Preview, Signable, answers, chooser};
 use crate::office::{name, sentence};
 use crate::ui::{self, Tone};
 
@@ -34,6 +35,10 @@ pub fn bank(
         .iter()
         .map(|it| (it.line, &it.memo))
         .collect();
+    let reviewed = review(plan(rows), park, &FetchedRecords::of_customers(customers))
+        .expect("the rows have been compared with earlier payments");
+    let new = rows.iter().filter(|row| row.deposit().is_some());
+    let lines = new.map(|row| tr!("line {}", row.line));
     let preview = Preview {
         kind: Kind::Bank,
         figures: vec![
@@ -42,10 +47,7 @@ pub fn bank(
             (tr!("Already recorded"), count(Status::Duplicate)),
         ],
         undecided: rows.iter().filter(|row| row.needs_decision()).count(),
-        actions: rows
-            .iter()
-            .filter_map(|row| Some((row.deposit()?, tr!("line {}", row.line))))
-            .unzip(),
+        signable: Signable::of(&reviewed).named(lines.collect()),
         questions: html! {},
         rows: rows
             .iter()

@@ -6,19 +6,20 @@ use maud::{Markup, html};
 use tr::tr;
 use wattle_formats::registration::MeterId;
 use wattle_office::directory::Listed;
+use wattle_office::review::Reviewed;
 use wattle_office::upload::readings::Row;
 use wattle_office::upload::{Kind, Parsed};
 use wattle_office::{Fields, Park};
 use wattle_words::shown;
 
-use super::{Preview, answers, chooser};
+use super::{Preview, Signable, answers, chooser};
 use crate::office::{message, name, sentence};
 use crate::ui::{self, Tone};
 
-/// Renders the planned series of a file.
-pub fn readings(
+/// Renders the planned series of a file, with the review of the rows that are ready.
+pub fn reviewed_readings(
     file: &Parsed,
-    rows: &[Row],
+    (rows, reviewed): (&[Row], &Reviewed),
     meters: &BTreeMap<MeterId, Listed>,
     fields: &Fields,
     park: Park<'_>,
@@ -50,10 +51,11 @@ pub fn readings(
             ),
         ],
         undecided: rows.iter().filter(|row| row.needs_decision()).count(),
-        actions: rows
-            .iter()
-            .flat_map(|row| row.actions.iter().map(|it| (it.clone(), row.name.clone())))
-            .unzip(),
+        signable: Signable::of(reviewed).named(
+            rows.iter()
+                .flat_map(|row| row.actions.iter().map(|_| row.name.clone()))
+                .collect(),
+        ),
         questions: html! { @for (index, it) in asked.enumerate() { div {
             (message(Tone::Warn, &it.text))
             (answers::choices(&format!("rows{index}"), &it.options))

@@ -2,31 +2,30 @@
 
 use axum::extract::{FromRequestParts, RawQuery, State};
 use axum::http::request::Parts;
-use wattle_client::api::{
-    BillingStatus, ClosedMonth, DraftMonth, Extent, MeterRegisters, Registry,
-};
+use tokio::runtime::Handle;
+use wattle_client::api::{BillingStatus, ClosedMonth, Registry};
+use wattle_formats::bill::Note;
 use wattle_formats::books::Reconciliation;
-use wattle_formats::event::{Action, Reading};
+use wattle_formats::hash::Hash;
 use wattle_formats::keys::PublicKey;
-use wattle_formats::registration::{MeterId, ParticipantId, Role};
-use wattle_formats::rejection::Rejection;
-use wattle_market::interval::{DeliveryInterval, LocalMonth};
-use wattle_market::point::PointId;
+use wattle_market::interval::DeliveryInterval;
 use wattle_office::checklist::Month;
-use wattle_office::entry::{Form, task};
-use wattle_office::{Fields, Park, Period, Records};
+use wattle_office::entry::{CheckedForm, task};
+use wattle_office::plan::Refusal;
+use wattle_office::plan::correction::{Archive, Pricing};
+use wattle_office::records::LedgerRecords;
+use wattle_office::{Fields, Park};
 use wattle_pages::frame::{Content, Part};
 use wattle_pages::office::draft::Drafted;
 use wattle_reports::account::Customer;
-use wattle_state::billing::Rehearsal;
-use wattle_state::ledger::Ledger;
+use wattle_state::ledger::{Ledger, SignatureCheck};
 use wattle_words::language::within;
 
 use super::Page;
-use crate::api::access::Identified;
+use crate::api::access::{Identified, Reader};
 use crate::api::failure::Failure;
 use crate::api::pages::{asked::Asked, framed};
-use crate::api::{Api, billing, draft, months, reconciliation, registry};
+use crate::api::{Api, billing, corrections, draft, months, reconciliation, registry};
 
 pub(super) struct Desk {
     pub(super) api: Api,
@@ -38,7 +37,7 @@ pub(super) struct Desk {
     pub(super) closed: Vec<ClosedMonth>,
     registry: Registry,
     /// Empty unless [`Desk::with_accounts`] has loaded them.
-    accounts: Vec<Customer>,
+    pub(super) accounts: Vec<Customer>,
 }
 
 impl FromRequestParts<Api> for Desk {
@@ -88,18 +87,21 @@ impl Desk {
         )
     }
 
-    pub(super) fn records(&self) -> impl Records {
-        self.records_with(&Drafted::Unavailable)
+    /// The effect on the bills is calculated for a form's review, and not again when it is signed.
+    pub(super) fn records(&self) -> LedgerRecords<'_> {
+        let mut records = LedgerRecords::new(&self.ledger, self.park());
+        (records.closed, records.customers) = (&self.closed, &self.accounts);
+        if self.fields.get("step") == Some("review") {
+            records.archive = Some(self);
+        }
+        records
     }
 
-    pub(super) fn records_with<'a>(&'a self, drafted: &'a Drafted) -> impl Records {
-        Scratch {
-            closed: &self.closed,
-            customers: &self.accounts,
-            drafted,
-            ledger: &self.ledger,
-            rehearsal: Rehearsal::new(self.ledger.clone()),
-        }
+    /// The same for a file's preview, which has no steps.
+    pub(super) fn records_with_effect(&self) -> LedgerRecords<'_> {
+        let mut records = self.records();
+        records.archive = Some(self);
+        records
     }
 
     pub(super) async fn customers(&self) -> Result<Vec<Customer>, Failure> {
@@ -121,13 +123,15 @@ impl Desk {
     }
 
     /// A task's form. What this browser may not sign goes on the waiting list.
-    pub(super) fn task(&self, fields: &Fields) -> Option<Form> {
-        let mut form = task::form(fields, self.park(), &mut self.records())?;
+    pub(super) fn task(
+        &self,
+        fields: &Fields,
+        mut records: LedgerRecords<'_>,
+    ) -> Option<CheckedForm> {
+        let mut form = task::check(fields, self.park(), &mut records)?;
         let state = self.ledger.state();
         let browser = state.browsers.get(&self.key);
-        task::delegate(&mut form, &|action| {
-            browser.is_none_or(|it| state.permits(it, action))
-        });
+        form.delegate(&|action| browser.is_none_or(|it| state.permits(it, action)));
         Some(form)
     }
 
@@ -191,51 +195,32 @@ pub(super) fn not_found() -> Failure {
     Failure::not_found("the item was not found; choose it from the office's lists")
 }
 
-/// Queries go to the unchanged ledger, because a rehearsal reopens a locked month.
-struct Scratch<'a> {
-    ledger: &'a Ledger,
-    closed: &'a [ClosedMonth],
-    customers: &'a [Customer],
-    drafted: &'a Drafted,
-    rehearsal: Rehearsal,
-}
-
-impl Records for Scratch<'_> {
-    fn registers(&self, meter: MeterId, period: Period) -> Option<MeterRegisters> {
-        wattle_office::records::registers_of(
-            (self.ledger.state(), Extent::default()),
-            meter,
-            period,
-        )
+/// The lookups block, so they belong in [`Desk::work`].
+impl Archive for Desk {
+    fn posted_notes(&self) -> Option<Vec<(Option<u64>, Note)>> {
+        let all = billing::corrections(State(self.api.clone()), Reader::Office, RawQuery(None));
+        let notes = Handle::current().block_on(all).ok()?.0.notes;
+        Some(notes.into_iter().map(|it| (it.event, it.note)).collect())
     }
 
-    fn latest(&self, meter: MeterId) -> Option<Reading> {
-        let (interval, register) = self.ledger.state().readings.latest(meter)?;
-        Some(Reading { interval, register })
+    fn inputs(&self, evidence: Hash) -> Option<Vec<u8>> {
+        Handle::current()
+            .block_on(corrections::inputs_of(&self.api, evidence))
+            .ok()
     }
 
-    fn demand(&self, month: LocalMonth, point: PointId) -> Option<u32> {
-        self.ledger.state().billing.demand(month, point)
-    }
-
-    fn closed_months(&self) -> Vec<ClosedMonth> {
-        self.closed.to_vec()
-    }
-
-    fn draft(&self, month: LocalMonth) -> Option<DraftMonth> {
-        self.drafted.month(month).cloned()
-    }
-
-    fn customer(&self, id: ParticipantId) -> Option<Customer> {
-        self.customers.iter().find(|it| it.id == id).cloned()
-    }
-
-    fn keys(&self) -> Vec<(PublicKey, Role)> {
-        let all = self.ledger.state().registry.keys().iter();
-        all.map(|(key, record)| (*key, record.role)).collect()
-    }
-
-    fn rehearse(&mut self, role: Role, action: &Action) -> Result<(), Rejection> {
-        self.rehearsal.apply(role, action.clone())
+    /// A page does not replay the log for a state that the node has not kept.
+    fn recalculate(&self, pricing: &mut Pricing) -> Option<Result<Ledger, Refusal>> {
+        for month in pricing.months() {
+            let bytes = Handle::current()
+                .block_on(corrections::snapshot(&self.api, Some(month)))
+                .ok()?;
+            let locked =
+                Ledger::restore_of(&self.api.genesis, &bytes, SignatureCheck::AlreadyVerified);
+            if let Err(refusal) = pricing.add_month(month, locked.ok()?) {
+                return Some(Err(refusal));
+            }
+        }
+        Some(Ok(self.ledger.clone()))
     }
 }

@@ -4,7 +4,7 @@ use wattle_formats::registration::MeterId;
 use wattle_office::{directory, entry};
 use wattle_pages::Markup;
 use wattle_pages::office::draft::Drafted;
-use wattle_pages::office::entry::{other_prices, page};
+use wattle_pages::office::entry::{other_prices, render};
 use wattle_pages::office::meters;
 
 use super::{Desk, Page};
@@ -18,8 +18,8 @@ pub(super) async fn read(desk: Desk) -> Page {
         );
         let meter = directory::meters(park, &records).remove(&id)?;
         let read = entry::read::MeterRead::new(&meter, park, &records)?;
-        Some(page(
-            &read.form(&desk.fields, &mut records),
+        Some(render(
+            &read.check(&desk.fields, &mut records),
             &desk.fields,
             "/office/meters",
             &meters::history(id, &read, park),
@@ -36,14 +36,14 @@ pub(super) async fn demand(desk: Desk) -> Page {
             .points
             .iter()
             .find(|row| Some(row.point.id.0) == id)?;
-        let form = entry::demand::form(
+        let form = entry::demand::check(
             &row.point,
             desk.month(),
             &desk.fields,
             park,
             &mut desk.records(),
         );
-        Some(page(&form, &desk.fields, "/office", &Markup::default()))
+        Some(render(&form, &desk.fields, "/office", &Markup::default()))
     })
     .await
 }
@@ -55,23 +55,27 @@ pub(super) async fn utility_bill(desk: Desk) -> Page {
         Some(_) => desk.draft(20).await?,
     };
     desk.page(move |desk| {
-        let form = entry::utility_bill::form(
+        let mut records = desk.records();
+        if let Drafted::Ready(draft) = &drafted {
+            records.drafts = &draft.months;
+        }
+        let form = entry::utility_bill::check(
             desk.month(),
             &desk.status,
             &desk.fields,
             desk.park(),
-            &mut desk.records_with(&drafted),
+            &mut records,
         );
-        Some(page(&form, &desk.fields, "/office", &Markup::default()))
+        Some(render(&form, &desk.fields, "/office", &Markup::default()))
     })
     .await
 }
 
 pub(super) async fn tariff(desk: Desk) -> Page {
     desk.page(|desk| {
-        let form = desk.task(&desk.fields.clone().with("form", "prices"))?;
+        let form = desk.task(&desk.fields.clone().with("form", "prices"), desk.records())?;
         let (park, open) = (desk.park(), desk.status.months.iter().map(|it| it.month));
-        Some(page(
+        Some(render(
             &form,
             &desk.fields,
             "/office",
@@ -82,7 +86,9 @@ pub(super) async fn tariff(desk: Desk) -> Page {
 }
 
 pub(super) async fn task(desk: Desk) -> Page {
-    let needs_accounts = desk.fields.get("participant").is_some();
+    // The effect of a correction starts from the closed bills.
+    let needs_accounts = desk.fields.get("participant").is_some()
+        || desk.fields.get("step") == Some("review") && !desk.closed.is_empty();
     let desk = if needs_accounts {
         desk.with_accounts().await?
     } else {
@@ -93,8 +99,8 @@ pub(super) async fn task(desk: Desk) -> Page {
         let name = desk.fields.get("form").unwrap_or("tenant");
         let fields = Some(desk.fields.clone().with("form", name))
             .filter(|_| !["list", "prices"].contains(&name))?;
-        Some(page(
-            &desk.task(&fields)?,
+        Some(render(
+            &desk.task(&fields, desk.records())?,
             &fields,
             "/office/tenants",
             &Markup::default(),
@@ -104,15 +110,21 @@ pub(super) async fn task(desk: Desk) -> Page {
 }
 
 pub(super) async fn payment(desk: Desk) -> Page {
-    let customers = desk.customers().await?;
-    desk.page(move |desk| {
-        let form = entry::payment::form(&customers, &desk.fields, desk.park(), &mut desk.records());
-        Some(page(
-            &form,
-            &desk.fields,
-            "/office/payments",
-            &Markup::default(),
-        ))
-    })
-    .await
+    desk.with_accounts()
+        .await?
+        .page(move |desk| {
+            let form = entry::payment::check(
+                &desk.accounts,
+                &desk.fields,
+                desk.park(),
+                &mut desk.records(),
+            );
+            Some(render(
+                &form,
+                &desk.fields,
+                "/office/payments",
+                &Markup::default(),
+            ))
+        })
+        .await
 }

@@ -7,6 +7,8 @@ use tokio::sync::Semaphore;
 use wattle_formats::browser::Permission;
 use wattle_office::entry::task::list_fields;
 use wattle_office::limits::UPLOAD_BYTES_MAX;
+use wattle_office::review::review;
+use wattle_office::upload::readings::{Row, plan_of};
 use wattle_office::upload::{self, Kind, Parsed};
 use wattle_office::{Fields, directory};
 use wattle_pages::Markup;
@@ -25,9 +27,15 @@ pub(super) async fn readings(desk: Desk, request: Request) -> Page {
     preview(desk, Kind::Readings, request, |desk, mut file, fields| {
         let (park, mut records) = (desk.park(), desk.records());
         let rows = upload::readings::preview(&mut file, fields, park, &mut records);
-        pages::readings(
+        // The preview is repeated after each answer, so its effect waits for the last one.
+        let complete = match rows.iter().any(Row::needs_decision) {
+            true => desk.records(),
+            false => desk.records_with_effect(),
+        };
+        let reviewed = review(plan_of(&rows), park, &complete).expect("readings are no payments");
+        pages::reviewed_readings(
             &file,
-            &rows,
+            (&rows, &reviewed),
             &directory::meters(park, &records),
             fields,
             park,
@@ -58,11 +66,13 @@ pub(super) async fn tenants(desk: Desk, request: Request) -> Page {
         Kind::Tenants,
         request,
         |desk, file, fields| {
-            let form = file
-                .stop
-                .is_none()
-                .then(|| desk.task(&list_fields(&file.rows, desk.park())));
-            pages::tenants(file, form.flatten().and_then(|it| it.review), fields)
+            let form = file.stop.is_none().then(|| {
+                desk.task(
+                    &list_fields(&file.rows, desk.park()),
+                    desk.records_with_effect(),
+                )
+            });
+            pages::reviewed_tenants(file, form.flatten(), fields)
         },
     )
     .await
