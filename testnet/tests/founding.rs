@@ -228,7 +228,7 @@ fn a_park_set_up_by_the_manual_issues_an_invoice() {
 
     // A script for version 0.1 sets terms and activates month close itself.
     let terms = "registrar month-close set --demand 99 --fee 0 --vat 13% --residue-owner mill";
-    wording::check_with(wording::lines_with(&done(terms).1, "warning")[0], "2027-03");
+    wording::check_with(wording::lines_with(&done(terms).1, "note:")[0], "2027-03");
     done("registrar rules activate month-close");
 
     advance("2027-03-01T02:00");

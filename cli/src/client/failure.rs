@@ -56,9 +56,14 @@ pub(crate) struct Told {
 
 impl Failure {
     /// Prefixes it with a file's line.
-    pub(crate) fn on_line(mut self, line: u64) -> Failure {
+    pub(crate) fn on_line(self, line: u64) -> Failure {
+        self.about(&tr!("line {}", line))
+    }
+
+    /// Prefixes it with its subject.
+    pub(crate) fn about(mut self, subject: &str) -> Failure {
         if let Failure::Told(told) = &mut self {
-            told.chain[0].insert_str(0, &format!("{}: ", tr!("line {}", line)));
+            told.chain[0].insert_str(0, &format!("{subject}: "));
         }
         self
     }

@@ -11,14 +11,14 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_office::plan::Plan;
 use wattle_office::plan::demand::after_amendment;
-use wattle_verdict::corrections::ratio_text;
 
 use crate::client::billing_rules::{installed, rules};
 use crate::client::failure::Failure;
 use crate::client::output::Output;
 use crate::client::park::{self, Park, REGISTRAR_KEY};
 use crate::client::records::with_records;
-use crate::client::review::{self, ReviewArgs};
+use crate::client::review::Gate;
+use crate::client::review::{self};
 use args::{AmendArgs, MeterArgs, MeterRatioArgs, ReadingMode, SetupArgs};
 
 /// `registrar meter` and `metering install`.
@@ -42,7 +42,9 @@ pub(crate) fn install(
         }
     };
     review::submit(action, &args.review, (park, registry), output)?;
-    eprintln!("{named}");
+    if !args.review.consent.dry_run {
+        eprintln!("{named}");
+    }
     Ok(())
 }
 
@@ -62,7 +64,7 @@ pub(crate) fn ratio(
             register,
             ratio,
         };
-        return review::submit(action, &ReviewArgs::default(), context, output);
+        return review::submit(action, &args.consent.into(), context, output);
     }
     let setup = SetupArgs {
         ratio: Some(ratio),
@@ -77,6 +79,7 @@ pub(crate) fn ratio(
         no_parent: false,
         keep_demand: false,
         reason,
+        consent: args.consent,
     };
     amend(&args, context, output)
 }
@@ -103,11 +106,6 @@ fn changed(old: MeterSetup, args: &SetupArgs) -> Result<MeterSetup, Failure> {
             tr!("add --profile flat, day-shift, night-shift or daylight"),
         ));
     }
-    if setup.periodic && setup.parent.is_some() {
-        review::warn(&tr!(
-            "the parent of a periodic sub-meter gets no park certificates"
-        ));
-    }
     Ok(setup)
 }
 
@@ -123,10 +121,14 @@ pub(crate) fn amend(
         true => Plan::default(),
         false => after_amendment(&amendment, park.office(registry), records),
     })?;
-    review::plan(&demands, park, true, output)?;
-    let recorded = park.submit(&key, Action::AmendMeter(Box::new(amendment)))?;
-    review::print(&recorded, context, output)?;
-    review::sign_all(demands.actions, &key, park)?.map_or(Ok(()), |last| last.check())
+    let mut plan = Plan::of([Action::AmendMeter(Box::new(amendment))]);
+    plan.append(demands);
+    let gate = Gate::with_key(context, args.consent, key.clone());
+    let Some(mut actions) = gate.confirm(plan, output)? else {
+        return review::print_unsigned(output);
+    };
+    review::print(&actions.remove(0).sign(&key, park)?, context, output)?;
+    review::sign_all(actions, &key, park)?.map_or(Ok(()), |last| last.check())
 }
 
 fn amendment(
@@ -138,20 +140,6 @@ fn amendment(
     let mut old = meter.setup(from);
     old.parent = old.parent.filter(|_| !args.no_parent);
     let ratio = args.setup.ratio.unwrap_or(meter.ratio(from));
-    eprintln!(
-        "{}",
-        tr!(
-            "ratio {0} → {1}",
-            ratio_text(meter.ratio(from)),
-            ratio_text(ratio)
-        )
-    );
-    for (later, _) in meter.setups.iter().filter(|(later, _)| *later > from) {
-        review::warn(&tr!(
-            "this replaces the setup of {}",
-            park.interval_text(*later)
-        ));
-    }
     Ok(Amendment {
         meter: meter.meter,
         from,

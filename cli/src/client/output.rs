@@ -3,9 +3,11 @@
 use std::io::{self, Write};
 
 use serde::Serialize;
+use serde_json::json;
 use tr::tr;
 use wattle_formats::keys::PublicKey;
 use wattle_office::plan::Doubt;
+use wattle_office::review::Effect;
 use wattle_words::document::{Document, Report};
 
 use crate::client::failure::Failure;
@@ -44,6 +46,8 @@ pub(crate) struct Output<'a> {
     writer: Box<dyn Write + 'a>,
     /// The doubts that did not stop the command.
     pub(crate) doubts: Vec<Doubt>,
+    /// The effect of the reviewed change on the bills, if it was calculated.
+    pub(crate) effect: Option<Effect>,
 }
 
 impl<'a> Output<'a> {
@@ -54,6 +58,7 @@ impl<'a> Output<'a> {
             json,
             writer,
             doubts: Vec::new(),
+            effect: None,
         }
     }
 
@@ -73,17 +78,23 @@ impl<'a> Output<'a> {
         }
     }
 
-    /// Prints `value` with `--json`, and otherwise the text. A JSON object includes any doubts.
+    /// Prints `value` with `--json`, and otherwise the text. A JSON object includes any doubts
+    /// and the effect on the bills.
     pub(crate) fn print<T: Serialize + ?Sized>(
         &mut self,
         value: &T,
         text: impl FnOnce(&mut dyn Write) -> io::Result<()>,
     ) -> Result<(), Failure> {
-        if self.json && !self.doubts.is_empty() {
+        if self.json && !(self.doubts.is_empty() && self.effect.is_none()) {
             let mut value = serde_json::to_value(value).map_err(io::Error::from)?;
-            let doubts = serde_json::json!(std::mem::take(&mut self.doubts));
+            let doubts = Some(std::mem::take(&mut self.doubts)).filter(|it| !it.is_empty());
             if let Some(object) = value.as_object_mut() {
-                object.insert("doubts".to_owned(), doubts);
+                object.extend(doubts.map(|it| ("doubts".to_owned(), json!(it))));
+                object.extend(
+                    self.effect
+                        .take()
+                        .map(|it| ("effect".to_owned(), json!(it))),
+                );
             }
             writeln!(self.writer, "{value:#}")?;
         } else if self.json {

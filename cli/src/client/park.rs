@@ -1,6 +1,8 @@
 //! The park behind the nodes' addresses: pinned in the data folder, so that no event is ever
 //! signed for another one; and how an action is signed, stored and sent.
 
+use std::path::Path;
+
 use crate::client::settings::OUTBOX_FOLDER;
 use clap::Args as ClapArgs;
 use tr::tr;
@@ -254,18 +256,6 @@ impl<'a> Park<'a> {
         }
     }
 
-    /// Submits a meter's own action, which the registrar's key enters on its behalf.
-    pub(crate) fn submit_readings(
-        &self,
-        (meter, key): (MeterId, &SigningKey),
-        action: Action,
-    ) -> Result<Recorded, Failure> {
-        match self.role_of(&key.public()) {
-            Ok(Role::Registrar) => self.submit(key, action.entered_for(meter)),
-            _ => self.submit(key, action),
-        }
-    }
-
     /// A client that signs requests for what is private.
     pub(crate) fn private_client(&self, key: SigningKey) -> Result<Client, Failure> {
         let park = self.genesis.park();
@@ -312,16 +302,13 @@ impl<'a> Park<'a> {
         }
     }
 
-    /// The same of the data folder's key, if nobody need be asked for its passphrase.
-    pub(crate) fn holder_unasked(&self) -> Result<Option<ParticipantId>, Failure> {
-        let path = self.settings.key_path(TENANT_KEY)?;
+    /// The key in a file, if nobody has to be asked for its passphrase.
+    pub(crate) fn key_unasked(&self, path: &Path) -> Result<Option<SigningKey>, Failure> {
         let is_open = path.is_file()
-            && (self.settings.passphrase_file.is_some() || !keyfile::is_encrypted(&path)?);
-        if !is_open {
-            return Ok(None);
-        }
-        let key = secret::read_key(self.settings, &path)?;
-        Ok(self.holder(&key.public()).ok())
+            && (self.settings.passphrase_file.is_some() || !keyfile::is_encrypted(path)?);
+        is_open
+            .then(|| secret::read_key(self.settings, path))
+            .transpose()
     }
 
     /// What a key may do.
@@ -332,13 +319,9 @@ impl<'a> Park<'a> {
             .map_err(|error| unknown_key(key, error))
     }
 
-    /// Signs an action, stores it, sends it, and waits for what became of it.
-    pub(crate) fn submit(&self, key: &SigningKey, action: Action) -> Result<Recorded, Failure> {
-        self.submit_dated(key, action, self.status.park_time_ms)
-    }
-
-    /// The same with another date than now, which a restored event keeps.
-    pub(crate) fn submit_dated(
+    /// Signs an action, stores it, sends it, and waits for its outcome. Commands go through the
+    /// review, and only a restore signs earlier events again, with their dates.
+    pub(super) fn submit_dated(
         &self,
         key: &SigningKey,
         action: Action,

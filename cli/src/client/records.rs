@@ -1,23 +1,43 @@
 //! Answers the planners' questions by asking a node.
 
 use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::path::PathBuf;
 
 use tr::tr;
-use wattle_client::api::{ClosedMonth, DraftMonth, MeterRegisters, Registry};
+use wattle_client::api::{
+    BillingStatus, ClosedMonth, DraftMonth, MeterRegisters, OpenOrder, RECOVERY_PENDING, Registry,
+};
 use wattle_client::{Client, ClientError};
+use wattle_formats::bill::Note;
 use wattle_formats::event::{Action, Reading};
+use wattle_formats::hash::Hash;
 use wattle_formats::keys::{PublicKey, SigningKey};
 use wattle_formats::metering::MeteringChange;
 use wattle_formats::registration::{MeterId, ParticipantId, Role};
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::LocalMonth;
 use wattle_market::point::PointId;
+use wattle_market::units::Money;
+use wattle_office::plan::Refusal;
+use wattle_office::plan::correction::{self, Archive, Correction, CorrectionPlan, Pricing};
+use wattle_office::records::trial;
+use wattle_office::review::{Impact, Trial};
 use wattle_office::{Period, Records};
 use wattle_reports::account::Customer;
+use wattle_state::ledger::{Ledger, SignatureCheck};
 
-use crate::client::accounts;
 use crate::client::failure::{Exit, Failure};
-use crate::client::park::{Park, parts};
+use crate::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY, parts};
+use crate::client::{accounts, folder, replay};
+
+/// The size limit of the files in [`corrections_directory`].
+pub(crate) const CORRECTION_FILE_BYTES_MAX: u64 = 64 << 20;
+
+/// Holds the inputs of corrections until the park's edition lets the ledger record them.
+pub(crate) fn corrections_directory(park: &Park<'_>) -> Result<PathBuf, Failure> {
+    Ok(park.settings.data_dir()?.join("corrections"))
+}
 
 /// Explains a route that the node does not have yet.
 pub(crate) fn served<T>(response: Result<T, ClientError>) -> Result<T, Failure> {
@@ -31,34 +51,13 @@ pub(crate) fn served<T>(response: Result<T, ClientError>) -> Result<T, Failure> 
     }
 }
 
-/// Runs a planner with the data that a key may read. A failed request fails the whole plan, so
-/// that no check is skipped unnoticed.
+/// Runs a planner with the data that a key may read.
 pub(crate) fn with_records<T>(
     (park, registry): (&Park<'_>, &Registry),
     key: &SigningKey,
     plan: impl FnOnce(&mut dyn Records) -> T,
 ) -> Result<T, Failure> {
-    with_client((park, registry), &park.private_client(key.clone())?, plan)
-}
-
-/// The same with a client that has the key's credentials.
-pub(crate) fn with_client<T>(
-    (park, registry): (&Park<'_>, &Registry),
-    client: &Client,
-    plan: impl FnOnce(&mut dyn Records) -> T,
-) -> Result<T, Failure> {
-    let failure = RefCell::new(None);
-    let mut records = NodeRecords {
-        park,
-        registry,
-        client,
-        failure,
-    };
-    let planned = plan(&mut records);
-    records
-        .failure
-        .into_inner()
-        .map_or(Ok(planned), |error| Err(error.into()))
+    NodeRecords::of_keys((park, registry), Some(key), &BTreeMap::new())?.run(plan)
 }
 
 /// `None` if the key may not read it, or if the node does not have it. The ledger then explains
@@ -90,29 +89,134 @@ fn join(all: &mut MeterRegisters, next: MeterRegisters) {
     }
 }
 
-struct NodeRecords<'a> {
+/// The records of a node, as far as some keys may read them.
+pub(crate) struct NodeRecords<'a> {
     park: &'a Park<'a>,
     registry: &'a Registry,
-    client: &'a Client,
-    failure: RefCell<Option<ClientError>>,
+    /// Without a key, nothing private can be read.
+    signer: Option<(Client, PublicKey)>,
+    meters: BTreeMap<MeterId, (Client, PublicKey)>,
+    /// The least impact for which a plan is tried on the park's state.
+    tried_from: Option<Impact>,
+    failure: RefCell<Option<Failure>>,
 }
 
-impl NodeRecords<'_> {
-    fn fetch<T>(&self, request: impl FnOnce(&Client) -> Result<T, ClientError>) -> Option<T> {
-        let mut failure = self.failure.borrow_mut();
-        if failure.is_some() {
+impl<'a> NodeRecords<'a> {
+    /// Reads with `key`, except for the meters that have their own.
+    pub(crate) fn of_keys(
+        (park, registry): (&'a Park<'a>, &'a Registry),
+        key: Option<&SigningKey>,
+        meter_keys: &BTreeMap<MeterId, SigningKey>,
+    ) -> Result<Self, Failure> {
+        let reader =
+            |key: &SigningKey| Ok::<_, Failure>((park.private_client(key.clone())?, key.public()));
+        let meters = meter_keys.iter().map(|(id, key)| Ok((*id, reader(key)?)));
+        Ok(NodeRecords {
+            park,
+            registry,
+            signer: key.map(reader).transpose()?,
+            meters: meters.collect::<Result<_, Failure>>()?,
+            tried_from: None,
+            failure: RefCell::new(None),
+        })
+    }
+
+    /// Also tries the office's plans of at least this impact on a copy of the park's state.
+    pub(crate) fn trying(self, tried_from: Option<Impact>) -> Self {
+        NodeRecords { tried_from, ..self }
+    }
+
+    /// Runs a planner. A failed request fails the whole plan, so that no check is skipped
+    /// unnoticed.
+    pub(crate) fn run<T>(mut self, plan: impl FnOnce(&mut dyn Records) -> T) -> Result<T, Failure> {
+        let planned = plan(&mut self);
+        self.failure.into_inner().map_or(Ok(planned), Err)
+    }
+
+    fn attempt<T>(&self, work: impl FnOnce() -> Result<Option<T>, Failure>) -> Option<T> {
+        if self.failure.borrow().is_some() {
             return None;
         }
-        if_available(request(self.client)).unwrap_or_else(|error| {
-            *failure = Some(error);
-            None
+        work().unwrap_or_else(|failure| self.failure.replace(Some(failure)).and(None))
+    }
+
+    fn client(&self) -> Option<&Client> {
+        self.signer.as_ref().map(|(client, _)| client)
+    }
+
+    fn fetch<T>(&self, request: impl FnOnce(&Client) -> Result<T, ClientError>) -> Option<T> {
+        let client = self.client()?;
+        self.attempt(|| Ok(if_available(request(client))?))
+    }
+
+    /// The park's state, if the signer or an office key at hand may read it.
+    fn ledger(&self) -> Result<Option<Ledger>, Failure> {
+        let download = |client: &Client| match client.state(None) {
+            Err(ClientError::Problem(it)) if it.name == RECOVERY_PENDING => Ok(None),
+            other => if_available(other).map(Option::flatten),
+        };
+        let mut state = self.client().map(download).transpose()?.flatten();
+        for name in [REGISTRAR_KEY, TREASURER_KEY] {
+            let path = self.park.settings.data_dir()?.join(name);
+            if state.is_none()
+                && let Ok(Some(key)) = self.park.key_unasked(&path)
+            {
+                state = download(&self.park.private_client(key)?)?;
+            }
+        }
+        let check = SignatureCheck::AlreadyVerified;
+        Ok(state.and_then(|bytes| Ledger::restore_of(&self.park.genesis, &bytes, check).ok()))
+    }
+
+    /// A step as it will be signed. A meter's own key signs the meter's own action.
+    fn as_signed(&self, role: Role, action: &Action) -> (Role, Action) {
+        let is_registrar = |meter| {
+            let signer = self.meters.get(&meter).or(self.signer.as_ref());
+            signer.is_some_and(|(_, key)| matches!(self.park.role_of(key), Ok(Role::Registrar)))
+        };
+        match action.as_submitted() {
+            Some((meter, own)) if !is_registrar(meter) => (Role::Meter(meter), own),
+            _ => (role, action.clone()),
+        }
+    }
+}
+
+impl Archive for NodeRecords<'_> {
+    fn posted_notes(&self) -> Option<Vec<(Option<u64>, Note)>> {
+        let all = self.fetch(|client| client.corrections(None))?.notes;
+        Some(all.into_iter().map(|it| (it.event, it.note)).collect())
+    }
+
+    fn inputs(&self, evidence: Hash) -> Option<Vec<u8>> {
+        let client = self.client()?;
+        self.attempt(|| {
+            let path = corrections_directory(self.park)?.join(format!("{evidence}.json"));
+            match client.correction_inputs(evidence)? {
+                None if path.exists() => {
+                    folder::read_at_most(&path, CORRECTION_FILE_BYTES_MAX).map(Some)
+                }
+                recorded => Ok(recorded),
+            }
         })
+    }
+
+    fn recalculate(&self, pricing: &mut Pricing) -> Option<Result<Ledger, Refusal>> {
+        let client = self.client()?;
+        self.attempt(|| replay::online(client, &self.park.genesis, pricing).map(|it| Some(Ok(it))))
+    }
+
+    fn directory(&self) -> String {
+        corrections_directory(self.park)
+            .unwrap_or_default()
+            .display()
+            .to_string()
     }
 }
 
 impl Records for NodeRecords<'_> {
     fn registers(&self, meter: MeterId, period: Period) -> Option<MeterRegisters> {
-        self.fetch(|client| registers(client, meter, period))
+        let (client, _) = self.meters.get(&meter).or(self.signer.as_ref())?;
+        self.attempt(|| Ok(if_available(registers(client, meter, period))?))
     }
 
     fn latest(&self, meter: MeterId) -> Option<Reading> {
@@ -159,7 +263,54 @@ impl Records for NodeRecords<'_> {
         all.map(|it| (it.key, it.role)).collect()
     }
 
-    /// The CLI has no copy of the ledger, and reports the ledger's own outcome instead.
+    fn billing(&self) -> Option<BillingStatus> {
+        self.fetch(|client| client.billing(None))?
+    }
+
+    fn credit_limit(&self, id: ParticipantId) -> Option<Money> {
+        Some(self.fetch(|client| client.balance(id))?.credit_limit)
+    }
+
+    fn open_orders(&self) -> Vec<OpenOrder> {
+        let holder = self
+            .signer
+            .as_ref()
+            .and_then(|(_, key)| self.park.holder(key).ok());
+        let open = holder.and_then(|id| self.fetch(|client| client.orders(id)));
+        open.map(|it| it.orders).unwrap_or_default()
+    }
+
+    fn correction(
+        &self,
+        new: &Correction,
+        reason: &str,
+    ) -> Option<Result<CorrectionPlan, Refusal>> {
+        correction::calculate((new, reason), self.park.office(self.registry), self, self)
+    }
+
+    fn trial(&self, steps: &[(Role, &Action)], impact: Impact) -> Option<Trial> {
+        self.tried_from.filter(|least| impact >= *least)?;
+        let Some(ledger) = self.attempt(|| self.ledger().map(Some))? else {
+            let text = tr!(
+                "the change was not tried on the ledger, because that needs an office key and a current node"
+            );
+            eprintln!("{}", tr!("note: {}", text));
+            return None;
+        };
+        let signed: Vec<_> = steps
+            .iter()
+            .map(|(role, it)| self.as_signed(*role, it))
+            .collect();
+        let steps: Vec<_> = signed.iter().map(|(role, it)| (*role, it)).collect();
+        Some(trial(
+            &ledger,
+            self.park.status.park_time_ms,
+            &steps,
+            impact,
+        ))
+    }
+
+    /// Only whole plans are tried, because each trial fetches the park's state.
     fn rehearse(&mut self, _: Role, _: &Action) -> Result<(), Rejection> {
         Ok(())
     }

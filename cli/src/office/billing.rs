@@ -47,8 +47,8 @@ pub(crate) fn run(
         BillingCommand::Approve {
             month,
             reasons,
-            yes,
-        } => online(&mut |park| draft::approve(*month, (reasons, *yes), park, output)),
+            consent,
+        } => online(&mut |park| draft::approve(*month, (reasons, *consent), park, output)),
         BillingCommand::Withdraw { month } => {
             online(&mut |park| draft::withdraw(*month, park, output))
         }
@@ -76,7 +76,8 @@ pub(crate) fn run(
                     )
                 }
             };
-            park.submit(&key, plan.actions.remove(0))?.print(output)
+            park.submit_plain(&key, plan.actions.remove(0))?
+                .print(output)
         }),
         BillingCommand::Terms(args) => online(&mut |park| terms::run(args, park, output)),
         BillingCommand::Contract(command) => {

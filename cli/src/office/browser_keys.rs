@@ -73,7 +73,7 @@ pub(crate) fn run(
     };
     let (mut outcomes, mut lines) = (Vec::new(), Vec::new());
     for key in select(args, &found.keys)? {
-        let recorded = park.submit(&signer, Action::RevokeDelegate { key: key.key })?;
+        let recorded = park.submit_plain(&signer, Action::RevokeDelegate { key: key.key })?;
         recorded.check()?;
         lines.push(printable(&tr!(
             "{0}: revoked {1} ({2}) of {3}",

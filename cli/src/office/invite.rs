@@ -256,7 +256,7 @@ fn grant(
             terms,
             proof: request.proof,
         };
-        let recorded = park.submit(key, Action::GrantBrowserKey(Box::new(grant)))?;
+        let recorded = park.submit_plain(key, Action::GrantBrowserKey(Box::new(grant)))?;
         recorded.check()?;
         lines.push(tr!(
             "{0} is authorized by {1} until {2}: {3}",

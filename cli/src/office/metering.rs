@@ -14,7 +14,7 @@ use crate::client::failure::Failure;
 use crate::client::meter_setup::{amend, install};
 use crate::client::output::Output;
 use crate::client::park::Park;
-use crate::client::review::{self, ReviewArgs};
+use crate::client::review::{self};
 use crate::client::settings::Settings;
 use args::MeteringCommand;
 
@@ -26,37 +26,31 @@ pub(crate) fn run(
     let park = Park::open(settings)?;
     let registry = park.registry()?;
     let billing = || rules(&registry);
-    let action = match command {
-        MeteringCommand::Install(args) => return install(args, &park, &registry, output),
-        MeteringCommand::Amend(args) => return amend(args, (&park, &registry), output),
+    match command {
+        MeteringCommand::Install(args) => install(args, &park, &registry, output),
+        MeteringCommand::Amend(args) => amend(args, (&park, &registry), output),
         MeteringCommand::Demand(args) => {
             billing()?;
-            let mut plan = demand::plan(
+            let plan = demand::plan(
                 PointId(args.point),
                 args.month,
                 args.power,
                 &args.reason,
                 park.office(&registry),
             );
-            review::plan(&plan, &park, false, output)?;
-            plan.actions.remove(0)
+            review::submit_plan(plan, &args.consent.into(), (&park, &registry), output)
         }
-        MeteringCommand::Read(args) => {
-            return typed_reading::read(args, (&park, &registry), output);
-        }
-        MeteringCommand::Revise(args) => {
-            return file::revise(args, (&park, &registry), output);
-        }
+        MeteringCommand::Read(args) => typed_reading::read(args, (&park, &registry), output),
+        MeteringCommand::Revise(args) => file::revise(args, (&park, &registry), output),
         MeteringCommand::List { sheet: Some(path) } => {
-            return file::write_sheet(path, (&park, &registry), output);
+            file::write_sheet(path, (&park, &registry), output)
         }
-        MeteringCommand::List { sheet: None } => return reports::list(billing()?, output),
+        MeteringCommand::List { sheet: None } => reports::list(billing()?, output),
         MeteringCommand::Corrections(who) => {
-            return billing().and_then(|_| reports::corrections(who, &park, output));
+            billing().and_then(|_| reports::corrections(who, &park, output))
         }
         MeteringCommand::Losses { month } => {
-            return reports::losses(*month, (&registry, billing()?), &park, output);
+            reports::losses(*month, (&registry, billing()?), &park, output)
         }
-    };
-    review::submit(action, &ReviewArgs::default(), (&park, &registry), output)
+    }
 }

@@ -3,6 +3,7 @@
 //! A request holds only a filled-in form. This program plans it again, so what it shows is what it
 //! signs, whatever the page showed.
 
+use std::collections::BTreeMap;
 use std::io::{self, Write};
 
 use clap::Args;
@@ -15,14 +16,19 @@ use wattle_formats::browser::UnconfirmedDeposit;
 use wattle_formats::keys::SigningKey;
 use wattle_formats::record::Record;
 use wattle_formats::registration::Role;
+use wattle_formats::rejection::Rejection;
+use wattle_office::entry::Form;
 use wattle_office::entry::{Review, task};
+use wattle_office::plan::{Plan, note};
+use wattle_office::review::{self, Effect, Impact, Reviewed};
 use wattle_words::shown;
 use wattle_words::text::printable;
 
-use crate::client::failure::Failure;
+use crate::client::failure::{Exit, Failure};
 use crate::client::output::{Output, short};
 use crate::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
-use crate::client::records::with_client;
+use crate::client::records::NodeRecords;
+use crate::client::review::{Confirmed, Gate};
 use crate::client::settings::Settings;
 use crate::client::{accounts, question};
 
@@ -58,12 +64,20 @@ struct Item {
     title: String,
     facts: Vec<(String, String)>,
     warnings: Vec<String>,
+    /// The effect on the bills, if it was calculated.
+    #[serde(skip_serializing_if = "Effect::is_empty")]
+    effect: Effect,
     /// Why it cannot be signed.
     problem: Option<String>,
     /// `waiting`, `signed` or `discarded`.
     status: &'static str,
     #[serde(skip)]
     review: Review,
+    #[serde(skip)]
+    reviewed: Option<Reviewed>,
+    /// The rule by which the ledger would reject it.
+    #[serde(skip)]
+    rejection: Option<Rejection>,
 }
 
 struct Signer<'a> {
@@ -176,6 +190,11 @@ impl Signer<'_> {
                 ..Review::default()
             })
         };
+        let (context, no_meters) = ((&self.park, registry), BTreeMap::new());
+        let office = self.park.office(registry);
+        let records = NodeRecords::of_keys(context, Some(&self.key), &no_meters)?;
+        let records = records.trying(Some(Impact::Routine));
+        let (mut reviewed, mut rejection) = (None, None);
         let (kind, title, review) = match waiting {
             Waiting::Deposits(all) => {
                 let facts = all.iter().map(|it| {
@@ -199,17 +218,39 @@ impl Signer<'_> {
                     shown::amount(note.total()),
                     note.reason
                 );
-                let review = by_command(
-                    "billing note countersign",
-                    vec![*event],
-                    vec![(whose(note.participant), text)],
+                let plan = Plan::of(note::countersignatures(&[*event]));
+                let own = records
+                    .trying(None)
+                    .run(|records| review::review(plan, office, records))??;
+                let facts = [&[(whose(note.participant), text)], own.preview()].concat();
+                let review = by_command("billing note countersign", vec![*event], facts).map(
+                    |it: Review| Review {
+                        doubts: own.doubts().iter().map(|it| it.text.clone()).collect(),
+                        ..it
+                    },
                 );
+                reviewed = Some(own);
                 ("countersignature", tr!("Note to countersign"), review)
             }
             Waiting::Request(WaitingRequest { request, key, .. }) => {
-                let form = with_client((&self.park, registry), &self.client, |records| {
-                    task::reopen(request, self.park.office(registry), records)
-                })?;
+                let checked = records.run(|records| task::check_request(request, office, records));
+                let form = match checked {
+                    Ok(mut checked) => {
+                        (reviewed, rejection) = (checked.take_reviewed(), checked.rejection());
+                        checked.form
+                    }
+                    // A correction that cannot be calculated must not hide the other items.
+                    Err(Failure::Told(told))
+                        if matches!(told.exit, Exit::Usage | Exit::Refused) =>
+                    {
+                        Form {
+                            title: request.form.clone(),
+                            review: Some(Err(told.chain.join(": "))),
+                            ..Form::default()
+                        }
+                    }
+                    Err(failure) => return Err(failure),
+                };
                 let parts = [form.title, form.subject, tr!("prepared by {}", short(key))];
                 let title =
                     Vec::from_iter(parts.into_iter().filter(|it| !it.is_empty())).join(" · ");
@@ -228,9 +269,15 @@ impl Signer<'_> {
             title,
             facts: review.facts.clone(),
             warnings: [&review.doubts[..], &review.notes].concat(),
+            effect: reviewed
+                .as_ref()
+                .map(|it| it.effect().clone())
+                .unwrap_or_default(),
             problem,
             status: "waiting",
             review,
+            reviewed,
+            rejection,
         })
     }
 
@@ -261,13 +308,13 @@ impl Signer<'_> {
         match waiting {
             Waiting::Request(request) => {
                 self.park
-                    .submit(&self.key, Record::of_decision(request.entry, signs))?
+                    .submit_plain(&self.key, Record::of_decision(request.entry, signs))?
                     .check()?;
             }
             _ if signs => {}
             Waiting::Note(note) => {
                 self.park
-                    .submit(&self.key, wattle_office::plan::note::cancel(note.event))?
+                    .submit_plain(&self.key, note::cancel(note.event))?
                     .check()?;
             }
             Waiting::Deposits(_) => {
@@ -288,21 +335,33 @@ impl Signer<'_> {
                 "prepare it again on the page, and run: wattle sign {} --discard",
                 item.item
             );
-            return Err(Failure::usage(problem, remedy));
+            let exit = item.rejection.map_or(Exit::Usage, |_| Exit::Refused);
+            return Err(Failure::new(exit, problem, remedy));
         }
         if !item.review.command.is_empty() {
             let mut words = item.review.command.clone();
             words.extend(yes.then(|| "--yes".to_owned()));
             return (self.runner)(&words);
         }
-        let is_same_office = |a: &_, b: &_| task::signer(a) == task::signer(b);
-        for actions in item.review.actions.chunk_by(is_same_office) {
-            let key = self.park.key(match task::signer(&actions[0]) {
+        // The item was shown, and its doubts were answered.
+        let (registry, mut output) = (self.client.registry()?, Output::new(false, io::sink()));
+        let reviewed = item
+            .reviewed
+            .as_ref()
+            .expect("an item without a problem is reviewed");
+        output.doubts = reviewed.doubts().to_vec();
+        let gate = Gate::follow_up((&self.park, &registry), None);
+        let confirmed = gate
+            .confirm_reviewed(reviewed, &mut output)?
+            .unwrap_or_default();
+        let office = |it: &Confirmed| task::signer(it.action());
+        for actions in confirmed.chunk_by(|a, b| office(a) == office(b)) {
+            let key = self.park.key(match office(&actions[0]) {
                 Role::Treasurer => TREASURER_KEY,
                 _ => REGISTRAR_KEY,
             })?;
             for action in actions {
-                self.park.submit(&key, action.clone())?.check()?;
+                action.clone().sign(&key, &self.park)?.check()?;
             }
         }
         Ok(())
@@ -319,6 +378,13 @@ impl Item {
         )?;
         for (label, value) in &self.facts {
             writeln!(writer, "  {}: {}", printable(label), printable(value))?;
+        }
+        let effect = self.effect.rows();
+        if !effect.is_empty() {
+            writeln!(writer, "  {}", Effect::heading())?;
+        }
+        for (label, value) in &effect {
+            writeln!(writer, "    {}: {}", printable(label), printable(value))?;
         }
         for text in self.warnings.iter().chain(&self.problem) {
             writeln!(writer, "  {}", tr!("warning: {}", printable(text)))?;

@@ -11,6 +11,7 @@ use wattle_checks::participant::Whose;
 use wattle_client::api::EventOutcome;
 use wattle_formats::event::Action;
 use wattle_formats::registration::ParticipantId;
+use wattle_office::plan::{Plan, payment, payout};
 use wattle_words::shown;
 use wattle_words::text::printable;
 
@@ -18,6 +19,7 @@ use crate::client::failure::Failure;
 use crate::client::output::Output;
 use crate::client::park::{Park, TREASURER_KEY};
 use crate::client::participant;
+use crate::client::review::{self, Consent, Gate};
 use crate::client::settings::Settings;
 use args::{DefaultCommand, TreasurerCommand, TreasurerMonthCommand};
 use transfer::Treasury;
@@ -33,7 +35,8 @@ struct Moved<'a> {
 
 /// Actions to sign, with a description of the last one.
 pub(super) struct Posting {
-    pub(super) actions: Vec<Action>,
+    pub(super) plan: Plan,
+    pub(super) consent: Consent,
     pub(super) description: String,
     /// `None` for the park's own account.
     pub(super) participant: Option<ParticipantId>,
@@ -58,15 +61,31 @@ pub(crate) fn run(
         client,
     };
     let Posting {
-        mut actions,
+        plan,
+        consent,
         description,
         participant,
-    } = posting(command, &treasury, output)?;
+    } = posting(command, &treasury)?;
+    let gate = Gate::with_key((&park, &registry), consent, treasury.key.clone());
+    let confirmed = gate.confirm(plan, output)?;
+    if let (
+        TreasurerCommand::Withdraw {
+            args,
+            allow_unbilled,
+        },
+        Some(payee),
+    ) = (command, participant)
+    {
+        treasury.check_payout((payee, args.amount), *allow_unbilled || consent.yes)?;
+    }
+    let Some(mut actions) = confirmed else {
+        return review::print_unsigned(output);
+    };
     let last = actions.pop().expect("every command signs an action");
     for action in actions {
-        park.submit(&treasury.key, action)?.check()?;
+        action.sign(&treasury.key, &park)?.check()?;
     }
-    let recorded = park.submit(&treasury.key, last)?;
+    let recorded = last.sign(&treasury.key, &park)?;
     if let TreasurerCommand::Month(TreasurerMonthCommand::Default(DefaultCommand::Declare {
         month,
         ..
@@ -94,47 +113,41 @@ pub(crate) fn run(
     recorded.check()
 }
 
-fn posting(
-    command: &TreasurerCommand,
-    treasury: &Treasury<'_>,
-    output: &mut Output<'_>,
-) -> Result<Posting, Failure> {
+fn posting(command: &TreasurerCommand, treasury: &Treasury<'_>) -> Result<Posting, Failure> {
     let find = |name: &str| participant::find(treasury.registry, name);
-    let (actions, description, name) = match command {
+    let office = treasury.park.office(treasury.registry);
+    let (plan, consent, description, name) = match command {
         TreasurerCommand::Deposit(args) => (
-            treasury.deposit(args, output)?.actions,
+            payment::receive(&treasury.request(args, true)?, office)?,
+            args.consent,
             tr!("deposit of {}", shown::amount(args.amount)),
             &args.participant,
         ),
-        TreasurerCommand::Withdraw {
-            args,
-            allow_unbilled,
-        } => {
-            let plan = treasury.payout(args, *allow_unbilled, output)?;
-            (
-                plan.actions,
-                tr!("withdrawal of {}", shown::amount(args.amount)),
-                &args.participant,
-            )
-        }
-        TreasurerCommand::Credit { participant, limit } => {
-            let action = Action::SetCreditLimit {
+        TreasurerCommand::Withdraw { args, .. } => (
+            payout::pay(&treasury.request(args, false)?, office)?,
+            args.consent,
+            tr!("withdrawal of {}", shown::amount(args.amount)),
+            &args.participant,
+        ),
+        TreasurerCommand::Credit {
+            participant,
+            limit,
+            consent,
+        } => (
+            Plan::of([Action::SetCreditLimit {
                 participant: find(participant)?,
                 limit: *limit,
-            };
-            (
-                vec![action],
-                tr!("credit limit of {}", shown::amount(*limit)),
-                participant,
-            )
-        }
-        TreasurerCommand::Month(command) => {
-            return month::posting(command, treasury, output);
-        }
+            }]),
+            *consent,
+            tr!("credit limit of {}", shown::amount(*limit)),
+            participant,
+        ),
+        TreasurerCommand::Month(command) => return month::posting(command, treasury),
         TreasurerCommand::Deposits(_) => unreachable!("these commands sign their own actions"),
     };
     Ok(Posting {
-        actions,
+        plan,
+        consent,
         description,
         participant: Some(find(name)?),
     })

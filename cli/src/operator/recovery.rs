@@ -195,7 +195,7 @@ fn submit(
         )
     })?;
     let operation = request.operation.clone();
-    park.submit(author, Action::Recovery(Box::new(request)))?
+    park.submit_plain(author, Action::Recovery(Box::new(request)))?
         .print(output)?;
     if let Operation::ReplaceOffice { role, .. } = operation {
         eprintln!(
@@ -248,7 +248,7 @@ fn payout(
     // The date marks the payout as a re-entry.
     park.status.park_time_ms = Timestamp(0);
     let reference = reference.to_owned();
-    park.submit(
+    park.submit_follow_up(
         &key,
         wattle_office::plan::payout::action(participant, amount, reference),
     )?

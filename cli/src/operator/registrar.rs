@@ -27,11 +27,13 @@ use crate::client::failure::Failure;
 use crate::client::meter_setup::{self};
 use crate::client::output::Output;
 use crate::client::park::{self, Park};
+use crate::client::review::Consent;
 use crate::client::review::{self, ReviewArgs};
 use crate::client::rule_sets::RulesArg;
 use crate::client::settings::Settings;
 use crate::client::tariff_file::tariff_prices;
 use crate::client::{export_price, participant, published};
+use crate::operator::registrar::rules::args::ReadingCommand;
 use args::{
     CalendarArgs, FactorCommand, KeyRegistryCommand, ParticipantArgs, PointArgs, RegistrarCommand,
     RoleArg, TariffCommand, TariffSetArgs, TermsCommand,
@@ -126,13 +128,24 @@ pub(crate) fn run(
         });
     }
     let named = named(&action, &park);
-    let none = ReviewArgs::default();
+    let none = ReviewArgs::from(consent(command));
     let args = review_args(command).unwrap_or(&none);
     review::submit(action, args, (&park, &registry), output)?;
-    if let Some(named) = named {
+    if let Some(named) = named.filter(|_| !args.consent.dry_run) {
         eprintln!("{named}");
     }
     Ok(())
+}
+
+/// The options of a command that cannot be backdated.
+fn consent(command: &RegistrarCommand) -> Consent {
+    use RegistrarRulesCommand::{MeterReset, Reading};
+    match command {
+        RegistrarCommand::Rules(Reading(ReadingCommand::Correct(args))) => args.consent,
+        RegistrarCommand::Rules(Reading(ReadingCommand::Excuse(args))) => args.consent,
+        RegistrarCommand::Rules(MeterReset(args)) => args.consent,
+        _ => Consent::default(),
+    }
 }
 
 fn review_args(command: &RegistrarCommand) -> Option<&ReviewArgs> {

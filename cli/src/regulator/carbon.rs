@@ -27,7 +27,9 @@ pub(crate) fn run(
         CarbonCommand::Declare(args) => {
             let park = Park::open(settings)?;
             let action = declaration::declared(args)?;
-            return park.submit(&park.key(TENANT_KEY)?, action)?.print(output);
+            return park
+                .submit_plain(&park.key(TENANT_KEY)?, action)?
+                .print(output);
         }
     };
     output.check_format(args.format != ReportFormat::Text)?;

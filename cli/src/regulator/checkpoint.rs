@@ -119,7 +119,8 @@ fn record(
                     )
                 );
             }
-            park.submit(&park.key(TENANT_KEY)?, action)?.print(output)
+            park.submit_plain(&park.key(TENANT_KEY)?, action)?
+                .print(output)
         }
     }
 }

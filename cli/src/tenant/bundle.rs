@@ -13,7 +13,7 @@ use wattle_market::interval::{DeliveryInterval, LocalQuarter};
 use wattle_market::joint::Leg;
 use wattle_market::order::Side;
 use wattle_market::units::{Money, WattHours};
-use wattle_office::plan::order::block;
+use wattle_office::plan::order::submit_block;
 use wattle_reports::labels::extent_text;
 use wattle_state::joint::joint_auction_due;
 use wattle_words::shown;
@@ -25,7 +25,9 @@ use crate::client::order_name::short;
 use crate::client::output::Output;
 use crate::client::park::{Park, RangeArgs, TENANT_KEY};
 use crate::client::point::own_point;
-use crate::client::review;
+use crate::client::review::Consent;
+use crate::client::review::Gate;
+use crate::client::review::order_key;
 use crate::client::settings::Settings;
 use args::{BundleCommand, BundlePlaceArgs};
 
@@ -42,7 +44,7 @@ pub(crate) fn run(
             let key = park.key(TENANT_KEY)?;
             // Bundles are not among the open orders; one of another key is named whole.
             let bundle = bundle.resolve(&key.public(), || Ok(Vec::new()))?;
-            park.submit(&key, Action::CancelBundle { bundle })?
+            park.submit_plain(&key, Action::CancelBundle { bundle })?
                 .print(output)
         }
     }
@@ -68,13 +70,27 @@ fn place(
     };
     let legs = leg::spread(&typed, park.clock())?;
     let point = own_point(args.point, settings)?;
-    let mut plan = block(point, &legs, args.limit, park.office(&park.registry()?))?;
-    review::plan(&plan, park, args.yes, output)?;
-    if args.dry_run {
+    let (registry, key) = (park.registry()?, order_key(args.dry_run, park)?);
+    let available = key.as_ref().and_then(|key| {
+        let client = park.private_client(key.clone()).ok()?;
+        Some(
+            client
+                .balance(park.holder(&key.public()).ok()?)
+                .ok()?
+                .available,
+        )
+    });
+    let plan = submit_block(
+        point,
+        &legs,
+        (args.limit, available),
+        park.office(&registry),
+    )?;
+    let gate = Gate::with_key((park, &registry), Consent::new(args.yes, args.dry_run), key);
+    let Some(recorded) = gate.strict().sign(plan, output)? else {
         return worst_case(&legs, args.limit, park, output);
-    }
+    };
     let day = legs.first().map(|leg| day_of(leg.interval, park.offset()));
-    let recorded = park.submit(&park.key(TENANT_KEY)?, plan.actions.remove(0))?;
     let body = recorded.event.body();
     let id = OrderId {
         key: body.author,

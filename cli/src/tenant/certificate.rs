@@ -68,7 +68,8 @@ pub(crate) fn run(
         }
     };
     let park = Park::open(settings)?;
-    park.submit(&park.key(TENANT_KEY)?, action)?.print(output)
+    park.submit_plain(&park.key(TENANT_KEY)?, action)?
+        .print(output)
 }
 
 fn list(

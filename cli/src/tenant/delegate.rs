@@ -106,7 +106,8 @@ pub(crate) fn run(
         DelegateCommand::List => list(&park, output),
         DelegateCommand::Revoke { public } => {
             let action = Action::RevokeDelegate { key: *public };
-            park.submit(&park.key(TENANT_KEY)?, action)?.print(output)
+            park.submit_plain(&park.key(TENANT_KEY)?, action)?
+                .print(output)
         }
     }
 }
@@ -190,7 +191,7 @@ fn add(
         until: args.until.interval(park.clock())?,
     };
     let action = Action::Delegate { key, limits, proof };
-    let recorded = park.submit(&tenant, action)?;
+    let recorded = park.submit_plain(&tenant, action)?;
     let outcome = &recorded.outcome;
     if let Some(file) = args.key_file.as_ref().filter(|_| recorded.check().is_ok()) {
         let file = file.display();

@@ -120,7 +120,7 @@ fn rotate(
             new: new.public(),
             proof: new.sign(&message),
         };
-        let recorded = park.submit(&old, action)?;
+        let recorded = park.submit_plain(&old, action)?;
         recorded.check()?;
         eprintln!("{}", tr!("key rotation: {}", recorded.staged_text()));
     }

@@ -25,7 +25,9 @@ use crate::client::order_name::short;
 use crate::client::output::Output;
 use crate::client::park::{Park, Recorded, TENANT_KEY, WhoArgs};
 use crate::client::point::own_point;
-use crate::client::review;
+use crate::client::review::Consent;
+use crate::client::review::Gate;
+use crate::client::review::order_key;
 use crate::client::settings::Settings;
 use crate::client::trade_table::{self, side_text};
 use args::{CancelArgs, Limit, OrderCommand, OrderOptions, PlaceArgs, SideArg, TradeArgs};
@@ -116,15 +118,12 @@ fn place(
     (park, registry): (&Park<'_>, &Registry),
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let key = match args.dry_run {
-        true => None,
-        false => Some(park.key(TENANT_KEY)?),
-    };
+    let key = order_key(args.dry_run, park)?;
     let participant = match &key {
+        Some(key) if args.dry_run => park.holder(&key.public()).ok(),
         // A program gets the ledger's own outcome for an unknown key.
-        _ if output.is_json() => None,
-        Some(key) => Some(park.holder(&key.public())?),
-        None => park.holder_unasked()?,
+        Some(key) if !output.is_json() => Some(park.holder(&key.public())?),
+        _ => None,
     };
     let funds = key
         .as_ref()
@@ -143,12 +142,12 @@ fn place(
         execution.is_all_or_nothing,
         execution.is_immediate,
     ) = (args.minimum, args.fill_or_kill, args.immediate);
-    let mut plan = planner::place(items, execution, trader, park.office(registry));
-    review::plan(&plan, park, args.yes, output)?;
-    let Some(key) = key else {
+    let plan = planner::submit(items, execution, trader, park.office(registry));
+    let consent = Consent::new(args.yes, args.dry_run);
+    let gate = Gate::with_key((park, registry), consent, key.clone()).strict();
+    let Some((recorded, key)) = gate.sign(plan, output)?.zip(key) else {
         return worst_case::print(items, park, output);
     };
-    let recorded = park.submit(&key, plan.actions.remove(0))?;
     report(args, (items, &recorded, &key), park, output)
 }
 
@@ -301,7 +300,7 @@ pub(crate) fn cancel(
         }
     }
     let action = planner::cancel(orders);
-    park.submit(&key, action)?.print(output)
+    park.submit_plain(&key, action)?.print(output)
 }
 
 /// The failure of somebody who means an order that is not there.

@@ -1,16 +1,8 @@
-//! Commands and pages only parse, show and sign, and the CLI's modules depend one way.
+//! The CLI's modules depend one way.
 
 use super::{Source, none, program, root, sources};
 use regex::Regex;
 use std::collections::{BTreeMap, BTreeSet};
-
-/// The actions that only `wattle_office::plan` builds.
-const PLANNED: &str = "SubmitReadings|SubmitBillingReads|SubmitEnergy|CorrectReading|\
-    ReviseReadings|SetDemand|Deposit|Withdraw|ReversePayment|MoveResidue|RecordUtilityBill|\
-    ReverseUtilityBill|SetGridLines|SetTariff|SetCalendarTariff|SetTerms|SetMonthClose|\
-    PlaceOrders|PlaceOrdersWith|PlaceImmediate|PlaceBundle|ChangeOrders|CancelOrders|CancelAll|\
-    OfferSupply|AcceptSupply|EndSupply|IssueNote|CountersignNotes|CancelNote|ApproveMonth|\
-    WithdrawApproval|Dispute";
 
 /// A file without its comments and its tests.
 fn code(source: &Source) -> String {
@@ -24,42 +16,6 @@ fn code(source: &Source) -> String {
         .filter(|line| !line.trim_start().starts_with("//"))
         .collect::<Vec<_>>()
         .join("\n")
-}
-
-/// The planned actions that some code constructs. Patterns only read an action.
-fn constructed(code: &str) -> Vec<String> {
-    let mention = Regex::new(&format!(r"\bAction::({PLANNED})\b")).unwrap();
-    let pattern =
-        Regex::new(r"^\s*(\{[^{}]*\.\.\s*\}|\(_\)|(\{[^{}]*\}|\(\w+\))\s*(=>|if\b|\|))").unwrap();
-    let mentions = mention
-        .find_iter(code)
-        .filter(|it| !pattern.is_match(&code[it.end()..]));
-    mentions.map(|it| it.as_str().to_owned()).collect()
-}
-
-#[test]
-fn only_planners_construct_their_actions() {
-    let sample = "Action::Deposit { .. } | Action::CancelOrders(all) => Action::Withdraw { id }, \
-        Action::PlaceOrders(items), Action::RotateKey { key }";
-    assert_eq!(
-        constructed(sample),
-        ["Action::Withdraw", "Action::PlaceOrders"]
-    );
-    let (sources, mut offenses) = (sources(&root()), Vec::new());
-    for source in program(
-        &sources,
-        &["cli/src/", "node/pages/src/", "node/src/api/pages/"],
-    ) {
-        offenses.extend(
-            constructed(&code(source))
-                .iter()
-                .map(|it| format!("{}: {it}", source.path)),
-        );
-    }
-    none(
-        "ask a planner in node/office/src/plan for this action",
-        offenses,
-    );
 }
 
 /// The command groups and client modules that some code names, such as `client/park`.

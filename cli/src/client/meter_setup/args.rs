@@ -9,6 +9,7 @@ use wattle_office::values::window;
 pub(crate) use wattle_office::values::{all_bands, band_register, profile};
 use wattle_words::amount;
 
+use crate::client::review::Consent;
 use crate::client::review::ReviewArgs;
 use crate::client::time_argument::Moment;
 use crate::client::values::ratio;
@@ -66,6 +67,8 @@ pub(crate) struct AmendArgs {
     /// The reason, which tenants and the regulator see
     #[arg(long)]
     pub(crate) reason: String,
+    #[command(flatten)]
+    pub(crate) consent: Consent,
 }
 
 /// `wattle registrar meter`.
@@ -159,6 +162,8 @@ pub(crate) struct MeterRatioArgs {
     /// New transformer ratio, such as 400/5
     #[arg(long, value_name = "N/M", value_parser = ratio)]
     pub(crate) ratio: Ratio,
+    #[command(flatten)]
+    pub(crate) consent: Consent,
 }
 
 #[cfg(test)]

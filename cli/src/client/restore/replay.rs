@@ -317,7 +317,7 @@ impl Replay<'_> {
             return Ok(Some(Obstacle::Other(text)));
         };
         self.park
-            .submit(key, plan::contract::accept(contract))?
+            .submit_plain(key, plan::contract::accept(contract))?
             .check()?;
         Ok(None)
     }

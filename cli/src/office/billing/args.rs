@@ -10,6 +10,7 @@ use wattle_words::amount::{self, percent};
 
 use crate::client::output::{PageFormat, ReportFormat};
 use crate::client::park::WhoArgs;
+use crate::client::review::Consent;
 use crate::client::review::ReviewArgs;
 use crate::client::time_argument::Moment;
 
@@ -27,9 +28,8 @@ pub(crate) enum BillingCommand {
         /// Reason to record for all warnings, or CODE=TEXT for those with one code; repeatable
         #[arg(long = "reason", value_name = "TEXT")]
         reasons: Vec<String>,
-        /// Proceed despite warnings
-        #[arg(long)]
-        yes: bool,
+        #[command(flatten)]
+        consent: Consent,
     },
     /// Withdraw an approval to correct the month before it closes
     Withdraw {
@@ -117,14 +117,15 @@ pub(crate) enum NoteCommand {
         /// The reason, which tenants and the regulator see
         #[arg(long)]
         reason: String,
+        #[command(flatten)]
+        consent: Consent,
     },
     /// Countersign and post pending notes as the registrar
     Countersign {
         /// Entries of the pending notes [default: all, after confirmation]
         entries: Vec<u64>,
-        /// Do not ask for confirmation
-        #[arg(long)]
-        yes: bool,
+        #[command(flatten)]
+        consent: Consent,
     },
     /// Discard a pending note
     Cancel {
@@ -171,9 +172,8 @@ pub(crate) struct NoteArgs {
     /// Supporting document, whose SHA-256 hash is recorded
     #[arg(long, value_name = "FILE")]
     pub(crate) evidence: Option<PathBuf>,
-    /// Proceed despite warnings
-    #[arg(long)]
-    pub(crate) yes: bool,
+    #[command(flatten)]
+    pub(crate) consent: Consent,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -226,9 +226,8 @@ pub(crate) enum ContractCommand {
     Accept {
         /// Contract ID
         id: u64,
-        /// Do not ask for confirmation
-        #[arg(long)]
-        yes: bool,
+        #[command(flatten)]
+        consent: Consent,
     },
     /// Give notice, or withdraw or decline an offer
     End {
@@ -269,9 +268,8 @@ pub(crate) struct OfferArgs {
     /// Notice period, days
     #[arg(long, value_name = "DAYS", default_value_t = 30)]
     pub(crate) notice_days: u16,
-    /// Proceed despite warnings
-    #[arg(long)]
-    pub(crate) yes: bool,
+    #[command(flatten)]
+    pub(crate) consent: Consent,
 }
 
 fn buyer(text: &str) -> Result<(u32, Option<u32>), String> {

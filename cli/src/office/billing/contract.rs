@@ -9,6 +9,7 @@ use wattle_formats::supply::SupplyContract;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::settlement::supply::SupplyPrice;
+use wattle_office::plan::Plan;
 use wattle_office::plan::contract::{self, OfferRequest};
 use wattle_reports::contracts;
 use wattle_reports::labels::extent_text;
@@ -20,6 +21,7 @@ use crate::client::failure::Failure;
 use crate::client::output::{Output, PageFormat};
 use crate::client::park::{Park, REGISTRAR_KEY, TENANT_KEY};
 use crate::client::review;
+use crate::client::review::Gate;
 
 /// The default term: 20 years.
 const TERM: u64 = 7_305 * DeliveryInterval::PER_DAY;
@@ -31,12 +33,12 @@ pub(super) fn run(
 ) -> Result<(), Failure> {
     match *command {
         ContractCommand::Offer(ref args) => offer(args, context, output),
-        ContractCommand::Accept { id, yes } => {
+        ContractCommand::Accept { id, consent } => {
             let key = park.first_key(&[TENANT_KEY, REGISTRAR_KEY, TENANT_KEY])?;
             let offer = find(id, &key, park)?.ok_or(Rejection::UnknownSupply)?.offer;
             contracts::offer(&offer, registry, park.offset()).write_text(&mut io::stderr())?;
-            review::agree(park, yes, &tr!("Sign this contract?"))?;
-            park.submit(&key, contract::accept(id))?.print(output)
+            let gate = Gate::with_key(context, consent, key).asking(tr!("Sign this contract?"));
+            gate.run(Plan::of([contract::accept(id)]), output)
         }
         ContractCommand::End { id, point } => {
             let key = park.key(TENANT_KEY)?;
@@ -44,7 +46,8 @@ pub(super) fn run(
             let is_party =
                 |id| id == offer.plant || offer.buyers.iter().any(|(buyer, _)| *buyer == id);
             let point = own_point((point, "--point"), &is_party, &key, context)?;
-            park.submit(&key, contract::end(id, point))?.print(output)?;
+            park.submit_plain(&key, contract::end(id, point))?
+                .print(output)?;
             let ended = contracts::list(find(id, &key, park)?.as_slice(), registry, park.offset());
             Ok(ended.write_text(&mut io::stderr())?)
         }
@@ -84,10 +87,12 @@ fn offer(
         .map(|(point, weight)| (PointId(*point), *weight))
         .collect();
     (request.notice_days, request.wheeling) = (args.notice_days, args.wheeling);
-    let (offer, mut plan) = contract::offer(&request)?;
+    let (offer, plan) = contract::propose(&request)?;
     contracts::offer(&offer, registry, park.offset()).write_text(&mut io::stderr())?;
-    review::binding_plan(&plan, park, (args.yes, &tr!("Sign this contract?")), output)?;
-    let recorded = park.submit(&key, plan.actions.remove(0))?;
+    let gate = Gate::with_key(context, args.consent, key).asking(tr!("Sign this contract?"));
+    let Some(recorded) = gate.sign(plan, output)? else {
+        return review::print_unsigned(output);
+    };
     recorded.print(output)?;
     eprintln!(
         "{}",

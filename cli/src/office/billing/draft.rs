@@ -25,6 +25,8 @@ use crate::client::failure::{Exit, Failure};
 use crate::client::output::{Output, PageFormat, ReportFormat};
 use crate::client::park::{TREASURER_KEY, WhoArgs};
 use crate::client::restore::bills;
+use crate::client::review::Consent;
+use crate::client::review::Gate;
 use crate::client::settings::Settings;
 use crate::client::{accounts, participant, question, review, verified};
 
@@ -98,7 +100,7 @@ pub(super) fn offline(
 
 pub(super) fn approve(
     month: Option<LocalMonth>,
-    (reasons, yes): (&[String], bool),
+    (reasons, consent): (&[String], Consent),
     (park, registry): Context<'_>,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
@@ -125,17 +127,19 @@ pub(super) fn approve(
         edition: park.status.edition.map_or(0, |edition| edition.park),
     };
     let mut warnings = approval::warnings(shown, considered, park.office(registry));
-    explain(&mut warnings, reasons, (!yes).then_some(park.settings));
+    explain(
+        &mut warnings,
+        reasons,
+        (!consent.yes && !consent.dry_run).then_some(park.settings),
+    );
     let plan = approval::approve(shown, considered, &warnings, park.office(registry))?;
-    review::binding_plan(&plan, park, (yes, &tr!("Approve these bills?")), output)?;
-    let (last, records) = plan
-        .actions
-        .split_last()
-        .expect("a plan ends with the approval");
-    for record in records {
-        park.submit(&key, record.clone())?.check()?;
-    }
-    let recorded = park.submit(&key, last.clone())?;
+    let gate = Gate::with_key((park, registry), consent, key.clone());
+    let Some(recorded) = gate
+        .asking(tr!("Approve these bills?"))
+        .sign(plan, output)?
+    else {
+        return review::print_unsigned(output);
+    };
     recorded.print(output)?;
     super::correct::inputs::import_directory(&client, &key, park)?;
 
@@ -212,7 +216,7 @@ pub(super) fn withdraw(
         .unwrap_or_default();
     let month = month.or(status.months.first().map(|oldest| oldest.month));
     let month = month.ok_or(Rejection::MonthNotLocked)?;
-    park.submit(&key, approval::withdraw(month))?
+    park.submit_plain(&key, approval::withdraw(month))?
         .print(output)?;
     bills::forget_approved(month, park)
 }

@@ -1,6 +1,5 @@
 //! Debit and credit notes. The treasurer signs them and the registrar countersigns.
 
-use std::collections::BTreeSet;
 use std::io;
 
 use serde::Serialize;
@@ -17,7 +16,6 @@ use wattle_formats::rejection::Rejection;
 use wattle_market::units::Money;
 use wattle_office::plan::note::NoteRequest;
 use wattle_office::plan::{Plan, note as planner};
-use wattle_reports::account::Customer;
 use wattle_reports::labels::extent_text;
 use wattle_reports::notes::append;
 use wattle_words::document::Document;
@@ -28,7 +26,8 @@ use crate::client::billing_rules::reader;
 use crate::client::failure::Failure;
 use crate::client::output::{Output, PageFormat};
 use crate::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
-use crate::client::{accounts, folder, participant, question, review, secret};
+use crate::client::review::{Confirmed, Consent, Gate};
+use crate::client::{folder, participant, question, secret};
 
 /// The largest supporting document.
 const EVIDENCE_BYTES_MAX: u64 = 256 << 20;
@@ -100,10 +99,13 @@ pub(super) fn run(
         NoteCommand::Issue(args) => {
             let office = Office::open(context)?;
             let notes = [manual(args, &office.client, context)?];
-            let plan = office.review(&notes, args.yes, output)?;
-            office.issue(&notes, plan, None, output)
+            office.issue_manual(&notes, args.consent, output)
         }
-        NoteCommand::Reverse { number, reason } => {
+        NoteCommand::Reverse {
+            number,
+            reason,
+            consent,
+        } => {
             let office = Office::open(context)?;
             let posted = office
                 .notes
@@ -112,13 +114,15 @@ pub(super) fn run(
                 .find(|own| own.number == *number)
                 .ok_or(Rejection::UnknownNote)?;
             let notes = [planner::reversal(posted, &office.notes.standing(), reason)?];
-            let plan = office.review(&notes, false, output)?;
-            office.issue(&notes, plan, None, output)
+            office.issue_manual(&notes, *consent, output)
         }
-        NoteCommand::Countersign { entries, yes } => countersign(entries, *yes, context, output),
+        NoteCommand::Countersign { entries, consent } => {
+            countersign(entries, *consent, context, output)
+        }
         NoteCommand::Cancel { entry } => {
             let key = park.first_key(&[REGISTRAR_KEY, TREASURER_KEY])?;
-            park.submit(&key, planner::cancel(*entry))?.print(output)
+            park.submit_plain(&key, planner::cancel(*entry))?
+                .print(output)
         }
         NoteCommand::List { who, format } => {
             output.check_format(*format != PageFormat::Text)?;
@@ -163,33 +167,35 @@ impl<'a> Office<'a> {
         })
     }
 
-    /// Shows notes before any is signed.
-    pub(super) fn review(
+    /// Shows the lines of new notes, and confirms the plan that issues them.
+    pub(super) fn confirm(
+        &self,
+        (notes, plan): (&[Note], Plan),
+        (consent, question): (Consent, String),
+        output: &mut Output<'_>,
+    ) -> Result<Option<Vec<Confirmed>>, Failure> {
+        if !notes.is_empty() {
+            let mut document = Document::new(tr!("Debit and credit notes: {}", notes.len()));
+            for note in notes {
+                append(&mut document, &tr!("New note"), note, self.context.1);
+            }
+            document.write_text(&mut io::stderr())?;
+        }
+        let gate = Gate::with_key(self.context, consent, self.treasurer.clone());
+        gate.asking(question).confirm(plan, output)
+    }
+
+    fn issue_manual(
         &self,
         notes: &[Note],
-        yes: bool,
+        consent: Consent,
         output: &mut Output<'_>,
-    ) -> Result<Plan, Failure> {
-        let (park, registry) = self.context;
-        let customers = customers(notes, &self.client, self.context)?;
-        let plan = planner::issue(
-            notes,
-            &self.notes.standing(),
-            &customers,
-            park.office(registry),
-        )?;
-        let mut document = Document::new(tr!("Debit and credit notes: {}", notes.len()));
-        for note in notes {
-            append(&mut document, &tr!("New note"), note, registry);
+    ) -> Result<(), Failure> {
+        let plan = planner::submit(notes)?;
+        match self.confirm((notes, plan), (consent, tr!("Sign these notes?")), output)? {
+            Some(actions) => self.issue(notes, actions, None, output),
+            None => print(notes, None, &tr!("nothing was signed"), output),
         }
-        document.write_text(&mut io::stderr())?;
-        review::binding_plan(
-            &plan,
-            park,
-            (yes || notes.is_empty(), &tr!("Sign these notes?")),
-            output,
-        )?;
-        Ok(plan)
     }
 
     /// Signs notes and, with the registrar's key, posts them. That includes notes with the
@@ -197,7 +203,7 @@ impl<'a> Office<'a> {
     pub(super) fn issue(
         &self,
         notes: &[Note],
-        plan: Plan,
+        actions: Vec<Confirmed>,
         resumed: Option<Hash>,
         output: &mut Output<'_>,
     ) -> Result<(), Failure> {
@@ -208,8 +214,8 @@ impl<'a> Office<'a> {
             .iter()
             .filter(|own| Some(own.note.evidence) == resumed);
         let mut entries: Vec<u64> = left.map(|own| own.event).collect();
-        for action in plan.actions {
-            let recorded = park.submit(&self.treasurer, action)?;
+        for action in actions {
+            let recorded = action.sign(&self.treasurer, park)?;
             recorded.check()?;
             entries.push(recorded.outcome.leaf);
         }
@@ -219,7 +225,11 @@ impl<'a> Office<'a> {
                 &entries[..],
             ),
             None => (tr!("no notes to post"), &[][..]),
-            Some(key) => (post(&entries, key, park)?, &[][..]),
+            Some(key) => {
+                let plan = Plan::of(planner::countersignatures(&entries));
+                let actions = Gate::follow_up(self.context, key.clone()).confirm(plan, output)?;
+                (post(actions.unwrap_or_default(), key, park)?, &[][..])
+            }
         };
         print(notes, Some(pending), &outcome, output)
     }
@@ -255,8 +265,8 @@ pub(super) fn print(
 
 fn countersign(
     entries: &[u64],
-    yes: bool,
-    context @ (park, registry): Context<'_>,
+    consent: Consent,
+    context @ (park, _): Context<'_>,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let key = park.key(REGISTRAR_KEY)?;
@@ -272,49 +282,34 @@ fn countersign(
     }
     notes.document(context).write_text(&mut io::stderr())?;
     let notes: Vec<Note> = notes.pending.into_iter().map(|own| own.note).collect();
-    let plan = planner::review(
-        &notes,
-        &customers(&notes, &client, context)?,
-        park.office(registry),
-    );
-    review::plan(&plan, park, yes, output)?;
-    let what = tr!("this posts all the notes above");
+    let plan = Plan::of(planner::countersignatures(&found));
+    let gate = Gate::with_key(context, consent, key.clone()).asking(tr!("Sign these notes?"));
+    let Some(actions) = gate.confirm(plan, output)? else {
+        return print(&notes, None, &tr!("nothing was signed"), output);
+    };
     if entries.is_empty()
         && !found.is_empty()
-        && !yes
-        && question::confirmed(park.settings, &tr!("{}. Continue?", what)) != Some(true)
+        && !consent.yes
+        && !question::is_possible(park.settings)
     {
         return Err(Failure::usage(
-            what,
+            tr!("this posts all the notes above"),
             tr!("check this, and add --yes if it is correct"),
         ));
     }
-    let outcome = post(&found, &key, park)?;
+    let outcome = post(actions, &key, park)?;
     print(&notes, Some(&[]), &outcome, output)
 }
 
 /// Countersigns pending notes and describes the outcome.
-fn post(entries: &[u64], key: &SigningKey, park: &Park<'_>) -> Result<String, Failure> {
+fn post(actions: Vec<Confirmed>, key: &SigningKey, park: &Park<'_>) -> Result<String, Failure> {
     let mut outcome = tr!("no notes to post");
-    for action in planner::countersignatures(entries) {
-        let recorded = park.submit(key, action)?;
+    for action in actions {
+        let recorded = action.sign(key, park)?;
         recorded.check()?;
         outcome = recorded.staged_text();
     }
     Ok(outcome)
-}
-
-/// The accounts that some notes concern.
-fn customers(
-    notes: &[Note],
-    client: &Client,
-    (park, registry): Context<'_>,
-) -> Result<Vec<Customer>, Failure> {
-    let ids: BTreeSet<_> = notes.iter().map(|note| note.participant).collect();
-    let all = ids
-        .into_iter()
-        .map(|id| accounts::customer(client, id, park.office(registry)));
-    Ok(all.collect::<Result<_, _>>()?)
 }
 
 fn manual(

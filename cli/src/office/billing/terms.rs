@@ -4,7 +4,8 @@ use tr::tr;
 use wattle_formats::event::Action;
 use wattle_market::resale::{AveragePricing, BillingTerms};
 use wattle_market::units::Price;
-use wattle_office::plan::prices::{mean_retail, review_uplift};
+use wattle_office::plan::Plan;
+use wattle_office::plan::prices::mean_retail;
 use wattle_words::document::Document;
 use wattle_words::shown;
 use wattle_words::table::Table;
@@ -31,13 +32,6 @@ pub(super) fn run(
         None if billing.from >= next => billing.from,
         None => next.minus(1).last_of_month(park.offset()).next(),
     };
-    let doubts = Vec::from_iter(uplift.and_then(|uplift| review_uplift(uplift, args.limit)));
-    review::doubts(
-        &doubts,
-        park.settings,
-        args.review.yes || args.review.dry_run,
-    )?;
-    output.doubts.extend(doubts);
     let average = args
         .average_uplift
         .zip(args.ceiling)
@@ -54,18 +48,9 @@ pub(super) fn run(
         fee_vat_bp: args.fee_vat.or(old.fee_vat_bp),
         average: average.or(old.average).filter(|_| !args.by_tariff),
     };
-    if terms.average.is_some() {
-        review::warn(&tr!(
-            "at the average price, night work and batteries lose their advantage, and demand \
-             charges, fees, tiers, the loss uplift and the resale cap do not apply"
-        ));
-    }
-    review::submit(
-        Action::SetBillingTerms { from, terms },
-        &args.review,
-        context,
-        output,
-    )
+    let mut plan = Plan::of([Action::SetBillingTerms { from, terms }]);
+    plan.uplift_limit_bp = Some(args.limit);
+    review::submit_plan(plan, &args.review, context, output)
 }
 
 fn list((park, registry): Context<'_>, output: &mut Output<'_>) -> Result<(), Failure> {

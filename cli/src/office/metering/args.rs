@@ -9,6 +9,7 @@ use wattle_words::amount;
 
 use crate::client::meter_setup::args::{AmendArgs, MeterArgs, band_register};
 use crate::client::park::WhoArgs;
+use crate::client::review::Consent;
 use crate::client::time_argument::Moment;
 
 #[derive(Debug, Subcommand)]
@@ -56,9 +57,8 @@ pub(crate) struct ReadArgs {
     /// Accept time-of-use registers that do not add up to the total
     #[arg(long)]
     pub(crate) allow_mismatch: bool,
-    /// Proceed despite warnings
-    #[arg(long)]
-    pub(crate) yes: bool,
+    #[command(flatten)]
+    pub(crate) consent: Consent,
 }
 
 #[derive(Debug, ClapArgs)]
@@ -81,9 +81,8 @@ pub(crate) struct ReviseArgs {
     /// The reason, which tenants and the regulator see
     #[arg(long)]
     pub(crate) reason: String,
-    /// Show the change without signing it
-    #[arg(long)]
-    pub(crate) dry_run: bool,
+    #[command(flatten)]
+    pub(crate) consent: Consent,
 }
 
 #[derive(Debug, ClapArgs)]
@@ -100,4 +99,6 @@ pub(crate) struct DemandArgs {
     /// The reason, which tenants and the regulator see
     #[arg(long)]
     pub(crate) reason: String,
+    #[command(flatten)]
+    pub(crate) consent: Consent,
 }

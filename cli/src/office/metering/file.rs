@@ -6,6 +6,7 @@ use std::path::Path;
 use tr::tr;
 use wattle_client::api::Registry;
 use wattle_market::interval::DeliveryInterval;
+use wattle_office::plan::Plan;
 use wattle_office::plan::import::revision;
 use wattle_office::readings::{Converted, sheet};
 use wattle_office::xlsx;
@@ -16,6 +17,7 @@ use crate::client::failure::Failure;
 use crate::client::output::Output;
 use crate::client::park::{Park, REGISTRAR_KEY};
 use crate::client::records::with_records;
+use crate::client::review::{self, Gate};
 
 pub(super) fn revise(
     args: &ReviseArgs,
@@ -62,15 +64,13 @@ pub(super) fn revise(
             removed
         )
     );
-    if args.dry_run {
-        let plan =
-            serde_json::json!({ "first": first, "last": last, "removed": removed, "added": added });
-        return output.print(&plan, |writer| {
-            writeln!(writer, "{}", tr!("nothing was signed"))
-        });
+    let gate = Gate::with_key((park, registry), args.consent, key);
+    let preview =
+        serde_json::json!({ "first": first, "last": last, "removed": removed, "added": added });
+    match gate.sign(Plan::of([action]), output)? {
+        Some(recorded) => review::print(&recorded, (park, registry), output),
+        None => review::print_preview(&preview, output),
     }
-    let recorded = park.submit(&key, action)?;
-    crate::client::review::print(&recorded, (park, registry), output)
 }
 
 /// Writes a reading sheet. An existing file may be one that was filled in, so it is kept.

@@ -8,15 +8,17 @@ use wattle_formats::keys::SigningKey;
 use wattle_formats::registration::MeterId;
 use wattle_market::units::WattHours;
 use wattle_office::plan::DoubtCode;
+use wattle_office::plan::Plan;
 use wattle_office::plan::reading::{self, ReadingRequest};
 
 use super::args::ReadArgs;
 use super::reading::args::SubmitArgs;
 use crate::client::failure::{Exit, Failure};
 use crate::client::output::Output;
-use crate::client::park::{Park, Recorded};
+use crate::client::park::Park;
 use crate::client::records::with_records;
 use crate::client::review;
+use crate::client::review::Gate;
 
 pub(super) fn read(
     args: &ReadArgs,
@@ -47,47 +49,27 @@ pub(super) fn read(
     for (band, register) in &args.band {
         request.bands[*band] = Some(*register);
     }
-    let confirmed = Confirmed {
-        all: args.yes,
-        mismatch: args.allow_mismatch,
-    };
-    record(
-        (&request, args.register),
-        confirmed,
-        &key,
-        (park, registry),
-        output,
-    )?
-    .print(output)
+    let mut plan = plan((&request, args.register), &key, (park, registry))?;
+    plan.answered
+        .extend(args.allow_mismatch.then_some(DoubtCode::BandMismatch));
+    Gate::with_key((park, registry), args.consent, key).run(plan, output)
 }
 
-/// The doubts that flags have answered.
-struct Confirmed {
-    all: bool,
-    mismatch: bool,
-}
-
-/// Signs a reading even if it is recorded already, because the ledger accepts a repetition.
-fn record(
+/// Plans a reading even if it is recorded already, because the ledger accepts a repetition.
+fn plan(
     (request, register): (&ReadingRequest, WattHours),
-    confirmed: Confirmed,
     key: &SigningKey,
     (park, registry): (&Park<'_>, &Registry),
-    output: &mut Output<'_>,
-) -> Result<Recorded, Failure> {
+) -> Result<Plan, Failure> {
     let office = park.office(registry);
     let mut plan = with_records((park, registry), key, |records| {
-        reading::plan(request, office, records)
+        reading::enter(request, office, records)
     })??;
-    plan.doubts
-        .retain(|it| !(confirmed.mismatch && it.code == DoubtCode::BandMismatch));
-    review::plan(&plan, park, confirmed.all, output)?;
-    park.submit_readings(
-        (request.meter, key),
-        plan.actions
-            .pop()
-            .unwrap_or_else(|| reading::submission(request, register, office)),
-    )
+    if plan.actions.is_empty() {
+        let own = reading::submission(request, register, office);
+        plan.actions.push(own.entered_for(request.meter));
+    }
+    Ok(plan)
 }
 
 /// A register, and what became of it; no outcome if it was given before.
@@ -157,17 +139,11 @@ pub(super) fn submit(
     }
     let mut request = ReadingRequest::new(meter, shown_at, Some(args.register));
     request.is_automatic = true;
-    let confirmed = Confirmed {
-        all: args.yes,
-        mismatch: false,
+    let plan = plan((&request, args.register), &key, (park, &registry))?;
+    let Some(recorded) = Gate::with_key((park, &registry), args.consent, key).sign(plan, output)?
+    else {
+        return review::print_preview(&submitted, output);
     };
-    let recorded = record(
-        (&request, args.register),
-        confirmed,
-        &key,
-        (park, &registry),
-        output,
-    )?;
     submitted.outcome = Some(&recorded.outcome);
     output.print(&submitted, |writer| {
         writeln!(writer, "{text}\n{}", recorded.staged_text())

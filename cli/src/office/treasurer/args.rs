@@ -1,5 +1,6 @@
 //! Arguments of `wattle treasurer`.
 
+use crate::client::review::Consent;
 use clap::{Args as ClapArgs, Subcommand};
 use wattle_market::interval::LocalMonth;
 use wattle_market::units::{Money, WattHours};
@@ -28,6 +29,8 @@ pub(crate) enum DepositsCommand {
         /// Entries from the list
         #[arg(value_name = "ENTRY", required = true)]
         entries: Vec<u64>,
+        #[command(flatten)]
+        consent: Consent,
     },
 }
 
@@ -64,6 +67,8 @@ pub(crate) enum BillCommand {
         /// Reason, 1 to 64 bytes
         #[arg(long)]
         reason: String,
+        #[command(flatten)]
+        consent: Consent,
     },
 }
 
@@ -102,9 +107,8 @@ pub(crate) struct BillRecordArgs {
     #[arg(long, value_name = "CNY", value_parser = amount::money, allow_hyphen_values = true)]
     pub(crate) exports: Option<Money>,
 
-    /// Proceed despite warnings
-    #[arg(long)]
-    pub(crate) yes: bool,
+    #[command(flatten)]
+    pub(crate) consent: Consent,
 }
 
 /// `wattle treasurer bill lines`.
@@ -131,6 +135,8 @@ pub(crate) struct BillLinesArgs {
     /// Bill number, 1 to 64 bytes
     #[arg(long)]
     pub(crate) reference: String,
+    #[command(flatten)]
+    pub(crate) consent: Consent,
 }
 
 /// `wattle treasurer residue …`.
@@ -198,6 +204,8 @@ pub(crate) enum TreasurerCommand {
         /// Credit limit, in CNY; 0 allows no overdraft
         #[arg(long, value_name = "CNY", value_parser = amount::money)]
         limit: Money,
+        #[command(flatten)]
+        consent: Consent,
     },
     /// Bills, residue and defaults of closed months
     #[command(flatten)]
@@ -222,7 +230,6 @@ pub(crate) struct TransferArgs {
     /// Record a separate transfer even though its reference was used before
     #[arg(long)]
     pub(crate) again: bool,
-    /// Proceed despite warnings
-    #[arg(long)]
-    pub(crate) yes: bool,
+    #[command(flatten)]
+    pub(crate) consent: Consent,
 }

@@ -8,6 +8,7 @@ use wattle_client::api::Registry;
 use wattle_formats::browser::UnconfirmedDeposit;
 use wattle_formats::event::Action;
 use wattle_formats::limits::ITEMS_MAX;
+use wattle_office::plan::Plan;
 use wattle_office::plan::{self, payout};
 use wattle_reports::labels::extent_text;
 use wattle_reports::payment::{self, Date};
@@ -20,6 +21,7 @@ use crate::client::output::{Output, short};
 use crate::client::park::{Park, TREASURER_KEY};
 use crate::client::question;
 use crate::client::records::served;
+use crate::client::review::{self, Consent, Gate};
 use crate::client::settings::Settings;
 
 pub(super) fn run(
@@ -60,14 +62,23 @@ pub(super) fn run(
             }
             chosen.chunks(ITEMS_MAX).map(confirmation).collect()
         }
-        DepositsCommand::Reverse { entries } => select(found.deposits, entries)?
+        DepositsCommand::Reverse { entries, .. } => select(found.deposits, entries)?
             .iter()
             .map(|it| reversal(it, park.offset()))
             .collect(),
     };
     let (mut outcomes, mut lines) = (Vec::new(), String::new());
-    for (action, text) in steps {
-        let recorded = park.submit(&key, action)?;
+    let consent = match command {
+        DepositsCommand::Reverse { consent, .. } => *consent,
+        _ => Consent::default(),
+    };
+    let (actions, texts): (Vec<_>, Vec<_>) = steps.into_iter().unzip();
+    let gate = Gate::with_key((park, registry), consent, key.clone());
+    let Some(actions) = gate.confirm(Plan::of(actions), output)? else {
+        return review::print_unsigned(output);
+    };
+    for (action, text) in actions.into_iter().zip(texts) {
+        let recorded = action.sign(&key, park)?;
         recorded.check()?;
         lines += &format!("{}: {text}\n", recorded.staged_text());
         outcomes.push(recorded.outcome);

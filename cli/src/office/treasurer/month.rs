@@ -7,6 +7,7 @@ use wattle_formats::event::Action;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::grid_bill::GridLines;
 use wattle_market::interval::LocalMonth;
+use wattle_office::plan::Plan;
 use wattle_office::plan::payout;
 use wattle_office::plan::utility_bill::{self, UtilityBillRequest};
 use wattle_words::shown;
@@ -15,9 +16,9 @@ use super::Posting;
 use super::args::{BillCommand, DefaultCommand, ResidueCommand, TreasurerMonthCommand};
 use super::transfer::Treasury;
 use crate::client::failure::Failure;
-use crate::client::output::Output;
+use crate::client::participant;
 use crate::client::records::with_records;
-use crate::client::{participant, review};
+use crate::client::review::Consent;
 
 /// What a default came to: what others bear, and what is left of the balance.
 pub(super) fn covered(
@@ -39,14 +40,14 @@ pub(super) fn covered(
 pub(super) fn posting(
     command: &TreasurerMonthCommand,
     treasury: &Treasury<'_>,
-    output: &mut Output<'_>,
 ) -> Result<Posting, Failure> {
     let find = |name: &str| participant::find(treasury.registry, name);
     let (action, description, participant) = match command {
         TreasurerMonthCommand::Bill(command) => {
-            let (actions, description) = bill(command, treasury, output)?;
+            let (plan, consent, description) = bill(command, treasury)?;
             return Ok(Posting {
-                actions,
+                plan,
+                consent,
                 description,
                 participant: None,
             });
@@ -96,7 +97,8 @@ pub(super) fn posting(
         }
     };
     Ok(Posting {
-        actions: vec![action],
+        plan: Plan::of([action]),
+        consent: Consent::default(),
         description,
         participant,
     })
@@ -105,8 +107,7 @@ pub(super) fn posting(
 fn bill(
     command: &BillCommand,
     treasury: &Treasury<'_>,
-    output: &mut Output<'_>,
-) -> Result<(Vec<Action>, String), Failure> {
+) -> Result<(Plan, Consent, String), Failure> {
     let Treasury { park, registry, .. } = *treasury;
     match command {
         BillCommand::Record(args) => {
@@ -120,11 +121,12 @@ fn bill(
             request.items = [args.power_factor, args.overrun, args.exports];
             let status = treasury.client.billing(None)?.unwrap_or_default();
             let plan = with_records((park, registry), &treasury.key, |records| {
-                utility_bill::plan(&request, &status, park.office(registry), records)
+                utility_bill::record(&request, &status, park.office(registry), records)
             })?;
-            review::plan(&plan, park, args.yes, output)?;
+
             Ok((
-                plan.actions,
+                plan,
+                args.consent,
                 tr!(
                     "utility bill of {0} for {1}",
                     shown::amount(args.amount),
@@ -140,14 +142,20 @@ fn bill(
             };
             let plan =
                 utility_bill::set_items(args.month, lines, &args.reference, park.office(registry));
-            review::plan(&plan, park, false, output)?;
+
             Ok((
-                plan.actions,
+                plan,
+                args.consent,
                 tr!("items of the utility bill for {}", args.month),
             ))
         }
-        BillCommand::Reverse { month, reason } => Ok((
-            vec![utility_bill::reversal(*month, reason)],
+        BillCommand::Reverse {
+            month,
+            reason,
+            consent,
+        } => Ok((
+            Plan::of([utility_bill::reversal(*month, reason)]),
+            *consent,
             tr!("utility bill for {} reversed", month),
         )),
     }

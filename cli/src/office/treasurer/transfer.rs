@@ -8,15 +8,14 @@ use wattle_formats::keys::SigningKey;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::units::Money;
 use wattle_office::plan::payment::{self, PaymentRequest};
-use wattle_office::plan::{DoubtCode, Plan, payout};
+use wattle_office::plan::payout;
 use wattle_words::shown;
 
 use super::args::TransferArgs;
 use crate::client::failure::Failure;
-use crate::client::output::Output;
 use crate::client::park::Park;
 use crate::client::records::if_available;
-use crate::client::{accounts, participant, review};
+use crate::client::{accounts, participant};
 
 /// The treasurer's view of the park.
 pub(super) struct Treasury<'a> {
@@ -27,57 +26,25 @@ pub(super) struct Treasury<'a> {
 }
 
 impl Treasury<'_> {
-    pub(super) fn deposit(
+    /// Compares a payout with the charges that have accrued, unless the user has allowed for them.
+    pub(super) fn check_payout(
         &self,
-        args: &TransferArgs,
-        output: &mut Output<'_>,
-    ) -> Result<Plan, Failure> {
-        let (request, office) = (self.request(args, true)?, self.park.office(self.registry));
-        let payer = if_available(accounts::customer(
-            &self.client,
-            request.participant,
-            office,
-        ))?;
-        self.confirm(
-            payment::deposit(&request, payer.as_ref(), office)?,
-            args,
-            output,
-        )
-    }
-
-    pub(super) fn payout(
-        &self,
-        args: &TransferArgs,
+        (payee, amount): (ParticipantId, Money),
         allow_unbilled: bool,
-        output: &mut Output<'_>,
-    ) -> Result<Plan, Failure> {
-        let request = self.request(args, false)?;
-        let plan = payout::plan(&request, self.park.office(self.registry))?;
-        let plan = self.confirm(plan, args, output)?;
-        if !allow_unbilled && !args.yes {
-            self.check_unbilled(request.participant, request.amount)?;
+    ) -> Result<(), Failure> {
+        if !allow_unbilled {
+            self.check_unbilled(payee, amount)?;
         }
-        self.warn_of_prepayments(request.participant, request.amount);
-        Ok(plan)
-    }
-
-    /// `--yes` does not confirm a repeated reference, so that a script can be run again safely.
-    fn confirm(
-        &self,
-        plan: Plan,
-        args: &TransferArgs,
-        output: &mut Output<'_>,
-    ) -> Result<Plan, Failure> {
-        let is_repeated = plan
-            .doubts
-            .iter()
-            .any(|it| it.code == DoubtCode::RepeatedReference);
-        review::plan(&plan, self.park, args.yes && !is_repeated, output)?;
-        Ok(plan)
+        self.warn_of_prepayments(payee, amount);
+        Ok(())
     }
 
     /// The node knows the references of the whole ledger, and the outbox those of pending events.
-    fn request(&self, args: &TransferArgs, is_deposit: bool) -> Result<PaymentRequest, Failure> {
+    pub(super) fn request(
+        &self,
+        args: &TransferArgs,
+        is_deposit: bool,
+    ) -> Result<PaymentRequest, Failure> {
         let participant = participant::find(self.registry, &args.participant)?;
         let mut request = PaymentRequest::new(participant, args.amount, &args.reference);
         (request.date, request.is_separate) = (args.date, args.again);

@@ -46,7 +46,7 @@ pub(super) fn register(
     let authority = authority.transpose()?;
     let id = record.id;
     let members = later_members(&park)?;
-    let recorded = park.submit(&park.key(REGISTRAR_KEY)?, Action::RegisterNode(record))?;
+    let recorded = park.submit_plain(&park.key(REGISTRAR_KEY)?, Action::RegisterNode(record))?;
     if recorded.check().is_ok() {
         let event = Box::new(recorded.event.clone());
         folder::write_new(
@@ -93,7 +93,7 @@ fn register_by_token(
     let mut registration = None;
     if nodes.iter().all(|node| node.record() != record) {
         let (park, members) = (Park::open(settings)?, later_members(&park)?);
-        let recorded = park.submit(&key, Action::RegisterNode(record))?;
+        let recorded = park.submit_plain(&key, Action::RegisterNode(record))?;
         recorded.check()?;
         let event = Box::new(recorded.event.clone());
         registration = Some(Admission::Registered { event, members }.to_file());
@@ -133,7 +133,7 @@ pub(super) fn finish_upgrade(settings: &Settings, output: &mut Output<'_>) -> Re
         .status
         .edition
         .ok_or_else(crate::client::restore::nodes_too_old)?;
-    park.submit(&park.key(REGISTRAR_KEY)?, Action::SetEdition(edition.node))?
+    park.submit_plain(&park.key(REGISTRAR_KEY)?, Action::SetEdition(edition.node))?
         .print(output)
 }
 
@@ -147,7 +147,7 @@ pub(super) fn set(
     let park = Park::open(settings)?;
     let node = NodeId(args.id);
     let action = Action::SetNodeStanding { node, standing };
-    let recorded = park.submit(&park.key(REGISTRAR_KEY)?, action)?;
+    let recorded = park.submit_plain(&park.key(REGISTRAR_KEY)?, action)?;
     if recorded.check().is_ok() {
         let registry = park.registry()?;
         for line in lines(&registry) {

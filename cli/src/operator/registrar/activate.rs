@@ -34,7 +34,7 @@ pub(crate) fn run(
         None => start.minus(1).last_of_month(park.offset()).next(),
     };
     let key = park.key(REGISTRAR_KEY)?;
-    let recorded = park.submit(
+    let recorded = park.submit_plain(
         &key,
         Action::ActivateRules {
             rules: RuleSet::Billing,
@@ -51,7 +51,11 @@ pub(crate) fn run(
         rules: RuleSet::Leases,
         from,
     };
-    if park.submit(&key, leases).and_then(|it| it.check()).is_ok() {
+    if park
+        .submit_plain(&key, leases)
+        .and_then(|it| it.check())
+        .is_ok()
+    {
         eprintln!(
             "{}",
             tr!("The lease rules apply from {}", park.interval_text(from))
@@ -119,7 +123,7 @@ fn prepare(
             setup,
             reason,
         };
-        park.submit(key, Action::AmendMeter(Box::new(amendment)))?
+        park.submit_follow_up(key, Action::AmendMeter(Box::new(amendment)))?
             .check()?;
     } else {
         let flags = "--mode periodic --profile PROFILE";

@@ -104,7 +104,7 @@ pub(crate) struct StartArgs {
     #[arg(long, value_name = "PERCENT", value_parser = wattle_words::amount::percent)]
     pub(crate) resale_cap: Option<u32>,
 
-    /// Accept an unusually high demand charge
+    /// Proceed despite warnings
     #[arg(long)]
     pub(crate) yes: bool,
 
@@ -136,7 +136,7 @@ pub(crate) struct RegistryImportArgs {
     #[arg(long)]
     pub(crate) no_passphrase: bool,
 
-    /// Proceed despite warnings about leases
+    /// Proceed despite warnings
     #[arg(long)]
     pub(crate) yes: bool,
 

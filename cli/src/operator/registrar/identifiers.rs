@@ -101,7 +101,7 @@ pub(super) fn run(
             new
         }
     };
-    park.submit(
+    park.submit_plain(
         &park.key(REGISTRAR_KEY)?,
         Action::SetIdentifiers(Box::new(new)),
     )?

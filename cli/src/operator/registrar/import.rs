@@ -12,6 +12,7 @@ use wattle_formats::event::Action;
 use wattle_formats::keys::{PublicKey, SigningKey};
 use wattle_formats::registration::{ParticipantId, Role};
 use wattle_market::interval::DeliveryInterval;
+use wattle_office::plan::Plan;
 use wattle_office::plan::tenants::{self, FIELDS, ListPlan, Planned, Sources, Start};
 use wattle_reports::account::Customer;
 use wattle_words::language::translated;
@@ -21,9 +22,12 @@ use crate::client::billing_rules::{move_in_reason, move_in_start};
 use crate::client::failure::Failure;
 use crate::client::output::Output;
 use crate::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY, meter_key};
+use crate::client::review::Confirmed;
+use crate::client::review::Consent;
+use crate::client::review::Gate;
 use crate::client::settings::Settings;
 use crate::client::time_argument::Moment;
-use crate::client::{accounts, layout, meter_file, review};
+use crate::client::{accounts, layout, meter_file};
 use keys::Keys;
 
 /// Registrations under one signature. A list can hold more, but who proves later that one of its
@@ -94,8 +98,20 @@ pub(super) fn run(
         work.warnings.push(super::start::without_main_meter());
     }
     meter_file::show(&work.warnings);
-    review::doubts(&work.doubts, settings, args.yes || args.dry_run)?;
-    output.doubts.append(&mut work.doubts);
+    let steps = || work.planned.iter().chain(&work.balances);
+    let mut plan = Plan::of(steps().map(|it| it.action.clone()));
+    plan.doubts = work.doubts.clone();
+    let labels = steps().map(|it| format!("{}, {}", tr!("line {}", it.line), it.what));
+    let key = match args.dry_run || work.planned.is_empty() {
+        true => treasurer.clone().or_else(|| office_key(park).ok()),
+        false => Some(park.key(REGISTRAR_KEY)?),
+    };
+    let gate = Gate::with_key(
+        (park, registry),
+        Consent::new(args.yes, args.dry_run),
+        key.clone(),
+    );
+    let confirmed = gate.for_items(labels.collect()).confirm(plan, output)?;
     let mut report = Report {
         known: work.known,
         items: Vec::new(),
@@ -103,24 +119,20 @@ pub(super) fn run(
         keys: Vec::new(),
         warnings: work.warnings.clone(),
     };
-    if args.dry_run {
-        report.items = work
-            .planned
-            .into_iter()
-            .chain(work.balances)
-            .map(|item| Item::new(item, None))
-            .collect();
-    } else {
+    if let Some(confirmed) = confirmed {
+        let (registrations, balances) = confirmed.split_at(work.planned.len());
         report.keys = keys.save(args.no_passphrase)?;
-        if !work.planned.is_empty() {
-            report.register(&work.planned, &park.key(REGISTRAR_KEY)?, park)?;
+        if let Some(key) = &key {
+            report.register((&work.planned, registrations), key, park)?;
         }
         if report.check().is_ok() {
             open_bands(&work, &keys, park)?;
             if let Some(treasurer) = &treasurer {
-                report.register(&work.balances, treasurer, park)?;
+                report.register((&work.balances, balances), treasurer, park)?;
             }
         }
+    } else {
+        report.items = steps().map(|item| Item::new(item.clone(), None)).collect();
     }
     output.print(&report, |writer| {
         for item in &report.items {
@@ -215,7 +227,8 @@ fn open_bands(work: &ListPlan, keys: &Keys<'_>, park: &Park<'_>) -> Result<(), F
         let own = keys.find(&meter_key(*meter))?.filter(is_own);
         let key = own.map_or_else(|| park.key(REGISTRAR_KEY), Ok)?;
         let action = wattle_office::plan::reading::opening(*read);
-        park.submit_readings((*meter, &key), action)?.check()?;
+        park.submit_follow_up(&key, action.entered_for(*meter))?
+            .check()?;
     }
     Ok(())
 }
@@ -255,17 +268,20 @@ impl Item {
 impl Report {
     fn register(
         &mut self,
-        planned: &[Planned],
+        (planned, mut confirmed): (&[Planned], &[Confirmed]),
         key: &SigningKey,
         park: &Park<'_>,
     ) -> Result<(), Failure> {
         let lists = planned.chunk_by(|a, b| a.registration().and(b.registration()).is_some());
         for part in lists.flat_map(|list| list.chunks(ITEMS_PER_EVENT)) {
+            let own = confirmed
+                .split_off(..part.len())
+                .expect("every step is confirmed");
             let action = match Vec::from_iter(part.iter().filter_map(Planned::registration)) {
-                items if items.is_empty() => part[0].action.clone(),
-                items => Action::Register(items),
+                items if items.is_empty() => own[0].clone(),
+                items => Confirmed::joined(own, items),
             };
-            let recorded = park.submit(key, action);
+            let recorded = action.sign(key, park);
             let recorded = recorded.map_err(|failure| match self.items.is_empty() {
                 true => failure,
                 false => failure.with_next(tr!(

@@ -14,6 +14,8 @@ use crate::client::failure::Failure;
 use crate::client::lease_terms::LeaseTerms;
 use crate::client::output::Output;
 use crate::client::park::{Park, REGISTRAR_KEY};
+use crate::client::review::Consent;
+use crate::client::review::Gate;
 use crate::client::review::{self, ReviewArgs};
 use crate::client::time_argument::Moment;
 
@@ -36,9 +38,8 @@ pub(crate) enum LeaseCommand {
         /// The bill's charges for energy alone, for tenants who pay for demand separately
         #[arg(long, value_name = "CNY", value_parser = amount::money)]
         energy_charge: Option<Money>,
-        /// Proceed despite warnings
-        #[arg(long)]
-        yes: bool,
+        #[command(flatten)]
+        consent: Consent,
     },
     /// List all leases
     List,
@@ -73,9 +74,10 @@ pub(super) fn run(
         LeaseCommand::Price {
             month,
             energy_charge,
-            yes,
+            consent,
         } => {
-            let client = park.private_client(park.key(REGISTRAR_KEY)?)?;
+            let key = park.key(REGISTRAR_KEY)?;
+            let client = park.private_client(key.clone())?;
             let status = client.billing(None)?.unwrap_or_default();
             let mut unclosed = status.months.iter();
             let month = unclosed.find(|it| month.is_none_or(|month| it.month == month));
@@ -91,8 +93,7 @@ pub(super) fn run(
                 .find(|(own, _)| *own == month.month);
             let exports = lines.map_or(Money::ZERO, |(_, lines)| lines.exports);
             let plan = price_month(month, (exports, *energy_charge), park.office(registry))?;
-            review::plan(&plan, park, *yes, output)?;
-            sign(plan, context, output)
+            Gate::with_key(context, *consent, key).run(plan, output)
         }
         LeaseCommand::List => output.print(&registry.leases(), |writer| {
             let table = wattle_reports::leases::table(registry, park.offset());
@@ -130,35 +131,12 @@ fn set(
     if count == 0 || !args.point.iter().all(exists) {
         return Err(Rejection::UnknownPoint.into());
     }
-    let ReviewArgs {
-        reason,
-        yes,
-        dry_run,
-    } = &args.review;
-    review::plan(&plan, park, *yes || *dry_run, output)?;
-    if let Some(reason) = reason {
+    if let Some(reason) = &args.review.reason {
         let dated = plan
             .actions
             .drain(..)
             .map(|it| review::dated(it, reason, park));
         plan.actions = dated.collect();
     }
-    if *dry_run {
-        plan.actions.clear();
-    }
-    sign(plan, context, output)
-}
-
-fn sign(
-    plan: Plan,
-    context @ (park, _): Context<'_>,
-    output: &mut Output<'_>,
-) -> Result<(), Failure> {
-    if plan.actions.is_empty() {
-        return output.print(&serde_json::json!({ "items": [] }), |writer| {
-            writeln!(writer, "{}", tr!("nothing was signed"))
-        });
-    }
-    let last = review::sign_all(plan.actions, &park.key(REGISTRAR_KEY)?, park)?;
-    last.map_or(Ok(()), |last| review::print(&last, context, output))
+    Gate::new(context, args.review.consent, REGISTRAR_KEY)?.run(plan, output)
 }

@@ -14,6 +14,7 @@ use crate::client::meter_setup::args::all_bands;
 use crate::client::output::Output;
 use crate::client::park::{Park, REGISTRAR_KEY};
 use crate::client::records::with_records;
+use crate::client::review::Gate;
 use crate::client::{question, review, values};
 
 pub(super) fn run(
@@ -46,12 +47,15 @@ pub(super) fn run(
         change.ratio = args
             .ratio
             .or_else(|| ask_ratio(change.old_ratio(records), park));
-        meter_change::plan(&change, office, records)
+        meter_change::replace(&change, office, records)
     })??;
-    review::plan(&plan, park, args.yes, output)?;
-    for action in plan.actions {
-        let is_replacement = matches!(action, Action::ReplaceMeter { .. });
-        let recorded = park.submit(&key, action)?;
+    let gate = Gate::with_key(context, args.consent, key.clone());
+    let Some(actions) = gate.confirm(plan, output)? else {
+        return review::print_unsigned(output);
+    };
+    for action in actions {
+        let is_replacement = matches!(action.action(), Action::ReplaceMeter { .. });
+        let recorded = action.sign(&key, park)?;
         match is_replacement {
             true => review::print(&recorded, context, output)?,
             false => recorded.check()?,

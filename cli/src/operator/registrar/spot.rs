@@ -12,12 +12,14 @@ use wattle_formats::spot::{SPOT_PRICES_MAX, SpotTerms};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::spot::SpotFormula;
 use wattle_market::units::Price;
-use wattle_office::plan::prices::least_spread;
+use wattle_office::plan::Plan;
 use wattle_words::{amount, shown};
 
 use crate::client::failure::{Exit, Failure};
 use crate::client::output::Output;
 use crate::client::park::{Park, REGISTRAR_KEY};
+use crate::client::review::Consent;
+use crate::client::review::Gate;
 use crate::client::review::{self, ReviewArgs};
 use crate::client::time_argument::Moment;
 use crate::client::{folder, formula, meter_file};
@@ -106,9 +108,8 @@ pub(crate) struct SpotPricesArgs {
     #[arg(long = "as", value_name = "OPTION")]
     pub(crate) words: Vec<String>,
 
-    /// Preview the prices without signing anything
-    #[arg(long)]
-    pub(crate) dry_run: bool,
+    #[command(flatten)]
+    pub(crate) consent: Consent,
 }
 
 pub(super) fn run(
@@ -118,7 +119,7 @@ pub(super) fn run(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let (action, args) = match command {
-        SpotCommand::Set(args) => (set(args, park, registry)?, &args.review),
+        SpotCommand::Set(args) => (set(args, park)?, &args.review),
         SpotCommand::End { from, review } => {
             let from = park.next_open(*from)?;
             (Action::SetSpotTerms { from, terms: None }, review)
@@ -128,7 +129,7 @@ pub(super) fn run(
     review::submit(action, args, (park, registry), output)
 }
 
-fn set(args: &SpotSetArgs, park: &Park<'_>, registry: &Registry) -> Result<Action, Failure> {
+fn set(args: &SpotSetArgs, park: &Park<'_>) -> Result<Action, Failure> {
     let mut tariffs = args.tariff.clone();
     tariffs.sort_by_key(|(id, _)| *id);
     let terms = SpotTerms {
@@ -147,17 +148,6 @@ fn set(args: &SpotSetArgs, park: &Park<'_>, registry: &Registry) -> Result<Actio
         )
     })?;
     let from = park.next_open(args.from)?;
-    let wheeling = registry.price_schedule(&park.genesis).terms(from).wheeling;
-    if least_spread(&terms) <= wheeling {
-        eprintln!(
-            "{}",
-            tr!(
-                "warning: the wheeling charge ({wheeling}) is at least the spread between retail \
-                 and feed-in prices, so the surplus pool will rarely trade",
-                wheeling
-            )
-        );
-    }
     Ok(Action::SetSpotTerms {
         from,
         terms: Some(terms),
@@ -183,26 +173,15 @@ fn prices(
     meter_file::show(&table.how);
     check(&table, registry, park)?;
     eprintln!("{}", told(&table, park));
-    if args.dry_run {
-        return Ok(());
-    }
-    let key = park.key(REGISTRAR_KEY)?;
-    let mut last = None;
-    for (first, prices) in runs(&table) {
-        let action = Action::SetSpotPrices {
+    let actions = runs(&table)
+        .into_iter()
+        .map(|(first, prices)| Action::SetSpotPrices {
             first,
             prices,
             is_estimate: args.estimate,
             source: args.source.clone(),
-        };
-        let recorded = park.submit(&key, action)?;
-        recorded.check()?;
-        last = Some(recorded);
-    }
-    match last {
-        Some(recorded) => recorded.print(output),
-        None => Ok(()),
-    }
+        });
+    Gate::new((park, registry), args.consent, REGISTRAR_KEY)?.run(Plan::of(actions), output)
 }
 
 /// How the table was read.

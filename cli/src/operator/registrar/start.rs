@@ -10,6 +10,7 @@ use wattle_formats::event::Action;
 use wattle_formats::record::RECORD_EDITION;
 use wattle_market::grid_bill::GridTerms;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_office::plan::Plan;
 use wattle_office::plan::prices::Prices;
 use wattle_reports::comparison::real_bills_notice;
 use wattle_words::shown;
@@ -20,6 +21,8 @@ use crate::client::failure::{Exit, Failure};
 use crate::client::output::Output;
 use crate::client::park::{Park, REGISTRAR_KEY};
 use crate::client::published;
+use crate::client::review::Consent;
+use crate::client::review::Gate;
 use crate::client::review::dated;
 use crate::client::start_plan::{describe, is_billing, plan};
 
@@ -91,24 +94,26 @@ pub(super) fn run(
             );
         }
     }
-    for action in planned.iter().filter_map(|(_, action)| action.as_ref()) {
-        if matches!(action, Action::SetMonthClose { .. })
-            && (args.demand.is_some() || args.fee.is_some())
-        {
-            crate::client::review::prices(
-                action,
-                park,
-                registry,
-                args.yes || args.dry_run,
-                output,
-            )?;
-        }
-    }
     let has_work = planned.iter().any(|(_, action)| action.is_some());
-    let key = match has_work && !args.dry_run {
-        true => Some(park.key(REGISTRAR_KEY)?),
-        false => None,
+    let key = match args.dry_run {
+        true => park.key(REGISTRAR_KEY).ok(),
+        false => has_work.then(|| park.key(REGISTRAR_KEY)).transpose()?,
     };
+    let (labels, actions): (Vec<_>, Vec<_>) = planned
+        .iter()
+        .filter_map(|(what, action)| Some((what.clone(), action.clone()?)))
+        .unzip();
+    let actions = actions.into_iter().map(|action| match action {
+        Action::SetCalendar(_) if past.is_some() => action.backdate(&move_in_reason()),
+        _ if past.is_some() => dated(action, &move_in_reason(), park),
+        _ => action,
+    });
+    let consent = Consent::new(args.yes, args.dry_run);
+    let gate = Gate::with_key((park, registry), consent, key.clone()).for_items(labels);
+    let mut confirmed = gate
+        .confirm(Plan::of(actions), output)?
+        .into_iter()
+        .flatten();
     for (what, action) in planned {
         let from = match action {
             Some(Action::ActivateRules { from, .. } | Action::SetPriceBounds { from, .. }) => from,
@@ -121,7 +126,8 @@ pub(super) fn run(
             from: action.as_ref().map(|_| from),
             outcome: None,
         };
-        match (action, &key) {
+        let signable = action.as_ref().and_then(|_| confirmed.next());
+        match (action, signable.zip(key.as_ref())) {
             (None, _) => {}
             // Nodes accept these actions only while they can confirm each other's versions.
             (Some(action), Some(_))
@@ -139,14 +145,9 @@ pub(super) fn run(
             (Some(_), None) => {
                 step.told = tr!("{0}: would take effect at {since}", step.what, since)
             }
-            (Some(action), Some(key)) => {
+            (Some(action), Some((signable, key))) => {
                 let is_optional = is_billing(&action) || matches!(action, Action::SetEdition(_));
-                let action = match action {
-                    Action::SetCalendar(_) if past.is_some() => action.backdate(&move_in_reason()),
-                    _ if past.is_some() => dated(action, &move_in_reason(), park),
-                    _ => action,
-                };
-                let recorded = match park.submit(key, action) {
+                let recorded = match signable.sign(key, park) {
                     // Older nodes reject it before it enters the ledger.
                     Err(Failure::Told(told)) if is_optional && told.exit == Exit::Refused => {
                         eprintln!(

@@ -251,7 +251,7 @@ impl Wanted {
         };
         let legs: Vec<_> = self.asked.needed.iter().map(leg).collect();
         let action = block_placement(PointId(point), &legs, Money(-self.cents * CENT));
-        let recorded = park.submit(&key, action)?;
+        let recorded = park.submit_follow_up(&key, action)?;
         let energy: i64 = self.asked.needed.values().sum();
         let text = tr!(
             "day-ahead bid for {0} kWh, costing at most {1}",

@@ -45,7 +45,7 @@ pub(super) fn place(
         limit: order.limit,
     };
     let action = placement(&[item], Execution::default());
-    let recorded = park.submit(&park.key(TENANT_KEY)?, action)?;
+    let recorded = park.submit_follow_up(&park.key(TENANT_KEY)?, action)?;
     let (energy, limit) = (
         shown::kwh(order.quantity.0.into()),
         shown::price(order.limit),

@@ -11,7 +11,8 @@ use super::{not_open, now, open_orders};
 use crate::client::failure::Failure;
 use crate::client::output::Output;
 use crate::client::park::{Park, TENANT_KEY};
-use crate::client::review;
+use crate::client::review::Consent;
+use crate::client::review::Gate;
 
 /// Another quantity or limit for an open order; what is not named stays.
 pub(super) fn change(
@@ -40,7 +41,7 @@ pub(super) fn change(
         .balance(park.holder(&key.public())?)?;
     let mut trader = Trader::new(&now, None);
     trader.funds = Some((&orders, balance.available));
-    let mut plan = planner::change(
+    let plan = planner::amend(
         vec![OrderChange {
             order,
             quantity,
@@ -49,8 +50,7 @@ pub(super) fn change(
         trader,
         park.office(&registry),
     );
-    review::plan(&plan, park, args.yes, output)?;
-    park.submit(&key, plan.actions.remove(0))?.print(output)
+    Gate::with_key((park, &registry), Consent::new(args.yes, false), key).run(plan, output)
 }
 
 /// All open orders that are not firm, of one point or interval where it is named.
@@ -74,7 +74,7 @@ pub(super) fn cancel_all(
         Ok(meant.count())
     };
     let before = count()?;
-    park.submit(&key, planner::cancel_all(point, interval))?
+    park.submit_plain(&key, planner::cancel_all(point, interval))?
         .print(output)?;
     let stay = count()?;
     let taken = before.saturating_sub(stay);

@@ -8,6 +8,7 @@ use wattle_market::units::Price;
 use wattle_words::amount;
 
 use crate::client::park::WhoArgs;
+use crate::client::review::Consent;
 use crate::client::schedule;
 
 /// `wattle pool …`.
@@ -55,6 +56,8 @@ pub(crate) struct PoolSetArgs {
     /// Maximum buying price, in CNY/kWh [default: any price that is cheaper than the grid]
     #[arg(long, value_name = "PRICE", value_parser = amount::price)]
     pub(crate) bid_limit: Option<Price>,
+    #[command(flatten)]
+    pub(crate) consent: Consent,
 }
 
 /// `wattle pool schedule`.
@@ -78,4 +81,6 @@ pub(crate) struct PoolScheduleArgs {
     /// Delete the schedule, so that the standing instruction always applies
     #[arg(long, group = "schedule")]
     pub(crate) clear: bool,
+    #[command(flatten)]
+    pub(crate) consent: Consent,
 }

@@ -1,12 +1,14 @@
 //! `wattle pool schedule`: how a point takes part in the pool by weekday and time of day.
 
 use wattle_formats::event::Action;
+use wattle_office::plan::Plan;
 
 use super::args::PoolScheduleArgs;
 use crate::client::failure::Failure;
 use crate::client::output::Output;
 use crate::client::park::{Park, TENANT_KEY};
 use crate::client::point::own_point;
+use crate::client::review::Gate;
 use crate::client::schedule;
 use crate::client::settings::Settings;
 
@@ -27,5 +29,5 @@ pub(crate) fn run(
         point: own_point(args.point, settings)?,
         entries,
     };
-    park.submit(&park.key(TENANT_KEY)?, action)?.print(output)
+    Gate::new((&park, &park.registry()?), args.consent, TENANT_KEY)?.run(Plan::of([action]), output)
 }

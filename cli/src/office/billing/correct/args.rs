@@ -11,6 +11,7 @@ use wattle_words::amount;
 use crate::client::export::ExportArgs;
 use crate::client::lease_terms::LeaseTerms;
 use crate::client::meter_setup::args::band_register;
+use crate::client::review::Consent;
 use crate::client::tariff_file::TariffPrices;
 use crate::client::time_argument::Moment;
 use crate::client::values::demand;
@@ -152,10 +153,6 @@ pub(crate) struct CorrectArgs {
     /// The reason, which tenants and the regulator see
     #[arg(long)]
     pub(crate) reason: String,
-    /// Proceed despite warnings
-    #[arg(long)]
-    pub(crate) yes: bool,
-    /// Show the change without signing it
-    #[arg(long)]
-    pub(crate) dry_run: bool,
+    #[command(flatten)]
+    pub(crate) consent: Consent,
 }

@@ -14,13 +14,12 @@ use wattle_formats::hash::Hash;
 use wattle_formats::record::Record;
 use wattle_market::grid_bill::GridLines;
 use wattle_market::interval::LocalMonth;
-use wattle_office::plan::correction::{Pricing, sequence};
+use wattle_office::plan::correction::{Earlier, Pricing, sequence};
 use wattle_office::plan::note::standing;
 use wattle_words::document::Document;
 use wattle_words::shown;
 use wattle_words::table::Table;
 
-use super::inputs::Earlier;
 use crate::client::export::{Export, ExportArgs, worth};
 use crate::client::failure::{Exit, Failure};
 use crate::client::output::{Output, PageFormat};
@@ -91,11 +90,8 @@ pub(super) fn run(args: &ExportArgs, output: &mut Output<'_>) -> Result<(), Fail
     }
     let all = standing(&log.notes);
     let earlier = Earlier::of(sequence(all.iter().copied()), &mut |hash| {
-        Ok(log
-            .records
-            .get(&hash)
-            .and_then(|records| Record::correction(records, hash)))
-    })?;
+        Record::correction(log.records.get(&hash)?, hash)
+    });
     let is_checked =
         |note: &&Note| note.evidence == Hash::ZERO || earlier.evidence.contains(&note.evidence);
     let (notes, manual): (Vec<&Note>, Vec<&Note>) = all.into_iter().partition(is_checked);

@@ -1,4 +1,4 @@
-//! Turns the command line into a correction, and checks its values as their first entry was.
+//! Turns the command line into a correction, and describes it.
 
 use tr::tr;
 use wattle_client::Client;
@@ -8,7 +8,7 @@ use wattle_formats::rejection::Rejection;
 use wattle_market::point::PointId;
 use wattle_office::plan::Plan;
 use wattle_office::plan::correction::{Correction, Input};
-use wattle_office::plan::lease::{LeasePlanner, LeasePricing};
+use wattle_office::plan::lease::LeasePricing;
 use wattle_office::plan::prices::Prices;
 use wattle_office::plan::reading::{self, ReadingRequest};
 
@@ -17,29 +17,17 @@ use super::args::{CorrectArgs, CorrectCommand};
 use crate::client::billing_rules::{self, installed, period, rules};
 use crate::client::failure::Failure;
 use crate::client::meter_setup::args::all_bands;
-use crate::client::output::Output;
-use crate::client::records::with_client;
+
+use crate::client::participant;
 use crate::client::tariff_file::tariff_prices;
-use crate::client::{participant, review};
 
 pub(super) fn parse<'a>(
     command: &'a CorrectCommand,
     client: &Client,
     (park, registry): Context<'_>,
-    output: &mut Output<'_>,
-) -> Result<(Correction, &'a CorrectArgs), Failure> {
+) -> Result<(Correction, Plan, &'a CorrectArgs), Failure> {
     let billing = rules(registry)?;
     let start = |month| period(month, park).map(|(first, last)| first.max(billing.from.min(last)));
-    let mut show = |prices: Prices, from, args: &CorrectArgs| {
-        let (action, yes) = (prices.action(from), args.yes || args.dry_run);
-        let reviewed = wattle_office::plan::prices::review(&action, park.office(registry));
-        let shown = reviewed.map(|(mut change, doubts)| {
-            // The next version may be that of an earlier correction, which this one does replace.
-            change.until = None;
-            review::show_prices((change, doubts), &action, (park, registry), yes, output)
-        });
-        shown.transpose()
-    };
     let point = |id: u32| {
         let mut points = registry.points.iter().map(|row| &row.point);
         points
@@ -63,9 +51,7 @@ pub(super) fn parse<'a>(
             let mut request = ReadingRequest::new(meter, time, Some(*register));
             band.iter()
                 .for_each(|(band, register)| request.bands[*band] = Some(*register));
-            plan = with_client((park, registry), client, |records| {
-                reading::review(&request, park.office(registry), records)
-            })?;
+            plan = reading::preview(&request, park.office(registry));
             let read = BillingRead {
                 interval: time.minus(1),
                 register: *register,
@@ -94,12 +80,6 @@ pub(super) fn parse<'a>(
                 ));
             }
             let from = start(*month)?.max(point.from);
-            LeasePlanner::new(park.office(registry))?.add(
-                (point, from),
-                Some(&change),
-                &mut plan,
-            )?;
-            plan.notes.clear();
             (from, Input::Lease(point.id, change), options)
         }
         CorrectCommand::SubMeter {
@@ -154,7 +134,7 @@ pub(super) fn parse<'a>(
         } => {
             let from = from.first(park.clock())?;
             let (_, prices) = tariff_prices(prices, from, park, registry)?;
-            show(prices.clone(), from, options)?;
+
             let input = match prices {
                 Prices::Tariff(tariff, prices) => Input::Tariff(tariff, prices),
                 Prices::CalendarTariff(tariff, prices) => Input::CalendarTariff(tariff, prices),
@@ -168,10 +148,6 @@ pub(super) fn parse<'a>(
             options,
         } => {
             let from = start(*month)?;
-            let row = registry.month_terms.iter().rfind(|row| row.from <= from);
-            let mut terms = row.ok_or(Rejection::MonthNotClosed)?.terms;
-            terms.prices.demand = demand.0;
-            show(Prices::Monthly(terms), from, options)?;
             (from, Input::DemandPrice { price: demand.0 }, options)
         }
         CorrectCommand::Readings {
@@ -195,7 +171,7 @@ pub(super) fn parse<'a>(
             (start(*month)?, Input::UtilityBill(*month), options)
         }
     };
-    review::plan(&plan, park, args.yes || args.dry_run, output)?;
+
     let mut correction = Correction::new(from, args.through, input);
     correction.keeps_demand = matches!(
         command,
@@ -204,5 +180,5 @@ pub(super) fn parse<'a>(
             ..
         }
     );
-    Ok((correction, args))
+    Ok((correction, plan, args))
 }

@@ -10,6 +10,7 @@ use wattle_reports::payment::Date;
 use wattle_words::amount;
 
 use crate::client::output::ReportFormat;
+use crate::client::review::Consent;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum DocumentCommand {
@@ -91,11 +92,15 @@ pub(crate) enum PaymentCommand {
         entry: u64,
         #[command(flatten)]
         change: PaymentChange,
+        #[command(flatten)]
+        consent: Consent,
     },
     /// Cancel a payment that was recorded in error or returned by the bank
     Reverse {
         /// The payment's entry number
         entry: u64,
+        #[command(flatten)]
+        consent: Consent,
     },
 }
 

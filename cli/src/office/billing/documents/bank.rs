@@ -17,6 +17,7 @@ use super::args::BankArgs;
 use crate::client::failure::{Exit, Failure};
 use crate::client::output::Output;
 use crate::client::park::{Park, TREASURER_KEY};
+use crate::client::review::{Confirmed, Consent, Gate};
 use crate::client::{layout, meter_file, participant};
 
 pub(super) fn run(
@@ -58,11 +59,25 @@ pub(super) fn run(
         .flat_map(|customer| customer.payments());
     let mut known: Vec<u64> = payments.map(|payment| payment.leaf).collect();
     let mut last = tr!("nothing was sent");
+    let is_new = |row: &Row| row.status == Status::New;
+    let labels = rows
+        .iter()
+        .filter(|it| is_new(it))
+        .map(|it| tr!("line {}", it.line));
+    let gate = Gate::with_key(
+        (park, &books.registry),
+        Consent::new(false, args.dry_run),
+        key.clone(),
+    );
+    let confirmed = gate
+        .for_items(labels.collect())
+        .confirm(bank::plan(&rows), output)?;
     let mut new = rows
         .iter_mut()
-        .filter(|row| row.status == Status::New && !args.dry_run);
+        .filter(|it| is_new(it))
+        .zip(confirmed.into_iter().flatten());
     let sent =
-        new.try_for_each(|row| record(row, &books, &key, &mut known).map(|text| last = text));
+        new.try_for_each(|step| record(step, &books, &key, &mut known).map(|text| last = text));
     print(&rows, &books, &last, output)?;
     sent?;
     let open: Vec<&Row> = rows.iter().filter(|row| row.needs_decision()).collect();
@@ -81,16 +96,14 @@ pub(super) fn run(
 }
 
 fn record(
-    row: &mut Row,
+    (row, deposit): (&mut Row, Confirmed),
     books: &Books<'_>,
     key: &SigningKey,
     known: &mut Vec<u64>,
 ) -> Result<String, Failure> {
     let (participant, amount) = (row.participant.expect("a new row is matched"), row.amount);
     let reference = payment::reference(&row.reference, Some(row.date));
-    let recorded = books
-        .park
-        .submit(key, row.deposit().expect("the row is new"))?;
+    let recorded = deposit.sign(key, books.park)?;
     let refusal = recorded.outcome.first_refusal().map(|(_, item)| item.code);
     if refusal == Some(Rejection::DepositRepeated.code()) {
         row.status = Status::Duplicate;
@@ -108,7 +121,7 @@ fn record(
     {
         books
             .park
-            .submit(key, reversal(participant, amount, leaf, row.date))?
+            .submit_follow_up(key, reversal(participant, amount, leaf, row.date))?
             .check()?;
         (row.status, row.entry) = (Status::Duplicate, Some(first.leaf));
     }

@@ -16,6 +16,7 @@ use crate::client::failure::Failure;
 use crate::client::output::Output;
 use crate::client::park::{Park, TREASURER_KEY};
 use crate::client::participant;
+use crate::client::review::{self, Consent, Gate};
 
 #[derive(Serialize)]
 struct Listed<'a> {
@@ -32,8 +33,14 @@ pub(super) fn run(
 ) -> Result<(), Failure> {
     match command {
         PaymentCommand::List { participant } => list(participant.as_deref(), park, output),
-        PaymentCommand::Correct { entry, change } => correct(*entry, Some(change), park, output),
-        PaymentCommand::Reverse { entry } => correct(*entry, None, park, output),
+        PaymentCommand::Correct {
+            entry,
+            change,
+            consent,
+        } => correct((*entry, *consent), Some(change), park, output),
+        PaymentCommand::Reverse { entry, consent } => {
+            correct((*entry, *consent), None, park, output)
+        }
     }
 }
 
@@ -85,13 +92,15 @@ fn list(name: Option<&str>, park: &Park<'_>, output: &mut Output<'_>) -> Result<
 }
 
 fn correct(
-    entry: u64,
+    (entry, consent): (u64, Consent),
     change: Option<&PaymentChange>,
     park: &Park<'_>,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let key = park.key(TREASURER_KEY)?;
-    park.send_waiting(&key)?;
+    if !consent.dry_run {
+        park.send_waiting(&key)?;
+    }
     let books = Books::fetch(park, key.clone())?;
     let replacement = change.map(|change| {
         let mut new = Replacement::default();
@@ -109,8 +118,13 @@ fn correct(
         park.office(&books.registry),
     )?;
     let (mut outcomes, mut lines) = (Vec::new(), Vec::new());
-    for (action, (account, change)) in plan.actions.into_iter().zip(plan.preview) {
-        let recorded = park.submit(&key, action)?;
+    let steps = plan.preview.clone();
+    let gate = Gate::with_key((park, &books.registry), consent, key.clone());
+    let Some(actions) = gate.confirm(plan, output)? else {
+        return review::print_unsigned(output);
+    };
+    for (action, (account, change)) in actions.into_iter().zip(steps) {
+        let recorded = action.sign(&key, park)?;
         recorded.check()?;
         lines.push(printable(&format!(
             "{}: {account}, {change}",

@@ -7,6 +7,7 @@ use tr::tr;
 use wattle_market::units::WattHours;
 use wattle_words::amount;
 
+use crate::client::review::Consent;
 use crate::client::time_argument::Moment;
 
 /// `wattle reading …`.
@@ -129,7 +130,6 @@ pub(crate) struct SubmitArgs {
     #[arg(long, value_name = "TIME")]
     pub(crate) at: Option<Moment>,
 
-    /// Proceed despite warnings
-    #[arg(long)]
-    pub(crate) yes: bool,
+    #[command(flatten)]
+    pub(crate) consent: Consent,
 }

@@ -3,6 +3,7 @@
 use tr::tr;
 use wattle_client::api::Registry;
 use wattle_files::Series;
+use wattle_formats::event::Action;
 use wattle_formats::keys::SigningKey;
 use wattle_formats::registration::{MeterId, Role};
 use wattle_office::plan::demand::{DemandEntry, of_registers};
@@ -11,46 +12,71 @@ use wattle_office::readings::demand::{Demand, Status, registers};
 use crate::client::failure::Failure;
 use crate::client::park::{Park, REGISTRAR_KEY};
 use crate::client::records::with_records;
+use crate::client::review::Confirmed;
 
-pub(super) fn enter<'a>(
-    all: impl Iterator<Item = (MeterId, &'a Series, &'a SigningKey)>,
-    dry_run: bool,
-    (park, registry): (&Park<'_>, &Registry),
-) -> Result<Vec<Demand>, Failure> {
-    let is_registrar =
-        |key: &SigningKey| matches!(park.role_of(&key.public()), Ok(Role::Registrar));
-    let registrar = std::cell::LazyCell::new(|| park.key(REGISTRAR_KEY).ok().filter(is_registrar));
-    let mut demands = Vec::new();
-    for (id, series, key) in all {
-        let values: Vec<_> = registers(series).collect();
-        if values.is_empty() {
-            continue;
-        }
-        let entries = with_records(
-            (park, registry),
-            registrar.as_ref().unwrap_or(key),
-            |records| of_registers(values, id, park.office(registry), records),
-        )?;
-        for DemandEntry {
-            mut demand,
-            point,
-            action,
-            ..
-        } in entries
-        {
-            match (point, &*registrar) {
-                (Some(_), None) => demand.status = Status::NoKey,
-                (_, Some(key)) => {
-                    if let Some(action) = action.filter(|_| !dry_run) {
-                        park.submit(key, action)?.check()?;
-                    }
+/// The registers of a sheet, and the registrar's key if it is at hand.
+pub(super) struct Demands {
+    entries: Vec<(MeterId, DemandEntry)>,
+    pub(super) registrar: Option<SigningKey>,
+}
+
+impl Demands {
+    pub(super) fn plan<'a>(
+        all: impl Iterator<Item = (MeterId, &'a Series, &'a SigningKey)>,
+        context @ (park, registry): (&Park<'_>, &Registry),
+    ) -> Result<Demands, Failure> {
+        let all: Vec<_> = all
+            .filter(|(_, series, _)| registers(series).next().is_some())
+            .collect();
+        let is_registrar =
+            |key: &SigningKey| matches!(park.role_of(&key.public()), Ok(Role::Registrar));
+        let registrar = all
+            .first()
+            .and_then(|_| park.key(REGISTRAR_KEY).ok().filter(is_registrar));
+        let mut entries = Vec::new();
+        for (id, series, key) in all {
+            let own = with_records(context, registrar.as_ref().unwrap_or(key), |records| {
+                of_registers(registers(series), id, park.office(registry), records)
+            })?;
+            for mut entry in own {
+                if entry.point.is_some() && registrar.is_none() {
+                    (entry.demand.status, entry.action) = (Status::NoKey, None);
                 }
-                (None, None) => {}
+                entries.push((id, entry));
             }
-            let outcome = match demand.status.outcome() {
-                _ if demand.status == Status::Entered && !dry_run => tr!("entered"),
-                Ok(outcome) => outcome,
-                Err(reason) => tr!(
+        }
+        Ok(Demands { entries, registrar })
+    }
+
+    /// The actions to sign, with their meters.
+    pub(super) fn actions(&self) -> impl Iterator<Item = (MeterId, Action)> {
+        self.entries
+            .iter()
+            .filter_map(|(id, it)| Some((*id, it.action.clone()?)))
+    }
+
+    /// Signs the confirmed [`Demands::actions`], except those of meters with rejected readings.
+    pub(super) fn enter(
+        self,
+        confirmed: &mut dyn Iterator<Item = Confirmed>,
+        is_rejected: impl Fn(MeterId) -> bool,
+        park: &Park<'_>,
+    ) -> Result<Vec<Demand>, Failure> {
+        let mut demands = Vec::new();
+        for (id, DemandEntry { demand, action, .. }) in self.entries {
+            let signable = action
+                .and_then(|_| confirmed.next())
+                .zip(self.registrar.as_ref());
+            if is_rejected(id) {
+                continue;
+            }
+            let outcome = match (signable, demand.status.outcome()) {
+                (Some((action, key)), _) => {
+                    action.sign(key, park)?.check()?;
+                    tr!("entered")
+                }
+                (None, Ok(outcome)) => outcome,
+                (None, Err(reason)) => tr!(
                     "NOT entered: {}; the registrar can enter the correct value with wattle \
                      metering demand",
                     reason
@@ -59,6 +85,6 @@ pub(super) fn enter<'a>(
             eprintln!("{}", demand.describe(&outcome));
             demands.push(demand);
         }
+        Ok(demands)
     }
-    Ok(demands)
 }

@@ -12,24 +12,30 @@ use wattle_formats::keys::SigningKey;
 use wattle_formats::registration::MeterId;
 use wattle_market::interval::DeliveryInterval;
 use wattle_office::layout::Attempt;
+use wattle_office::plan::Plan;
 use wattle_office::plan::import as planner;
 use wattle_office::plan::import::ImportPreview;
 use wattle_office::readings::demand::Demand;
 use wattle_office::readings::meters::{Mapping, check_identity, drop_idle_exports};
-use wattle_office::readings::{Counts, Import};
+use wattle_office::readings::{self, Counts, Import};
+use wattle_office::review::Effect;
 use wattle_words::table::Table;
 
 use super::args::ImportArgs;
+use super::demand::Demands;
+use super::meters;
 use super::profile::Profile;
 use super::remedy::remedy;
-use super::{demand, meters};
 use crate::client::failure::{Exit, Failure};
 use crate::client::output::Output;
 use crate::client::park::Park;
 use crate::client::records::{self, with_records};
+use crate::client::review::Confirmed;
+use crate::client::review::Consent;
+use crate::client::review::Gate;
 use crate::client::stage::outcome_stage;
 use crate::client::verified::progress;
-use crate::client::{layout, meter_file, review};
+use crate::client::{layout, meter_file};
 use crate::office::metering::typed_reading::waiting;
 
 /// What became of a series.
@@ -62,6 +68,8 @@ struct Report {
     flags: Vec<String>,
     meters: Vec<Imported>,
     demands: Vec<Demand>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    effect: Option<Effect>,
     /// The entry of the last list that was sent.
     last: Option<EventOutcome>,
     #[serde(skip)]
@@ -152,8 +160,11 @@ fn record(
             key,
         ));
     }
-    let (mut previews, mut doubts) = (Vec::new(), Vec::new());
+    let (mut previews, mut plans) = (Vec::new(), Vec::new());
     for (import, key) in &all {
+        if !args.dry_run {
+            park.send_waiting(key).map_err(go_on)?;
+        }
         let (known, pending) = (
             reported(import, key, park).map_err(go_on)?,
             waiting(park, import.meter, key)?,
@@ -167,48 +178,67 @@ fn record(
                 records,
             )
         });
-        let preview = preview.map_err(go_on)??;
-        for mut doubt in preview.doubts.iter().cloned() {
-            doubt.text = tr!(
-                "meter {0} ({1}): {2}",
-                import.meter,
-                preview.owner,
-                doubt.text
-            );
-            doubts.push(doubt);
-        }
-        previews.push(preview);
+        previews.push(preview.map_err(go_on)??);
+        plans.push(import.plan(&known, &pending)?);
     }
     show_usage(all.iter().map(|(import, _)| import.meter).zip(&previews))?;
-    review::doubts(&doubts, park.settings, args.yes || args.dry_run)?;
+    let agreeing = all
+        .iter()
+        .zip(&plans)
+        .filter(|(_, plan)| plan.counts.differing == 0);
+    let agreeing = agreeing.map(|((import, key), _)| (import.meter, import.series, key));
+    let demands = Demands::plan(agreeing, (park, &registry))?;
+
+    let readings = all.iter().zip(&plans).flat_map(|((import, _), plan)| {
+        plan.events
+            .iter()
+            .map(|(action, _)| (import.meter, action.clone().entered_for(import.meter)))
+    });
+    let steps = readings.chain(demands.actions());
+    let (labels, actions): (Vec<_>, Vec<_>) = steps
+        .map(|(meter, action)| (tr!("meter {}", meter), action))
+        .unzip();
+    let keys = all.iter().map(|(import, key)| (import.meter, key.clone()));
+    let consent = Consent::new(args.yes, args.dry_run);
+    let gate = Gate::with_key((park, &registry), consent, demands.registrar.clone());
+    let gate = gate.with_meter_keys(keys.collect()).for_items(labels);
+    // The report has each meter's doubts, and the JSON of several files is a list of reports.
+    let mut shown = Output::new(false, io::sink());
+    let confirmed = gate.confirm(Plan::of(actions), &mut shown).map_err(go_on)?;
+    let mut confirmed = confirmed.into_iter().flatten();
     if let Some(path) = &args.save_profile {
         profile.save(
             path,
             all.iter().map(|(import, _)| (import.series, import.meter)),
         )?;
     }
+
     let mut report = Report {
         dry_run: args.dry_run,
         how: file.how.clone(),
         flags,
         meters: Vec::new(),
         demands: Vec::new(),
+        effect: shown.effect.take(),
         last: None,
         problems: Vec::new(),
     };
-    let mut shown = progress(if args.dry_run { "compared" } else { "imported" });
-    for (done, ((import, key), preview)) in all.iter().zip(previews).enumerate() {
-        let imported = report.import((import, preview), key, park).map_err(go_on)?;
-        report.meters.push(imported);
-        let (done, of) = (done as u64 + 1, all.len() as u64);
-        shown(Progress { done, of });
+    let mut advance = progress(if args.dry_run { "compared" } else { "imported" });
+    for (((import, key), mut preview), plan) in all.iter().zip(previews).zip(plans) {
+        preview.doubts.clone_from(&shown.doubts);
+        preview.doubts.retain(|it| it.meter == Some(import.meter));
+        let imported = report.import((import, preview, plan), (&mut confirmed, key), park);
+        report.meters.push(imported.map_err(go_on)?);
+        let (done, of) = (report.meters.len() as u64, all.len() as u64);
+        advance(Progress { done, of });
     }
-    let clean = all
-        .iter()
-        .zip(&report.meters)
-        .filter(|(_, done)| done.refused + done.counts.differing == 0);
-    let clean = clean.map(|((import, key), _)| (import.meter, import.series, key));
-    report.demands = demand::enter(clean, args.dry_run, (park, &registry))?;
+    let is_rejected = |id| {
+        report
+            .meters
+            .iter()
+            .any(|it| it.meter == id && it.refused > 0)
+    };
+    report.demands = demands.enter(&mut confirmed, is_rejected, park)?;
     Ok(report)
 }
 
@@ -267,17 +297,10 @@ impl Report {
     /// Sends what one meter has still to report.
     fn import(
         &mut self,
-        (import, preview): (&Import<'_>, ImportPreview),
-        key: &SigningKey,
+        (import, preview, plan): (&Import<'_>, ImportPreview, readings::Planned),
+        (confirmed, key): (&mut dyn Iterator<Item = Confirmed>, &SigningKey),
         park: &Park<'_>,
     ) -> Result<Imported, Failure> {
-        if !self.dry_run {
-            park.send_waiting(key)?;
-        }
-        let plan = import.plan(
-            &reported(import, key, park)?,
-            &waiting(park, import.meter, key)?,
-        )?;
         meter_file::show(&plan.notes);
         for problem in plan.problems {
             self.problem(Exit::Failure, problem.what, remedy(problem.cause));
@@ -292,11 +315,8 @@ impl Report {
             recorded: 0,
             refused: 0,
         };
-        if self.dry_run {
-            return Ok(imported);
-        }
-        for (action, list) in plan.events {
-            let recorded = park.submit_readings((import.meter, key), action)?;
+        for ((_, list), action) in plan.events.into_iter().zip(confirmed) {
+            let recorded = action.sign(key, park)?;
             let items = recorded.outcome.items.iter();
             let accepted = items.filter(|item| item.is_accepted()).count();
             imported.recorded += accepted;

@@ -11,6 +11,7 @@ use wattle_words::amount::{self, percent};
 
 use crate::client::meter_setup::args::MeterRatioArgs;
 use crate::client::meter_setup::args::band_register;
+use crate::client::review::Consent;
 use crate::client::review::ReviewArgs;
 use crate::client::rule_sets::RulesArg;
 use crate::client::time_argument::{Moment, Month};
@@ -258,6 +259,8 @@ pub(crate) struct ReadingExcuseArgs {
     /// Reason, 1 to 64 bytes; visible to all ledger readers
     #[arg(long)]
     pub(crate) reason: String,
+    #[command(flatten)]
+    pub(crate) consent: Consent,
 }
 
 /// `wattle registrar reading correct`.
@@ -278,6 +281,8 @@ pub(crate) struct ReadingCorrectArgs {
     /// Reason, 1 to 64 bytes; visible to all ledger readers
     #[arg(long)]
     pub(crate) reason: String,
+    #[command(flatten)]
+    pub(crate) consent: Consent,
 }
 
 /// `wattle registrar meter-reset`.
@@ -298,6 +303,8 @@ pub(crate) struct MeterResetArgs {
     /// Register reading just after the reset
     #[arg(long, value_name = "ENERGY", value_parser = amount::energy, default_value = "0Wh")]
     pub(crate) start: WattHours,
+    #[command(flatten)]
+    pub(crate) consent: Consent,
 }
 
 /// `wattle registrar meter-replace`.
@@ -335,9 +342,8 @@ pub(crate) struct MeterReplaceArgs {
     #[arg(long = "meter-key", value_name = "KEY")]
     pub(crate) meter_key: Option<PublicKey>,
 
-    /// Proceed despite warnings
-    #[arg(long)]
-    pub(crate) yes: bool,
+    #[command(flatten)]
+    pub(crate) consent: Consent,
 }
 
 /// `wattle registrar meter-assign`.

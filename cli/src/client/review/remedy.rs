@@ -1,0 +1,95 @@
+//! Names the remedy for a change that comes too late.
+
+use tr::tr;
+use wattle_client::api::Registry;
+use wattle_formats::event::Action;
+use wattle_formats::metering::Amendment;
+use wattle_formats::rejection::Rejection;
+
+use crate::client::failure::Failure;
+use crate::client::output::Output;
+use crate::client::park::{Park, Recorded};
+
+/// Prints an outcome. A rejection gets the remedy that exists under this park's rules.
+pub(crate) fn print(
+    recorded: &Recorded,
+    (park, registry): (&Park<'_>, &Registry),
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let next = || {
+        let rule = Rejection::from_code(recorded.outcome.first_refusal()?.1.code)?;
+        remedy(&recorded.event.body().action, rule, park, registry)
+    };
+    recorded.print(output).map_err(|failure| match next() {
+        Some(next) => failure.with_next(next),
+        None => failure,
+    })
+}
+
+pub(super) fn remedy(
+    action: &Action,
+    rejection: Rejection,
+    park: &Park<'_>,
+    registry: &Registry,
+) -> Option<String> {
+    let action = &action.backdated().unwrap_or_else(|| action.clone());
+
+    let billing = registry.billing.as_ref().map(|billing| billing.from);
+    let is_covered = |from| billing.is_some_and(|first| first <= from);
+    let for_closed = || {
+        let command = match action {
+            Action::AmendMeter(it) if changes_parent(it, park, registry) => "correct sub-meter",
+            Action::SetRatio { .. } | Action::AmendMeter(_) => "correct ratio",
+            Action::SetTariff { from, .. } | Action::SetCalendarTariff { from, .. }
+                if is_covered(*from) =>
+            {
+                "correct tariff"
+            }
+            Action::SetMonthClose { from, .. } if is_covered(*from) => "correct demand-price",
+            Action::CorrectReading { interval, .. } if is_covered(*interval) => "correct reading",
+            Action::ReviseReadings(revision) if is_covered(revision.first) => "correct readings",
+            Action::SetLease { .. } => "correct lease",
+            Action::EndPoint { from, .. } | Action::AssignMeter { from, .. }
+                if is_covered(*from) =>
+            {
+                "correct move-out"
+            }
+            _ => "billing note issue",
+        };
+        match billing {
+            Some(_) => tr!("correct closed months with: wattle {}", command),
+            None => tr!(
+                "closed months are corrected with notes, which need the billing rules \
+                 (see wattle doctor)"
+            ),
+        }
+    };
+    Some(match (rejection, action) {
+        (Rejection::GateClosed, Action::SetCalendar(_)) => return None,
+        (Rejection::GateClosed, _) if action.effective_from().is_some_and(is_covered) => {
+            tr!(
+                "add --reason TEXT to backdate it in an open month, or {}",
+                for_closed()
+            )
+        }
+        (Rejection::GateClosed, _) => {
+            tr!(
+                "omit --from, or specify {} or later",
+                park.interval_text(park.status.next_open())
+            )
+        }
+        (Rejection::BillingInactive, _) => {
+            let first = park.interval_text(billing?);
+            tr!("specify {0} or later, and {1}", first, for_closed())
+        }
+        (Rejection::AfterFinal, _) | (Rejection::ReadingTooOld, Action::SetRatio { .. }) => {
+            for_closed()
+        }
+        _ => return None,
+    })
+}
+
+fn changes_parent(amendment: &Amendment, park: &Park<'_>, registry: &Registry) -> bool {
+    let meter = park.office(registry).installed(amendment.meter);
+    meter.is_some_and(|it| it.setup(amendment.from).parent != amendment.setup.parent)
+}
