@@ -1,108 +1,11 @@
-//! The importer's questions can all be answered through form fields.
+//! The office's planners and review, on a real ledger in one process.
 #![allow(clippy::unwrap_used)]
 
-use wattle_office::Fields;
-use wattle_office::upload::{Kind, Parsed, options};
-use wattle_words::language::{Language, within};
-
-fn parse(kind: Kind, fields: &Fields, file: &str) -> Parsed {
-    Parsed::of(
-        kind,
-        format!("{}\n{file}", &fields.address("")[1..]).as_bytes(),
-        480,
-    )
-}
-
-/// Checks that both languages offer an option, and answers with it.
-fn answer(kind: Kind, file: &str, option: &str, value: &str) -> Parsed {
-    wattle_office::speaks_here();
-    for language in [Language::English, Language::Chinese] {
-        let stop = within(language, || parse(kind, &Fields::default(), file))
-            .stop
-            .unwrap();
-        assert!(
-            stop.options.iter().any(|it| it == option) && !stop.text.contains("--"),
-            "{stop:?}"
-        );
-    }
-    let fields = match value {
-        "" => Fields::default().with("as:file", option),
-        _ => Fields::default().with(&format!("fill:{option}"), value),
-    };
-    let parsed = parse(kind, &fields, file);
-    assert!(parsed.stop.is_none(), "{parsed:?}");
-    parsed
-}
-
-#[test]
-fn an_answer_decides_how_readings_are_counted() {
-    let curve = |header: &str, more: &str| {
-        format!("{header}\n2027-01-04 10:00,8{more}\n2027-01-04 10:15,4{more}\n")
-    };
-    for (file, option, value, total_wh) in [
-        (curve("start,value", ""), "kW", "", 3_000),
-        (curve("start,kWh,倍率", ",80"), "secondary", "", 960_000),
-        (
-            curve("start,kWh", "") + "2027-01-04 10:15,5\n",
-            "last",
-            "",
-            13_000,
-        ),
-        (
-            "表号,上期示数(kWh),本期示数(kWh)\nA,10,25\n".to_owned(),
-            "date=YYYY-MM-DD",
-            "2027-01-01",
-            15_000,
-        ),
-    ] {
-        assert_eq!(
-            answer(Kind::Readings, &file, option, value).series[0]
-                .total()
-                .0,
-            total_wh,
-            "{file}"
-        );
-    }
-}
-
-#[test]
-fn an_unknown_bank_column_is_named_in_a_field() {
-    let parsed = answer(
-        Kind::Bank,
-        "交易日期,对方户名,进账\n2027-01-05,食堂,12.50\n",
-        "column:NAME=credit",
-        "进账",
-    );
-    let parsed: Parsed = serde_json::from_slice(&serde_json::to_vec(&parsed).unwrap()).unwrap();
-    let payment = &parsed.transactions[0];
-    assert_eq!(
-        (payment.date, payment.amount.0),
-        (jiff::civil::date(2027, 1, 5), 12_500_000_000)
-    );
-}
-
-#[test]
-fn every_option_of_the_importer_has_a_label() {
-    for option in wattle_files::WORDS.replace(" or ", ", ").split(", ") {
-        assert!(options::label(option).is_some(), "{option}");
-    }
-}
-
-#[test]
-fn a_form_cannot_load_a_profile_from_the_node() {
-    let file = "start,kWh\n2027-01-04 10:00,8\n2027-01-04 10:15,4\n";
-    assert!(
-        parse(Kind::Readings, &Fields::default(), file)
-            .stop
-            .is_none()
-    );
-    assert!(
-        parse(
-            Kind::Readings,
-            &Fields::default().with("as:file", "profile=saved.txt"),
-            file
-        )
-        .stop
-        .is_some()
-    );
+mod it {
+    mod doubts;
+    mod effect;
+    mod mistakes;
+    mod office;
+    mod questions;
+    mod waiting;
 }

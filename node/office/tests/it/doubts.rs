@@ -1,0 +1,251 @@
+//! Each doubt has a case that raises it, and a near miss that does not.
+
+use strum::VariantArray as _;
+use wattle_formats::event::Action;
+use wattle_formats::metering::{Amendment, BandWindow};
+
+use wattle_market::tariff::{Band, BandPrice, BandRange, Tariff, TariffId};
+use wattle_market::units::WattHours;
+use wattle_office::Records;
+use wattle_office::plan::correction::{Correction, Input};
+use wattle_office::plan::prices::Prices;
+use wattle_office::plan::reading::{self, ReadingRequest};
+use wattle_office::plan::{DoubtCode, lease};
+use wattle_office::review::Reviewed;
+use wattle_office::values::ratio;
+
+use super::mistakes::check;
+use super::office::{MILL_METER, Office, SHOP_METER, at, price, yuan};
+
+const UTILITY_BILL: &str = "imported=33000&amount=25000";
+
+/// The shop's reading on a date. Its bands are the peak and the flat register, in kWh.
+fn shop_reading(office: &Office, date: &str, (total, bands): (i64, Option<[i64; 2]>)) -> Reviewed {
+    let kwh = |it: i64| Some(WattHours(it * 1_000));
+    let (desk, mut request) = (
+        office.desk(),
+        ReadingRequest::new(SHOP_METER, at(date), kwh(total)),
+    );
+    if let Some([peak, flat]) = bands {
+        (request.bands[1], request.bands[2]) = (kwh(peak), kwh(flat));
+    }
+    desk.review(reading::enter(&request, desk.park(), &desk.records()).unwrap())
+}
+
+/// The shop's next reading, after one of 4,500 kWh with 1,500 in the peak band.
+fn after_bands(value: (i64, Option<[i64; 2]>)) -> Reviewed {
+    let (mut office, from) = (Office::before_readings(), at("2026-11-01"));
+    let desk = office.desk();
+    let mut meters = desk
+        .park()
+        .registry
+        .billing
+        .iter()
+        .flat_map(|it| &it.meters);
+    let meter = meters.find(|it| it.meter == SHOP_METER).unwrap();
+    let mut setup = meter.setup(from);
+    setup.windows = vec![BandWindow {
+        band: 1,
+        months: 0xfff,
+        days: 0xf,
+        from_quarter: 32,
+        until_quarter: 64,
+    }];
+    let (ratio, rated_w, reason) = (meter.ratio(from), meter.rated_w, "bands".to_owned());
+    let amendment = Amendment {
+        meter: SHOP_METER,
+        from,
+        ratio,
+        rated_w,
+        setup,
+        reason,
+    };
+    office.submit(Action::AmendMeter(Box::new(amendment)));
+    office.sign(&shop_reading(
+        &office,
+        "2026-11-15",
+        (4_500, Some([1_500, 3_000])),
+    ));
+    shop_reading(&office, "2026-12-01", value)
+}
+
+fn mill_ratio(text: &str) -> Correction {
+    let input = Input::Ratio {
+        meter: MILL_METER,
+        ratio: ratio(text).unwrap(),
+    };
+    Correction::new(at("2026-10-01"), None, input)
+}
+
+fn note(kind: &str, amount: &str) -> String {
+    format!("form=note&participant=1&month=2026-10&kind={kind}&amount={amount}&reason=agreed")
+}
+
+/// The review of the wrong value or of its near miss. `None` if `mistakes.rs` has the doubt.
+fn case(code: DoubtCode, is_wrong: bool) -> Option<Reviewed> {
+    use DoubtCode::*;
+    let pick = |wrong: &'static str, right: &'static str| if is_wrong { wrong } else { right };
+    let number = |wrong: i64, right: i64| if is_wrong { wrong } else { right };
+    let mut office = Office::new();
+    let paid = |office: &mut Office, second: &str| {
+        office.sign(
+            &office
+                .desk()
+                .payment("participant=1&amount=5000&date=2026-11-10&reference=R-1"),
+        );
+        office.desk().payment(&format!("participant=1&{second}"))
+    };
+    Some(match code {
+        UseJump | OldPayment | PaymentAboveDebt | ImplausiblePrice | UpliftAboveLimit
+        | BidTooHigh | OfferTooLow | RatioJump | PoolLimitTooHigh => return None,
+        UseDrop => shop_reading(
+            &Office::before_readings(),
+            "2026-12-01",
+            (number(4_000, 4_200), None),
+        ),
+        BandMismatch => after_bands((6_100, Some([2_000, number(1_400, 4_100)]))),
+        BandsMissing => after_bands((6_100, (!is_wrong).then_some([2_000, 4_100]))),
+        BandDecrease => after_bands((6_100, Some([number(1_400, 1_500), number(4_700, 4_600)]))),
+        DemandNotEntered => {
+            let office = Office::before_readings();
+            let (desk, total) = (office.desk(), Some(WattHours(6_100_000)));
+            let mut request = ReadingRequest::new(SHOP_METER, at("2026-12-01"), total);
+            request.demand_w = Some(if is_wrong { 900_000 } else { 9_000 });
+            desk.review(reading::enter(&request, desk.park(), &desk.records()).unwrap())
+        }
+        SimilarPayment => {
+            let date = pick("2026-11-24", "2026-11-25");
+            paid(
+                &mut office,
+                &format!("amount=5000&date={date}&reference=R-2"),
+            )
+        }
+        RepeatedReference => paid(
+            &mut office,
+            &format!(
+                "amount=700&date=2026-11-11&reference={}",
+                pick("R-1", "R-11")
+            ),
+        ),
+        UtilityEnergy => {
+            let query = pick("imported=43000&amount=33000", "imported=33100&amount=25000");
+            office.desk().utility_bill("2026-11", query)
+        }
+        UtilityPrice => office.desk().utility_bill(
+            "2026-11",
+            &format!("imported=33000&amount={}", number(2_500, 7_000)),
+        ),
+        UtilityAmount => office.desk().utility_bill(
+            "2026-11",
+            &format!("imported=33000&amount={}", number(52_000, 36_000)),
+        ),
+        PriceOrder => {
+            let tariff = |day: &str| {
+                let mut tariff = Tariff::uniform(price("0.50"));
+                let (season, band, price) = (&mut tariff.seasons[0], Band::Peak, price(day));
+                season.ranges[0].until_quarter = 32;
+                season.ranges.push(BandRange {
+                    from_quarter: 32,
+                    until_quarter: 96,
+                    band,
+                });
+                season.prices.push(BandPrice { band, price });
+                season.prices.sort_by_key(|it| it.band);
+                Prices::Tariff(TariffId(2), tariff)
+            };
+            office.submit(tariff("1.00").action(at("2027-01-01")));
+            office
+                .desk()
+                .action(tariff(pick("0.45", "0.55")).action(at("2027-02-01")))
+        }
+        RepeatedNote => {
+            office.enter(&note("late-fee", "100"));
+            office.desk().task(&note("late-fee", pick("100", "101")))
+        }
+        WriteOffAboveDebt => office
+            .desk()
+            .task(&note("write-off", pick("24800.01", "24800"))),
+        NoteNotDeducted => {
+            office.enter(&note(pick("credit", "late-fee"), "100"));
+            office.desk().correction(&mill_ratio("8")).1
+        }
+        PendingCorrection => {
+            let (evidence, first) = office.desk().correction(&mill_ratio("8"));
+            let inputs = wattle_formats::record::Record::of_correction(&evidence);
+            inputs.into_iter().for_each(|it| _ = office.submit(it));
+            match is_wrong {
+                true => first
+                    .actions()
+                    .iter()
+                    .for_each(|it| _ = office.submit(it.clone())),
+                false => office.sign(&first),
+            }
+            office.desk().correction(&mill_ratio("9")).1
+        }
+        DraftWarnings => {
+            if is_wrong {
+                office = Office::before_readings();
+            }
+            office.enter_utility_bill("2026-11", UTILITY_BILL);
+            office.desk().approval("2026-11")
+        }
+        FailedChecks => {
+            office.enter_utility_bill("2026-11", pick("imported=33000&amount=52000", UTILITY_BILL));
+            office.desk().approval("2026-11")
+        }
+        AverageNotPriced => {
+            office.enter("form=lease&point=2&month=2026-11&average-uplift=4&reason=lease");
+            office.enter_utility_bill("2026-11", UTILITY_BILL);
+            if !is_wrong {
+                let desk = office.desk();
+                let month = &desk.records().billing().unwrap().months[0];
+                let plan = lease::price_month(month, (yuan("0"), None), desk.park());
+                office.sign(&desk.review(plan.unwrap()));
+            }
+            office.desk().approval("2026-11")
+        }
+        DemandPaidTwice => {
+            office.enter("form=lease&point=2&month=2027-01&demand=40");
+            let demand = pick("", "0");
+            office.desk().task(&format!(
+                "form=lease&point=2&month=2027-02&fixed-price=1.10&demand={demand}"
+            ))
+        }
+        EarlierBankAccount => {
+            office.enter("form=details&participant=1&bank account=1002");
+            office.desk().task(&format!(
+                "form=details&participant=1&bank account={}",
+                pick("1001", "1003")
+            ))
+        }
+        _ => panic!("{code:?} has no case"),
+    })
+}
+
+#[test]
+fn every_doubt_has_a_case_and_a_near_miss() {
+    for &code in DoubtCode::VARIANTS {
+        check(code, [true, false], |is_wrong| {
+            Vec::from_iter(case(code, is_wrong))
+        });
+    }
+}
+
+#[test]
+fn an_ordinary_month_raises_no_doubt() {
+    let mut office = Office::before_readings();
+    let steps: [fn(&Office) -> Reviewed; 4] = [
+        |it| it.desk().sheet("2026-12-01", [671, 7_100, 6_100]),
+        |it| {
+            it.desk()
+                .payment("participant=1&amount=24800&date=2026-11-20&reference=R-1")
+        },
+        |it| it.desk().utility_bill("2026-11", UTILITY_BILL),
+        |it| it.desk().approval("2026-11"),
+    ];
+    for step in steps {
+        let reviewed = step(&office);
+        assert_eq!(reviewed.doubts(), []);
+        office.sign(&reviewed);
+    }
+}

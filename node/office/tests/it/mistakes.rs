@@ -1,0 +1,296 @@
+//! Each mistake raises its doubt through every action that can carry it, and the right value none.
+
+use wattle_formats::event::{Action, OrderItem, OrderWithMinimum, Reading, ScheduleEntry};
+use wattle_formats::metering::{BillingRead, Revision};
+
+use wattle_market::interval::DeliveryInterval;
+use wattle_market::joint::Leg;
+use wattle_market::order::Side;
+use wattle_market::point::PointId;
+use wattle_market::units::{Money, WattHours};
+use wattle_office::Records;
+use wattle_office::plan::correction::{Correction, Input};
+use wattle_office::plan::payment::{self, PaymentRequest, Replacement};
+use wattle_office::plan::prices::Prices;
+use wattle_office::plan::{DoubtCode, payout};
+use wattle_office::review::Reviewed;
+use wattle_office::values::ratio;
+
+use super::office::{MILL_METER, Office, SHOP, SHOP_METER, at, price, uniform, yuan};
+
+/// Requires the doubt from every carrier of the wrong value, and no doubt for the right one.
+#[track_caller]
+pub(crate) fn check<T: Copy + std::fmt::Debug>(
+    code: DoubtCode,
+    [wrong, right]: [T; 2],
+    carriers: impl Fn(T) -> Vec<Reviewed>,
+) {
+    for (value, expected) in [(wrong, true), (right, false)] {
+        for reviewed in carriers(value) {
+            let is_raised = reviewed.doubts().iter().any(|it| it.code == code);
+            assert_eq!(
+                is_raised,
+                expected,
+                "{code:?} for {value:?}: {:?}",
+                reviewed.doubts()
+            );
+        }
+    }
+}
+
+#[test]
+fn a_tenfold_register() {
+    let (unread, read) = (Office::before_readings(), Office::new());
+    let (unread, read) = (unread.desk(), read.desk());
+    let (meter, time, reason) = (SHOP_METER, at("2026-12-01"), || "typo".to_owned());
+    check(DoubtCode::UseJump, [61_000, 6_200], |kwh| {
+        let (interval, register) = (time.minus(1), WattHours(i64::from(kwh) * 1_000));
+        let (total, bands) = (Reading { interval, register }, None);
+        let (value, ratio) = (
+            BillingRead {
+                interval,
+                register,
+                bands,
+            },
+            ratio("2").unwrap(),
+        );
+        let revision = |registers, reads| Revision {
+            meter,
+            first: interval,
+            last: interval,
+            registers,
+            reads,
+            energies: Vec::new(),
+            reason: reason(),
+        };
+        let (last, start) = (register, WattHours::ZERO);
+        vec![
+            unread.action(Action::SubmitReadings(vec![total]).entered_for(meter)),
+            unread.action(Action::SubmitBillingReads(vec![value]).entered_for(meter)),
+            unread.action(Action::ResetRegister {
+                meter,
+                interval: time,
+                last,
+                start,
+            }),
+            unread.action(Action::SetRatio {
+                meter,
+                from: time,
+                register,
+                ratio,
+            }),
+            unread.task(&format!(
+                "form=replacement&meter=3&at=2026-12-01T00:00&last={kwh}&start=0&ratio=1"
+            )),
+            unread.sheet("2026-12-01", [671, 7_100, kwh]),
+            read.action(Action::CorrectReading {
+                meter,
+                interval,
+                register,
+                reason: reason(),
+            }),
+            read.action(Action::ReviseReadings(revision(vec![total], Vec::new()))),
+            read.action(Action::ReviseReadings(revision(Vec::new(), vec![value]))),
+            read.correction(&Correction::of_reading(meter, value, read.park()))
+                .1,
+        ]
+    });
+}
+
+#[test]
+fn a_ratio_with_a_slipped_digit() {
+    let office = Office::new();
+    let desk = office.desk();
+    check(DoubtCode::RatioJump, ["100", "20"], |text| {
+        let (meter, ratio) = (MILL_METER, ratio(text).unwrap());
+        let (from, register) = (at("2026-12-01"), WattHours(7_100_000));
+        let mut corrected = Correction::new(at("2026-10-01"), None, Input::Ratio { meter, ratio });
+        corrected.keeps_demand = true;
+        vec![
+            desk.action(Action::SetRatio {
+                meter,
+                from,
+                register,
+                ratio,
+            }),
+            desk.task(&format!(
+                "form=ratio&meter=2&ratio={text}&from=2026-11-01&reason=typo"
+            )),
+            desk.task(&format!(
+                "form=replacement&meter=2&at=2026-12-01T12:00&last=7150&start=0&ratio={text}"
+            )),
+            desk.correction(&corrected).1,
+        ]
+    });
+}
+
+#[test]
+fn a_price_in_fen() {
+    let office = Office::new();
+    let desk = office.desk();
+    check(DoubtCode::ImplausiblePrice, ["85", "0.85"], |text| {
+        let Prices::Tariff(id, tariff) = uniform(text) else {
+            unreachable!()
+        };
+        let lease =
+            |month| format!("form=lease&point=2&month={month}&fixed-price={text}&reason=typo");
+        vec![
+            desk.action(uniform(text).action(at("2027-01-01"))),
+            desk.action(uniform(text).action(at("2026-11-01")).backdate("typo")),
+            desk.correction(&Correction::new(
+                at("2026-10-01"),
+                None,
+                Input::Tariff(id, tariff),
+            ))
+            .1,
+            desk.task(&lease("2027-01")),
+            desk.task(&lease("2026-11")),
+            desk.task(&lease("2026-10")),
+        ]
+    });
+}
+
+#[test]
+fn an_uplift_above_the_limit() {
+    let office = Office::new();
+    let desk = office.desk();
+    check(DoubtCode::UpliftAboveLimit, [11, 10], |percent| {
+        let (from, billing) = (at("2027-01-01"), desk.park().registry.billing.as_ref());
+        let mut terms = billing.unwrap().terms_at(from);
+        terms.loss_bp = percent * 100;
+        let lease =
+            |month, term| format!("form=lease&point=2&month={month}&{term}={percent}&reason=typo");
+        vec![
+            desk.action(Action::SetBillingTerms { from, terms }),
+            desk.task(&lease("2027-01", "loss-uplift")),
+            desk.task(&lease("2026-10", "loss-uplift")),
+            desk.task(&lease("2027-01", "average-uplift")),
+        ]
+    });
+}
+
+/// A new payment, and the correction of one of 1,000 CNY to the same values.
+fn payments(amount: &str, date: &str) -> Vec<Reviewed> {
+    let mut office = Office::new();
+    let new = office.desk().payment(&format!(
+        "participant=2&amount={amount}&date={date}&reference=R-2"
+    ));
+    office.sign(
+        &office
+            .desk()
+            .payment("participant=2&amount=1000&date=2026-11-30&reference=R-1"),
+    );
+    let (desk, mut change) = (office.desk(), Replacement::default());
+    (change.amount, change.date) = (Some(yuan(amount)), Some(date.parse().unwrap()));
+    let entry = desk
+        .records()
+        .customer(SHOP)
+        .unwrap()
+        .payments()
+        .next()
+        .unwrap()
+        .leaf;
+    let plan = payment::correction(entry, Some(change), &desk.customers, desk.park());
+    vec![new, desk.review(plan.unwrap())]
+}
+
+#[test]
+fn a_payment_in_the_wrong_year() {
+    check(
+        DoubtCode::OldPayment,
+        ["2025-11-30", "2025-12-03"],
+        |date| {
+            let (office, mut all) = (Office::new(), payments("2480", date));
+            let (desk, mut request) = (office.desk(), PaymentRequest::new(SHOP, yuan("5"), "P-1"));
+            request.date = Some(date.parse().unwrap());
+            all.push(desk.review(payout::pay(&request, desk.park()).unwrap()));
+            all
+        },
+    );
+}
+
+#[test]
+fn a_tenfold_payment() {
+    check(DoubtCode::PaymentAboveDebt, ["24800", "20000"], |amount| {
+        payments(amount, "2026-12-01")
+    });
+}
+
+/// An order of 10 kWh in each form that has its own action.
+fn orders(side: Side, limit: &str) -> Vec<Reviewed> {
+    let (point, interval): (_, DeliveryInterval) = (PointId(2), at("2026-12-04T10:00"));
+    let (quantity, limit) = (WattHours(10_000), price(limit));
+    let order = OrderItem {
+        point,
+        interval,
+        side,
+        quantity,
+        limit,
+    };
+    let items = vec![OrderWithMinimum {
+        order,
+        minimum: quantity,
+    }];
+    let legs = vec![Leg {
+        interval,
+        side,
+        quantity,
+    }];
+    let total = limit.0 * quantity.0;
+    let limit = Money(if side == Side::Buy { -total } else { total });
+    let office = Office::new();
+    let desk = office.desk();
+    vec![
+        desk.action(Action::PlaceOrders(vec![order])),
+        desk.action(Action::PlaceOrdersWith(items.clone())),
+        desk.action(Action::PlaceImmediate(items)),
+        desk.action(Action::PlaceBundle { point, legs, limit }),
+    ]
+}
+
+#[test]
+fn a_bid_in_fen() {
+    check(DoubtCode::BidTooHigh, ["55", "0.95"], |limit| {
+        orders(Side::Buy, limit)
+    });
+}
+
+#[test]
+fn an_offer_with_a_slipped_digit() {
+    check(DoubtCode::OfferTooLow, ["0.045", "0.35"], |limit| {
+        orders(Side::Sell, limit)
+    });
+}
+
+#[test]
+fn a_tenfold_pool_limit() {
+    let office = Office::new();
+    let desk = office.desk();
+    check(DoubtCode::PoolLimitTooHigh, ["4.5", "0.95"], |text| {
+        let (point, enrolled) = (PointId(2), true);
+        let limits = [(price(text), None), (price("0"), Some(price(text)))];
+        let actions = limits.into_iter().flat_map(|(ask_limit, bid_limit)| {
+            let entry = ScheduleEntry {
+                weekdays: 0b1_1111,
+                from_quarter: 32,
+                until_quarter: 72,
+                enrolled,
+                ask_limit,
+                bid_limit,
+            };
+            [
+                Action::SetStandingInstruction {
+                    point,
+                    enrolled,
+                    ask_limit,
+                    bid_limit,
+                },
+                Action::SetSchedule {
+                    point,
+                    entries: vec![entry],
+                },
+            ]
+        });
+        actions.map(|it| desk.action(it)).collect()
+    });
+}

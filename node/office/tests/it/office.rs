@@ -1,0 +1,422 @@
+//! A default park and its office. Plans take the same path as on a node's pages.
+//!
+//! Energy costs 0.80 CNY/kWh. The mill uses 1,000 kWh a day behind a ratio of 10, and the shop
+//! 100 kWh. All meters are read by hand.
+
+use std::cell::OnceCell;
+use std::sync::{LazyLock, Mutex};
+
+use wattle_checks::{draft, reconciliation};
+use wattle_client::api::{ClosedMonth, Draft, Extent, Registry};
+use wattle_defaults::park::{Offices, TARIFF, UTC_OFFSET_MINUTES, founding_rules, genesis_body};
+use wattle_formats::bill::Note;
+use wattle_formats::books::Books;
+use wattle_formats::derived::{BillingFact, Fact};
+use wattle_formats::edition::EDITIONS;
+use wattle_formats::entry::Entry;
+use wattle_formats::event::Action;
+use wattle_formats::export::IndexedEntry;
+use wattle_formats::genesis::Genesis;
+use wattle_formats::hash::Hash;
+use wattle_formats::keys::SigningKey;
+use wattle_formats::nodes::NodeRecord;
+use wattle_formats::record::{Audience, Record};
+use wattle_formats::registration::{MeterId, NodeId, ParticipantId, Role};
+use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
+use wattle_market::point::BuildingId;
+use wattle_market::tariff::Tariff;
+use wattle_market::units::{Money, Price};
+use wattle_office::checklist::Month;
+use wattle_office::entry::{self, CheckedForm, task};
+use wattle_office::plan::correction::{Archive, Correction, Pricing};
+use wattle_office::plan::prices::Prices;
+use wattle_office::plan::{Plan, Refusal, approval, note};
+use wattle_office::records::{LedgerRecords, registry_of, status_of};
+use wattle_office::review::{Reviewed, review};
+use wattle_office::upload::{Kind, Parsed, readings};
+use wattle_office::{Fields, Park, Records};
+use wattle_reports::account::Customer;
+use wattle_reports::offline::LoggedAccounts;
+use wattle_state::ledger::Ledger;
+use wattle_testkit::{Driver, Node};
+use wattle_words::{amount, shown};
+
+pub(crate) const MILL: ParticipantId = ParticipantId(1);
+pub(crate) const SHOP: ParticipantId = ParticipantId(2);
+pub(crate) const MILL_METER: MeterId = MeterId(2);
+pub(crate) const SHOP_METER: MeterId = MeterId(3);
+
+const TENANTS: &str = "\
+participant,building,connection,meter,asset,register,ratio,mode,profile,bank account
+park-operator,,2MW,main-import,MAIN,0kWh,100,periodic,flat,
+mill,1,600kW,load,MILL,1000kWh,10,periodic,flat,1001
+shop,2,100kW,load,SHOP,0kWh,1,periodic,flat,2001
+";
+
+#[derive(Clone)]
+pub(crate) struct Office {
+    driver: Driver,
+    /// What a node's index and cache would hold.
+    records: Vec<Record>,
+    locks: Vec<(LocalMonth, Ledger)>,
+}
+
+/// What the office sees at one moment.
+pub(crate) struct Desk<'a> {
+    office: &'a Office,
+    registry: Registry,
+    closed: Vec<ClosedMonth>,
+    notes: Vec<(Option<u64>, Note)>,
+    pub(crate) customers: Vec<Customer>,
+    books: Books,
+    draft: OnceCell<Draft>,
+}
+
+fn key(seed: u8) -> SigningKey {
+    SigningKey::from_seed(&[seed; 32])
+}
+
+/// The interval that starts at a park time, such as `2026-11-01` or `2026-11-01T10:00`.
+pub(crate) fn at(text: &str) -> DeliveryInterval {
+    let time: jiff::civil::DateTime = text.parse().unwrap();
+    let local = time.duration_since(jiff::civil::date(1970, 1, 1).into());
+    let millis = local.as_millis() - i128::from(UTC_OFFSET_MINUTES) * 60_000;
+    DeliveryInterval::containing(Timestamp(millis.try_into().unwrap()))
+}
+
+pub(crate) fn month(text: &str) -> LocalMonth {
+    text.parse().unwrap()
+}
+
+pub(crate) fn yuan(text: &str) -> Money {
+    amount::money(text).unwrap()
+}
+
+pub(crate) fn price(text: &str) -> Price {
+    amount::price(text).unwrap()
+}
+
+pub(crate) fn uniform(text: &str) -> Prices {
+    Prices::Tariff(TARIFF, Tariff::uniform(price(text)))
+}
+
+fn submitted(query: &str) -> Fields {
+    Fields::decode(query.as_bytes()).with("step", "review")
+}
+
+impl Office {
+    /// The park on December 2. October is closed with bills of 24,800 and 2,480 CNY, and nothing is
+    /// entered for November yet.
+    pub(crate) fn before_readings() -> Office {
+        static PARK: LazyLock<Mutex<Office>> = LazyLock::new(|| {
+            let mut office = Office::found();
+            office.advance("2026-11-02");
+            office.sign(&office.desk().sheet("2026-11-01", [341, 4_100, 3_100]));
+            office.enter_utility_bill("2026-10", "imported=34100&amount=26000");
+            office.close("2026-10");
+            office.advance("2026-12-02");
+            Mutex::new(office)
+        });
+        PARK.lock().unwrap().clone()
+    }
+
+    /// The same with November's readings, whose drafts are 24,000 and 2,400 CNY.
+    pub(crate) fn new() -> Office {
+        static PARK: LazyLock<Mutex<Office>> = LazyLock::new(|| {
+            let mut office = Office::before_readings();
+            office.sign(&office.desk().sheet("2026-12-01", [671, 7_100, 6_100]));
+            Mutex::new(office)
+        });
+        PARK.lock().unwrap().clone()
+    }
+
+    fn found() -> Office {
+        let [registrar, treasurer, regulator] = [1, 2, 3].map(|it| key(it).public());
+        let [transport, log, cosigner, batch, receipt] = [4, 5, 6, 7, 8].map(|it| key(it).public());
+        let (id, building, first) = (NodeId(1), BuildingId(1), at("2026-10-01"));
+        let node = NodeRecord {
+            id,
+            building,
+            transport,
+            log,
+            cosigner,
+            batch,
+            receipt,
+        };
+        let offices = Offices {
+            registrar,
+            treasurer,
+            regulator,
+        };
+        let body = genesis_body("park", first, offices, vec![node]);
+        let genesis = Genesis::sign_with_rules(&body, &founding_rules(), &key(1)).unwrap();
+        let mut office = Office {
+            driver: Driver::from_genesis(&genesis, Node::new(id, [5, 6, 7].map(key))),
+            records: Vec::new(),
+            locks: Vec::new(),
+        };
+        office.driver.now = office.driver.now.minus_millis(3_600_000);
+        let mut setup = wattle_defaults::start::actions(&genesis, first);
+        setup.push(Action::SetEdition(EDITIONS.newest()));
+        setup.push(uniform("0.80").action(first));
+        setup.into_iter().for_each(|it| _ = office.submit(it));
+
+        let list = Parsed::of(
+            Kind::Tenants,
+            format!("\n{TENANTS}").as_bytes(),
+            UTC_OFFSET_MINUTES,
+        );
+        let desk = office.desk();
+        let fields = task::list_fields(&list.rows, desk.park()).with("from", "2026-10-01T00:00");
+        let list = accepted(task::check(&fields, desk.park(), &mut desk.records()).unwrap());
+        office.sign(&list);
+        office
+    }
+
+    pub(crate) fn advance(&mut self, time: &str) {
+        self.driver.skip_to(at(time).start());
+    }
+
+    /// Signs an action as its office, and returns its entry.
+    pub(crate) fn submit(&mut self, action: Action) -> u64 {
+        let signer = key(1 + u8::from(task::signer(&action) == Role::Treasurer));
+        let outcome = self.driver.submit(&signer, action.clone()).unwrap();
+        assert!(
+            outcome.outcome.iter().all(|it| *it == 0),
+            "{action:?}: {outcome:?}"
+        );
+        match action {
+            Action::Record(record) => self.records.push(record),
+            Action::ApproveMonth { month } => self.locks.push((month, self.driver.ledger.clone())),
+            _ => {}
+        }
+        outcome.leaf
+    }
+
+    /// Signs a plan, and countersigns its notes.
+    pub(crate) fn sign(&mut self, reviewed: &Reviewed) {
+        let mut notes = Vec::new();
+        for action in reviewed.actions() {
+            let entry = self.submit(action.clone());
+            notes.extend(matches!(action, Action::IssueNote(_)).then_some(entry));
+        }
+        note::countersignatures(&notes).for_each(|it| _ = self.submit(it));
+    }
+
+    /// Submits a task's form, and signs it.
+    pub(crate) fn enter(&mut self, query: &str) {
+        self.sign(&self.desk().task(query));
+    }
+
+    pub(crate) fn enter_utility_bill(&mut self, month: &str, query: &str) {
+        self.sign(&self.desk().utility_bill(month, query));
+    }
+
+    /// Records the inputs of a correction, and signs its review.
+    pub(crate) fn correct(&mut self, correction: &Correction) -> Reviewed {
+        let (evidence, reviewed) = self.desk().correction(correction);
+        Record::of_correction(&evidence)
+            .into_iter()
+            .for_each(|it| _ = self.submit(it));
+        self.sign(&reviewed);
+        reviewed
+    }
+
+    /// Approves a month, and waits until it is closed.
+    pub(crate) fn close(&mut self, name: &str) {
+        self.sign(&self.desk().approval(name));
+        self.driver
+            .skip_to(self.driver.now.plus_millis(73 * 3_600_000));
+    }
+
+    pub(crate) fn desk(&self) -> Desk<'_> {
+        let (ledger, leaves) = (&self.driver.ledger, &self.driver.leaves);
+        let (mut closed, mut notes, mut entries) = (Vec::new(), Vec::new(), Vec::new());
+        let mut books = Books::default();
+        for (index, leaf) in (0..).zip(leaves) {
+            let entry = Entry::decode(leaf).unwrap();
+            books.read_entry(&entry);
+            if let Entry::Derived { fact, .. } = &entry {
+                ClosedMonth::take(&mut closed, index, fact);
+                if let Fact::Billing(BillingFact::NoteIssued(it)) = fact {
+                    notes.push((it.event, it.note.clone()));
+                }
+            }
+            entries.push(Ok(IndexedEntry { index, entry }));
+        }
+        let accounts = LoggedAccounts::read(entries.into_iter(), ledger.size(), None).unwrap();
+        let public = self
+            .records
+            .iter()
+            .filter(|it| it.audience == Audience::Everyone);
+        let registry = registry_of(ledger, public, Extent::default());
+        Desk {
+            office: self,
+            customers: registry
+                .participants
+                .iter()
+                .map(|it| accounts.customer(it.id))
+                .collect(),
+            books,
+            draft: OnceCell::new(),
+            registry,
+            closed,
+            notes,
+        }
+    }
+}
+
+/// The review of a form that the ledger would accept.
+pub(crate) fn accepted(mut form: CheckedForm) -> Reviewed {
+    form.take_reviewed()
+        .unwrap_or_else(|| panic!("{:?}", form.form.review))
+}
+
+impl Desk<'_> {
+    pub(crate) fn park(&self) -> Park<'_> {
+        Park {
+            genesis: self.office.driver.ledger.genesis(),
+            registry: &self.registry,
+            now: DeliveryInterval::containing(self.office.driver.now),
+        }
+    }
+
+    pub(crate) fn records(&self) -> LedgerRecords<'_> {
+        let mut records = LedgerRecords::new(&self.office.driver.ledger, self.park());
+        (records.closed, records.customers) = (&self.closed, &self.customers);
+
+        records.archive = Some(self);
+        records
+    }
+
+    /// The same with the drafts, which a node calculates only for some pages.
+    pub(crate) fn drafted(&self) -> LedgerRecords<'_> {
+        let (mut records, state) = (self.records(), self.office.driver.ledger.state());
+        records.drafts = &self
+            .draft
+            .get_or_init(|| draft::calculate(state, Extent::default()))
+            .months;
+        records
+    }
+
+    pub(crate) fn review(&self, plan: Plan) -> Reviewed {
+        review(plan, self.park(), &self.records()).unwrap()
+    }
+
+    pub(crate) fn action(&self, action: Action) -> Reviewed {
+        self.review(Plan::of([action]))
+    }
+
+    pub(crate) fn form(&self, query: &str) -> CheckedForm {
+        task::check(&submitted(query), self.park(), &mut self.records()).unwrap()
+    }
+
+    pub(crate) fn task(&self, query: &str) -> Reviewed {
+        accepted(self.form(query))
+    }
+
+    pub(crate) fn payment(&self, query: &str) -> Reviewed {
+        let records = &mut self.records();
+        accepted(entry::payment::check(
+            &self.customers,
+            &submitted(query),
+            self.park(),
+            records,
+        ))
+    }
+
+    pub(crate) fn utility_bill(&self, name: &str, query: &str) -> Reviewed {
+        let status = status_of(self.office.driver.ledger.state(), None, Extent::default());
+        let month = Month::select(Some(month(name)), &status, &self.closed, self.park());
+        let (fields, records) = (
+            submitted(query).with("reference", name),
+            &mut self.drafted(),
+        );
+        accepted(entry::utility_bill::check(
+            month,
+            &status,
+            &fields,
+            self.park(),
+            records,
+        ))
+    }
+
+    /// A reading sheet with the registers of the main meter, the mill and the shop, in kWh.
+    pub(crate) fn sheet(&self, date: &str, registers: [u32; 3]) -> Reviewed {
+        let rows = ["MAIN", "MILL", "SHOP"].into_iter().zip(registers);
+        let rows = rows.map(|(asset, register)| format!("{asset},{date} 00:00,{register}\n"));
+        let file = format!(
+            "\n表号,抄表时间,本期示数(kWh)\n{}",
+            Vec::from_iter(rows).concat()
+        );
+        let mut parsed = Parsed::of(Kind::Readings, file.as_bytes(), UTC_OFFSET_MINUTES);
+        assert!(parsed.stop.is_none(), "{:?}", parsed.stop);
+        let confirmed = parsed
+            .series
+            .iter()
+            .map(|it| format!("checked:{}", it.title()));
+        let fields = confirmed.fold(Fields::default(), |all, name| all.with(&name, "on"));
+        let rows = readings::preview(&mut parsed, &fields, self.park(), &mut self.records());
+        assert!(!rows.iter().any(readings::Row::needs_decision), "{rows:?}");
+        self.review(Plan::of(readings::plan_of(&rows).actions))
+    }
+
+    /// The inputs of a correction, and its review.
+    pub(crate) fn correction(&self, correction: &Correction) -> (Vec<u8>, Reviewed) {
+        let calculated = self
+            .records()
+            .correction(correction, "typo")
+            .unwrap()
+            .unwrap();
+        (calculated.evidence, self.review(calculated.plan))
+    }
+
+    pub(crate) fn approval(&self, name: &str) -> Reviewed {
+        let state = self.office.driver.ledger.state();
+        let drafts = state.clone().into_draft().months;
+        let reconciled = reconciliation::drafted(&self.books, state, &drafts);
+        let considered = approval::Review {
+            reconciliation: reconciled.iter().find(|it| it.month == month(name)),
+            edition: EDITIONS.newest(),
+        };
+        let draft = self.drafted().draft(month(name)).unwrap();
+        let warnings = approval::warnings(&draft, considered, self.park());
+        self.review(approval::approve(&draft, considered, &warnings, self.park()).unwrap())
+    }
+
+    /// A month's draft, or its closed bill with its notes.
+    pub(crate) fn billed(&self, id: ParticipantId, name: &str) -> String {
+        let total = match self.drafted().draft(month(name)) {
+            Some(draft) => {
+                let own = draft.bills.iter().filter(|it| it.bill.participant == id);
+                own.map(|it| i128::from(it.bill.total.0)).sum()
+            }
+            None => {
+                let entries = self.records().customer(id).unwrap().entries.into_iter();
+                entries
+                    .filter(|it| it.month == Some(month(name)))
+                    .map(|it| it.amount)
+                    .sum()
+            }
+        };
+        shown::yuan(total)
+    }
+}
+
+impl Archive for Desk<'_> {
+    fn posted_notes(&self) -> Option<Vec<(Option<u64>, Note)>> {
+        Some(self.notes.clone())
+    }
+
+    fn inputs(&self, evidence: Hash) -> Option<Vec<u8>> {
+        Record::correction(&self.office.records, evidence)
+    }
+
+    fn recalculate(&self, pricing: &mut Pricing) -> Option<Result<Ledger, Refusal>> {
+        let added = pricing.months().into_iter().try_for_each(|month| {
+            let (_, locked) = self.office.locks.iter().rfind(|it| it.0 == month).unwrap();
+            pricing.add_month(month, locked.clone())
+        });
+        Some(added.map(|()| self.office.driver.ledger.clone()))
+    }
+}
