@@ -26,6 +26,8 @@ const USUAL_FEE_MAX: Money = Money(500 * Money::YUAN.0);
 const FEE_MAX: Money = Money(10_000 * Money::YUAN.0);
 /// A fee that rises by this factor suggests a slipped decimal point.
 const FEE_FACTOR: i64 = 10;
+/// A lease at this fraction of the park's mean price suggests a slipped decimal point.
+const CHEAP_LEASE_FACTOR: i64 = 5;
 
 impl Examiner<'_> {
     pub(super) fn prices(&mut self, action: &Action) {
@@ -51,6 +53,8 @@ impl Examiner<'_> {
             if !(is_new && tariff.is_some_and(|id| self.is_leased(id))) {
                 self.price_rows(&change, tariff);
                 self.late_start(from, &change);
+            } else if doubts.is_empty() {
+                self.raise(self.cheap_lease(action, from));
             }
             self.raise(doubts);
         }
@@ -71,6 +75,21 @@ impl Examiner<'_> {
             }
             _ => {}
         }
+    }
+
+    /// A lease's new tariff has no earlier version, so it is compared with the park's.
+    fn cheap_lease(&self, action: &Action, from: DeliveryInterval) -> Option<Doubt> {
+        let Action::SetTariff { prices, .. } = action else {
+            return None;
+        };
+        let limit = prices::mean_retail(from, self.park).0 / CHEAP_LEASE_FACTOR;
+        let price = prices.price_max().filter(|it| (1..limit).contains(&it.0))?;
+        let text = tr!(
+            "{0} looks like a typing error ({1})",
+            shown::price(price),
+            tr!("Fixed price, CNY/kWh")
+        );
+        Some(Doubt::probable(DoubtCode::ImplausiblePrice, text))
     }
 
     pub(super) fn uplift(&mut self, basis_points: u32) {

@@ -126,9 +126,18 @@ fn a_ratio_with_a_slipped_digit() {
 
 #[test]
 fn a_price_in_fen() {
+    check_price(["85", "0.85"]);
+}
+
+#[test]
+fn a_tenth_of_the_price() {
+    check_price(["0.08", "0.60"]);
+}
+
+fn check_price(wrong_and_right: [&str; 2]) {
     let office = Office::new();
     let desk = office.desk();
-    check(DoubtCode::ImplausiblePrice, ["85", "0.85"], |text| {
+    check(DoubtCode::ImplausiblePrice, wrong_and_right, |text| {
         let Prices::Tariff(id, tariff) = uniform(text) else {
             unreachable!()
         };
