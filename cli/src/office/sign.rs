@@ -19,7 +19,7 @@ use wattle_formats::registration::Role;
 use wattle_formats::rejection::Rejection;
 use wattle_office::entry::Form;
 use wattle_office::entry::{Review, task};
-use wattle_office::plan::{Plan, note};
+use wattle_office::plan::{DoubtCode, Plan, note};
 use wattle_office::review::{self, Effect, Impact, Reviewed};
 use wattle_words::shown;
 use wattle_words::text::printable;
@@ -295,6 +295,17 @@ impl Signer<'_> {
             !args.discard
         };
         if signs {
+            // Its command would ask for `--again`, which a waiting item cannot be given.
+            if !item.review.command.is_empty()
+                && item.review.codes.contains(&DoubtCode::RepeatedReference)
+            {
+                let remedy = tr!(
+                    "discard it with wattle sign {} --discard, and enter any separate transfer \
+                     with another reference",
+                    item.item
+                );
+                return Err(Failure::usage(item.review.doubts.join(" "), remedy));
+            }
             let is_confirmed = args.yes || args.items.is_empty();
             if !item.review.doubts.is_empty() && !is_confirmed {
                 let remedy = tr!("check this, and add --yes if it is correct");

@@ -66,6 +66,11 @@ pub(super) fn remedy(
     };
     Some(match (rejection, action) {
         (Rejection::GateClosed, Action::SetCalendar(_)) => return None,
+        (Rejection::KeyTaken, Action::ReplaceMeter { .. }) => tr!(
+            "give the new meter a key of its own. If this replacement is recorded already, \
+             correct its registers with: {}",
+            "wattle registrar meter-reset"
+        ),
         (Rejection::GateClosed, _) if action.effective_from().is_some_and(is_covered) => {
             tr!(
                 "add --reason TEXT to backdate it in an open month, or {}",
