@@ -43,7 +43,9 @@ class LeasePark(BillingPark):
     def lease(self) -> None:
         rng, ledger = self.rng, self.ledger
         terms = (rng.choice((None, rng.randrange(limit))) for limit in (10**8, 10**11, 900))
-        lease = (rng.choice((TARIFF, TARIFF + 1, TARIFF + 1, 9)), rng.randrange(8) * 70_000, *terms)
+        demand, *others = terms
+        lease = (rng.choice((TARIFF, TARIFF + 1, TARIFF + 1, 9)), rng.randrange(8) * 70_000)
+        lease = (*lease, 0 if demand and demand % 2 else demand, *others)
         first = ledger.first_unfixed()
         start = rng.choice((first, first, ledger.month_first(self.interval()), self.interval() + 5))
         action = (f.SET_LEASE, (rng.randint(1, 5), start, rng.choice((None, lease, lease, lease))))
@@ -91,6 +93,10 @@ class LeasePark(BillingPark):
         self.counts["valley"] += any(key[1] == Line.VALLEY_DEDUCTION for key in rows[f.T_LINES])
 
     def approve(self) -> None:
+        # The first approval leaves a month under edition 6, and the second follows edition 7.
+        if self.counts["approvals"]:
+            self.register(f.SET_EDITION, 7)
+        self.counts["approvals"] += 1
         self.say("treasurer", f.APPROVE_MONTH, billing_acts.any_month(self))
 
     def unexercised(self) -> Any:

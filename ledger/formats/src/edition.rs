@@ -26,7 +26,7 @@ pub struct Edition {
 pub struct Editions(pub &'static [Edition]);
 
 /// Every edition up to this program's. A release that adds an action or a rule set adds a row.
-/// Whatever else is new in an action comes under a rule set of its own.
+/// So does one that amends a rule from the time at which the edition is recorded.
 pub const EDITIONS: Editions = Editions(&[
     Edition {
         actions: 55,
@@ -56,7 +56,15 @@ pub const EDITIONS: Editions = Editions(&[
         actions: 94,
         rules: 8,
     },
+    Edition {
+        actions: 94,
+        rules: 8,
+    },
 ]);
+
+/// The edition whose recording makes a demand price of zero inclusive, and takes the landlord's
+/// plants out of the surplus pool's default (docs/reference/rules/leases.md).
+pub const INCLUSIVE_LEASES: u32 = 7;
 
 /// The first edition that knows [`Action::SetEdition`] and stops at a ledger too new for it.
 pub const FIRST_RECORDED: u32 = 5;

@@ -4,10 +4,12 @@
 //! The ledger checks only a record's signer and size. Readers interpret the content and skip what
 //! they cannot decode, so that an interpretation can be repaired without changing any log.
 
+mod billing;
 mod correction;
 mod prices;
 mod request;
 
+pub use billing::{DerivedEntry, LeaseReason, READING_DAYS};
 pub use correction::CORRECTION_BYTES_MAX;
 pub use prices::{AverageInputs, AveragePrice, BandNames};
 pub use request::{Decision, Request};

@@ -74,7 +74,12 @@ impl State {
     }
 
     /// Whether a point is in the pool of an interval before its tenant has said anything.
-    pub(crate) fn enrolls_all(&self, interval: DeliveryInterval) -> bool {
+    pub(crate) fn is_enrolled_by_default(&self, point: PointId, at: DeliveryInterval) -> bool {
+        self.enrolls_all(at) && !self.is_landlords_plant(point, at)
+    }
+
+    /// Whether the pool is the default in an interval.
+    fn enrolls_all(&self, interval: DeliveryInterval) -> bool {
         self.is_fair(interval) && self.registry.boundary().has_one_connection(interval)
     }
 
@@ -82,7 +87,7 @@ impl State {
     pub fn instruction(&self, point: PointId, interval: DeliveryInterval) -> StandingInstruction {
         let given = self.registry.instructions().get(&point);
         given.copied().unwrap_or_else(|| StandingInstruction {
-            enrolled: self.enrolls_all(interval),
+            enrolled: self.is_enrolled_by_default(point, interval),
             ..StandingInstruction::default()
         })
     }

@@ -200,6 +200,7 @@ pub mod table_number {
     pub const SUPPLY_REVISIONS: u8 = 121;
     pub const SUPERSEDED_SUPPLIES: u8 = 122;
     pub const LATE_CONNECTIONS: u8 = 123;
+    pub const INCLUSIVE_FROM: u8 = 124;
     pub const EDITION: u8 = 130;
     pub const RECOVERY_RECORDS: u8 = 131;
     pub const KEPT_SEQUENCES: u8 = 132;

@@ -28,7 +28,7 @@ class Capacity:
             require(prices.connected > 0 and 0 <= prices.capacity <= MAX_CAPACITY_PRICE, 146)
             require(0 <= prices.grid_fee <= MAX_PRICE and prices.load_factor <= WHOLE, 146)
             require(fits(monthly_bill(prices)), 146)
-            self.check_no_lease(f.T_CAPACITY, start, lambda lease: lease.demand_price is not None)
+            self.check_no_lease(f.T_CAPACITY, start, self.excludes_capacity)
         self.state.put(f.T_CAPACITY, (start,), prices)
 
     def set_contract(self, event, record, index, fields):
@@ -74,4 +74,7 @@ class Capacity:
         weights[UNLET] = pos(left)
         parts = market.share(bill, weights)
         unlet = parts.pop(UNLET)
+        for number in points:
+            if self.is_inclusive(number, last):
+                unlet, parts[number] = unlet + parts[number], 0
         return bill, unlet if any(weights.values()) else bill, parts

@@ -12,9 +12,10 @@ class Fairness:
         """Whether the park has one connection, behind which its points trade."""
         return any(meter.start <= interval for meter in self.state.rows[f.T_BOUNDARY].values())
 
-    def unsaid(self, interval):
+    def unsaid(self, number, interval):
         """What holds for a point in the pool whose tenant has said nothing."""
-        return f.STANDING(self.is_fair(interval) and self.one_connection(interval), 0, None)
+        is_default = self.is_fair(interval) and self.one_connection(interval)
+        return f.STANDING(is_default and not self.is_landlords_plant(number, interval), 0, None)
 
     def prices_to_pin(self, interval, retail):
         """The park's prices as the gate of an interval pins them, given its points' retail prices."""

@@ -84,6 +84,9 @@ class Grid:
             beyond[point] = pos(4 * self.state.get(f.T_GREATEST, month, point).need - 105 * watts // 100)
         factor = share_line(lines.power_factor, {point: uses[point].energy for point in points})
         overrun = share_line(lines.overrun, beyond)
+        for point in points:
+            if self.is_inclusive(point, last):
+                factor[point] = overrun[point] = 0
         return {
             point: (*uses[point], step_charge(terms.steps, uses[point].energy), factor[point], overrun[point])
             for point in points

@@ -42,6 +42,32 @@ class Leases(LedgerPart):
         value = getattr(self.lease(number, at), name, None)
         return default if value is None else value
 
+    def amend_leases(self, edition: int) -> None:
+        """Edition 7 applies from the first month that is neither closed nor locked."""
+        if edition >= 7 and self.state.get(f.T_INCLUSIVE_FROM) is None:
+            lock, billing = self.state.get(f.T_LOCK), self.state.get(f.T_BILLING)
+            start = lock.last + 1 if lock else billing.open if billing else 0
+            self.state.put(f.T_INCLUSIVE_FROM, (), start)
+
+    def is_amended(self, at: int) -> bool:
+        start = self.state.get(f.T_INCLUSIVE_FROM)
+        return self.is_leased(at) and start is not None and start <= at
+
+    def is_inclusive(self, number: int, last: int) -> bool:
+        has_zero = self.is_amended(last) and self.lease_term(number, last, "demand_price", 1) == 0
+        return has_zero or self.is_landlords_plant(number, last)
+
+    def excludes_capacity(self, lease: Any, start: int) -> bool:
+        price = lease.demand_price
+        return price is not None and (price > 0 or not self.is_amended(start))
+
+    def is_landlords_plant(self, number: int, at: int) -> bool:
+        point, terms = self.state.get(f.T_POINTS, number), self.state.in_force(f.T_MONTH_TERMS, at)
+        if not (self.is_amended(at) and point and terms and point.participant == terms.owner):
+            return False
+        meters = self.state.rows[f.T_METERS].values()
+        return point.generation > 0 or any((it.point, it.kind) == (number, f.GENERATION) for it in meters)
+
     def starts_billing_month(self, at: int) -> bool:
         return at in (self.month_first(at - 1), self.state.get(f.T_BILLING).start)
 
@@ -80,15 +106,16 @@ class Leases(LedgerPart):
             require(self.published(point._replace(tariff=lease.tariff), start) is not None, 110)
             period = self.lease_period(number, start)
             require(not any(it.average for it in self.rows_during(f.T_BILLING_TERMS, period)), 330)
-            require(lease.demand_price is None or not self.rows_during(f.T_CAPACITY, period), 330)
+            is_excluded = self.excludes_capacity(lease, start)
+            require(not (is_excluded and self.rows_during(f.T_CAPACITY, period)), 330)
         self.state.put(f.T_LEASES, (number, start), lease)
         self.dearest.clear()
 
-    def check_no_lease(self, table: int, start: int, conflicts: Callable[[Any], bool]) -> None:
+    def check_no_lease(self, table: int, start: int, conflicts: Callable[[Any, int], bool]) -> None:
         """New park-wide terms overlap no conflicting lease before their next version."""
         until = self.state.at_or_after(table, start + 1) or LATEST
         for (number, first), lease in self.state.rows[f.T_LEASES].items():
-            if lease and conflicts(lease):
+            if lease and conflicts(lease, max(first, start)):
                 require(max(first, start) >= min(self.lease_period(number, first).stop, until), 330)
 
     def keep_connection(self, start: int) -> None:

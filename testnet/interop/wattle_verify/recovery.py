@@ -8,7 +8,7 @@ from .ed25519 import key_accepted, signature_holds
 from .members import KEYS_AT, MAX_NODE_ID, MAX_NODES, MAX_VOTERS
 from .rules import require
 
-EDITION = 6
+EDITION = 7
 OPERATIONS = ("set_key", "replace_office", "restore", "finish")
 
 
@@ -75,6 +75,7 @@ class Recovery:
     def set_edition(self: Any, event: Any, record: Any, index: int, edition: int) -> None:
         require(edition > (self.state.get(f.T_EDITION) or 4), 607)
         self.state.put(f.T_EDITION, (), edition)
+        self.amend_leases(edition)
 
     def principal(self: Any, office: int, key: Any) -> Any:
         for record in self.recovery_records(f.REPLACE_OFFICE):

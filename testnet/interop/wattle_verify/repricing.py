@@ -26,7 +26,7 @@ class Repricing(LedgerPart):
         require(max(terms.loss_rate, terms.fee_vat or 0, uplift) <= WHOLE, 321)
         require(0 <= provisional <= ceiling <= MAX_PRICE, 321)
         self.check_pricing(f.T_BILLING_TERMS, start, terms)
-        self.check_no_lease(f.T_BILLING_TERMS, start, lambda _: terms.average is not None)
+        self.check_no_lease(f.T_BILLING_TERMS, start, lambda *_: terms.average is not None)
         self.state.put(f.T_BILLING_TERMS, (start,), terms)
         self.dearest.clear()
 
@@ -49,7 +49,7 @@ class Repricing(LedgerPart):
         return clamp(cost * (WHOLE + average.uplift) // (bill.imported * WHOLE), 0, average.ceiling)
 
     def default_terms(self, point: Any, at: int) -> Any:
-        return f.POINT_TERMS(point.building, self.retail(point, at), *self.unsaid(at))
+        return f.POINT_TERMS(point.building, self.retail(point, at), *self.unsaid(point.id, at))
 
     def pin_traders(self, at: int) -> None:
         """A backdated move-out leaves trades with a point that the gate did not pin."""

@@ -36,6 +36,7 @@ pub struct Books {
     /// The first interval that a bill with meter details covers.
     itemized_from: Option<DeliveryInterval>,
     receivables: Receivables,
+    /// Also holds the moved readings, because the regional store has this encoding on disk.
     overrides: BTreeMap<LocalMonth, Vec<Override>>,
     /// Each with the number of closes that preceded it. An answer or a credit note settles it.
     open_disputes: Vec<(usize, Dispute)>,
@@ -96,6 +97,7 @@ impl Books {
                 for one in record.overrides() {
                     self.overrides.entry(one.month).or_default().push(one);
                 }
+                self.read_derived(&record.derived_entries());
                 if let Some((tenant, answer)) = record.answer() {
                     self.open_disputes
                         .retain(|(_, it)| (it.participant, it.event) != (tenant, answer.dispute));

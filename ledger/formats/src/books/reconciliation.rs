@@ -1,6 +1,7 @@
 //! The reconciliation of a month: three balances and their checks
 //! (docs/reference/reconciliation.md).
 
+pub(super) mod bill_check;
 pub(super) mod change;
 pub(super) mod check;
 pub(super) mod inputs;
@@ -10,6 +11,7 @@ use crate::billing::UtilityBill;
 use crate::derived::Dispute;
 use crate::record::Override;
 use crate::registration::ParticipantId;
+use bill_check::BillCheck;
 use change::Change;
 use check::{Check, CheckCode, CheckOutcome};
 use serde::{Deserialize, Serialize};
@@ -48,6 +50,9 @@ pub struct Reconciliation {
     pub browser_changes: Vec<Change>,
     /// The checks, by code and subject.
     pub checks: Vec<Check>,
+    /// Each draft bill against its registers and lease. A closed month has none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub bills: Vec<BillCheck>,
     /// Warnings about the draft's inputs that the approval overrode.
     pub overridden_warnings: Vec<Override>,
     /// The version of the limits.
@@ -210,6 +215,13 @@ impl Reconciliation {
     /// The checks that failed.
     pub fn failures(&self) -> impl Iterator<Item = &Check> {
         self.checks
+            .iter()
+            .filter(|it| it.outcome == CheckOutcome::Failed)
+    }
+
+    /// The bills that do not follow from their registers and leases.
+    pub fn failed_bills(&self) -> impl Iterator<Item = &BillCheck> {
+        self.bills
             .iter()
             .filter(|it| it.outcome == CheckOutcome::Failed)
     }

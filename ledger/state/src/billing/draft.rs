@@ -115,6 +115,11 @@ impl Rehearsal {
         self.0.state()
     }
 
+    /// The ledger with the corrections so far.
+    pub fn ledger(&self) -> &Ledger {
+        &self.0
+    }
+
     /// Drafts all unclosed months.
     pub fn draft(self) -> Draft {
         self.draft_through(LocalMonth(u32::MAX))

@@ -34,6 +34,7 @@ impl State {
                 .map(|it| it.exports)
                 .or(own.export_credit);
             own.tariffs = self.tariffs_in_force(period);
+            own.feed_in = self.registry.terms_at(period.1).feed_in;
         }
         let (registry, gate) = (&self.registry, self.clock().next_gate);
         let points = || registry.points().iter().map(|(_, point)| point);

@@ -33,7 +33,7 @@ impl State {
             Rejection::PricingConflict,
         )?;
         let changes = self.registry.billing_terms().map(|(at, _)| *at);
-        self.check_no_lease(from, changes, |_| terms.average.is_some())?;
+        self.check_no_lease(from, changes, |_, _| terms.average.is_some())?;
         self.registry.set_billing_terms(from, terms);
         Ok(())
     }
@@ -217,7 +217,7 @@ impl State {
                 .registry
                 .retail_at(self.registry.lease_of(point, at).tariff, at)
                 .unwrap_or_default(),
-            enrolled: self.enrolls_all(at),
+            enrolled: self.is_enrolled_by_default(point.id, at),
             ask_limit: Price::ZERO,
             bid_limit: None,
         }

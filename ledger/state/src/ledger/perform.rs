@@ -460,9 +460,7 @@ impl Ledger {
             Action::SetNodeStanding { node, standing } => {
                 by.registrar(|| registry.members_mut().set_standing(*node, *standing))
             }
-            Action::SetEdition(edition) => {
-                by.registrar(|| registry.members_mut().set_edition(*edition))
-            }
+            Action::SetEdition(edition) => by.registrar(|| state.set_edition(*edition)),
             Action::Recovery(request) => by.office(|| {
                 state.registry.submit_recovery(request, leaf, time)?;
                 state.revoke_orphaned_browsers(leaf);

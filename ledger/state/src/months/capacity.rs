@@ -95,8 +95,8 @@ impl State {
             return Err(Rejection::CapacityInvalid);
         }
         let changes = self.months.capacity.prices().map(|(at, _)| *at);
-        self.check_no_lease(from, changes, |lease| {
-            prices.is_some() && lease.demand_price.is_some()
+        self.check_no_lease(from, changes, |lease, start| {
+            prices.is_some() && self.registry.leases().excludes_capacity(lease, start)
         })?;
         self.months.capacity.prices.set(from, prices);
         Ok(())
@@ -162,7 +162,12 @@ impl State {
             false => last.0 - first.0 + 1,
         };
         let whole = (prices.connected_w, intervals);
-        let (parts, unlet) = share_bill(bill, whole, &points);
+        let (mut parts, mut unlet) = share_bill(bill, whole, &points);
+        for ((point, _), part) in points.iter().zip(&mut parts) {
+            if self.is_inclusive(*point, last) {
+                unlet.0 += std::mem::take(part).0;
+            }
+        }
         let fact = Fact::CapacityShared {
             month,
             prices,

@@ -4,8 +4,9 @@ use super::Registry;
 use crate::rows::table::Table;
 use crate::rows::{RowError, parts, require};
 use crate::{State, ensure, table_number};
+use wattle_formats::edition::INCLUSIVE_LEASES;
 use wattle_formats::lease::Lease;
-use wattle_formats::registration::Point;
+use wattle_formats::registration::{MeterKind, Point};
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
@@ -13,7 +14,7 @@ use wattle_market::settlement::PoolRule;
 
 const LATEST: DeliveryInterval = DeliveryInterval(u64::MAX);
 
-/// All tables are empty until the lease rules are activated.
+/// All tables are empty until the lease rules are activated or edition 7 is recorded.
 #[derive(Debug, Clone)]
 pub struct Leases {
     from: Table<(), DeliveryInterval>,
@@ -21,12 +22,15 @@ pub struct Leases {
     /// For each backdated main meter: the next initial settlement at that time, and the first
     /// interval that had a main meter until then. It decides the valley deduction.
     late_connections: Table<DeliveryInterval, Option<DeliveryInterval>>,
+    /// The first interval under the amendments of edition 7.
+    inclusive_from: Table<(), DeliveryInterval>,
 }
 
 parts!(Leases {
     from,
     terms,
-    late_connections
+    late_connections,
+    inclusive_from
 });
 
 impl Default for Leases {
@@ -35,6 +39,7 @@ impl Default for Leases {
             from: Table::new(table_number::LEASE_RULES),
             terms: Table::new(table_number::LEASES),
             late_connections: Table::new(table_number::LATE_CONNECTIONS),
+            inclusive_from: Table::new(table_number::INCLUSIVE_FROM),
         }
     }
 }
@@ -48,6 +53,23 @@ impl Leases {
     /// Whether an interval is under the lease rules.
     pub fn covers(&self, at: DeliveryInterval) -> bool {
         self.from().is_some_and(|from| from <= at)
+    }
+
+    /// The first interval under the amendments of edition 7.
+    pub fn inclusive_from(&self) -> Option<DeliveryInterval> {
+        self.inclusive_from.get(&()).copied()
+    }
+
+    /// Whether an interval is under the lease rules as edition 7 amends them.
+    pub(crate) fn is_amended(&self, at: DeliveryInterval) -> bool {
+        self.covers(at) && self.inclusive_from().is_some_and(|from| from <= at)
+    }
+
+    /// Whether a lease from an interval has a demand price that a capacity charge would override.
+    pub(crate) fn excludes_capacity(&self, lease: &Lease, from: DeliveryInterval) -> bool {
+        lease
+            .demand_price
+            .is_some_and(|price| price > 0 || !self.is_amended(from))
     }
 
     /// All versions, by point and first interval. `None` ends a lease.
@@ -107,6 +129,47 @@ impl State {
         Ok(())
     }
 
+    /// Records an edition. The amendments of edition 7 leave closed and locked months as they are.
+    pub(crate) fn set_edition(&mut self, edition: u32) -> Result<(), Rejection> {
+        self.registry.members_mut().set_edition(edition)?;
+        let leases = &mut self.registry.leases;
+        if edition >= INCLUSIVE_LEASES && leases.inclusive_from().is_none() {
+            let first = self.billing.from().map(|_| self.billing.first_unlocked());
+            leases
+                .inclusive_from
+                .insert((), first.unwrap_or(DeliveryInterval(0)));
+        }
+        Ok(())
+    }
+
+    /// Whether the landlord bears a point's shares of the capacity charge, the power factor
+    /// adjustment and the excess demand charge, in the month that ends with `last`. Those of its
+    /// own plant would otherwise count as resale under the cap.
+    pub(crate) fn is_inclusive(&self, point: PointId, last: DeliveryInterval) -> bool {
+        let leases = &self.registry.leases;
+        leases.is_amended(last)
+            && leases
+                .at(point, last)
+                .is_some_and(|it| it.demand_price == Some(0))
+            || self.is_landlords_plant(point, last)
+    }
+
+    /// Whether a point generates for the landlord, who enters the surplus pool only by choice.
+    pub fn is_landlords_plant(&self, id: PointId, at: DeliveryInterval) -> bool {
+        let registry = &self.registry;
+        let is_plant = |point: &Point| {
+            let mut meters = registry.meters.iter().map(|(_, meter)| meter);
+            point.generation_w > 0
+                || meters.any(|it| it.point == id && it.kind == MeterKind::Generation)
+        };
+        let landlord = self.months.terms_at(at).map(|terms| terms.residue_owner);
+        registry.leases.is_amended(at)
+            && registry
+                .points
+                .get(&id)
+                .is_some_and(|it| Some(it.participant) == landlord && is_plant(it))
+    }
+
     /// The pool rule of an interval's initial settlement, which knew no backdated main meter.
     pub fn initial_pool_rule(&self, at: DeliveryInterval) -> PoolRule {
         let rule = self.pool_rule(at);
@@ -157,7 +220,8 @@ impl State {
             let capacity = self.months.capacity().prices();
             let capacity = capacity.map(|(at, prices)| (*at, prices.is_some()));
             let conflicts = applies_within(average, period)
-                || (lease.demand_price.is_some() && applies_within(capacity, period));
+                || (registry.leases.excludes_capacity(&lease, from)
+                    && applies_within(capacity, period));
             ensure(!conflicts, Rejection::LeaseConflict)?;
         }
         self.registry.prices.clear();
@@ -165,17 +229,17 @@ impl State {
         Ok(())
     }
 
-    /// Rejects park-wide terms that would overlap a lease for which `conflicts` holds. They last
-    /// from `from` until the first later interval in `changes`.
+    /// Rejects park-wide terms that would overlap a lease for which `conflicts` holds at the start
+    /// of the overlap. They last from `from` until the first later interval in `changes`.
     pub(crate) fn check_no_lease(
         &self,
         from: DeliveryInterval,
         mut changes: impl Iterator<Item = DeliveryInterval>,
-        conflicts: impl Fn(&Lease) -> bool,
+        conflicts: impl Fn(&Lease, DeliveryInterval) -> bool,
     ) -> Result<(), Rejection> {
         let until = changes.find(|at| *at > from).unwrap_or(LATEST);
         let overlaps = self.registry.leases.iter().any(|(point, start, lease)| {
-            lease.as_ref().is_some_and(&conflicts)
+            lease.is_some_and(|lease| conflicts(&lease, start.max(from)))
                 && start.max(from) < self.lease_end(point, start).min(until)
         });
         ensure(!overlaps, Rejection::LeaseConflict)

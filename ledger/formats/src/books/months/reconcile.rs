@@ -4,12 +4,13 @@ mod cash;
 mod energy;
 mod history;
 mod money;
+mod periods;
 
 use super::account::AccountMonth;
 use super::{Books, Close};
 use crate::books::{
-    Cause, Change, Check, CheckCode, CheckOutcome, CheckPart, LIMITS, MissingInput, MonthInputs,
-    Reconciliation, ReconciliationInputs, Restatement, TableMonth, Withheld,
+    BillCheck, Cause, Change, Check, CheckCode, CheckOutcome, CheckPart, LIMITS, MissingInput,
+    MonthInputs, Reconciliation, ReconciliationInputs, Restatement, TableMonth, Withheld,
 };
 use crate::derived::Fact;
 use crate::record::Override;
@@ -181,13 +182,14 @@ impl<'a> Reconciler<'a> {
         let mut checks = [
             own.identities(),
             own.energy_checks(&energy),
-            own.money_checks(&money),
+            own.money_checks(&money, &energy),
             own.cash_checks(&payouts),
             own.ratio_checks(),
             own.yield_checks(),
             own.use_checks(),
         ]
         .concat();
+        own.withdraw_unequal_periods(&energy, &mut checks);
         let overrides = self
             .books
             .overrides
@@ -212,6 +214,7 @@ impl<'a> Reconciler<'a> {
             open_disputes: own.open_disputes(),
             browser_changes: own.browser_changes(),
             checks,
+            bills: Vec::new(),
             overridden_warnings: draft_overrides(overrides),
             limits: LIMITS.version,
         })
@@ -220,7 +223,9 @@ impl<'a> Reconciler<'a> {
 
 /// The latest override of each flag. A month can be approved more than once.
 fn draft_overrides(all: &[Override]) -> Vec<Override> {
-    let flags = all.iter().filter(|it| it.code.starts_with(DRAFT_PREFIX));
+    let flags = all
+        .iter()
+        .filter(|it| it.code.starts_with(DRAFT_PREFIX) || it.code == BillCheck::CODE);
     let latest: BTreeMap<_, _> = flags
         .map(|it| ((&it.code, it.participant, it.meter), it))
         .collect();

@@ -153,7 +153,7 @@ pub struct Check {
     pub value: Option<i64>,
     /// The lowest and highest value that is usual.
     pub limits: Option<(i64, i64)>,
-    /// Why it could not be checked.
+    /// Why it could not be checked; null if a reading day makes the compared periods unequal.
     pub missing: Option<MissingInput>,
     /// The office's reason for this failure. A failure without one is unexplained.
     pub reason: Option<String>,
@@ -216,6 +216,11 @@ impl Check {
             meter,
             ..self
         }
+    }
+
+    /// Whether it could not be made, because readings were moved from the park's reading day.
+    pub fn has_unequal_periods(&self) -> bool {
+        self.outcome == CheckOutcome::NotChecked && self.missing.is_none()
     }
 
     /// What an approval records for this failure, still without a reason.

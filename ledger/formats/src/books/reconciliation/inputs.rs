@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::point::PointId;
 use wattle_market::tariff::{CalendarTariff, Tariff};
-use wattle_market::units::{Money, WattHours};
+use wattle_market::units::{Money, Price, WattHours};
 
 /// The state after the last entry that the books have read. `State::observe` fills it.
 #[derive(Debug, Clone, Default)]
@@ -44,6 +44,8 @@ pub struct MonthInputs {
     pub export_credit: Option<Money>,
     /// The tariffs of the month's points at its last interval.
     pub tariffs: Vec<TariffInForce>,
+    /// The feed-in price at its last interval.
+    pub feed_in: Price,
 }
 
 /// The main meters' import and export in a month.

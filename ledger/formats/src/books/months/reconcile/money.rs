@@ -2,8 +2,8 @@
 
 use super::ClosedMonth;
 use crate::books::{
-    Check, CheckCode, CheckPart, GridPurchases, LIMITS, MissingInput, MoneyBalance, ResalePrices,
-    average_price, narrow,
+    Check, CheckCode, CheckPart, EnergyBalance, GridPurchases, LIMITS, MissingInput, MoneyBalance,
+    ResalePrices, TariffInForce, average_price, narrow,
 };
 use wattle_market::interval::LocalMonth;
 use wattle_market::units::{Money, Price};
@@ -94,14 +94,31 @@ impl ClosedMonth<'_> {
         })
     }
 
-    pub(super) fn money_checks(&self, money: &MoneyBalance) -> Vec<Check> {
-        let mut checks = vec![self.margin_check(money)];
+    pub(super) fn money_checks(&self, money: &MoneyBalance, energy: &EnergyBalance) -> Vec<Check> {
+        let mut checks = vec![self.margin_check(money, energy)];
         checks.extend(self.price_checks());
         checks.extend(self.tariff_checks());
         checks
     }
 
-    fn margin_check(&self, money: &MoneyBalance) -> Check {
+    /// The landlord's solar energy that stayed in the park saved the utility's price, but its own
+    /// bill credits only the feed-in price. That gain is no markup.
+    fn solar_gain(&self, energy: &EnergyBalance) -> Option<i128> {
+        let (_, own) = self
+            .accounts
+            .iter()
+            .find(|(id, _)| *id == self.close.sums.landlord)?;
+        let retained = i128::from(energy.credited_exports?.0) - i128::from(energy.exported?.0);
+        let saving = self.utility_price()? - i128::from(self.inputs?.feed_in.0);
+        Some(
+            retained
+                .min(own.exported)
+                .max(0)
+                .saturating_mul(saving.max(0)),
+        )
+    }
+
+    fn margin_check(&self, money: &MoneyBalance, energy: &EnergyBalance) -> Check {
         let Some((margin, charges)) = money.margin.zip(self.utility_charges()) else {
             return Check::lacking(CheckCode::Margin, MissingInput::UtilityBill);
         };
@@ -110,7 +127,8 @@ impl ClosedMonth<'_> {
         }
         let parts = [margin, money.cap_refunds, money.true_ups];
         let restated: i128 = parts.iter().map(|it| i128::from(it.0)).sum();
-        let share = restated * 10_000 / charges.max(Money::YUAN.0.into());
+        let markup = restated.saturating_sub(self.solar_gain(energy).unwrap_or(0));
+        let share = markup.saturating_mul(10_000) / charges.max(Money::YUAN.0.into());
         Check::compare(CheckCode::Margin, share, LIMITS.margin_bp)
     }
 
@@ -141,7 +159,12 @@ impl ClosedMonth<'_> {
     fn tariff_checks(&self) -> Vec<Check> {
         let own = i128::from(self.month.0);
         let tariffs = self.inputs.iter().flat_map(|it| &it.tariffs);
-        let mut months: Vec<_> = tariffs.map(self.all.table_month).collect();
+        // The park's own table is this month's if it took effect in it.
+        let month_of = |tariff: &TariffInForce| match ((self.all.table_month)(tariff), tariff) {
+            (None, TariffInForce::ByCalendar(_, since)) if *since == self.month => Some(*since),
+            (month, _) => month,
+        };
+        let mut months: Vec<_> = tariffs.map(month_of).collect();
         months.sort_unstable();
         months.dedup();
         let check = |month: Option<LocalMonth>| match month {
