@@ -143,8 +143,11 @@ fn bills(state: &State, draft: &MonthDraft) -> Vec<DraftBill> {
             .or_default()
             .push((0, fact.clone()));
     }
+    let mut capped = facts.remove(&None).unwrap_or_default();
+    capped.retain(|(_, fact)| matches!(fact, Fact::ResaleCapped { .. }));
     let bills = draft.bills.iter().map(|(&participant, bill)| {
-        let own = facts.remove(&Some(participant)).unwrap_or_default();
+        let mut own = facts.remove(&Some(participant)).unwrap_or_default();
+        own.extend(capped.iter().cloned());
         let meters = own.iter().filter_map(|(_, fact)| match fact {
             Fact::Billing(BillingFact::MeterBilled(meter)) => Some((**meter).clone()),
             _ => None,

@@ -8,13 +8,16 @@ mod text;
 pub use text::test_message;
 
 use serde::{Deserialize, Serialize};
+use wattle_client::api::Registry;
 use wattle_formats::derived::{BillingFact, Fact};
 use wattle_formats::metering::MeteringChange;
-use wattle_formats::registration::{MeterId, ParticipantId};
+use wattle_formats::registration::{MeterId, Participant, ParticipantId};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::units::Money;
 
 use crate::account::{Customer, EntryKind, bill_number, fen};
+use crate::changes::{ChangeDetails, NEUTRAL_REASON, is_tariff};
+use crate::invoice::is_derived;
 use crate::payment::Date;
 use crate::receivables::Receivable;
 
@@ -24,6 +27,9 @@ pub const LOW_DAYS: u64 = 7;
 pub const RECENT_DAYS: i64 = 15;
 /// A meter is offline after two hours without a reading, which allows for a gateway restart.
 pub const OFFLINE_INTERVALS: u64 = 8;
+
+/// The start of the ID of [`Recipient::unsigned`].
+const UNSIGNED: &str = "unsigned/";
 
 /// Something that a tenant or the office should know.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -249,6 +255,51 @@ impl Recipient {
         alerts.collect()
     }
 
+    /// The alerts of one fact. A tariff that only some tenants have is reported to each of them,
+    /// and a value that followed from other inputs to nobody.
+    pub fn corrections(
+        &self,
+        (entry, mut fact): (u64, Fact),
+        details: &ChangeDetails,
+        registry: &Registry,
+    ) -> Vec<Alert> {
+        match (&mut fact, &self.participant) {
+            (Fact::MeteringCorrected(it), _) if is_derived(it, registry) => return Vec::new(),
+            (Fact::Billing(BillingFact::Backdated(it)), Some((id, _))) => details.explain(it, *id),
+            (Fact::Billing(BillingFact::Backdated(it)), None) if is_tariff(it) => {
+                let has_point = |id| {
+                    registry
+                        .points
+                        .iter()
+                        .any(|row| row.point.participant == id)
+                };
+                let tenants = registry
+                    .participants
+                    .iter()
+                    .filter(|tenant| has_point(tenant.id));
+                let (own, others): (Vec<_>, Vec<_>) =
+                    tenants.partition(|tenant| details.concerns(it, tenant.id, registry));
+                // The alert of a new lease covers its tariff.
+                if it.reason == NEUTRAL_REASON {
+                    return Vec::new();
+                }
+                if !others.is_empty() {
+                    let alert = |tenant: &Participant| {
+                        let participant = Some((tenant.id, tenant.name.clone()));
+                        Recipient {
+                            participant,
+                            ..*self
+                        }
+                        .correction(entry, fact.clone())
+                    };
+                    return own.into_iter().filter_map(alert).collect();
+                }
+            }
+            _ => {}
+        }
+        Vec::from_iter(self.correction(entry, fact))
+    }
+
     /// The correction of an open month that a fact records. Routine entries, such as a meter
     /// replacement, an asset number or a calendar, are not corrections.
     pub fn correction(&self, entry: u64, fact: Fact) -> Option<Alert> {
@@ -297,6 +348,14 @@ impl Recipient {
         )
     }
 
+    /// Actions that follow from a month's inputs are unsigned, so that it would close with wrong
+    /// bills. Programs match on the released kinds, so this is a correction of the office's own.
+    pub fn unsigned(&self, (month, from): (LocalMonth, DeliveryInterval), today: Date) -> Alert {
+        let reason = month.to_string();
+        let event = Event::Correction(Correction::Terms { from, reason });
+        self.alert(format!("{UNSIGNED}{month}@{today}"), None, event)
+    }
+
     fn alert(&self, id: String, entry: Option<u64>, event: Event) -> Alert {
         let (participant, tenant) = self.participant.clone().unzip();
         Alert {
@@ -330,9 +389,15 @@ impl Alert {
             .map_or(&self.id, |(subject, _)| subject)
     }
 
+    /// The month that has unsigned derived actions, if that is what it reports.
+    pub fn unsigned_month(&self) -> Option<&str> {
+        self.subject().strip_prefix(UNSIGNED)
+    }
+
     /// Whether it concerns every tenant, and contains no tenant's data.
     pub fn is_for_everyone(&self) -> bool {
         self.participant.is_none()
+            && self.unsigned_month().is_none()
             && matches!(self.event, Event::Correction(Correction::Terms { .. }))
     }
 
@@ -341,6 +406,8 @@ impl Alert {
         let Some(ParticipantId(id)) = self.participant else {
             return if self.is_for_everyone() {
                 "/"
+            } else if self.unsigned_month().is_some() {
+                "/office/draft"
             } else if self.kind() == Kind::BackupOverdue {
                 "/office"
             } else {

@@ -28,6 +28,9 @@ pub struct DraftReport<'a> {
     findings: Vec<Problem>,
     #[serde(skip_serializing_if = "Option::is_none")]
     reconciliation: Option<&'a Reconciliation>,
+    /// Unsigned changes and prices that are provisional or old.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    remarks: Vec<String>,
     positions: &'a [Position],
     names: BTreeMap<ParticipantId, &'a str>,
     calculated_ms: Timestamp,
@@ -57,6 +60,7 @@ impl<'a> DraftReport<'a> {
             month,
             findings: findings.collect(),
             reconciliation: None,
+            remarks: Vec::new(),
             positions: &draft.positions,
             names: names.map(|known| (known.id, known.name.as_str())).collect(),
             calculated_ms: draft.calculated_ms,
@@ -72,6 +76,12 @@ impl<'a> DraftReport<'a> {
             reconciliation,
             ..self
         }
+    }
+
+    /// Adds the warnings that neither the draft nor its reconciliation has.
+    #[must_use]
+    pub fn with_remarks(self, remarks: Vec<String>) -> Self {
+        DraftReport { remarks, ..self }
     }
 
     fn name(&self, id: ParticipantId) -> String {
@@ -135,7 +145,20 @@ impl<'a> DraftReport<'a> {
         let failures = self.reconciliation.iter().flat_map(|it| it.failures());
         let mut failed: Vec<_> = failures.map(|it| it.code).collect();
         failed.dedup();
-        if listed.is_empty() && failed.is_empty() {
+        let has_wrong_bill = self
+            .reconciliation
+            .is_some_and(|it| it.failed_bills().next().is_some());
+        if has_wrong_bill {
+            document.text(tr!(
+                "warning: {0}: {1}",
+                tr!("bill against its lease"),
+                reconciliation::bill_remedy()
+            ));
+        }
+        for text in &self.remarks {
+            document.text(tr!("warning: {}", text));
+        }
+        if listed.is_empty() && failed.is_empty() && self.remarks.is_empty() && !has_wrong_bill {
             document.text(tr!("No reading or price is missing or doubtful."));
         }
         for code in failed {

@@ -1,14 +1,17 @@
 //! A participant's bill for a month: final, draft or at move-out.
 
 mod capitals;
+mod changes;
 mod document;
 mod explain;
+mod formulas;
 mod items;
 mod legacy;
 mod meters;
 #[cfg(test)]
 mod tests;
 
+use std::collections::BTreeSet;
 use std::io::{self, Write};
 
 use serde::Serialize;
@@ -22,6 +25,7 @@ use wattle_formats::books::{Energy, View};
 use wattle_formats::derived::Backdated;
 use wattle_formats::genesis::GenesisBody;
 use wattle_formats::metering::MeteringCorrection;
+use wattle_formats::record::DerivedEntry;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::capacity::CapacityPrices;
 use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
@@ -37,6 +41,7 @@ use crate::energy::{self, BothWays};
 use crate::estimates::Estimates;
 use crate::payment::Date;
 use crate::sheet::{Cell, Sheet};
+pub(crate) use changes::is_derived;
 pub(crate) use document::charges;
 pub use document::{bundle, note_document};
 pub use explain::{Basis, Breakdown, Line};
@@ -78,6 +83,15 @@ pub struct Bill {
     pub balance: Option<Money>,
     corrections: Vec<MeteringCorrection>,
     backdated: Vec<Backdated>,
+    /// The formulas of an average price, the loss charge and the cap refund.
+    #[serde(skip)]
+    calculations: Vec<String>,
+    /// The entries among `corrections` and `backdated` that replaced a value of this bill.
+    #[serde(skip)]
+    changes: BTreeSet<u64>,
+    /// The readings that were taken on another day than the one for which they count.
+    #[serde(skip)]
+    moved: Vec<DerivedEntry>,
     /// The prices of the park's connection, if it is shared by contracted power.
     #[serde(skip_serializing_if = "Option::is_none")]
     capacity: Option<CapacityPrices>,
@@ -224,7 +238,24 @@ impl Bill {
             .backdated
             .iter()
             .filter(|it| applies(it.event, it.first, it.last));
-        Some(Bill {
+        let metering = corrections
+            .clone()
+            .filter(|it| changes::replaces_metering(it, all, registry));
+        let terms = backdated
+            .clone()
+            .filter(|it| changes::replaces_terms(it, (all, &invoice), registry));
+        let changes = metering
+            .map(|it| it.event)
+            .chain(terms.map(|it| it.event))
+            .collect();
+        let moved =
+            registry.derived_entries().iter().copied().filter(|it| {
+                it.read_at.is_some() && (first.minus(1)..=last).contains(&it.interval)
+            });
+        let mut bill = Bill {
+            calculations: Vec::new(),
+            changes,
+            moved: moved.collect(),
             number: bill_number(invoice.month, customer.id),
             park: park.name.clone(),
             park_display_name: registry.display_name.clone(),
@@ -263,7 +294,9 @@ impl Bill {
             invoice,
             log: all.log,
             form,
-        })
+        };
+        bill.calculations = bill.calculations(registry);
+        Some(bill)
     }
 
     /// The billing month.

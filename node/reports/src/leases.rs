@@ -3,6 +3,7 @@
 use tr::tr;
 use wattle_client::api::Registry;
 use wattle_formats::lease::Lease;
+use wattle_formats::record::AveragePrice;
 use wattle_formats::registration::TariffId;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::Price;
@@ -31,6 +32,19 @@ pub fn average(uplift_bp: u32) -> String {
         "the utility's average price plus {}",
         shown::percent(i128::from(uplift_bp))
     )
+}
+
+/// The calculation of one month's average price.
+pub fn average_formula(applied: &AveragePrice) -> Option<String> {
+    let (inputs, price) = applied.inputs.zip(applied.price())?;
+    let factor = shown::fixed(10_000 + i128::from(applied.uplift_bp), 4);
+    Some(format!(
+        "{} ÷ {} × {} = {}",
+        shown::amount(inputs.charges),
+        shown::energy(inputs.imported),
+        factor.trim_end_matches('0').trim_end_matches('.'),
+        shown::unit_price(price)
+    ))
 }
 
 /// A lease's own terms. `price` describes a tariff that is not registered yet.

@@ -12,6 +12,7 @@ pub mod accounting;
 pub mod alerts;
 pub mod balance;
 pub mod bands;
+pub mod changes;
 pub mod closing;
 pub mod comparison;
 pub mod contracts;

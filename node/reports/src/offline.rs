@@ -25,6 +25,7 @@ use wattle_words::document::{Document, Report};
 use wattle_words::moment::of_month;
 
 use crate::account::{Customer, EntryKind};
+use crate::changes::ChangeDetails;
 use crate::invoice::{Bill, note_document};
 use crate::payment::Date;
 
@@ -34,8 +35,11 @@ pub struct LoggedAccounts {
     genesis: Genesis,
     registry: Registry,
     accounts: BTreeMap<ParticipantId, LoggedAccount>,
-    /// Retroactive changes that concern the whole park.
+    /// Retroactive changes and resale caps, which concern the whole park.
     park: Vec<(u64, Fact)>,
+    changes: ChangeDetails,
+    /// The published versions of the landlord's details.
+    sellers: Vec<(u64, Fact)>,
     /// The time of each seal that follows a document, by the seal's entry.
     seals: BTreeMap<u64, Timestamp>,
     has_undated: bool,
@@ -62,6 +66,9 @@ pub struct CheckedBill {
     total_with_notes: i128,
     /// Whether it comes from a participant's view, and not from a full export.
     from_view: bool,
+    /// Whether the view lacks the landlord's details, because they were never published.
+    #[serde(skip)]
+    lacks_seller: bool,
     #[serde(skip)]
     sheets: Vec<Document>,
 }
@@ -89,6 +96,8 @@ impl LoggedAccounts {
             genesis,
             accounts: BTreeMap::new(),
             park: Vec::new(),
+            changes: ChangeDetails::default(),
+            sellers: Vec::new(),
             seals: BTreeMap::new(),
             has_undated: false,
             now: Timestamp(0),
@@ -110,7 +119,16 @@ impl LoggedAccounts {
                 let Ok(event) = SignedEvent::parse(&signed) else {
                     return;
                 };
+                if outcome[..] == [0] {
+                    self.changes.read_action(index, &event.body().action);
+                }
                 for action in event.body().action.accepted(&outcome) {
+                    if let Action::Record(record) = &*action
+                        && let Some(seller) = record.seller()
+                    {
+                        self.sellers
+                            .push((index, Fact::PartyRecorded(Box::new(seller))));
+                    }
                     registry::apply(&mut self.registry, &action);
                     if let Action::Deposit { reference, .. }
                     | Action::Withdraw { reference, .. }
@@ -126,7 +144,7 @@ impl LoggedAccounts {
                 ..
             } => self.post(id, index, fact),
             Entry::Derived {
-                fact: fact @ Fact::Billing(BillingFact::Backdated(_)),
+                fact: fact @ (Fact::Billing(BillingFact::Backdated(_)) | Fact::ResaleCapped { .. }),
                 ..
             } => {
                 self.park.push((index, fact));
@@ -210,7 +228,12 @@ impl LoggedAccounts {
             .last()
             .map(|row| row.terms.residue_owner);
         let landlord = history.landlord.and_then(|id| self.accounts.get(&id));
-        history.add_documents(&documents, landlord.map_or(&[], |it| &it.documents));
+        // A tenant's view has only the details that the landlord published.
+        let is_complete = self.view.is_none_or(|id| Some(id) == history.landlord);
+        let landlord = landlord
+            .filter(|_| is_complete)
+            .map_or(&self.sellers, |it| &it.documents);
+        history.add_documents(&documents, landlord);
         let sealed = |leaf: u64| {
             self.seals
                 .range(leaf..)
@@ -221,6 +244,8 @@ impl LoggedAccounts {
             *time = sealed(charge.leaf);
         }
         let mut invoices = Invoices::of(id, &documents, offset);
+        self.changes
+            .personalize(&mut invoices.backdated, id, &self.registry);
         for invoice in &mut invoices.invoices {
             invoice.closed_ms = Some(sealed(invoice.leaf));
         }
@@ -289,8 +314,14 @@ impl CheckedBill {
                 _ => None,
             })
             .collect();
-        // The park's default payment term is among the landlord's details, which a view omits.
-        if from_view && customer.party.payment_days.is_none() {
+        // The park's default payment term is among the landlord's details.
+        let lacks_seller = from_view
+            && customer
+                .invoices
+                .account
+                .iter()
+                .all(|it| it.landlord_details.is_empty());
+        if lacks_seller && customer.party.payment_days.is_none() {
             bill.account
                 .iter_mut()
                 .for_each(|account| account.due_date = None);
@@ -305,6 +336,7 @@ impl CheckedBill {
                 .collect(),
             bill,
             from_view,
+            lacks_seller,
         }
     }
 }
@@ -317,6 +349,10 @@ impl Report for CheckedBill {
             document.text(tr!("With its notes, this bill comes to {}.", total));
         }
         document.notes([match self.from_view {
+            true if !self.lacks_seller => tr!(
+                "Reproduced offline from your view of the signed ledger. Only a full export proves \
+                 that no entry is missing."
+            ),
             true => tr!(
                 "Reproduced offline from your view of the signed ledger. A view omits the \
                  supplier's legal details and default payment term, and only a full export proves \

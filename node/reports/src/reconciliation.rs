@@ -7,14 +7,14 @@ mod sentences;
 use std::collections::BTreeMap;
 
 use tr::tr;
-use wattle_formats::books::{Change, ChangeKind, Check, CheckOutcome, Reconciliation};
+use wattle_formats::books::{BillCheck, Change, ChangeKind, Check, CheckOutcome, Reconciliation};
 use wattle_formats::registration::{Participant, ParticipantId};
 use wattle_words::document::{Block, Document};
 use wattle_words::table::Table;
 use wattle_words::{moment, shown};
 
 pub use picture::{Picture, Share};
-pub use sentences::{remedy, title};
+pub use sentences::{bill_remedy, remedy, title};
 
 /// A reconciliation with the names of its participants.
 #[derive(Debug, Clone)]
@@ -49,7 +49,7 @@ impl<'a> ReconciliationReport<'a> {
 
     /// Whether no check failed.
     pub fn reconciles(&self) -> bool {
-        self.month.failures().next().is_none()
+        self.month.failures().next().is_none() && self.month.failed_bills().next().is_none()
     }
 
     /// The result in one or two sentences.
@@ -59,7 +59,10 @@ impl<'a> ReconciliationReport<'a> {
             CheckOutcome::Failed,
             CheckOutcome::NotChecked,
         ];
-        let [passed, failed, unchecked] = outcomes.map(|it| self.month.count(it));
+        // The bills count as one more check once one of them fails.
+        let bills = self.month.failed_bills().next().map(|it| it.outcome);
+        let [passed, failed, unchecked] =
+            outcomes.map(|it| self.month.count(it) + usize::from(bills == Some(it)));
         let month = self.month.month;
         let result = match (failed, unchecked) {
             (0, 0) => return tr!("{0} reconciles: all {1} checks passed.", month, passed),
@@ -101,6 +104,31 @@ impl<'a> ReconciliationReport<'a> {
         self.about(check.participant, sentences::failure(check, self.month))
     }
 
+    /// A bill that does not follow from its registers and lease, in one sentence.
+    pub fn bill_failure(&self, check: &BillCheck) -> String {
+        self.about(Some(check.participant), sentences::bill_failure(check))
+    }
+
+    /// How many bills were recomputed from their registers and leases, if any were.
+    pub fn bill_counts(&self) -> Option<String> {
+        let count = |outcome| {
+            self.month
+                .bills
+                .iter()
+                .filter(|it| it.outcome == outcome)
+                .count()
+        };
+        (!self.month.bills.is_empty()).then(|| {
+            tr!(
+                "Bills recomputed from registers and leases: {0} agree, {1} differ, {2} depend on \
+                 estimates.",
+                count(CheckOutcome::Passed),
+                count(CheckOutcome::Failed),
+                count(CheckOutcome::NotChecked)
+            )
+        })
+    }
+
     /// The office's reason for a failure, or that it is unexplained.
     pub fn explanation(&self, check: &Check) -> String {
         match (&check.reason, &check.lapsed) {
@@ -118,8 +146,11 @@ impl<'a> ReconciliationReport<'a> {
     pub fn unchecked(&self) -> Vec<String> {
         let mut by_cause = BTreeMap::<_, Vec<String>>::new();
         for check in &self.month.checks {
-            if let Some(input) = check.missing {
-                by_cause.entry(input).or_default().push(title(check.code));
+            if check.missing.is_some() || check.has_unequal_periods() {
+                by_cause
+                    .entry(check.missing)
+                    .or_default()
+                    .push(title(check.code));
             }
         }
         let sentence = |(input, mut titles): (_, Vec<String>)| {
@@ -195,6 +226,17 @@ impl<'a> ReconciliationReport<'a> {
                 format!("{} {}", self.failure(check), self.explanation(check)),
             )
         });
+        let bills = self.month.failed_bills().map(|it| {
+            (
+                tr!(
+                    "Failed: {0} ({1})",
+                    tr!("bill against its lease"),
+                    BillCheck::CODE
+                ),
+                self.bill_failure(it),
+            )
+        });
+        let failures = bills.chain(failures);
         let overridden = self.month.overridden_warnings.iter().map(|it| {
             let reason = match it.reason.is_empty() {
                 true => tr!("Unexplained."),
@@ -221,7 +263,7 @@ impl<'a> ReconciliationReport<'a> {
             });
             document.table(table);
         }
-        document.notes(self.unchecked());
+        document.notes(self.bill_counts().into_iter().chain(self.unchecked()));
     }
 
     /// The inputs that can be compared with paper.

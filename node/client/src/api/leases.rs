@@ -1,8 +1,11 @@
 //! Leases, and the records that explain tariffs.
 
 use serde::{Deserialize, Serialize};
+use wattle_formats::billing::Party;
+use wattle_formats::codec;
+use wattle_formats::hash::{Hash, sha256};
 use wattle_formats::lease::Lease;
-use wattle_formats::record::{AveragePrice, BandNames, Record};
+use wattle_formats::record::{AveragePrice, BandNames, DerivedEntry, Record};
 use wattle_formats::registration::{Point, RuleSet, TariffId};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::invoice::MonthPrices;
@@ -21,6 +24,10 @@ pub struct RegisteredLeases {
     pub versions: Vec<(PointId, DeliveryInterval, Option<Lease>)>,
     /// The formulas of average-price tariffs and each month's calculation, oldest first.
     pub average_prices: Vec<AveragePrice>,
+    /// The first interval in which a demand price of zero also covers the capacity charge, the
+    /// power factor adjustment and the excess demand charge. It needs edition 7.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub inclusive_from: Option<DeliveryInterval>,
 }
 
 impl RegisteredLeases {
@@ -70,6 +77,40 @@ impl Registry {
         self.capacity.as_ref().map_or(&[], |it| &it.band_names)
     }
 
+    /// Whether a demand price of zero makes a lease inclusive in an interval.
+    pub fn allows_inclusive(&self, at: DeliveryInterval) -> bool {
+        self.leases()
+            .and_then(|it| it.inclusive_from)
+            .is_some_and(|from| from <= at)
+    }
+
+    /// The day on which the park reads its meters by hand, unless that is the first.
+    pub fn reading_day(&self) -> Option<u8> {
+        self.capacity.as_ref()?.reading_day.filter(|day| *day > 1)
+    }
+
+    /// The moved readings, and the time-of-use hours that followed a tariff.
+    pub fn derived_entries(&self) -> &[DerivedEntry] {
+        self.capacity.as_ref().map_or(&[], |it| &it.derived_entries)
+    }
+
+    /// Whether these details are the seller's latest published ones.
+    pub fn has_published(&self, seller: &Party) -> bool {
+        self.capacity.as_ref().and_then(|it| it.seller) == Some(digest(seller))
+    }
+
+    /// Takes what only the log's records say from another registry of the same park.
+    pub fn copy_records(&mut self, other: &Registry) {
+        let Some(other) = &other.capacity else { return };
+        let own = self.capacity.get_or_insert_default();
+        own.band_names.clone_from(&other.band_names);
+        own.derived_entries.clone_from(&other.derived_entries);
+        (own.reading_day, own.seller) = (other.reading_day, other.seller);
+        if let Some((own, other)) = own.leases.as_mut().zip(other.leases.as_ref()) {
+            own.average_prices.clone_from(&other.average_prices);
+        }
+    }
+
     /// Records the activation of the lease rules while a registry is being built.
     pub fn start_leases(&mut self, from: DeliveryInterval) -> &mut RegisteredLeases {
         let leases = self
@@ -81,8 +122,21 @@ impl Registry {
         leases
     }
 
-    /// Adds the tariff details of a record while a registry is being built.
+    /// Adds a record for everyone while a registry is being built.
     pub fn add_record(&mut self, record: &Record) {
+        if let Some(day) = record.reading_day() {
+            self.capacity.get_or_insert_default().reading_day = Some(day);
+        }
+        if let Some(seller) = record.seller() {
+            self.capacity.get_or_insert_default().seller = Some(digest(&seller));
+        }
+        for entry in record.derived_entries() {
+            let all = &mut self.capacity.get_or_insert_default().derived_entries;
+            if entry.cancels(&entry) {
+                all.retain(|it| !entry.cancels(it));
+            }
+            all.push(entry);
+        }
         if let Some(names) = record.band_names() {
             self.capacity.get_or_insert_default().band_names.push(names);
         }
@@ -90,4 +144,9 @@ impl Registry {
             leases.average_prices.extend(record.average_price());
         }
     }
+}
+
+/// Anyone may read the registry, so it does not repeat the seller's bank account.
+fn digest(seller: &Party) -> Hash {
+    sha256(&[&codec::encode(seller)])
 }

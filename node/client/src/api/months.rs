@@ -4,14 +4,14 @@ use super::Extent;
 use serde::{Deserialize, Serialize};
 use wattle_formats::billing::{MonthCloseTerms, UtilityBill};
 pub use wattle_formats::books::ChargeKind;
-use wattle_formats::books::{MonthTotals, Reconciliation, movements};
+use wattle_formats::books::{MonthTotals, Reconciliation, average_price, movements, narrow};
 use wattle_formats::derived::Fact;
 use wattle_formats::derived::{Backdated, BillingFact};
 use wattle_formats::metering::MeteringCorrection;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
 use wattle_market::point::PointId;
-use wattle_market::units::{Money, WattHours};
+use wattle_market::units::{Money, Price, WattHours};
 
 use super::{AccountHistory, BillDetails, Posting};
 
@@ -116,6 +116,9 @@ pub struct GridCharge {
     pub power_factor: Money,
     /// The point's share of the excess demand charge.
     pub overrun: Money,
+    /// The highest average price that the resale cap allowed when the month closed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub allowed_price: Option<Price>,
 }
 
 /// A charge or credit for a closed month, in addition to energy cost.
@@ -183,6 +186,7 @@ impl Invoices {
                         steps: *steps,
                         power_factor: *power_factor,
                         overrun: *overrun,
+                        allowed_price: None,
                     });
                 }
             }
@@ -232,6 +236,21 @@ impl Invoices {
                     covers: Vec::new(),
                     billing: None,
                 });
+            }
+            Fact::ResaleCapped {
+                month,
+                sold,
+                allowed,
+                ..
+            } => {
+                let price = average_price(allowed.0.into(), sold.0.into());
+                let own = self.invoices.iter_mut().filter(|own| own.month == *month);
+                for grid in own
+                    .flat_map(|it| &mut it.points)
+                    .filter_map(|it| it.grid.as_mut())
+                {
+                    grid.allowed_price = grid.allowed_price.or(price.map(|it| Price(narrow(it))));
+                }
             }
             Fact::DefaultCovered { month, .. }
             | Fact::GainCut { month, .. }

@@ -180,6 +180,15 @@ pub struct RegisteredCapacity {
     /// The stored names of tariff bands, oldest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub band_names: Vec<wattle_formats::record::BandNames>,
+    /// The day of the month on which the park reads its meters by hand, if one is recorded.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reading_day: Option<u8>,
+    /// The moved readings, and the time-of-use hours that followed a tariff, oldest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub derived_entries: Vec<wattle_formats::record::DerivedEntry>,
+    /// The SHA-256 of the seller's latest published details.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub seller: Option<Hash>,
 }
 
 /// Grid surcharges for billing months starting at or after an interval.

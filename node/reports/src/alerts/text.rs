@@ -23,6 +23,7 @@ impl Alert {
             Event::MeterOffline(_) => tr!("Meter offline"),
             Event::BackupOverdue => tr!("Backup overdue"),
             Event::Bill { .. } => tr!("New bill"),
+            Event::Correction(_) if self.unsigned_month().is_some() => tr!("Signature needed"),
             Event::Correction(_) => tr!("Billing correction"),
         }
     }
@@ -74,7 +75,14 @@ impl Alert {
                 )
             }
             Event::Bill { month, total } => tr!("The bill for {0} is {1}.", month, amount(*total)),
-            Event::Correction(correction) => self.correction(correction),
+            Event::Correction(correction) => match self.unsigned_month() {
+                Some(month) => tr!(
+                    "Prices, hours or readings of {} wait for the registrar's signature. Run wattle \
+                     sign before the month closes, or its bills will be wrong.",
+                    month
+                ),
+                None => self.correction(correction),
+            },
         })
     }
 

@@ -199,7 +199,12 @@ impl Bill {
 
     /// Remarks on estimates, corrections and the status of the bill.
     pub fn remarks(&self) -> Vec<String> {
-        let mut all = [self.metering_remarks(), self.correction_remarks()].concat();
+        let mut all = [
+            self.calculations.clone(),
+            self.metering_remarks(),
+            self.correction_remarks(),
+        ]
+        .concat();
         all.extend(
             self.is_own_use
                 .then(|| tr!("This is the landlord's own use, and is not a receivable.")),

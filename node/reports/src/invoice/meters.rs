@@ -106,8 +106,14 @@ impl Bill {
             }
         }
         let is_aligned = (opening.interval.next(), closing.interval) == (meter.first, meter.last);
-        if !is_aligned || (meter.first, meter.last) != self.period {
-            let at = |read: BillingRead| self.time(read.interval.next());
+        let moved = |read: BillingRead| {
+            let mut all = self.moved.iter();
+            all.rfind(|it| (it.meter, it.interval) == (meter.meter, read.interval))?
+                .read_at
+        };
+        let is_moved = moved(opening).or(moved(closing)).is_some();
+        if !is_aligned || is_moved || (meter.first, meter.last) != self.period {
+            let at = |read: BillingRead| self.time(moved(read).unwrap_or(read.interval).next());
             table.labeled(
                 tr!("· read at"),
                 [at(opening), at(closing), String::new(), String::new()],
@@ -248,9 +254,12 @@ impl Bill {
             };
             (change, &it.reason, it.event)
         });
-        // Moving in backdates many terms for one reason, and they share a remark.
+        // Changes of one kind with one reason share a remark.
         let mut remarks: Vec<((String, &String), Vec<String>)> = Vec::new();
-        for (change, reason, event) in metering.chain(backdated) {
+        for (change, reason, event) in metering
+            .chain(backdated)
+            .filter(|it| self.changes.contains(&it.2))
+        {
             let key = (change, reason);
             match remarks.iter_mut().find(|(known, _)| *known == key) {
                 Some((_, entries)) => entries.push(event.to_string()),

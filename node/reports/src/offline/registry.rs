@@ -2,8 +2,8 @@
 //! it from, but it contains all these actions.
 
 use wattle_client::api::{
-    Extent, RegisteredBilling, RegisteredCapacityPrices, RegisteredMonthTerms, RegisteredPoint,
-    RegisteredTariff, Registry,
+    Extent, RegisteredBilling, RegisteredCapacityPrices, RegisteredGridTerms, RegisteredMonthTerms,
+    RegisteredPoint, RegisteredTariff, Registry,
 };
 use wattle_formats::event::Action;
 use wattle_formats::genesis::Genesis;
@@ -97,6 +97,18 @@ pub(super) fn apply(registry: &mut Registry, action: &Action) {
                 RegisteredMonthTerms { from, terms },
                 |it| it.from,
             );
+        }
+        Action::SetGridTerms { from, terms } => {
+            let version = RegisteredGridTerms {
+                from: *from,
+                terms: terms.clone(),
+            };
+            put(&mut registry.grid, version, |it| it.from);
+        }
+        &Action::SetBillingTerms { from, terms } => {
+            if let Some(billing) = &mut registry.billing {
+                put(&mut billing.terms, (from, terms), |it| it.0);
+            }
         }
         &Action::SetCapacity { from, prices } => {
             let versions = &mut registry.capacity.get_or_insert_default().prices;

@@ -85,6 +85,14 @@ pub(super) fn money(month: &Reconciliation) -> Table {
             table.row([label, yuan(Some(value))]);
         }
     }
+    // The landlord's own bill credits its solar energy, and that credit stays with the landlord.
+    if let Some(margin) = money.margin.filter(|_| money.own_use.0 < 0) {
+        let kept = Money(margin.0.saturating_sub(money.own_use.0));
+        table.row([
+            tr!("Margin plus the landlord's own net sales"),
+            yuan(Some(kept)),
+        ]);
+    }
     table
 }
 

@@ -1,7 +1,7 @@
 //! The checks of a reconciliation in words.
 
 use tr::tr;
-use wattle_formats::books::{Check, CheckCode, CheckPart, MissingInput, Reconciliation};
+use wattle_formats::books::{BillCheck, Check, CheckCode, CheckPart, MissingInput, Reconciliation};
 use wattle_formats::record::Override;
 use wattle_market::interval::LocalMonth;
 use wattle_market::units::{Price, WattHours};
@@ -42,7 +42,15 @@ pub fn remedy(code: CheckCode) -> String {
     }
 }
 
-pub(super) fn cause(input: MissingInput) -> String {
+/// What the office should look at if a bill does not follow from its registers and lease.
+pub fn bill_remedy() -> String {
+    tr!("Sign whatever is waiting, and compare the meter's time-of-use hours with the tariff's.")
+}
+
+pub(super) fn cause(input: Option<MissingInput>) -> String {
+    let Some(input) = input else {
+        return tr!("Meters that are read on the reading day cover another period than the month.");
+    };
     match input {
         MissingInput::MainMeter => tr!("There are no main meter readings."),
         MissingInput::UtilityBill => tr!("The utility bill is not recorded."),
@@ -187,6 +195,33 @@ pub(super) fn failure(check: &Check, month: &Reconciliation) -> String {
     }
 }
 
+pub(super) fn bill_failure(check: &BillCheck) -> String {
+    if check.has_wrong_energy() {
+        let difference = shown::energy(check.energy_difference);
+        return tr!(
+            "The bill's energy differs from its registers by {}.",
+            difference
+        );
+    }
+    let nearest = i128::from(check.billed.0) - i128::from(check.excess().0);
+    let [billed, expected] = [check.billed.0.into(), nearest].map(shown::money);
+    match check
+        .expected
+        .is_some_and(|(low, high)| high.0.abs_diff(low.0) > 10_000_000)
+    {
+        true => tr!(
+            "The bill is {0}, but the nearest total that its registers and lease allow is {1}.",
+            billed,
+            expected
+        ),
+        false => tr!(
+            "The bill is {0}, but its registers and lease give {1}.",
+            billed,
+            expected
+        ),
+    }
+}
+
 /// A warning of the draft that an approval overrode.
 pub(super) fn overridden(warning: &Override) -> String {
     let text = match warning.code.as_str() {
@@ -197,6 +232,11 @@ pub(super) fn overridden(warning: &Override) -> String {
         "draft.utility_bill_missing" => tr!("The utility bill was not recorded."),
         "draft.spot_prices_missing" => tr!("Some spot prices were estimates."),
         "draft.held" => tr!("An interval could not be finally settled."),
+        "draft.utility_bill_mismatch" => tr!("The utility bill differed from the meters."),
+        "draft.unsigned" => tr!("A change to the month was not signed."),
+        "draft.average_not_priced" => tr!("An average price was provisional."),
+        "draft.old_prices" => tr!("The prices of an earlier month applied."),
+        BillCheck::CODE => tr!("The bill did not follow from its registers and lease."),
         other => format!("{other}."),
     };
     warning

@@ -1,0 +1,121 @@
+//! Which retroactive changes concern a tenant, and the reasons that this tenant may read.
+//!
+//! The ledger reports a backdated tariff as a change for the whole park, although a fixed or
+//! average price is a tariff of one lease. Only the event says which tariff it was.
+
+use std::collections::BTreeMap;
+
+use wattle_client::api::Registry;
+use wattle_formats::derived::Backdated;
+use wattle_formats::entry::Entry;
+use wattle_formats::event::{Action, SignedEvent};
+use wattle_formats::record::LeaseReason;
+use wattle_formats::registration::{ParticipantId, Point, TariffId};
+use wattle_market::interval::DeliveryInterval;
+
+/// The reason in the `Backdate` of a lease, which every participant can read.
+pub const NEUTRAL_REASON: &str = "lease terms";
+
+/// What the events behind some retroactive changes say.
+#[derive(Debug, Clone, Default)]
+pub struct ChangeDetails {
+    /// The tariff of each backdated version, by entry.
+    tariffs: BTreeMap<u64, TariffId>,
+    /// The reasons for leases, by entry.
+    reasons: BTreeMap<u64, (ParticipantId, LeaseReason)>,
+}
+
+/// Whether a change sets a tariff's prices.
+pub fn is_tariff(change: &Backdated) -> bool {
+    matches!(change.action.as_str(), "set_tariff" | "set_calendar_tariff")
+}
+
+impl ChangeDetails {
+    /// Reads an entry of the log. Only accepted backdated tariffs and lease reasons matter.
+    pub fn read(&mut self, index: u64, entry: &Entry) {
+        if let Entry::Event { signed, outcome } = entry
+            && outcome[..] == [0]
+            && let Ok(event) = SignedEvent::parse(signed)
+        {
+            self.read_action(index, &event.body().action);
+        }
+    }
+
+    pub(crate) fn read_action(&mut self, index: u64, action: &Action) {
+        match (action, action.backdated()) {
+            (Action::Record(record), _) => {
+                self.reasons
+                    .extend(record.lease_reason().map(|it| (index, it)));
+            }
+            (
+                _,
+                Some(Action::SetTariff { tariff, .. } | Action::SetCalendarTariff { tariff, .. }),
+            ) => {
+                self.tariffs.insert(index, tariff);
+            }
+            _ => {}
+        }
+    }
+
+    /// Whether a change of the park's concerns a participant. Another tenant's price does not, and
+    /// an average price is the lease's own calculation.
+    pub(crate) fn concerns(
+        &self,
+        change: &Backdated,
+        id: ParticipantId,
+        registry: &Registry,
+    ) -> bool {
+        let Some(&tariff) = self.tariffs.get(&change.event) else {
+            return true;
+        };
+        let mut own = registry
+            .points
+            .iter()
+            .map(|it| &it.point)
+            .filter(|it| it.participant == id);
+        registry
+            .leases()
+            .and_then(|it| it.average(tariff))
+            .is_none()
+            && own.any(|point| uses(point, tariff, change, registry))
+    }
+
+    /// Keeps the changes that concern a participant, with the reasons that were given to them.
+    pub fn personalize(&self, all: &mut Vec<Backdated>, id: ParticipantId, registry: &Registry) {
+        all.retain(|it| self.concerns(it, id, registry));
+        all.iter_mut().for_each(|it| self.explain(it, id));
+        // A lease's new tariff is signed just before the lease, which reports the change itself.
+        let leases: Vec<_> = all
+            .iter()
+            .filter(|it| it.action == "set_lease")
+            .cloned()
+            .collect();
+        all.retain(|it| {
+            !is_tariff(it)
+                || !leases
+                    .iter()
+                    .any(|own| own.first == it.first && own.event > it.event)
+        });
+    }
+
+    /// The record of a reason precedes its lease.
+    pub(crate) fn explain(&self, change: &mut Backdated, id: ParticipantId) {
+        let mut earlier = self.reasons.range(..change.event).map(|(_, it)| it);
+        let own = earlier.rfind(|(tenant, it)| {
+            (*tenant, Some(it.point), it.from) == (id, change.point, change.first)
+        });
+        if let Some((_, reason)) = own.filter(|_| change.action == "set_lease") {
+            change.reason.clone_from(&reason.text);
+        }
+    }
+}
+
+fn uses(point: &Point, tariff: TariffId, change: &Backdated, registry: &Registry) -> bool {
+    let versions = registry.leases().into_iter().flat_map(|it| &it.versions);
+    let later = versions.filter(|it| it.0 == point.id).map(|it| it.1);
+    let period = change.first..=change.last;
+    let mut starts = later
+        .filter(|at| period.contains(at))
+        .chain([change.first.max(point.from)]);
+    starts.any(|at: DeliveryInterval| registry.lease(point, at).tariff == tariff)
+}

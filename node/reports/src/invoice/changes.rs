@@ -1,0 +1,118 @@
+//! Which of the office's entries a bill mentions: those that replaced a value which it uses.
+//! A first entry is no change, and neither is a value that followed from other inputs.
+
+use wattle_client::api::{Invoice, Invoices, Registry};
+use wattle_formats::bill::{LineKind, Section};
+use wattle_formats::derived::Backdated;
+use wattle_formats::metering::{MeteringChange, MeteringCorrection};
+use wattle_market::interval::DeliveryInterval;
+
+/// Whether an entry only moved a reading to the end of its month, or set a tariff's new hours.
+pub(crate) fn is_derived(correction: &MeteringCorrection, registry: &Registry) -> bool {
+    let mut entries = registry.derived_entries().iter();
+    match correction.change {
+        MeteringChange::Readings {
+            meter,
+            before,
+            after,
+            ..
+        } => {
+            let period = correction.first..=correction.last;
+            before == after
+                && entries.any(|it| {
+                    it.meter == meter && it.read_at.is_some() && period.contains(&it.interval)
+                })
+        }
+        MeteringChange::Meter {
+            meter,
+            before,
+            after,
+        } => {
+            before == after
+                && entries.any(|it| {
+                    (it.meter, it.interval, it.read_at) == (meter, correction.first, None)
+                })
+        }
+        MeteringChange::Demand { .. } | MeteringChange::Restart { .. } => false,
+    }
+}
+
+pub(super) fn replaces_metering(
+    own: &MeteringCorrection,
+    all: &Invoices,
+    registry: &Registry,
+) -> bool {
+    match own.change {
+        MeteringChange::Readings { removed: 0, .. } => false,
+        MeteringChange::Demand { .. } => all.corrections.iter().any(|it| {
+            matches!(it.change, MeteringChange::Demand { .. })
+                && (it.point, it.first) == (own.point, own.first)
+                && it.event < own.event
+        }),
+        _ => !is_derived(own, registry),
+    }
+}
+
+pub(super) fn replaces_terms(
+    own: &Backdated,
+    (all, invoice): (&Invoices, &Invoice),
+    registry: &Registry,
+) -> bool {
+    let points = registry
+        .points
+        .iter()
+        .filter(|it| it.point.participant == all.participant);
+    let registered = |it: &&Backdated| it.action == "register_point";
+    let registrations = || all.backdated.iter().filter(registered);
+    let is_repeated = all.backdated.iter().any(|it| {
+        (&it.action, it.point) == (&own.action, own.point)
+            && it.event < own.event
+            && (it.first == own.first || it.action == "end_point")
+    });
+    // What was set before all of a tenant's points were registered is the start of their terms.
+    if registrations().count() == points.clone().count()
+        && registrations().all(|it| it.event > own.event)
+    {
+        return false;
+    }
+    let row = points.clone().find(|it| Some(it.point.id) == own.point);
+    let is_moving_in = registrations().any(|it| it.first == own.first && it.point == own.point);
+    let has_earlier = |starts: Vec<DeliveryInterval>| starts.iter().any(|at| *at < own.first);
+    match own.action.as_str() {
+        "register_point" | "register_meter" | "install_meter" | "register_boundary_meter" => false,
+        "end_point" => is_repeated,
+        "assign_meter" => row.is_some_and(|it| {
+            it.point.from != own.first && it.until.is_none_or(|end| end > own.first)
+        }),
+        "set_lease" | "set_contract" => is_repeated || !is_moving_in,
+        "set_capacity" => {
+            let versions = registry.capacity.iter().flat_map(|it| &it.prices);
+            has(invoice, |it| it == LineKind::Capacity)
+                && (is_repeated || has_earlier(versions.map(|it| it.from).collect()))
+        }
+        "set_grid_terms" => {
+            is_repeated || has_earlier(registry.grid.iter().map(|it| it.from).collect())
+        }
+        "set_billing_terms" => {
+            let versions = registry.billing.iter().flat_map(|it| &it.terms);
+            is_repeated || has_earlier(versions.map(|it| it.0).collect())
+        }
+        // Only trades and sales have the feed-in, export and wheeling prices.
+        "set_terms" => has(invoice, |it| {
+            it.section() == Section::Sales
+                || (LineKind::SupplyBought..=LineKind::Wheeling).contains(&it)
+        }),
+        "set_month_close" => {
+            has(invoice, |it| matches!(it, LineKind::Demand | LineKind::Fee)) || is_repeated
+        }
+        "set_tariff" | "set_calendar_tariff" => has(invoice, |it| {
+            !matches!(it, LineKind::FeedIn | LineKind::Export | LineKind::Fee)
+        }),
+        _ => true,
+    }
+}
+
+fn has(invoice: &Invoice, is_wanted: impl Fn(LineKind) -> bool) -> bool {
+    let mut lines = invoice.billing.iter().flat_map(|it| &it.bill.lines);
+    lines.any(|it| is_wanted(it.kind))
+}
