@@ -74,6 +74,8 @@ const CORRECTION_RECORD: u32 = 2;
 const ANSWER_RECORD: u32 = 3;
 /// Requests and decisions have only this row.
 const REQUEST_RECORD: u32 = 4;
+/// The reasons for backdated leases, by tenant.
+const LEASE_REASON_RECORD: u32 = 5;
 /// The changes that a reconciliation may list share the rows of records.
 const CHANGE: u32 = 5;
 
@@ -276,6 +278,17 @@ impl Index {
         self.find(Span::all(Kind::ParkMonth))
     }
 
+    /// The events with records for everyone.
+    pub(crate) fn public_record_events(&self) -> Found {
+        self.find(Span::new(Kind::Record, PUBLIC_RECORD, 0, 0))
+    }
+
+    /// The reasons for a tenant's backdated leases.
+    pub(crate) fn lease_reasons(&self, tenant: ParticipantId) -> Found {
+        let id = tenant.0.into();
+        self.find(Span::new(Kind::Record, LEASE_REASON_RECORD, id, id))
+    }
+
     /// The events with records that no other lookup finds, and with answers.
     pub(crate) fn records(&self) -> Found {
         self.find(Span::new(Kind::Record, OTHER_RECORD, 0, 0))
@@ -453,6 +466,9 @@ impl Index {
     fn take_record(&mut self, record: Record, place: u64) {
         if let Some((tenant, _)) = record.answer() {
             self.put(Kind::Record, ANSWER_RECORD, tenant.0.into(), place);
+        }
+        if let Some((tenant, _)) = record.lease_reason() {
+            self.put(Kind::Record, LEASE_REASON_RECORD, tenant.0.into(), place);
         }
         if let Some(evidence) = record.correction_evidence() {
             self.put(

@@ -303,7 +303,7 @@ impl Records for NodeRecords<'_> {
             .collect();
         let steps: Vec<_> = signed.iter().map(|(role, it)| (*role, it)).collect();
         Some(trial(
-            &ledger,
+            (&ledger, self.park.office(self.registry)),
             self.park.status.park_time_ms,
             &steps,
             impact,

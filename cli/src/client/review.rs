@@ -1,5 +1,6 @@
 //! The review's options and questions. [`Gate`] applies them before every signature.
 
+pub(crate) mod derived;
 mod gate;
 mod remedy;
 

@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 use clap::Args as ClapArgs;
 use serde::{Deserialize, Serialize};
 use tr::tr;
+use wattle_client::api::Registry;
 use wattle_client::{Client, Proxy, durable};
 use wattle_formats::hash::Hash;
 use wattle_formats::keys::SigningKey;
@@ -97,6 +98,10 @@ pub(crate) struct Settings {
     login: OnceLock<Login>,
     /// The first key that was read and the hash of its file, to avoid a second passphrase prompt.
     pub(crate) unlocked: OnceLock<(Hash, SigningKey)>,
+    /// The registry before the command confirmed an action from which others can follow.
+    pub(crate) changed_from: OnceLock<Registry>,
+    /// The key that signed such an action.
+    pub(crate) signer: OnceLock<SigningKey>,
 }
 
 impl Settings {
@@ -148,6 +153,8 @@ impl Settings {
             urls,
             login: OnceLock::new(),
             unlocked: OnceLock::new(),
+            changed_from: OnceLock::new(),
+            signer: OnceLock::new(),
             proxy: proxy.transpose()?,
             ca: path(&global.ca, "WATTLE_CA"),
             data_dir: path(&global.data_dir, "WATTLE_DATA_DIR").or_else(default_dir),

@@ -19,6 +19,7 @@ use wattle_formats::registration::Role;
 use wattle_formats::rejection::Rejection;
 use wattle_office::entry::Form;
 use wattle_office::entry::{Review, task};
+use wattle_office::plan::derive::{self, Derived};
 use wattle_office::plan::{DoubtCode, Plan, note};
 use wattle_office::review::{self, Effect, Impact, Reviewed};
 use wattle_words::shown;
@@ -28,7 +29,7 @@ use crate::client::failure::{Exit, Failure};
 use crate::client::output::{Output, short};
 use crate::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
 use crate::client::records::NodeRecords;
-use crate::client::review::{Confirmed, Gate};
+use crate::client::review::{Confirmed, Gate, derived};
 use crate::client::settings::Settings;
 use crate::client::{accounts, question};
 
@@ -53,13 +54,15 @@ enum Waiting {
     Deposits(Vec<UnconfirmedDeposit>),
     Note(PendingNote),
     Request(WaitingRequest),
+    /// Everything that follows from signed inputs.
+    Derived(Vec<Derived>),
 }
 
 /// An item as it is shown.
 #[derive(Serialize)]
 struct Item {
     item: u64,
-    /// `deposits`, `countersignature`, or the name of the form.
+    /// `deposits`, `countersignature`, `derived`, or the name of the form.
     kind: String,
     title: String,
     facts: Vec<(String, String)>,
@@ -157,6 +160,8 @@ impl Waiting {
             Waiting::Deposits(all) => all.iter().map(|it| it.entry).max().unwrap_or(0),
             Waiting::Note(note) => note.event,
             Waiting::Request(request) => request.entry,
+            // The genesis is entry 0, so no other item has this number.
+            Waiting::Derived(_) => 0,
         }
     }
 }
@@ -172,7 +177,11 @@ impl Signer<'_> {
             .requests
             .into_iter()
             .map(Waiting::Request);
-        let others = deposits.map(Waiting::Deposits).into_iter();
+        let derived = derived::missing((&self.park, &self.client.registry()?), &self.key, None)?;
+        let derived = Some(derived)
+            .filter(|it| !it.is_empty())
+            .map(Waiting::Derived);
+        let others = deposits.map(Waiting::Deposits).into_iter().chain(derived);
         Ok(others
             .chain(notes.into_iter().map(Waiting::Note))
             .chain(requests)
@@ -208,6 +217,28 @@ impl Signer<'_> {
                 (
                     "deposits",
                     tr!("Deposits to compare with the bank statement"),
+                    review,
+                )
+            }
+            Waiting::Derived(all) => {
+                let own =
+                    records.run(|records| review::review(derive::plan(all), office, records))??;
+                let facts = all
+                    .iter()
+                    .map(|it| (tr!("To be recorded"), it.text.clone()))
+                    .collect();
+                rejection = own.obstacle().and_then(|it| it.rule);
+                let review = match own.obstacle() {
+                    Some(obstacle) => Err(obstacle.what.clone()),
+                    None => Ok(Review {
+                        facts,
+                        ..Review::default()
+                    }),
+                };
+                reviewed = Some(own);
+                (
+                    "derived",
+                    tr!("Changes that follow from signed inputs"),
                     review,
                 )
             }
@@ -327,6 +358,12 @@ impl Signer<'_> {
                 self.park
                     .submit_plain(&self.key, note::cancel(note.event))?
                     .check()?;
+            }
+            Waiting::Derived(_) => {
+                return Err(Failure::usage(
+                    tr!("these changes follow from other inputs, and cannot be discarded"),
+                    tr!("correct the tariff, utility bill or reading that they follow from"),
+                ));
             }
             Waiting::Deposits(_) => {
                 let what = tr!("deposits are reversed one at a time");

@@ -29,7 +29,7 @@ pub(crate) fn run(
         NodeCommand::Register(args) => members::register(args, settings, output),
         NodeCommand::Request(args) => request::run(args, settings, output),
         NodeCommand::Certificate(args) => certificate::run(args, settings, output),
-        NodeCommand::FinishUpgrade => members::finish_upgrade(settings, output),
+        NodeCommand::FinishUpgrade(consent) => members::finish_upgrade(*consent, settings, output),
         NodeCommand::Promote(args) => members::set(args, NodeStanding::Voter, settings, output),
         NodeCommand::Demote(args) => members::set(args, NodeStanding::Learner, settings, output),
         NodeCommand::Remove(args) => members::set(args, NodeStanding::Removed, settings, output),

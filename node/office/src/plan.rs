@@ -9,6 +9,7 @@ mod compat;
 pub mod contract;
 pub mod correction;
 pub mod demand;
+pub mod derive;
 pub mod dispute;
 pub mod documents;
 pub(crate) mod history;
@@ -137,6 +138,14 @@ pub enum DoubtCode {
     PoolLimitTooHigh,
     /// A tenant's details return to a bank account that was replaced.
     EarlierBankAccount,
+    /// A time-of-use register advanced, although the meter has no hours in that band.
+    BandWithoutHours,
+    /// A change to the month that is being approved still waits for its signature.
+    UnsignedChange,
+    /// A month is billed at a table of prices that was set for an earlier one.
+    OldPrices,
+    /// Recording a new edition changes draft bills.
+    UpgradeChangesBills,
 }
 
 impl DoubtCode {

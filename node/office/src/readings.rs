@@ -17,6 +17,7 @@ use wattle_formats::registration::{MeterId, Ratio};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
 
+use crate::plan::derive::recorded_at;
 use crate::{Park, Period};
 pub use billing::Events;
 pub use convert::{Converted, check_bands, convert};
@@ -154,19 +155,18 @@ impl<'a> Import<'a> {
     ) -> Result<Period, E> {
         let (now, readings) = (self.park.now, self.series.values.readings());
         // The register before the first interval tells its energy.
-        let first = readings.first().unwrap_or(now).minus(1);
+        let recorded = |at| recorded_at(self.meter, at, self.park);
+        let first = readings
+            .first()
+            .map_or(now, |at| at.min(recorded(at)))
+            .minus(1);
+        let last = readings.last().map_or(now, |at| at.max(recorded(at)));
         let mut oldest = now.minus(READING_AGE_INTERVALS_MAX + 1);
         if self.billing.is_some() && first < oldest {
             oldest = oldest.min(open_from()?.minus(1));
         }
         let from = first.clamp(oldest, now);
-        Ok((
-            from,
-            readings
-                .last()
-                .unwrap_or(now)
-                .clamp(from, now.minus(1).max(from)),
-        ))
+        Ok((from, last.clamp(from, now.minus(1).max(from))))
     }
 
     /// Stops a series that does not fit its meter. `waiting` are signed, unrecorded registers.
@@ -230,9 +230,14 @@ impl<'a> Import<'a> {
     /// The values, if the billing rules cover them.
     pub fn converted(&self) -> Result<Option<Converted>, Problem> {
         let is_primary = is_primary(self.series, self.options);
-        self.billing
-            .map(|(_, meter)| convert(self.series, meter, is_primary))
-            .transpose()
+        let converted = self
+            .billing
+            .map(|(_, meter)| convert(self.series, meter, is_primary));
+        let mut converted = converted.transpose()?;
+        for read in converted.iter_mut().flat_map(|it| &mut it.reads) {
+            read.interval = recorded_at(self.meter, read.interval, self.park);
+        }
+        Ok(converted)
     }
 
     /// Before the billing rules, the ledger takes only registers.

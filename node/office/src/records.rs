@@ -1,10 +1,12 @@
 //! What planners look up, read from a ledger. The node serves these same values over HTTP.
 
+mod bill_check;
 mod registers;
 mod registry;
 mod status;
 mod trial;
 
+pub use bill_check::reconcile_drafts;
 pub use registers::registers_of;
 pub use registry::{capacity, point_of, registry_of};
 pub use status::status_of;
@@ -120,7 +122,7 @@ impl Records for LedgerRecords<'_> {
         let impact = self.archive.map_or(Impact::Routine, |_| impact);
         let _turn = (impact > Impact::Routine).then(|| TURN.lock());
         Some(trial(
-            self.ledger,
+            (self.ledger, self.park),
             self.ledger.state().clock().time,
             steps,
             impact,

@@ -54,6 +54,7 @@ pub fn review(mut plan: Plan, park: Park<'_>, records: &dyn Records) -> Result<R
         .and_then(|steps| records.trial(&steps, impact));
     let (is_tried, mut rejected) = (trial.is_some(), None);
     if let Some(trial) = trial {
+        plan.doubts.extend(upgrade_doubt(&plan, &trial.effect));
         effect.extend(trial.effect);
         // A planner that foresees the same rejection has a better remedy.
         if let Some((index, rule)) = trial.rejection {
@@ -73,6 +74,20 @@ pub fn review(mut plan: Plan, park: Park<'_>, records: &dyn Records) -> Result<R
         rejected,
         is_tried,
     })
+}
+
+/// An upgrade is not expected to move money, so a script stops at one that does.
+fn upgrade_doubt(plan: &Plan, effect: &Effect) -> Option<Doubt> {
+    let is_upgrade = plan
+        .actions
+        .iter()
+        .any(|it| matches!(it, Action::SetEdition(_)));
+    let text = tr!(
+        "the new edition changes draft bills: {}",
+        effect.bills.len()
+    );
+    (is_upgrade && !effect.bills.is_empty())
+        .then(|| Doubt::probable(DoubtCode::UpgradeChangesBills, text))
 }
 
 /// The review of actions that state no value, such as a cancellation or a new key. It needs no
@@ -228,6 +243,7 @@ impl Examiner<'_> {
             Statement::Handover(meter, point, from) => self.handover(*meter, *point, *from),
             Statement::NewMeter(from, setup) => self.new_meter(*from, setup),
             Statement::BillingInput(from) => self.affects(*from, Impact::Addition),
+            Statement::Edition(edition) => self.edition(*edition),
             Statement::Orders(items) => self.orders(items),
             Statement::OrderChanges(changes) => self.order_changes(changes),
             Statement::Block(point, legs, limit) => self.block(*point, legs, *limit),

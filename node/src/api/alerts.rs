@@ -9,11 +9,15 @@ use std::cmp::Reverse;
 use std::sync::Arc;
 
 use tokio::sync::{Mutex, OnceCell};
-use wattle_client::api::{HELD_NOTICE, Registry};
+use wattle_checks::draft::unclosed_months;
+use wattle_client::api::{HELD_NOTICE, MonthState, Registry};
 use wattle_formats::hash::Hash;
 use wattle_formats::registration::{MeterId, MeterKind, ParticipantId};
-use wattle_market::interval::{DeliveryInterval, Timestamp};
+use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
 use wattle_market::samples::is_daylight;
+use wattle_office::Park;
+use wattle_office::plan::derive;
+use wattle_office::records::LedgerRecords;
 use wattle_ordered::Map;
 use wattle_reports::account::Customer;
 use wattle_reports::alerts::{Alert, OFFLINE_INTERVALS, OfflineMeter, RECENT_DAYS, Recipient};
@@ -22,7 +26,7 @@ use wattle_state::State;
 
 use super::failure::Failure;
 use super::history::indexed;
-use super::months::invoices_of;
+use super::months::{change_details, invoices_of};
 use super::registry::registry_of;
 use super::{Api, backup, draft, usage};
 use crate::event_loop::{self, View};
@@ -122,7 +126,12 @@ async fn collect(api: &Api, only: Option<ParticipantId>) -> Result<Vec<Alert>, F
     let mut alerts = offline_meters(api).await?;
     alerts.retain(|alert| only.is_none() || alert.participant == only);
     let park = documents(api, None, &registry).await?;
-    alerts.extend_from_slice(&park.recent);
+    let is_own = |it: &&Alert| only.is_none() || it.participant.is_none() || it.participant == only;
+    alerts.extend(park.recent.iter().filter(is_own).cloned());
+    if only.is_none() {
+        let unsigned = unsigned_months(api).await?.into_iter();
+        alerts.extend(unsigned.map(|month| park.recipient.unsigned(month, park.version.0)));
+    }
     if only.is_none() && backup::status(api).is_overdue {
         alerts.push(park.recipient.backup_overdue(park.version.0));
     }
@@ -140,6 +149,34 @@ async fn collect(api: &Api, only: Option<ParticipantId>) -> Result<Vec<Alert>, F
     }
     alerts.sort_by_key(|alert| (alert.kind(), Reverse(alert.entry)));
     Ok(alerts)
+}
+
+/// The months that have ended and would close without some derived actions, with their starts.
+async fn unsigned_months(api: &Api) -> Result<Vec<(LocalMonth, DeliveryInterval)>, Failure> {
+    let shared = api.clone();
+    let find = move |view: &View| {
+        let mut months = unclosed_months(view.ledger().state());
+        months.retain(|it| matches!(it.state, MonthState::Open | MonthState::Waiting));
+        (!months.is_empty()).then(|| (months, view.ledger().clone(), registry_of(&shared, view)))
+    };
+    api.read(find, |found, _| {
+        let Some((months, ledger, registry)) = found else {
+            return Ok(Vec::new());
+        };
+        let now = DeliveryInterval::containing(ledger.state().clock().time);
+        let park = Park {
+            genesis: ledger.genesis(),
+            registry: &registry,
+            now,
+        };
+        let derived = derive::missing(park, &LedgerRecords::new(&ledger, park), None);
+        let first = derived.iter().filter_map(|it| it.month).min();
+        let due = months
+            .iter()
+            .find(|it| first.is_some_and(|first| first <= it.month));
+        Ok(Vec::from_iter(due.map(|it| (it.month, it.first))))
+    })
+    .await
 }
 
 /// Reads an account's history only after it has changed, and once a day.
@@ -169,16 +206,14 @@ async fn documents(
     if let Some(cached) = cached.filter(|it| it.version == version) {
         return Ok(cached);
     }
-    let mut recent = corrections(api, &recipient, &leaves, today).await?;
+    let shared = api.clone();
+    let registry = registry
+        .get_or_try_init(|| api.ask(move |view| registry_of(&shared, view)))
+        .await?;
+    let mut recent = corrections(api, (&recipient, registry), &leaves, today).await?;
     let mut customer = None;
     if let Some(id) = id {
-        let shared = api.clone();
-        let registry = registry.get_or_try_init(|| api.ask(move |view| registry_of(&shared, view)));
-        let mut own = Customer::new(
-            invoices_of(api, id).await?,
-            registry.await?,
-            (today, offset),
-        );
+        let mut own = Customer::new(invoices_of(api, id).await?, registry, (today, offset));
         // Only the entries are needed, and every account stays in memory.
         (own.invoices.invoices, own.invoices.account) = (Vec::new(), None);
         recent.extend(recipient.documents(&own, today));
@@ -196,23 +231,33 @@ async fn documents(
 
 async fn corrections(
     api: &Api,
-    recipient: &Recipient,
+    (recipient, registry): (&Recipient, &Registry),
     leaves: &[u64],
     today: Date,
 ) -> Result<Vec<Alert>, Failure> {
     let (leaves, offset) = (leaves.to_vec(), recipient.utc_offset_minutes);
+    let id = recipient.participant.as_ref().map(|(id, _)| *id);
     let recent = api.read(
-        |view| view.index.seals(0),
-        move |seals, log| {
+        move |view| {
+            (
+                view.index.seals(0),
+                id.map(|id| view.index.lease_reasons(id)),
+            )
+        },
+        move |(seals, reasons), log| {
             let is_old = |time| today.since(Date::of(time, offset)) >= RECENT_DAYS;
             let old = leaves.partition_point(|leaf| seals.after(leaf + 1).is_some_and(is_old));
-            log.facts(&leaves[old..])
+            let facts = log.facts(&leaves[old..])?;
+            let details =
+                change_details(facts.iter().map(|it| &it.1), Vec::from_iter(reasons), log)?;
+            Ok((facts, details))
         },
     );
-    let facts = recent.await?.into_iter();
-    let mut alerts: Vec<_> = facts
-        .filter_map(|(at, fact)| recipient.correction(at, fact))
-        .collect();
+    let (facts, details) = recent.await?;
+    let all = facts
+        .into_iter()
+        .flat_map(|it| recipient.corrections(it, &details, registry));
+    let mut alerts: Vec<Alert> = all.collect();
     alerts.dedup_by(|a, b| a.id == b.id);
     Ok(alerts)
 }

@@ -74,7 +74,12 @@ pub(super) async fn with_park_books<T: Send + 'static>(
         let months =
             ids().map(|id| index.months_of(id, DeliveryInterval(0), DeliveryInterval(u64::MAX)));
         let documents: Vec<_> = months
-            .chain([index.months(), index.records(), index.changes()])
+            .chain([
+                index.months(),
+                index.records(),
+                index.public_record_events(),
+                index.changes(),
+            ])
             .collect();
         let funds: Vec<_> = ids()
             .map(|id| index.funds(id, Timestamp(0), Timestamp(u64::MAX)))

@@ -4,21 +4,24 @@ use super::Api;
 use super::access::Reader;
 use super::extent::extent;
 use super::failure::Failure;
-use super::history::indexed;
+use super::history::{Log, indexed};
 use super::private::participant;
 use super::query::Parameters;
 use super::reconciliation;
+use super::registry::registry_of;
 use super::statement::funds;
 use crate::event_loop::View;
-use crate::index::Seals;
+use crate::index::{Found, Seals};
 use axum::Json;
 use axum::extract::{RawQuery, State};
 use std::collections::BTreeMap;
 use wattle_client::api::{AccountHistory, ClosedMonth, InDefault, Invoices, Months, MonthsReport};
+use wattle_formats::derived::{BillingFact, Fact};
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_market::units::Money;
 use wattle_ordered::Map;
+use wattle_reports::changes::{ChangeDetails, is_tariff};
 use wattle_state::journal::AccountId;
 
 /// `GET /v1/invoices?participant=N`.
@@ -42,8 +45,10 @@ pub(super) async fn invoices_of(
 
 /// The invoices of several participants at one ledger position. Each log file is read once.
 pub(super) async fn accounts(api: &Api, ids: Vec<ParticipantId>) -> Result<Vec<Invoices>, Failure> {
+    let shared = api.clone();
     let find = move |view: &View| {
         let index = &view.index;
+        let reasons: Vec<_> = ids.iter().map(|id| index.lease_reasons(*id)).collect();
         let ever = |id| index.months_of(id, DeliveryInterval(0), DeliveryInterval(u64::MAX));
         let own = |id| {
             (
@@ -59,56 +64,84 @@ pub(super) async fn accounts(api: &Api, ids: Vec<ParticipantId>) -> Result<Vec<I
             .and_then(|(_, account, ..)| account.landlord)
             .map(ever);
         let times = (index.seals(0), view.ledger().state().clock().time);
-        (all, landlord, index.months(), times, extent(view))
+        let changes = (reasons, registry_of(&shared, view));
+        (all, landlord, index.months(), times, changes)
     };
     let offset = api.genesis.body().utc_offset_minutes;
-    api.read(find, move |(all, landlord, park, times, extent), log| {
-        let park = indexed(park.leaves())?;
-        let landlord = landlord
-            .map(|found| indexed(found.leaves()))
-            .transpose()?
-            .unwrap_or_default();
-        let (mut leaves, mut payments, mut accounts) =
-            ([&park[..], &landlord].concat(), Vec::new(), Vec::new());
-        for (id, account, own, paid) in all {
-            let (own, paid) = (indexed(own.leaves())?, indexed(paid.places())?);
-            leaves.extend(&own);
-            payments.extend(&paid);
-            accounts.push((id, account, own, paid));
-        }
-        leaves.sort_unstable();
-        leaves.dedup();
-        let facts: BTreeMap<_, _> = log.facts(&leaves)?.into_iter().collect();
-        let mut funds: BTreeMap<_, _> = funds(log, &payments)?
-            .into_iter()
-            .map(|it| (it.leaf, it))
-            .collect();
-        let select = |mut leaves: Vec<u64>| -> Vec<_> {
+    api.read(
+        find,
+        move |(all, landlord, park, times, (reasons, registry)), log| {
+            let park = indexed(park.leaves())?;
+            let landlord = landlord
+                .map(|found| indexed(found.leaves()))
+                .transpose()?
+                .unwrap_or_default();
+            let (mut leaves, mut payments, mut accounts) =
+                ([&park[..], &landlord].concat(), Vec::new(), Vec::new());
+            for (id, account, own, paid) in all {
+                let (own, paid) = (indexed(own.leaves())?, indexed(paid.places())?);
+                leaves.extend(&own);
+                payments.extend(&paid);
+                accounts.push((id, account, own, paid));
+            }
             leaves.sort_unstable();
-            leaves
-                .iter()
-                .filter_map(|leaf| Some((*leaf, facts.get(leaf)?.clone())))
-                .collect()
-        };
-        let landlord = select(landlord);
-        let all = accounts.into_iter().map(|(id, mut account, own, paid)| {
-            let own = select([&own[..], &park].concat());
-            account.payments = paid
-                .iter()
-                .filter_map(|(_, leaf)| funds.remove(leaf))
+            leaves.dedup();
+            let facts: BTreeMap<_, _> = log.facts(&leaves)?.into_iter().collect();
+            let changes = change_details(facts.values(), reasons, log)?;
+            let mut funds: BTreeMap<_, _> = funds(log, &payments)?
+                .into_iter()
+                .map(|it| (it.leaf, it))
                 .collect();
-            account.payments.sort_by_key(|it| it.leaf);
-            account.add_documents(&own, &landlord);
-            let all = Invoices {
-                account: Some(account),
-                log: extent,
-                ..Invoices::of(id, &own, offset)
+            let select = |mut leaves: Vec<u64>| -> Vec<_> {
+                leaves.sort_unstable();
+                leaves
+                    .iter()
+                    .filter_map(|leaf| Some((*leaf, facts.get(leaf)?.clone())))
+                    .collect()
             };
-            dated(all, &times)
-        });
-        Ok(all.collect())
-    })
+            let landlord = select(landlord);
+            let all = accounts.into_iter().map(|(id, mut account, own, paid)| {
+                let own = select([&own[..], &park].concat());
+                account.payments = paid
+                    .iter()
+                    .filter_map(|(_, leaf)| funds.remove(leaf))
+                    .collect();
+                account.payments.sort_by_key(|it| it.leaf);
+                account.add_documents(&own, &landlord);
+                let mut all = Invoices {
+                    account: Some(account),
+                    log: registry.log,
+                    ..Invoices::of(id, &own, offset)
+                };
+                changes.personalize(&mut all.backdated, id, &registry);
+                dated(all, &times)
+            });
+            Ok(all.collect())
+        },
+    )
     .await
+}
+
+/// Reads the events behind the backdated tariffs among some facts, and some reasons for leases.
+pub(super) fn change_details<'a>(
+    facts: impl Iterator<Item = &'a Fact>,
+    reasons: Vec<Found>,
+    log: &Log,
+) -> Result<ChangeDetails, Failure> {
+    let tariffs = facts.filter_map(|fact| match fact {
+        Fact::Billing(BillingFact::Backdated(it)) if is_tariff(it) => Some(it.event),
+        _ => None,
+    });
+    let (mut events, mut details) = (Vec::from_iter(tariffs), ChangeDetails::default());
+    for found in reasons {
+        events.extend(indexed(found.leaves())?);
+    }
+    events.sort_unstable();
+    events.dedup();
+    for (index, entry) in events.iter().zip(log.entries(&events)?) {
+        details.read(*index, &entry);
+    }
+    Ok(details)
 }
 
 /// An entry is dated by the next seal, or by the latest batch until there is one.

@@ -2,15 +2,18 @@
 
 use axum::Json;
 use axum::extract::{RawQuery, State};
-use wattle_checks::reconciliation::{closed, drafted};
+use wattle_checks::reconciliation::closed;
 use wattle_client::api::ReconciliationResponse;
 use wattle_formats::books::{MonthTotals, Reconciliation};
-use wattle_market::interval::LocalMonth;
+use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_office::Park;
+use wattle_office::records::reconcile_drafts;
 
 use super::access::Reader;
 use super::books::with_park_books;
 use super::failure::Failure;
 use super::query::Parameters;
+use super::registry::registry_of;
 use super::{Api, draft};
 
 /// `GET /v1/reconciliation`.
@@ -49,11 +52,20 @@ pub(super) async fn response(
         response.pending = true;
         return Ok(response);
     };
+    let shared = api.clone();
+    let registry = api.ask(move |view| registry_of(&shared, view)).await?;
+    let genesis = api.genesis.clone();
     let reconcile = with_park_books(api, move |books, state| {
         let through = &drafts[..drafts.partition_point(|it| it.month <= month)];
         let own = closed(books, state, |it| it == month).pop();
         own.or_else(|| {
-            drafted(books, state, through)
+            let now = DeliveryInterval::containing(state.clock().time);
+            let park = Park {
+                genesis: &genesis,
+                registry: &registry,
+                now,
+            };
+            reconcile_drafts(books, (state, park), through)
                 .pop()
                 .filter(|it| it.month == month)
         })

@@ -8,7 +8,7 @@ use wattle_client::api::Registry;
 use wattle_formats::event::Action;
 use wattle_formats::keys::SigningKey;
 use wattle_formats::registration::{MeterId, Registration, Role};
-use wattle_office::plan::{Doubt, DoubtCode, Plan, Refusal};
+use wattle_office::plan::{Doubt, DoubtCode, Plan, Refusal, derive};
 use wattle_office::review::{self, Effect, Impact, Reviewed};
 use wattle_words::terminal;
 use wattle_words::text::printable;
@@ -170,6 +170,16 @@ impl<'a> Gate<'a> {
         if reviewed.doubts().is_empty() && !reviewed.actions().is_empty() {
             self.agree(reviewed.effect())?;
         }
+        if reviewed
+            .actions()
+            .iter()
+            .any(|it| derive::may_follow(it, self.registry))
+        {
+            self.park
+                .settings
+                .changed_from
+                .get_or_init(|| self.registry.clone());
+        }
         let actions = reviewed.actions().iter().cloned();
         Ok(Some(actions.map(Confirmed).collect()))
     }
@@ -257,6 +267,9 @@ impl Confirmed {
 
     /// Signs and sends the action, and waits for its outcome.
     pub(crate) fn sign(self, key: &SigningKey, park: &Park<'_>) -> Result<Recorded, Failure> {
+        if park.settings.changed_from.get().is_some() {
+            park.settings.signer.get_or_init(|| key.clone());
+        }
         // Only the registrar enters readings on a meter's behalf.
         let is_registrar = || matches!(park.role_of(&key.public()), Ok(Role::Registrar));
         let action = match self.0.as_submitted() {

@@ -7,12 +7,18 @@ use std::path::{Path, PathBuf};
 use tr::tr;
 use wattle_analysis::opening::Opening;
 use wattle_checks::billing::stage;
-use wattle_checks::{draft, reconciliation};
-use wattle_client::ClientError;
+use wattle_checks::draft;
 use wattle_client::api::{Draft, DraftMonth, Extent, MonthState};
+use wattle_client::{Client, ClientError};
+use wattle_formats::books::Reconciliation;
+use wattle_formats::entry::Entry;
+use wattle_formats::event::{Action, SignedEvent};
+use wattle_formats::record::{Audience, Record};
 use wattle_formats::rejection::Rejection;
-use wattle_market::interval::LocalMonth;
-use wattle_office::plan::approval::{self, Review, Warning};
+use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_office::plan::approval::{self, Review, Unsigned, Warning};
+use wattle_office::plan::derive::Derived;
+use wattle_office::records::{reconcile_drafts, registry_of};
 use wattle_reports::closing::Closing;
 use wattle_reports::draft::DraftReport;
 use wattle_words::document::Report as _;
@@ -24,9 +30,11 @@ use crate::client::billing_rules::reader;
 use crate::client::failure::{Exit, Failure};
 use crate::client::output::{Output, PageFormat, ReportFormat};
 use crate::client::park::{TREASURER_KEY, WhoArgs};
+use crate::client::records::if_available;
 use crate::client::restore::bills;
 use crate::client::review::Consent;
 use crate::client::review::Gate;
+use crate::client::review::derived;
 use crate::client::settings::Settings;
 use crate::client::{accounts, participant, question, review, verified};
 
@@ -57,9 +65,49 @@ pub(super) fn show(
         Err(ClientError::Problem(problem)) if problem.status == 403 => None,
         other => other?.flatten(),
     };
-    let report = DraftReport::new(&draft, month, &registry.participants, park.offset())
-        .reconciled(reconciled.as_ref());
-    output.report(&report, args.format)
+    let mut remarks = Vec::new();
+    if reconciled.is_some() {
+        let derived = derived::missing((park, registry), &park.reader_key()?, None)?;
+        let all = problems(
+            (month, reconciled.as_ref()),
+            &derived,
+            &client,
+            (park, registry),
+        )?
+        .1;
+        remarks.extend(
+            all.into_iter()
+                .filter(Warning::is_about_inputs)
+                .map(|it| it.text),
+        );
+    }
+    let report = DraftReport::new(&draft, month, &registry.participants, park.offset());
+    output.report(
+        &report.reconciled(reconciled.as_ref()).with_remarks(remarks),
+        args.format,
+    )
+}
+
+/// What an approval considers, and the problems that it would override.
+fn problems<'a>(
+    (month, reconciliation): (&DraftMonth, Option<&'a Reconciliation>),
+    derived: &[Derived],
+    client: &Client,
+    (park, registry): Context<'_>,
+) -> Result<(Review<'a>, Vec<Warning>), Failure> {
+    let edition = park.status.edition.map_or(0, |edition| edition.park);
+    let considered = Review {
+        reconciliation,
+        edition,
+    };
+    let requests = if_available(client.requests())?
+        .unwrap_or_default()
+        .requests;
+    let unsigned = Unsigned::new(&requests, derived);
+    Ok((
+        considered,
+        approval::problems(month, considered, unsigned, park.office(registry)),
+    ))
 }
 
 pub(super) fn offline(
@@ -88,14 +136,37 @@ pub(super) fn offline(
     match &args.who.participant {
         Some(name) => draft = draft.of_participant(participant::among(&names, name)?),
         None => {
-            let books = Opening::read(&directory)?.books()?;
-            reconciled = reconciliation::drafted(&books, state, &drafted.months);
+            let opening = Opening::read(&directory)?;
+            let (books, mut records) = (opening.books()?, Vec::new());
+            for entry in opening.entries()? {
+                records.extend(public_record(&entry?.entry));
+            }
+            let registry = registry_of(&ledger, records.iter(), log);
+            let now = DeliveryInterval::containing(state.clock().time);
+            let park = wattle_office::Park {
+                genesis: ledger.genesis(),
+                registry: &registry,
+                now,
+            };
+            reconciled = reconcile_drafts(&books, (state, park), &drafted.months);
         }
     }
     let month = select(&draft, args.month)?;
     let report = DraftReport::new(&draft, month, &names, state.registry.utc_offset_minutes());
     let own = reconciled.iter().find(|it| it.month == month.status.month);
     output.report(&report.reconciled(own), args.format)
+}
+
+fn public_record(entry: &Entry) -> Option<Record> {
+    let Entry::Event { signed, outcome } = entry else {
+        return None;
+    };
+    match &SignedEvent::parse(signed).ok()?.body().action {
+        Action::Record(it) if outcome[..] == [0] && it.audience == Audience::Everyone => {
+            Some(it.clone())
+        }
+        _ => None,
+    }
 }
 
 pub(super) fn approve(
@@ -106,6 +177,11 @@ pub(super) fn approve(
 ) -> Result<(), Failure> {
     let key = park.key(TREASURER_KEY)?;
     let (client, offset) = (park.private_client(key.clone())?, park.offset());
+    let derived = match consent.dry_run {
+        true => derived::missing((park, registry), &key, None)?,
+        false => derived::complete(park, &key, None)?,
+    };
+    let registry = &park.client.registry()?;
     let draft = client.draft(None)?.ok_or_else(no_draft)?;
     let shown = select(&draft, month)?;
     let month = shown.status.month;
@@ -117,16 +193,21 @@ pub(super) fn approve(
         ));
     }
     let reconciled = client.reconciliation(month)?;
-    let report = DraftReport::new(&draft, shown, &registry.participants, offset);
-    report
+    let (considered, mut warnings) = problems(
+        (shown, reconciled.as_ref()),
+        &derived,
+        &client,
+        (park, registry),
+    )?;
+    let remarks = warnings
+        .iter()
+        .filter(|it| it.is_about_inputs())
+        .map(|it| it.text.clone());
+    DraftReport::new(&draft, shown, &registry.participants, offset)
         .reconciled(reconciled.as_ref())
+        .with_remarks(remarks.collect())
         .document()
         .write_text(&mut io::stderr())?;
-    let considered = Review {
-        reconciliation: reconciled.as_ref(),
-        edition: park.status.edition.map_or(0, |edition| edition.park),
-    };
-    let mut warnings = approval::warnings(shown, considered, park.office(registry));
     explain(
         &mut warnings,
         reasons,

@@ -66,7 +66,7 @@ fn plan(
         reading::enter(request, office, records)
     })??;
     if plan.actions.is_empty() {
-        let own = reading::submission(request, register, office);
+        let own = reading::submission(&reading::as_recorded(request, office), register, office);
         plan.actions.push(own.entered_for(request.meter));
     }
     Ok(plan)

@@ -107,6 +107,10 @@ pub(crate) struct BillRecordArgs {
     #[arg(long, value_name = "CNY", value_parser = amount::money, allow_hyphen_values = true)]
     pub(crate) exports: Option<Money>,
 
+    /// The bill's charges for energy alone, for tenants who pay for demand separately
+    #[arg(long, value_name = "CNY", value_parser = amount::money)]
+    pub(crate) energy_charge: Option<Money>,
+
     #[command(flatten)]
     pub(crate) consent: Consent,
 }

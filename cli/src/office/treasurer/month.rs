@@ -119,6 +119,7 @@ fn bill(
             };
             let mut request = UtilityBillRequest::new(args.month, bill);
             request.items = [args.power_factor, args.overrun, args.exports];
+            request.energy_charge = args.energy_charge;
             let status = treasury.client.billing(None)?.unwrap_or_default();
             let plan = with_records((park, registry), &treasury.key, |records| {
                 utility_bill::record(&request, &status, park.office(registry), records)

@@ -39,8 +39,7 @@ fn reason(row: &RegisteredTariff, since: LocalMonth, month: LocalMonth) -> Optio
         return published::by_workdays(prices)?.month_warning(month);
     }
     let prices = row.by_calendar.as_ref()?;
-    let table = published::resembling(prices)?;
-    if table.has_prices_of(prices) {
+    if let Some(table) = published::resembling(prices).filter(|it| it.has_prices_of(prices)) {
         return table.month_warning(month);
     }
     (since < month).then(|| {

@@ -63,7 +63,7 @@ pub(crate) enum NodeCommand {
     ///
     /// All nodes must be online. Afterwards an offline node blocks no operation, and no node can
     /// be downgraded.
-    FinishUpgrade,
+    FinishUpgrade(crate::client::review::Consent),
 }
 
 /// `wattle node join`.

@@ -8,6 +8,7 @@ use wattle_formats::admission::Admission;
 use wattle_formats::event::Action;
 use wattle_formats::nodes::{NodeRecord, NodeStanding, seal_quorum};
 use wattle_formats::registration::NodeId;
+use wattle_office::plan::Plan;
 
 use super::args::{NodeIdArgs, NodeRegisterArgs};
 use crate::client::authority::{Authority, NODE_DAYS};
@@ -17,6 +18,7 @@ use crate::client::folder;
 use crate::client::node_file::NodeFile;
 use crate::client::output::Output;
 use crate::client::park::{Park, REGISTRAR_KEY};
+use crate::client::review::{Consent, Gate};
 use crate::client::settings::Settings;
 
 /// Signs a node's record and writes what the node shows of it.
@@ -127,14 +129,21 @@ fn later_members(park: &Park<'_>) -> Result<Vec<NodeRecord>, Failure> {
 }
 
 /// Records the edition of the responding node, which checks that all others support it.
-pub(super) fn finish_upgrade(settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
+pub(super) fn finish_upgrade(
+    consent: Consent,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
     let park = Park::open(settings)?;
     let edition = park
         .status
         .edition
         .ok_or_else(crate::client::restore::nodes_too_old)?;
-    park.submit_plain(&park.key(REGISTRAR_KEY)?, Action::SetEdition(edition.node))?
-        .print(output)
+    let (registry, plan) = (
+        park.registry()?,
+        Plan::of([Action::SetEdition(edition.node)]),
+    );
+    Gate::new((&park, &registry), consent, REGISTRAR_KEY)?.run(plan, output)
 }
 
 /// Sets what a node shall be.

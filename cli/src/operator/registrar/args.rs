@@ -104,6 +104,11 @@ pub(crate) struct StartArgs {
     #[arg(long, value_name = "PERCENT", value_parser = wattle_words::amount::percent)]
     pub(crate) resale_cap: Option<u32>,
 
+    /// The day of the month whose hand readings close it, such as 25; 1 means calendar months
+    #[arg(long, value_name = "DAY", value_parser = clap::value_parser!(u8).range(1..=28),
+        conflicts_with_all = ["no_month_close", "no_billing"])]
+    pub(crate) reading_day: Option<u8>,
+
     /// Proceed despite warnings
     #[arg(long)]
     pub(crate) yes: bool,

@@ -7,7 +7,7 @@ use wattle_formats::rejection::Rejection;
 use wattle_market::interval::LocalMonth;
 use wattle_market::units::Money;
 use wattle_office::plan::Plan;
-use wattle_office::plan::lease::{LeaseChange, LeasePlanner, price_month};
+use wattle_office::plan::lease::{LeaseChange, LeasePlanner, keep_reasons_private, price_month};
 use wattle_words::amount;
 
 use crate::client::failure::Failure;
@@ -30,7 +30,7 @@ pub(crate) enum LeaseCommand {
     },
     /// Return to the park's terms from the start of a month
     End(Points),
-    /// Calculate a month's average prices from its utility bill
+    /// Calculate a month's average prices again; recording its utility bill normally does this
     Price {
         /// Billing month [default: the oldest unclosed month]
         #[arg(long, value_parser = wattle_words::moment::month)]
@@ -137,6 +137,7 @@ fn set(
             .drain(..)
             .map(|it| review::dated(it, reason, park));
         plan.actions = dated.collect();
+        keep_reasons_private(&mut plan, park.office(registry));
     }
     Gate::new(context, args.review.consent, REGISTRAR_KEY)?.run(plan, output)
 }

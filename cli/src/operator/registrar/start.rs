@@ -6,8 +6,9 @@ use wattle_client::api::{EventOutcome, Registry};
 use wattle_defaults::park::MONTH_TERMS;
 use wattle_defaults::start::Choices;
 use wattle_formats::billing::MonthCloseTerms;
+use wattle_formats::edition::INCLUSIVE_LEASES;
 use wattle_formats::event::Action;
-use wattle_formats::record::RECORD_EDITION;
+use wattle_formats::record::{RECORD_EDITION, Record};
 use wattle_market::grid_bill::GridTerms;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_office::plan::Plan;
@@ -77,6 +78,22 @@ pub(super) fn run(
         let action = (edition.park < edition.node).then_some(Action::SetEdition(edition.node));
         planned.push((tr!("edition {}", edition.node), action));
     }
+    // An older node would accept the record, and ignore it.
+    if args.reading_day.is_some()
+        && park
+            .status
+            .edition
+            .is_none_or(|it| it.node < INCLUSIVE_LEASES)
+    {
+        return Err(crate::client::restore::nodes_too_old());
+    }
+    planned.extend(args.reading_day.map(|day| {
+        let is_set = registry.reading_day().unwrap_or(1) == day;
+        (
+            tr!("reading day {}", day),
+            (!is_set).then(|| Record::of_reading_day(day)),
+        )
+    }));
     // Whether tenants pay the utility's demand price depends on their leases, so it is no default.
     if (registry.month_terms.is_empty() || past.is_some())
         && args.demand.is_none()

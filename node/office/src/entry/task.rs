@@ -20,7 +20,7 @@ use super::checked::Submission;
 pub use super::compat::{delegate, reopen, task_form as form};
 use super::{CheckedForm, Form, Input, InputKind, tariff, text};
 use crate::plan::correction::Correction;
-use crate::plan::tenants::dated;
+use crate::plan::tenants::{FIELDS, dated};
 use crate::plan::{Plan, Refusal};
 use crate::{Fields, Park, Records, directory};
 pub use list::list_fields;
@@ -82,6 +82,32 @@ pub fn check_request(request: &Request, park: Park<'_>, records: &mut dyn Record
     let incomplete = || Err(tr!("This form is incomplete, or from a newer version."));
     checked.form.review.get_or_insert_with(incomplete);
     checked
+}
+
+/// Whether a waiting form changes what is billed for an interval, or for an earlier one.
+pub(crate) fn starts_by(request: &Request, last: DeliveryInterval, park: Park<'_>) -> bool {
+    if ["details", "credit", "payout", "note"].contains(&request.form.as_str()) {
+        return false;
+    }
+    let column = FIELDS.iter().position(|it| it.name == "from");
+    let start = |(name, value): &(String, String)| match name.as_str() {
+        "month" => Some(moment::of_month(moment::month(value).ok()?, park.offset())?.0),
+        "from" => park.interval(value).ok(),
+        // A reading at the start of a month closes the month before.
+        "at" => Some(park.interval(value).ok()?.minus(1)),
+        _ if name.starts_with("row") => {
+            let cell = value.split('\t').nth(column?)?;
+            park.interval(cell)
+                .ok()
+                .or_else(|| park.interval(&wattle_files::local_time(cell)?).ok())
+        }
+        _ => None,
+    };
+    request
+        .fields
+        .iter()
+        .filter_map(start)
+        .any(|first| first <= last)
 }
 
 /// The office that signs an action.

@@ -1,8 +1,11 @@
 //! The treasurer's approval of a month, with a reason for each warning that it overrides.
 
+mod problems;
+
+pub use problems::{Unsigned, problems};
+
 use tr::tr;
-use wattle_checks::billing::describe;
-use wattle_client::api::{DraftMonth, Flag, FlagKind};
+use wattle_client::api::DraftMonth;
 use wattle_formats::books::Reconciliation;
 use wattle_formats::event::Action;
 use wattle_formats::limits::TEXT_BYTES_MAX;
@@ -10,8 +13,6 @@ use wattle_formats::record::{Override, RECORD_EDITION, Record};
 use wattle_formats::registration::is_text;
 use wattle_market::interval::LocalMonth;
 use wattle_reports::comparison::real_bills_notice;
-use wattle_reports::draft::is_reconciled;
-use wattle_reports::reconciliation::ReconciliationReport;
 
 use super::{Doubt, DoubtCode, Plan, Refusal};
 use crate::Park;
@@ -25,7 +26,7 @@ pub struct Review<'a> {
     pub edition: u32,
 }
 
-/// A failed check, or all flags of one kind, for which the office gives one reason.
+/// A problem of a draft, or several of one kind, for which the office gives one reason.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct Warning {
@@ -37,83 +38,59 @@ pub struct Warning {
     pub text: String,
     /// The reason. Without one, the regulator sees the warning as unexplained.
     pub reason: String,
+    /// Whether the month is probably misbilled, so that a script stops too.
+    pub stops: bool,
+    /// The doubt that asks about it.
+    doubt: DoubtCode,
     overrides: Vec<Override>,
 }
 
-/// Everything that an approval would override, with any reason that still applies.
-pub fn warnings(draft: &DraftMonth, review: Review<'_>, park: Park<'_>) -> Vec<Warning> {
-    let Some(reconciliation) = review.reconciliation else {
-        return Vec::new();
-    };
-    let (month, mut all) = (draft.status.month, Vec::<Warning>::new());
-    let report = ReconciliationReport::among(reconciliation, &park.registry.participants);
-    for check in reconciliation.failures() {
-        let one = check.to_override(month);
-        let (participant, meter) = (
-            one.participant.unwrap_or_default(),
-            one.meter.unwrap_or_default(),
-        );
-        all.push(Warning {
-            code: one.code.clone(),
-            key: format!(
-                "{}.{participant}.{meter}.{}",
-                one.code,
-                one.value.unwrap_or(0)
-            ),
-            text: report.failure(check),
-            reason: check.reason.clone().unwrap_or_default(),
-            overrides: vec![one],
-        });
+impl Warning {
+    /// Whether it is an unsigned change or a price, which no flag or check of the draft reports.
+    pub fn is_about_inputs(&self) -> bool {
+        !matches!(
+            self.doubt,
+            DoubtCode::DraftWarnings | DoubtCode::FailedChecks
+        )
     }
-    let flags = draft
-        .flags
-        .iter()
-        .filter(|it| it.is_warning() && !is_reconciled(it, review.reconciliation));
-    for flag in flags {
-        let one = flag_override(month, flag);
-        match all.iter_mut().find(|it| it.code == one.code) {
-            Some(same) if same.overrides.contains(&one) => {}
-            Some(same) => same.overrides.push(one),
-            None => all.push(Warning {
-                code: one.code.clone(),
-                key: one.code.clone(),
-                text: describe(flag.kind, park.offset()),
-                reason: String::new(),
-                overrides: vec![one],
-            }),
-        }
-    }
-    for group in all.iter_mut().filter(|it| it.overrides.len() > 1) {
-        group.text = tr!(
-            "{0}, and {1} more like it",
-            group.text,
-            group.overrides.len() - 1
-        );
-    }
-    all
 }
 
-fn flag_override(month: LocalMonth, flag: &Flag) -> Override {
-    let (name, meter) = match flag.kind {
-        FlagKind::Gap { meter, .. } => ("gap", Some(meter)),
-        FlagKind::OtherGaps { meter, .. } => ("other_gaps", Some(meter)),
-        FlagKind::MissingRead { meter, .. } => ("missing_read", Some(meter)),
-        FlagKind::NightGeneration { meter, .. } => ("night_generation", Some(meter)),
-        FlagKind::DemandEstimated { .. } => ("demand_estimated", None),
-        FlagKind::Losses { .. } => ("losses", None),
-        FlagKind::PriceJump { .. } => ("price_jump", None),
-        FlagKind::UtilityBillMissing => ("utility_bill_missing", None),
-        FlagKind::UtilityBillMismatch { .. } => ("utility_bill_mismatch", None),
-        FlagKind::SpotPricesMissing { .. } => ("spot_prices_missing", None),
-        FlagKind::NoMainMeter => ("no_main_meter", None),
-        FlagKind::Held { .. } => ("held", None),
+/// The same as [`problems()`] for a caller who knows of no unsigned work. It is empty without a
+/// reconciliation.
+pub fn warnings(draft: &DraftMonth, review: Review<'_>, park: Park<'_>) -> Vec<Warning> {
+    let all = review
+        .reconciliation
+        .map(|_| problems(draft, review, Unsigned::default(), park));
+    all.unwrap_or_default()
+}
+
+/// One doubt for each kind of problem. It stops a script if any of its problems does.
+fn doubts(problems: &[Warning]) -> Vec<Doubt> {
+    use DoubtCode::*;
+    let kinds = [
+        UnsignedChange,
+        AverageNotPriced,
+        OldPrices,
+        DraftWarnings,
+        FailedChecks,
+    ];
+    let doubt = |code| {
+        let own: Vec<&Warning> = problems.iter().filter(|it| it.doubt == code).collect();
+        let worst = own.iter().find(|it| it.stops).or(own.first())?;
+        let text = match code {
+            DraftWarnings => tr!("unresolved warnings in the draft: {}", own.len()),
+            FailedChecks => tr!("failures in the reconciliation: {}", own.len()),
+            _ => worst.text.clone(),
+        };
+        Some(match worst.stops {
+            true if code == FailedChecks => {
+                Doubt::probable(code, tr!("{0}; {1}", text, worst.text))
+            }
+            true => Doubt::probable(code, text),
+            false => Doubt::question(code, text),
+        })
     };
-    Override::new(
-        month,
-        &format!("draft.{name}"),
-        (flag.participant, meter),
-        None,
-    )
+    kinds.into_iter().filter_map(doubt).collect()
 }
 
 /// Plans the approval of a draft, which is itself the preview. The approval is the last action.
@@ -130,23 +107,13 @@ pub fn approve(
     if park.genesis.is_move_in() && draft.status.first == park.genesis.body().first_interval {
         plan.notes.push(real_bills_notice(draft.status.month));
     }
-    plan.doubts
-        .extend(super::lease::unpriced(&draft.status, park));
-    let count = draft.flags.iter().filter(|flag| flag.is_warning()).count();
-    if count > 0 {
-        let text = tr!("unresolved warnings in the draft: {}", count);
-        plan.doubts
-            .push(Doubt::probable(DoubtCode::DraftWarnings, text));
-    }
-    // An honest park fails a few checks each month, so they do not stop a script.
-    let failed = review.reconciliation.map_or(0, |it| it.failures().count());
-    if failed > 0 {
-        let text = tr!("failures in the reconciliation: {}", failed);
-        plan.doubts
-            .push(Doubt::question(DoubtCode::FailedChecks, text));
-    }
+    plan.doubts = match warnings {
+        [] => doubts(&problems(draft, review, Unsigned::default(), park)),
+        _ => doubts(warnings),
+    };
     let mut overrides = Vec::new();
-    for warning in warnings {
+    // A node that reconciles no months knows no records either.
+    for warning in warnings.iter().filter(|_| review.reconciliation.is_some()) {
         let reason = warning.reason.trim();
         if !reason.is_empty() && !is_text(reason) {
             return Err(Refusal::from(tr!(

@@ -1,19 +1,26 @@
-//! The terms of single points, and each month's average prices.
+//! The terms of single points.
 
-use std::collections::{BTreeMap, BTreeSet};
+mod average;
+
+#[cfg(feature = "correction")]
+pub(crate) use average::formula_price;
+pub use average::price_month;
+pub(crate) use average::{energy_charge, outdated_averages, unpriced};
+
+use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use tr::tr;
-use wattle_client::api::{Registry, UnclosedMonth};
+use wattle_client::api::Registry;
 use wattle_formats::event::Action;
 use wattle_formats::lease::Lease;
-use wattle_formats::record::AveragePrice;
+use wattle_formats::record::{AveragePrice, Record};
 use wattle_formats::registration::{Point, TariffId};
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::DeliveryInterval;
-use wattle_market::point::PointId;
 use wattle_market::tariff::Tariff;
 use wattle_market::units::{Money, Price};
+use wattle_reports::changes::NEUTRAL_REASON;
 use wattle_reports::labels::point_name;
 use wattle_reports::leases::describe;
 use wattle_words::shown;
@@ -24,8 +31,6 @@ use crate::Park;
 
 /// A larger uplift, in basis points, is above any local limit that Wattle knows.
 pub(crate) const UPLIFT_BP_MAX: u32 = 1_000;
-/// An energy charge below this percentage of the bill suggests a slipped decimal point.
-const ENERGY_PERCENT_MIN: i128 = 30;
 
 /// How a lease prices grid energy.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -57,8 +62,20 @@ pub struct LeaseChange {
 }
 
 impl LeaseChange {
+    /// Removes the zeros with which a fixed or average price included demand and losses, if this
+    /// change replaces that price by a tariff.
+    pub(super) fn without_inclusions(&self, mut lease: Lease, has_own_price: bool) -> Lease {
+        let leaves = matches!(self.pricing, Some(LeasePricing::Tariff(id)) if id != lease.tariff);
+        if has_own_price && leaves {
+            lease.demand_price = lease.demand_price.filter(|price| *price > 0);
+            lease.loss_bp = lease.loss_bp.filter(|loss| *loss > 0);
+        }
+        lease
+    }
+
     /// The changed lease. `own` is the uniform tariff for a fixed or average price. Such a price
-    /// includes demand and losses, unless the lease states them.
+    /// includes demand and losses, unless the lease states them or `shares_capacity` forbids it.
+    /// Recorded corrections are recalculated with this function, so its result must not change.
     pub(super) fn applied(&self, mut lease: Lease, own: TariffId, shares_capacity: bool) -> Lease {
         match self.pricing {
             None => {}
@@ -169,14 +186,31 @@ impl<'a> LeasePlanner<'a> {
         let registry = self.park.registry;
         let old = registry.lease(point, from);
         let formula = registry.leases().and_then(|it| it.average(old.tariff));
-        let shares_capacity = shares_capacity(registry, from);
+        // A lease that pays the capacity charge keeps doing so if only its fee or rating changes.
+        let becomes_inclusive =
+            change.pricing.is_some() || change.demand_price.or(old.demand_price) == Some(0);
+        let shares_capacity = shares_capacity(registry, from)
+            && !(becomes_inclusive && registry.allows_inclusive(from));
         let mut change = *change;
         // A new demand price can change which charges are averaged.
         change.pricing = change
             .pricing
             .or(formula.map(|it| LeasePricing::Average(it.uplift_bp)));
-        let mut lease = change.applied(old, old.tariff, shares_capacity);
+        let has_own_price = wattle_reports::leases::fixed_price(old.tariff, registry, from)
+            .is_some()
+            && registry
+                .points
+                .iter()
+                .all(|it| it.point.tariff != old.tariff);
+        let kept = change.without_inclusions(old, has_own_price);
+        let mut lease = change.applied(kept, old.tariff, shares_capacity);
         let pays_demand = shares_capacity || lease.demand_price != Some(0);
+        if shares_capacity && matches!(change.pricing, Some(LeasePricing::Fixed(_))) {
+            plan.notes.push(tr!(
+                "The capacity charge is billed in addition to this price, because the park has not \
+                 recorded edition 7 for that month."
+            ));
+        }
         match change.pricing {
             Some(LeasePricing::Fixed(price)) => {
                 let current = wattle_reports::leases::fixed_price(old.tariff, registry, from);
@@ -203,9 +237,9 @@ impl<'a> LeasePlanner<'a> {
                         .push(AveragePrice::new(id, uplift, pays_demand).action());
                     plan.doubts
                         .extend(prices::review_uplift(uplift, UPLIFT_BP_MAX));
-                    plan.notes.push(tr!(
-                        "After each utility bill is recorded, run: wattle registrar lease price"
-                    ));
+                    plan.notes.extend(pays_demand.then(|| {
+                        tr!("Record each utility bill with its charges for energy: --energy-charge")
+                    }));
                     id
                 });
                 self.averages.insert(key, lease.tariff);
@@ -228,6 +262,36 @@ impl<'a> LeasePlanner<'a> {
         plan.doubts.extend(doubts.flat_map(|(_, doubts)| doubts));
         plan.actions.push(action);
         id
+    }
+}
+
+/// Every participant's view contains each `Backdate`. This gives those of a lease a neutral reason,
+/// and tells the real one to the tenant alone.
+pub fn keep_reasons_private(plan: &mut Plan, park: Park<'_>) {
+    let lease_of = |action: &Action| match action.backdated()? {
+        Action::SetLease { point, from, .. } => {
+            let row = park
+                .registry
+                .points
+                .iter()
+                .find(|it| it.point.id == point)?;
+            Some((row.point.participant, (point, from)))
+        }
+        _ => None,
+    };
+    for action in std::mem::take(&mut plan.actions) {
+        let (Action::Backdate { reason, .. }, Some(inner)) = (&action, action.backdated()) else {
+            plan.actions.push(action);
+            continue;
+        };
+        if let Some((tenant, lease)) = lease_of(&action) {
+            plan.actions
+                .push(Record::of_lease_reason(tenant, lease, reason.clone()));
+        }
+        // The ledger rejects an invalid reason, but does not read a record.
+        let is_valid = wattle_formats::registration::is_text(reason);
+        plan.actions
+            .push(inner.backdate(if is_valid { NEUTRAL_REASON } else { reason }));
     }
 }
 
@@ -267,120 +331,4 @@ fn shares_capacity(registry: &Registry, at: DeliveryInterval) -> bool {
         .capacity
         .as_ref()
         .is_some_and(|it| it.at(at).is_some())
-}
-
-/// The formulas that some point uses in a month, with those points.
-fn formulas(month: &UnclosedMonth, park: Park<'_>) -> Vec<(AveragePrice, BTreeSet<PointId>)> {
-    let (registry, last) = (park.registry, month.first.last_of_month(park.offset()));
-    let mut users: BTreeMap<TariffId, BTreeSet<PointId>> = BTreeMap::new();
-    for row in &registry.points {
-        if row.point.from <= last && row.until.is_none_or(|end| end > month.first) {
-            let tariff = registry.lease(&row.point, last).tariff;
-            users.entry(tariff).or_default().insert(row.point.id);
-        }
-    }
-    let formula = |(tariff, points)| Some((registry.leases()?.average(tariff)?, points));
-    users.into_iter().filter_map(formula).collect()
-}
-
-/// Doubts an approval if an average price does not follow from the recorded utility bill.
-pub(super) fn unpriced(month: &UnclosedMonth, park: Park<'_>) -> Option<Doubt> {
-    let records = &park.registry.leases()?.average_prices;
-    let bill = month
-        .utility_bill
-        .as_ref()
-        .map(|it| (it.amount, it.imported));
-    let is_priced = |tariff| {
-        let own = records.iter().filter(|it| it.tariff == tariff);
-        let latest = own
-            .filter_map(|it| it.inputs)
-            .rfind(|it| it.month == month.month);
-        latest.is_some_and(|it| Some((it.amount, it.imported)) == bill)
-    };
-    let all = formulas(month, park).into_iter();
-    let points: Vec<String> = all
-        .filter(|(formula, _)| !is_priced(formula.tariff))
-        .flat_map(|(_, points)| points)
-        .map(|point| point.0.to_string())
-        .collect();
-    let text = tr!(
-        "the average price of points {} is still provisional. Record the utility bill, and then \
-         run: wattle registrar lease price",
-        points.join(", ")
-    );
-    (!points.is_empty()).then(|| Doubt::probable(DoubtCode::AverageNotPriced, text))
-}
-
-/// Plans a month's average prices from its utility bill. `exports` is the feed-in revenue that was
-/// deducted from the amount payable, and `energy_charge` is the bill's charge for energy alone.
-pub fn price_month(
-    month: &UnclosedMonth,
-    (exports, energy_charge): (Money, Option<Money>),
-    park: Park<'_>,
-) -> Result<Plan, Refusal> {
-    let formulas = formulas(month, park);
-    if formulas.is_empty() {
-        return Err(tr!("no lease has an average price in {}", month.month).into());
-    }
-    let bill = month.utility_bill.as_ref().ok_or_else(|| {
-        Refusal::new(
-            tr!("the utility bill for {} is not recorded", month.month),
-            "wattle treasurer bill record".to_owned(),
-        )
-    })?;
-    let (all_charges, mut plan) = (
-        Money(bill.amount.0.saturating_add(exports.0)),
-        Plan::default(),
-    );
-    let usual = i128::from(all_charges.0) * ENERGY_PERCENT_MIN / 100..=all_charges.0.into();
-    if let Some(charge) = energy_charge.filter(|it| !usual.contains(&it.0.into())) {
-        let [charge, all] = [charge, all_charges].map(shown::amount);
-        let text = tr!(
-            "an energy charge of {0} does not fit a bill of {1}",
-            charge,
-            all
-        );
-        plan.doubts
-            .push(Doubt::probable(DoubtCode::UtilityAmount, text));
-    }
-    let reason = tr!("average price of the utility bill for {}", month.month);
-    for (formula, points) in formulas {
-        let charges = match formula.is_energy_only {
-            false => all_charges,
-            true => energy_charge.ok_or_else(|| {
-                Refusal::new(
-                    tr!("some tenants pay for demand separately, so only energy is averaged"),
-                    tr!("add --energy-charge with the bill's charges for energy, in CNY"),
-                )
-            })?,
-        };
-        let applied = formula.applied(month.month, bill, charges);
-        let price = applied.price().filter(|it| it.0 > 0);
-        let price = price.ok_or_else(|| tr!("the utility bill has no positive average price"))?;
-        let points: Vec<String> = points.iter().copied().map(point_name).collect();
-        plan.show(
-            points.join(", "),
-            format!(
-                "{} ÷ {} + {} = {}",
-                shown::amount(charges),
-                shown::energy(bill.imported),
-                shown::percent(i128::from(formula.uplift_bp)),
-                shown::unit_price(price)
-            ),
-        );
-        // A tariff that was introduced during the month has a version of its own there.
-        let last = month.first.last_of_month(park.offset());
-        let versions = park
-            .registry
-            .tariffs
-            .iter()
-            .filter(|it| it.id == formula.tariff);
-        let starts: BTreeSet<_> = versions.map(|it| it.from.max(month.first)).collect();
-        for from in starts.into_iter().filter(|from| *from <= last) {
-            let action = Prices::Tariff(formula.tariff, Tariff::uniform(price)).action(from);
-            plan.actions.push(action.backdate(&reason));
-        }
-        plan.actions.push(applied.action());
-    }
-    Ok(plan)
 }

@@ -12,6 +12,7 @@ use wattle_market::units::WattHours;
 use wattle_reports::bands;
 use wattle_words::shown;
 
+use super::derive::recorded_at;
 use super::history::{History, total};
 use super::{Doubt, DoubtCode, Plan, Refusal, demand};
 use crate::readings::Converted;
@@ -76,13 +77,14 @@ pub fn enter(
     park: Park<'_>,
     records: &dyn Records,
 ) -> Result<Plan, Refusal> {
-    let (meter, at) = (request.meter, request.time.minus(1));
+    let (meter, mut plan) = (request.meter, preview(request, park));
+    let request = &as_recorded(request, park);
+    let at = request.time.minus(1);
     // The ledger explains an unknown meter, or a key that may not read it.
     let history = records
         .registers(meter, (at, at))
         .map(|known| History { known });
     let old = history.as_ref().and_then(|it| it.recorded(at));
-    let mut plan = preview(request, park);
     let Some(register) = request.register else {
         old.ok_or_else(|| tr!("No reading is recorded at this time."))?;
         plan.actions.push(correction(request, None, park, records)?);
@@ -94,6 +96,17 @@ pub fn enter(
             bands: None,
             ..read
         });
+    let kept = old
+        .and_then(|it| it.bands)
+        .filter(|_| request.is_correction && read.bands.is_none());
+    let read = BillingRead {
+        bands: read.bands.or(kept),
+        ..read
+    };
+    if kept.is_some() && old != Some(read) {
+        plan.answered.push(DoubtCode::BandMismatch);
+        plan.notes.push(bands_kept());
+    }
     if old != Some(read) {
         plan.actions
             .push(match request.is_correction && !adds_bands {
@@ -108,6 +121,20 @@ pub fn enter(
     }
     add_demand(request, park, records, &mut plan)?;
     Ok(plan)
+}
+
+/// The request at the time under which the ledger keeps it. A reading day can move that.
+pub fn as_recorded(request: &ReadingRequest, park: Park<'_>) -> ReadingRequest {
+    let time = recorded_at(request.meter, request.time.minus(1), park).next();
+    ReadingRequest {
+        time,
+        ..request.clone()
+    }
+}
+
+/// The remark on a corrected total that keeps its time-of-use registers.
+pub(crate) fn bands_kept() -> String {
+    tr!("The recorded time-of-use registers are kept, and are scaled to the new total.")
 }
 
 /// A reading as it was understood.

@@ -38,6 +38,8 @@ pub struct UtilityBillRequest {
     /// The power factor adjustment, the excess demand charge and the feed-in revenue. An omitted
     /// item keeps its recorded value.
     pub items: [Option<Money>; 3],
+    /// The charges for energy alone, for average prices whose tenants pay for demand separately.
+    pub energy_charge: Option<Money>,
     /// Why it replaces the recorded bill.
     pub reason: Option<String>,
 }
@@ -49,6 +51,7 @@ impl UtilityBillRequest {
             month,
             bill,
             items: [None; 3],
+            energy_charge: None,
             reason: None,
         }
     }
@@ -123,6 +126,16 @@ pub fn record(
     plan.actions
         .extend(assessment(request, (status, &records.closed_months()), park).changed_items);
     plan.actions.push(Action::RecordUtilityBill { month, bill });
+    let unclosed = status.months.iter().find(|it| it.month == month);
+    if let Some(unclosed) = unclosed {
+        let exports = request.items[2].unwrap_or(items(status, month).exports);
+        plan.append(super::lease::energy_charge(
+            unclosed,
+            (&request.bill, exports),
+            request.energy_charge,
+            park,
+        ));
+    }
     plan
 }
 
@@ -296,6 +309,26 @@ pub(crate) fn assess(
             [closed.imported, closed.exported],
             Some(WattHours(-closed.net.0)),
         ),
+    };
+    // A main meter that is read on the reading day measures another period than the utility does.
+    let is_hand_read = |id| park.installed(id).is_some_and(|it| it.setup(last).periodic);
+    let is_moved = park.registry.reading_day().is_some()
+        && park.registry.boundary.iter().any(|it| is_hand_read(it.id));
+    let is_closed = park.registry.derived_entries().iter().any(|it| {
+        it.interval == last
+            && park
+                .registry
+                .boundary
+                .iter()
+                .any(|main| main.id == it.meter)
+    });
+    let (main, consumed) = match main {
+        // Until its reading is moved, the main meter's total is an extrapolation.
+        [Some(import), export] if is_moved => {
+            let net = WattHours(import.0 - export.unwrap_or_default().0);
+            ([None; 2], is_closed.then_some(net))
+        }
+        _ => (main, consumed),
     };
     let mut assessed = Assessment {
         main_import: main[0],

@@ -119,7 +119,9 @@ pub fn registry_of<'a>(
         log,
     };
     if let Some(from) = registry.leases().from() {
-        served.start_leases(from).versions = registry.leases().iter().collect();
+        let leases = served.start_leases(from);
+        leases.versions = registry.leases().iter().collect();
+        leases.inclusive_from = registry.leases().inclusive_from();
     }
     records.for_each(|record| served.add_record(record));
     served

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use wattle_checks::{draft, reconciliation};
+use wattle_client::api::{Extent, Registry};
 use wattle_formats::books::{Books, Check, Reconciliation};
 use wattle_formats::event::Action;
 use wattle_formats::registration::{Participant, Role};
@@ -14,11 +15,19 @@ use wattle_state::State;
 use wattle_state::billing::{MonthDraft, Rehearsal};
 use wattle_state::ledger::Ledger;
 
+use super::{LedgerRecords, registry_of};
+use crate::Park;
+use crate::plan::derive;
 use crate::review::{BillChange, Effect, Impact, ResultChange, Trial};
 
 /// Performs the steps as the ledger would at `now`. Unless they are routine or rejected, this also
-/// costs two drafts.
-pub fn trial(ledger: &Ledger, now: Timestamp, steps: &[(Role, &Action)], impact: Impact) -> Trial {
+/// performs what follows from them, and costs two drafts.
+pub fn trial(
+    (ledger, park): (&Ledger, Park<'_>),
+    now: Timestamp,
+    steps: &[(Role, &Action)],
+    impact: Impact,
+) -> Trial {
     let mut rehearsal = Rehearsal::new(ledger.clone());
     let rejection = steps
         .iter()
@@ -29,32 +38,69 @@ pub fn trial(ledger: &Ledger, now: Timestamp, steps: &[(Role, &Action)], impact:
         });
     let is_drafted =
         rejection.is_none() && impact > Impact::Routine && draft::is_available(ledger.state());
-    let effect = is_drafted.then(|| compare(ledger.state(), rehearsal.state()));
+    let effect = is_drafted.then(|| {
+        let mut actions: Vec<Action> = steps.iter().map(|(_, it)| (*it).clone()).collect();
+        let mut derived = Vec::new();
+        if actions
+            .iter()
+            .any(|it| derive::may_follow(it, park.registry))
+        {
+            let registry = &registry_after(rehearsal.ledger(), &actions, park.registry);
+            let after = Park { registry, ..park };
+            let records = LedgerRecords::new(rehearsal.ledger(), after);
+            derived = derive::missing(after, &records, Some(park.registry));
+        }
+        derived.retain(|it| {
+            actions.extend(it.actions.iter().cloned());
+            it.actions
+                .iter()
+                .all(|it| rehearsal.submit(Role::Registrar, it.clone(), now).is_ok())
+        });
+        let after = registry_after(rehearsal.ledger(), &actions, park.registry);
+        let effect = compare((ledger.state(), park.registry), (rehearsal.state(), &after));
+        Effect {
+            derived: derived.into_iter().map(|it| it.text).collect(),
+            ..effect
+        }
+    });
     Trial {
         rejection,
         effect: effect.unwrap_or_default(),
     }
 }
 
+/// The registry of a ledger on which some actions were rehearsed. A state keeps no records.
+fn registry_after(ledger: &Ledger, actions: &[Action], before: &Registry) -> Registry {
+    let mut registry = registry_of(ledger, [].into_iter(), Extent::default());
+    registry.copy_records(before);
+    for action in actions {
+        if let Action::Record(record) = action {
+            registry.add_record(record);
+        }
+    }
+    registry
+}
+
 /// The open months, and their reconciliations as far as they need no earlier month.
-fn drafts(state: &State) -> (Vec<MonthDraft>, Vec<Reconciliation>) {
+fn drafts((state, registry): (&State, &Registry)) -> (Vec<MonthDraft>, Vec<Reconciliation>) {
     let months = state.clone().into_draft().months;
-    let reconciled = reconciliation::drafted(&Books::default(), state, &months);
+    let mut books = Books::default();
+    books.read_derived(registry.derived_entries());
+    let reconciled = reconciliation::drafted(&books, state, &months);
     (months, reconciled)
 }
 
-fn compare(before: &State, after: &State) -> Effect {
+fn compare(before: (&State, &Registry), after: (&State, &Registry)) -> Effect {
     let ((old_months, old_reconciled), (new_months, new_reconciled)) =
         (drafts(before), drafts(after));
-    let participants = after.registry.participants().iter();
-    let participants: Vec<Participant> = participants.map(|(_, it)| it.clone()).collect();
+    let participants = &after.1.participants;
     let mut effect = Effect {
         is_drafted: !new_months.is_empty(),
         ..Effect::default()
     };
     for (old, new) in old_months.iter().zip(&new_months) {
         let (month, mut billed) = (new.month, 0_i64);
-        for Participant { id, name } in &participants {
+        for Participant { id, name } in participants {
             let total = |draft: &MonthDraft| draft.bills.get(id).map_or(Money::ZERO, |it| it.total);
             let (old, new) = (total(old), total(new));
             billed = billed.saturating_add(new.0.saturating_sub(old.0));
@@ -85,10 +131,10 @@ fn compare(before: &State, after: &State) -> Effect {
         if let Some((old, new)) = old.zip(new) {
             effect
                 .new_failures
-                .extend(failures_only_in(new, old, &participants));
+                .extend(failures_only_in(new, old, participants));
             effect
                 .resolved_failures
-                .extend(failures_only_in(old, new, &participants));
+                .extend(failures_only_in(old, new, participants));
         }
     }
     effect

@@ -43,6 +43,9 @@ pub struct Effect {
     pub bills: Vec<BillChange>,
     /// The landlord's changed results, by month.
     pub landlord: Vec<ResultChange>,
+    /// What follows from the plan, such as an average price. The amounts include it.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub derived: Vec<String>,
     /// The checks of the reconciliation that would start to fail.
     pub new_failures: Vec<String>,
     /// The checks that would stop failing.
@@ -128,6 +131,11 @@ impl Effect {
             };
             rows.push((tr!("Landlord's result, {}", result.month), text));
         }
+        rows.extend(
+            self.derived
+                .iter()
+                .map(|it| (tr!("Follows from this"), it.clone())),
+        );
         let failing = self
             .new_failures
             .iter()
@@ -186,6 +194,7 @@ impl Effect {
         self.is_drafted = open.is_drafted;
         self.bills.extend(open.bills);
         self.landlord.extend(open.landlord);
+        self.derived = open.derived;
         self.new_failures = open.new_failures;
         self.resolved_failures = open.resolved_failures;
     }

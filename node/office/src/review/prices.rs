@@ -3,6 +3,7 @@
 use tr::tr;
 use wattle_checks::billing::time_argument;
 use wattle_checks::price_change::PriceChange;
+use wattle_formats::edition::INCLUSIVE_LEASES;
 use wattle_formats::event::Action;
 use wattle_formats::lease::Lease;
 use wattle_formats::registration::{Point, TariffId};
@@ -90,6 +91,40 @@ impl Examiner<'_> {
             tr!("Fixed price, CNY/kWh")
         );
         Some(Doubt::probable(DoubtCode::ImplausiblePrice, text))
+    }
+
+    /// Edition 7 also changes future bills, which no draft shows.
+    pub(super) fn edition(&mut self, edition: u32) {
+        let registry = self.park.registry;
+        let leases = registry.leases().filter(|it| it.inclusive_from.is_none());
+        let Some(leases) =
+            leases.filter(|_| edition >= INCLUSIVE_LEASES && !registry.points.is_empty())
+        else {
+            return;
+        };
+        self.affects(leases.from, Impact::Replacement);
+        let landlord = registry.month_terms.last().map(|it| it.terms.residue_owner);
+        for row in registry.points.iter().filter(|it| it.until.is_none()) {
+            let (point, name) = (&row.point, point_name(row.point.id));
+            if registry
+                .lease(point, DeliveryInterval(u64::MAX))
+                .demand_price
+                == Some(0)
+            {
+                self.note(tr!(
+                    "{} has a demand price of zero, so it no longer shares the power factor \
+                     adjustment or the excess demand charge.",
+                    name
+                ));
+            }
+            if Some(point.participant) == landlord && point.generation_w > 0 && row.enrolled {
+                self.note(tr!(
+                    "The landlord's plant at {} stays in the surplus pool only if it was enrolled \
+                     with wattle pool set.",
+                    name
+                ));
+            }
+        }
     }
 
     pub(super) fn uplift(&mut self, basis_points: u32) {

@@ -6,7 +6,7 @@ use tr::tr;
 use wattle_files::ratio_text;
 use wattle_formats::metering::{Amendment, BillingRead, MeterSetup};
 use wattle_formats::registration::{MeterId, Ratio};
-use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_market::interval::{DeliveryInterval, LocalMonth, LocalQuarter};
 use wattle_market::point::PointId;
 use wattle_market::units::WattHours;
 use wattle_reports::bands;
@@ -93,6 +93,7 @@ impl Examiner<'_> {
                 (true, 2..) => self.affects(first, Impact::Addition),
                 (true, _) => {}
             }
+            self.before_moved_reading(*meter, values);
             let installed = self.park.installed(*meter);
             let mut reads = values.reads.values();
             let mismatch = reads.find_map(|read| check_bands(installed?, read).err());
@@ -180,6 +181,26 @@ impl Examiner<'_> {
         self.affects(first, Impact::Replacement);
         let label = tr!("Maximum demand of {0} in {1}, kW", point_name(point), month);
         self.change(label, shown::kwh(old.into()), shown::kwh(watts.into()));
+    }
+
+    /// The ledger would only say that the register runs backwards.
+    fn before_moved_reading(&mut self, meter: MeterId, values: &MeterValues) {
+        let moves = self
+            .park
+            .registry
+            .derived_entries()
+            .iter()
+            .filter(|it| it.meter == meter);
+        for (taken, end) in moves.filter_map(|it| Some((it.read_at?, it.interval))) {
+            if values.reads.keys().any(|at| taken < *at && *at < end) && !values.replaces(end) {
+                self.note(tr!(
+                    "The reading of {0} already closes the month for meter {1}. If its tenant left \
+                     after that, record the move-out or handover first, which takes this back.",
+                    self.park.time(taken.next()),
+                    meter
+                ));
+            }
+        }
     }
 
     /// Lists the recorded registers that change or disappear, and the sum of replaced energy.
@@ -339,9 +360,42 @@ impl Examiner<'_> {
                     tr!("A time-of-use register is below its previous reading."),
                 )
             }
+            (Some(old), Some(new)) => {
+                let period = (previous.interval.next(), read.interval);
+                let mut advanced = (0..)
+                    .zip(old.into_iter().zip(new))
+                    .filter(|(_, it)| it.1 > it.0);
+                let Some((band, _)) =
+                    advanced.find(|(band, _)| self.lacks_hours(meter, *band, period))
+                else {
+                    return;
+                };
+                let text = tr!(
+                    "The register of the {} advanced, but the meter has no such hours in this \
+                     period, so that energy is billed at the other prices. Check the tariff and \
+                     the meter's hours.",
+                    bands::name(band)
+                );
+                Doubt::question(DoubtCode::BandWithoutHours, text)
+            }
             _ => return,
         };
         self.raise_about(meter, read.interval, Some(doubt));
+    }
+
+    fn lacks_hours(&self, meter: MeterId, band: u8, (first, last): Period) -> bool {
+        let (setups, offset) = (
+            self.park.installed(meter).map(|it| &it.setups),
+            self.park.offset(),
+        );
+        let counts = |at: DeliveryInterval| {
+            let setup = setups.and_then(|all| all.iter().rfind(|it| it.0 <= at));
+            let day = self.park.registry.kind_of_day(at, offset);
+            setup.is_none_or(|(_, it)| {
+                it.windows.is_empty() || it.band(LocalQuarter::of(at, offset), day) == band
+            })
+        };
+        !(first.0..=last.0).map(DeliveryInterval).any(counts)
     }
 
     /// The recent average power at the old and the new ratio, in thousandths of the rating.

@@ -13,6 +13,7 @@ use wattle_market::joint::Leg;
 use wattle_market::point::PointId;
 use wattle_market::settlement::supply::SupplyPrice;
 use wattle_market::units::{Money, Price, WattHours};
+use wattle_reports::changes::NEUTRAL_REASON;
 
 use crate::Period;
 use crate::readings::Converted;
@@ -44,6 +45,8 @@ pub(super) enum Statement {
     Handover(MeterId, PointId, DeliveryInterval),
     /// Something else that bills depend on, from an interval. It has nothing to be compared with.
     BillingInput(DeliveryInterval),
+    /// An edition, which can amend the rules of the open months.
+    Edition(u32),
     Orders(Vec<OrderItem>),
     OrderChanges(Vec<OrderChange>),
     Block(PointId, Vec<Leg>, Money),
@@ -148,6 +151,7 @@ pub(super) fn statements(action: &Action) -> Vec<Statement> {
         RecordParty { participant, party } => Statement::Details(participant, party),
         EndPoint { point, from } => Statement::MoveOut(point, from),
         AssignMeter { meter, point, from } => Statement::Handover(meter, point, from),
+        SetEdition(edition) => Statement::Edition(edition),
         RegisterPoint(point) => Statement::BillingInput(point.from),
         RegisterMeter(meter) => Statement::BillingInput(meter.from),
         RegisterBoundaryMeter(meter) => Statement::BillingInput(meter.from),
@@ -181,7 +185,7 @@ pub(super) fn statements(action: &Action) -> Vec<Statement> {
         // Keys and nodes.
         RegisterParticipant(_) | AddKey { .. } | RotateKey { .. } | RevokeKey { .. }
         | LiftFreeze { .. } | Delegate { .. } | RevokeDelegate { .. } | GrantBrowserKey(_)
-        | Recovery(_) | RegisterNode(_) | SetNodeStanding { .. } | SetEdition(_)
+        | Recovery(_) | RegisterNode(_) | SetNodeStanding { .. }
         | FollowLog { .. } | RecordCheckpoint { .. } | RecordEvidence { .. }
         // Cancellations, and decisions about something that was reviewed when it was entered.
         | CancelOrders(_) | CancelAll { .. } | CancelBundle { .. } | SetStandingInstruction { .. }
@@ -316,9 +320,10 @@ pub(super) fn reason(action: &Action) -> Option<String> {
         Action::ReviseReadings(revision) => &revision.reason,
         Action::AmendMeter(amendment) => &amendment.reason,
         Action::IssueNote(note) => &note.reason,
+        Action::Record(record) => return record.lease_reason().map(|(_, it)| it.text),
         _ => return None,
     };
-    Some(reason.clone())
+    Some(reason.clone()).filter(|it| it != NEUTRAL_REASON)
 }
 
 fn readings(meter: MeterId, values: Converted, replaces: Option<Period>) -> Statement {

@@ -11,6 +11,7 @@ use wattle_formats::books::Reconciliation;
 use wattle_market::interval::{LocalMonth, Timestamp};
 use wattle_office::checklist::Month;
 use wattle_office::entry::tariff::upcoming;
+use wattle_office::plan::approval::{self, Review, Unsigned};
 use wattle_office::{Fields, Park};
 use wattle_reports::alerts::{Alert, Kind};
 use wattle_reports::payment::Date;
@@ -69,6 +70,10 @@ impl Checklist<'_> {
              them again."
         );
         let steps = self.steps();
+        let review = Review {
+            reconciliation: reconciled,
+            edition: 0,
+        };
         let current = steps
             .iter()
             .position(|it| !it.is_done && !it.links.is_empty());
@@ -81,13 +86,19 @@ impl Checklist<'_> {
                 ul.rows {}
                 button.secondary { (tr!("I have dealt with them")) }
             }
+            @for alert in self.alerts.iter().filter(|it| it.unsigned_month().is_some()) {
+                div data-unsigned { (super::message(Tone::Warn, &alert.text())) }
+            }
             @if let Some(month) = reconciled { (reconciliation::card(month, park)) }
             div.cards.uneven {
                 section { ol.checklist.tasks { @for (index, step) in steps.iter().enumerate() {
                     (step.item(current == Some(index)))
                 } } }
                 div {
-                    @if let Some(draft) = self.draft() { (warnings::card(draft, reconciled, park)) }
+                    @if let Some(draft) = self.draft() {
+                        @let all = approval::problems(draft, review, Unsigned::default(), park);
+                        (warnings::card(draft, (reconciled, &all), park))
+                    }
                     (calculating(self.draft, fields))
                     (self.follow_up())
                     (self.backup())

@@ -7,7 +7,7 @@ use wattle_client::api::{Draft, DraftMonth, MonthState};
 use wattle_market::interval::LocalMonth;
 use wattle_office::FetchedRecords;
 use wattle_office::bills::{BillList, fingerprint};
-use wattle_office::plan::approval::{self, Review, Warning};
+use wattle_office::plan::approval::{self, Review, Unsigned, Warning};
 use wattle_office::plan::{Doubt, DoubtCode};
 use wattle_office::{Fields, Park};
 use wattle_reports::account::Customer;
@@ -42,10 +42,27 @@ impl Drafted {
     }
 }
 
-/// The field `reviewed` holds the fingerprint of the draft that the user saw.
+/// The same as [`render_with`] for a caller who knows of no unsigned work.
 pub fn render(
-    (month, drafted): (LocalMonth, &Drafted),
+    month: (LocalMonth, &Drafted),
     review: Review<'_>,
+    customers: &[Customer],
+    fields: &Fields,
+    park: Park<'_>,
+) -> Content {
+    render_with(
+        month,
+        (review, Unsigned::default()),
+        customers,
+        fields,
+        park,
+    )
+}
+
+/// The field `reviewed` holds the fingerprint of the draft that the user saw.
+pub fn render_with(
+    (month, drafted): (LocalMonth, &Drafted),
+    (review, unsigned): (Review<'_>, Unsigned<'_>),
     customers: &[Customer],
     fields: &Fields,
     park: Park<'_>,
@@ -62,6 +79,7 @@ pub fn render(
         };
         return super::page(title, body);
     };
+    let problems = approval::problems(draft, review, unsigned, park);
     let list = BillList::of(month, customers, Some(draft));
     let resale = draft.average_price.map(shown::unit_price);
     let resale = Vec::from_iter(resale.map(|price| (tr!("Average resale price"), price)));
@@ -72,11 +90,11 @@ pub fn render(
         div.cards {
             @if let Some(month) = review.reconciliation { (reconciliation::card(month, park)) }
             div {
-                (warnings::card(draft, review.reconciliation, park))
+                (warnings::card(draft, (review.reconciliation, &problems), park))
                 section #approval {
                     h2 { (tr!("Review and approve")) }
                     (facts(&resale))
-                    (decision(draft, review, fields, park))
+                    (decision(draft, (review, problems), fields, park))
                 }
             }
         }
@@ -98,14 +116,18 @@ pub(super) fn calculating(drafted: &Drafted, fields: &Fields) -> Markup {
     } }
 }
 
-fn decision(draft: &DraftMonth, review: Review<'_>, fields: &Fields, park: Park<'_>) -> Markup {
+fn decision(
+    draft: &DraftMonth,
+    (review, mut overridden): (Review<'_>, Vec<Warning>),
+    fields: &Fields,
+    park: Park<'_>,
+) -> Markup {
     let (month, current) = (draft.status.month, fingerprint(draft).to_string());
     let is_same = fields.get("reviewed").map(|it| it == current);
     let reviewed = Fields::default()
         .with("month", month)
         .with("reviewed", current);
-    let mut overridden = approval::warnings(draft, review, park);
-    let planned = approval::approve(draft, review, &[], park).unwrap_or_default();
+    let planned = approval::approve(draft, review, &overridden, park).unwrap_or_default();
     for warning in &mut overridden {
         warning.reason = fields
             .get(&warning.key)
@@ -119,7 +141,10 @@ fn decision(draft: &DraftMonth, review: Review<'_>, fields: &Fields, park: Park<
     );
     let is_confirmed = fields.get("step") == Some("sign")
         && is_same == Some(true)
-        && count <= fields.parse("warnings").unwrap_or(0);
+        && planned
+            .doubts
+            .iter()
+            .all(|it| is_answered(it, count, fields));
     let label = tr!("Approve {}", month);
     let changed = match draft.status.approved {
         true => tr!(
@@ -159,6 +184,15 @@ fn decision(draft: &DraftMonth, review: Review<'_>, fields: &Fields, park: Park<
     }
 }
 
+/// A change that was put on the waiting list during the review must not be overridden unseen.
+fn is_answered(doubt: &Doubt, warnings: usize, fields: &Fields) -> bool {
+    match doubt.code {
+        DoubtCode::DraftWarnings => warnings <= fields.parse("warnings").unwrap_or(0),
+        DoubtCode::UnsignedChange => fields.get(doubt.code.name()).is_some(),
+        _ => true,
+    }
+}
+
 /// A reason for each warning, and a confirmation of each doubt.
 fn questions(overridden: &[Warning], doubts: &[Doubt], count: usize) -> Markup {
     let hint = tr!("Your reason, which the regulator sees");
@@ -172,9 +206,15 @@ fn questions(overridden: &[Warning], doubts: &[Doubt], count: usize) -> Markup {
                 input type="checkbox" name="failures" value="1" required;
                 (tr!("Approve although the month does not reconcile"))
             } @else if doubt.code == DoubtCode::AverageNotPriced {
-                input type="checkbox" name="provisional" value="1" required;
-                (sentence(&doubt.text))
-            } @else {
+                    input type="checkbox" name="provisional" value="1" required;
+                    (tr!("Approve with a provisional average price"))
+                } @else if doubt.code == DoubtCode::UnsignedChange {
+                    input type="checkbox" name=(doubt.code.name()) value="1" required;
+                    (tr!("Approve without the changes that wait for a signature"))
+                } @else if doubt.code == DoubtCode::OldPrices {
+                    input type="checkbox" name=(doubt.code.name()) value="1" required;
+                    (tr!("Approve at the prices of an earlier month"))
+                } @else {
                 input type="checkbox" name="warnings" value=(count) required;
                 (tr!("Approve despite the warnings"))
             }

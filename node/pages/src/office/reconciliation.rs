@@ -2,9 +2,9 @@
 
 use maud::{Markup, html};
 use tr::tr;
-use wattle_formats::books::Reconciliation;
+use wattle_formats::books::{BillCheck, Reconciliation};
 use wattle_office::Park;
-use wattle_reports::reconciliation::{Picture, ReconciliationReport, Share, remedy};
+use wattle_reports::reconciliation::{Picture, ReconciliationReport, Share, bill_remedy, remedy};
 use wattle_words::document::Document;
 
 use super::{folded, message, name};
@@ -30,7 +30,15 @@ pub(super) fn card(month: &Reconciliation, park: Park<'_>) -> Markup {
             a.button.secondary.small href=(super::disputes::HERE) { (tr!("Answer")) }
         } }
     });
-    let items: Vec<Markup> = failures.chain(disputes).collect();
+    let bills = month.failed_bills().map(|check| {
+        html! {
+            li.flag data-check=(BillCheck::CODE) {
+                span.text-warn { (ui::icon(Icon::Alert)) }
+                div { p { (name(&report.bill_failure(check))) } p.soft { (bill_remedy()) } }
+            }
+        }
+    });
+    let items: Vec<Markup> = bills.chain(failures).chain(disputes).collect();
     let changes = report.browser_changes();
     let mut balances = Document::new(String::new());
     report.add_balances(&mut balances);
@@ -54,7 +62,9 @@ pub(super) fn card(month: &Reconciliation, park: Park<'_>) -> Markup {
         p.no-print { a href=(super::disputes::HERE) { (tr!("All disputes and answers")) } }
         details {
             summary { (tr!("Balances, and checks that were not possible")) }
-            @for text in report.unchecked() { p.soft { (text) } }
+            @for text in report.bill_counts().into_iter().chain(report.unchecked()) {
+                    p.soft { (text) }
+                }
             (balances.body())
         }
     } }

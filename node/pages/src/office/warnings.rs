@@ -7,6 +7,7 @@ use wattle_client::api::{DraftMonth, Flag, FlagKind, MonthState};
 use wattle_formats::books::Reconciliation;
 use wattle_market::interval::LocalMonth;
 use wattle_office::Park;
+use wattle_office::plan::approval::Warning;
 use wattle_reports::draft::is_reconciled;
 
 use super::{folded, meters, name, sentence};
@@ -20,14 +21,25 @@ pub(super) fn count(draft: &DraftMonth) -> usize {
 /// Warnings come before notes, and the park's before the tenants'.
 pub(super) fn card(
     draft: &DraftMonth,
-    reconciled: Option<&Reconciliation>,
+    (reconciled, problems): (Option<&Reconciliation>, &[Warning]),
     park: Park<'_>,
 ) -> Markup {
     let mut flags = draft.flags.clone();
     flags.retain(|it| !is_reconciled(it, reconciled));
     flags.sort_by_key(|it| (!it.is_warning(), it.participant.is_some()));
-    let items: Vec<_> = flags.iter().map(|flag| item(flag, draft, park)).collect();
-    let count = flags.iter().filter(|it| it.is_warning()).count();
+    let others = problems.iter().filter(|it| it.is_about_inputs());
+    let remarks = others.clone().map(|it| {
+        html! {
+            li.flag data-warning {
+                span.text-warn { (ui::icon(Icon::Alert)) }
+                div { p { (sentence(&it.text)) } }
+            }
+        }
+    });
+    let items: Vec<_> = remarks
+        .chain(flags.iter().map(|flag| item(flag, draft, park)))
+        .collect();
+    let count = others.count() + flags.iter().filter(|it| it.is_warning()).count();
     html! { section #warnings {
         div.card-head {
             h2 { (tr!("Items to check")) }

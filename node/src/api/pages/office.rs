@@ -19,7 +19,8 @@ use crate::api::failure::Failure;
 use crate::api::{Api, alerts, backup, requests};
 use desk::Desk;
 use wattle_formats::edition::EDITIONS;
-use wattle_office::plan::approval::Review;
+use wattle_office::plan::approval::{Review, Unsigned};
+use wattle_office::plan::derive;
 
 type Page = Result<Response, Failure>;
 
@@ -85,15 +86,17 @@ async fn checklist(desk: Desk) -> Page {
 async fn review(desk: Desk) -> Page {
     let (drafted, customers) = (desk.draft(10).await?, desk.customers().await?);
     let reconciliation = desk.reconciliation(&drafted).await?;
+    let requests = requests::waiting(&desk.api).await?;
     desk.page(move |desk| {
+        let derived = derive::missing(desk.park(), &desk.records(), None);
         let review = Review {
             reconciliation: reconciliation.as_ref(),
             edition: desk.ledger.edition(EDITIONS),
         };
         let month = (desk.month().month, &drafted);
-        Some(draft::render(
+        Some(draft::render_with(
             month,
-            review,
+            (review, Unsigned::new(&requests, &derived)),
             &customers,
             &desk.fields,
             desk.park(),

@@ -57,11 +57,8 @@ pub(super) fn parse<'a>(
                 register: *register,
                 bands: all_bands(band),
             };
-            (
-                read.interval.max(billing.from),
-                Input::reading(meter, read),
-                options,
-            )
+            let correction = Correction::of_reading(meter, read, park.office(registry));
+            return Ok((correction.through(options.through), plan, options));
         }
         CorrectCommand::Lease {
             point: id,

@@ -9,7 +9,7 @@ use wattle_words::{amount, moment};
 use super::{Built, Task, reason_input, what};
 use crate::entry::{Input, InputKind, kw, tariff, text, yuan};
 use crate::plan::correction::{self, Correction};
-use crate::plan::lease::{LeaseChange, LeasePlanner, LeasePricing};
+use crate::plan::lease::{LeaseChange, LeasePlanner, LeasePricing, keep_reasons_private};
 use crate::plan::{Plan, tenancy};
 use crate::values;
 
@@ -105,7 +105,9 @@ pub(super) fn lease(task: Task<'_>) -> Built {
         number("loss-uplift", tr!("Loss uplift, %")),
         number("connection", tr!("Connection rating, kW")),
         Input::new("end", InputKind::Check, tr!("Return to the park's terms")).optional(),
-        reason_input(),
+        reason_input().hint(Some(tr!(
+            "For a month that has begun. This tenant and the regulator see it."
+        ))),
     ];
     task.finish(form, inputs, |form, task| {
         let month = form.required("month", moment::month)?;
@@ -139,7 +141,9 @@ pub(super) fn lease(task: Task<'_>) -> Built {
             .add((point, from), (!ends).then_some(&change), &mut plan)
             .map_err(what)?;
         if !task.is_closed(from) {
-            return task.dated(plan, form);
+            let mut submission = task.dated(plan, form)?;
+            keep_reasons_private(&mut submission.plan, park);
+            return Ok(submission);
         }
         if ends || matches!(change.pricing, Some(LeasePricing::Average(_))) {
             return Err(tr!(

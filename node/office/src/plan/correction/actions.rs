@@ -11,10 +11,10 @@ use wattle_market::tariff::Tariff;
 use wattle_state::State;
 
 use super::input::{Correction, Input};
-use super::reach::ratio_at;
+use super::reach::{fixed_price, ratio_at};
 use crate::plan::lease::{LeaseChange, LeasePricing, unused_tariff};
 use crate::plan::prices::Prices;
-use crate::plan::{Plan, Refusal, demand};
+use crate::plan::{Plan, Refusal, demand, reading};
 use crate::readings::Converted;
 
 impl Correction {
@@ -39,7 +39,12 @@ impl Correction {
             }
             _ if !state.rules_at(from).is_billing() => return Err(under_old_rules()),
             Input::Readings(meter, values) => {
-                Vec::from_iter(revision(state, (*meter, values), first, reason))
+                let mut values = values.clone();
+                let is_kept = self.derives_terms && keep_bands(state, *meter, &mut values);
+                let action = revision(state, (*meter, &values), first, reason);
+                plan.notes
+                    .extend((is_kept && action.is_some()).then(reading::bands_kept));
+                Vec::from_iter(action)
             }
             Input::UtilityBill(_) => Vec::new(),
             Input::Tariff(id, prices) => vec![Prices::Tariff(*id, prices.clone()).action(from)],
@@ -61,7 +66,9 @@ impl Correction {
                     }
                 })
             }
-            Input::Lease(point, change) => lease(state, (*point, change), from),
+            Input::Lease(point, change) => {
+                lease(state, (*point, change), (from, self.derives_terms))
+            }
             Input::MoveOut(point, next) => {
                 if self.from >= first && state.registry.tenancy().has_ended(*point, from.minus(1)) {
                     return Err(Refusal::new(
@@ -210,7 +217,7 @@ fn rescale_demand(
 fn lease(
     state: &State,
     (id, change): (PointId, &LeaseChange),
-    from: DeliveryInterval,
+    (from, derives_terms): (DeliveryInterval, bool),
 ) -> Vec<Action> {
     let (registry, offset) = (&state.registry, state.registry.utc_offset_minutes());
     let is_billed = |point: &&Point| {
@@ -234,7 +241,22 @@ fn lease(
         .prices()
         .rfind(|(at, _)| **at <= from);
     let shares_capacity = capacity.is_some_and(|(_, prices)| prices.is_some());
-    let lease = Some(change.applied(registry.lease_of(point, from), own, shares_capacity));
+    let allows_inclusive = registry
+        .leases()
+        .inclusive_from()
+        .is_some_and(|it| it <= from);
+    let old = registry.lease_of(point, from);
+    let has_own_price = fixed_price(state, old.tariff, from).is_some()
+        && registry
+            .points()
+            .iter()
+            .all(|(_, it)| it.tariff != old.tariff);
+    let kept = change.without_inclusions(old, derives_terms && has_own_price);
+    let lease = Some(change.applied(
+        kept,
+        own,
+        shares_capacity && !(derives_terms && allows_inclusive),
+    ));
     let tariff = match change.pricing {
         Some(LeasePricing::Fixed(price)) => {
             Some(Prices::Tariff(own, Tariff::uniform(price)).action(from))
@@ -326,6 +348,17 @@ fn move_out(
     let end = handover.filter(|_| vacant.is_none());
     actions.extend(end.map(|(from, _)| Action::EndPoint { point, from }));
     actions
+}
+
+/// Gives each total without time-of-use registers the recorded ones. Returns whether any had some.
+fn keep_bands(state: &State, meter: MeterId, values: &mut Converted) -> bool {
+    let mut is_kept = false;
+    for read in values.reads.iter_mut().filter(|it| it.bands.is_none()) {
+        let mut recorded = state.billing_reads(meter, (read.interval, read.interval));
+        read.bands = recorded.next().and_then(|it| it.bands);
+        is_kept |= read.bands.is_some();
+    }
+    is_kept
 }
 
 /// Replaces the values from the month's opening register on, as far as they were in the past.

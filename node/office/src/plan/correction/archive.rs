@@ -7,8 +7,8 @@ use wattle_formats::bill::Note;
 use wattle_formats::hash::{Hash, sha256};
 use wattle_state::ledger::Ledger;
 
-use super::{Correction, CorrectionPlan, Pricing, sequence, unconfirmed, undeducted};
-use crate::plan::{Refusal, note};
+use super::{Correction, CorrectionPlan, Input, Pricing, sequence, unconfirmed, undeducted};
+use crate::plan::{Refusal, lease, note};
 use crate::{Park, Records};
 
 /// What a correction needs from the log. A lookup that fails returns `None`.
@@ -69,7 +69,10 @@ pub fn calculate(
     let mut pricing = Pricing::new(corrections, months, status.bill_lines.clone());
     Some(archive.recalculate(&mut pricing)?.and_then(|ledger| {
         let notes = pricing.notes(ledger.state(), &notes, (reason, hash));
-        let (open_from, open) = pricing.open_months(&ledger, reason)?;
+        let (open_from, mut open) = pricing.open_months(&ledger, reason)?;
+        if matches!(new.input, Input::Lease(..)) {
+            lease::keep_reasons_private(&mut open, park);
+        }
         plan.append(open);
         plan.append(note::submit(&notes)?);
         Ok(CorrectionPlan {

@@ -10,9 +10,10 @@ use wattle_market::point::PointId;
 use wattle_market::tariff::{CalendarTariff, Tariff};
 
 use crate::Park;
+use crate::plan::derive::recorded_at;
 use crate::plan::lease::{LeaseChange, LeasePlanner};
 use crate::plan::prices::Prices;
-use crate::plan::{Plan, Refusal};
+use crate::plan::{DoubtCode, Plan, Refusal};
 use crate::readings::Converted;
 
 /// A corrected input. Its JSON is recorded in the ledger, and its notes cite the hash of that.
@@ -25,6 +26,10 @@ pub struct Correction {
     /// Whether entered demands stay as they are when a ratio changes.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub keeps_demand: bool,
+    /// Whether a corrected total keeps its bands, and a lease gains and loses what its price
+    /// includes. Earlier versions did neither, and their corrections must still recalculate.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) derives_terms: bool,
     #[serde(skip)]
     #[cfg_attr(not(feature = "correction"), allow(dead_code))]
     pub(super) error: Error,
@@ -94,6 +99,11 @@ impl Correction {
         Correction {
             from,
             through,
+            derives_terms: match &input {
+                Input::Readings(_, values) => values.reads.iter().any(|it| it.bands.is_none()),
+                Input::Lease(_, change) => change.pricing.is_some(),
+                _ => false,
+            },
             input,
             keeps_demand: false,
             error: Error::NotReached,
@@ -103,6 +113,8 @@ impl Correction {
     /// The correction of one reading. An opening register belongs to the interval before the
     /// billing rules.
     pub fn of_reading(meter: MeterId, read: BillingRead, park: Park<'_>) -> Self {
+        let interval = recorded_at(meter, read.interval, park);
+        let read = BillingRead { interval, ..read };
         let start = park.registry.billing.as_ref().map(|it| it.from);
         let from = read.interval.max(start.unwrap_or(read.interval));
         Correction::new(from, None, Input::reading(meter, read))
@@ -154,6 +166,9 @@ impl Correction {
                 Prices::Monthly(terms).action(from)
             }
             Input::Readings(meter, values) => {
+                if values.reads.iter().all(|it| it.bands.is_none()) {
+                    plan.answered = vec![DoubtCode::BandMismatch, DoubtCode::BandsMissing];
+                }
                 let ends = values.intervals().min().zip(values.intervals().max());
                 let (first, last) = ends.ok_or(Rejection::ListEmpty)?;
                 let Converted {

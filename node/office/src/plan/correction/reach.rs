@@ -196,7 +196,7 @@ fn tariff_versions(state: &State, id: TariffId) -> impl Iterator<Item = (Deliver
         .chain(by_day.map(move |(key, prices)| (key.1, Input::CalendarTariff(id, prices.clone()))))
 }
 
-fn fixed_price(
+pub(super) fn fixed_price(
     state: &State,
     id: TariffId,
     at: DeliveryInterval,

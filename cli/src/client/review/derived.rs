@@ -1,0 +1,87 @@
+//! Signs the actions that follow from a command's own, such as an average price after a utility
+//! bill. Without the registrar's key they wait for `wattle sign`.
+
+use std::io;
+
+use tr::tr;
+use wattle_client::api::Registry;
+use wattle_formats::keys::SigningKey;
+use wattle_formats::registration::Role;
+use wattle_office::plan::derive::{self, Derived};
+use wattle_words::text::printable;
+
+use super::{Gate, warn};
+use crate::client::failure::Failure;
+use crate::client::output::Output;
+use crate::client::park::{Park, REGISTRAR_KEY};
+use crate::client::question;
+use crate::client::records::with_records;
+use crate::client::settings::Settings;
+
+/// Runs after every command. The command's own work is recorded, so a failure is only a warning.
+pub(crate) fn after_command(settings: &Settings) {
+    let (Some(before), Some(key)) = (settings.changed_from.get(), settings.signer.get()) else {
+        return;
+    };
+    let completed = Park::open(settings).and_then(|park| complete(&park, key, Some(before)));
+    match completed {
+        Ok(waiting) => {
+            for it in waiting {
+                warn(&tr!("this still waits for wattle sign: {}", it.text));
+            }
+        }
+        Err(failure) => {
+            eprint!("{failure}");
+            warn(&tr!(
+                "what follows from this change is not signed yet. Run: wattle sign"
+            ));
+        }
+    }
+}
+
+/// What is missing, as far as `key` or the registrar's key may read it.
+pub(crate) fn missing(
+    context @ (park, registry): (&Park<'_>, &Registry),
+    key: &SigningKey,
+    before: Option<&Registry>,
+) -> Result<Vec<Derived>, Failure> {
+    with_records(context, key, |records| {
+        derive::missing(park.office(registry), records, before)
+    })
+}
+
+/// Signs what is missing if the registrar's key is at hand, and returns what is left.
+pub(crate) fn complete(
+    park: &Park<'_>,
+    key: &SigningKey,
+    before: Option<&Registry>,
+) -> Result<Vec<Derived>, Failure> {
+    let path = park.settings.data_dir()?.join(REGISTRAR_KEY);
+    let is_registrar =
+        |key: &SigningKey| matches!(park.role_of(&key.public()), Ok(Role::Registrar));
+    let registrar = match is_registrar(key) {
+        true => Some(key.clone()),
+        false => park.key_unasked(&path).ok().flatten().filter(is_registrar),
+    };
+    let registry = park.client.registry()?;
+    let derived = missing((park, &registry), registrar.as_ref().unwrap_or(key), before)?;
+    let may_ask = !derived.is_empty() && path.is_file() && question::is_possible(park.settings);
+    let registrar = registrar.or_else(|| may_ask.then(|| park.own_key(REGISTRAR_KEY).ok())?);
+    let Some(key) = registrar else {
+        return Ok(derived);
+    };
+    let (gate, mut waiting) = (Gate::follow_up((park, &registry), key), Vec::new());
+    for one in derived {
+        let plan = derive::plan(std::slice::from_ref(&one));
+        let last = gate.sign(plan, &mut Output::new(false, io::sink()))?;
+        // One that the ledger rejects must hold up neither the others nor an approval.
+        match last.map_or(Ok(()), |it| it.check()) {
+            Ok(()) => eprintln!("{}", tr!("note: {}", printable(&one.text))),
+            Err(failure) => {
+                eprint!("{failure}");
+                waiting.push(one);
+            }
+        }
+    }
+    Ok(waiting)
+}

@@ -1,0 +1,303 @@
+//! The one list of a draft's problems, and the one rule for which of them stop a script
+//! (docs/reference/doubts.md).
+
+use std::collections::BTreeSet;
+
+use tr::tr;
+use wattle_checks::billing::describe;
+use wattle_client::api::{DraftMonth, Flag, FlagKind, WaitingRequest};
+use wattle_formats::books::{Check, CheckCode, LIMITS, Reconciliation};
+use wattle_formats::record::Override;
+use wattle_formats::registration::TariffId;
+use wattle_market::interval::LocalMonth;
+use wattle_reports::draft::check_of;
+use wattle_reports::reconciliation::ReconciliationReport;
+
+use super::{Review, Warning};
+use crate::Park;
+use crate::entry::task;
+use crate::plan::derive::{Derived, tariff_at};
+use crate::plan::{DoubtCode, lease};
+
+/// A loss of this many times the margin check's limit is more likely a mistake than a policy.
+const LOSS_FACTOR: i64 = 3;
+
+/// Use has vanished if it is this many times below the usual minimum.
+const VANISHED_FACTOR: i64 = 20;
+
+/// Work that nobody has signed yet.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Unsigned<'a> {
+    requests: &'a [WaitingRequest],
+    derived: &'a [Derived],
+}
+
+impl<'a> Unsigned<'a> {
+    /// The forms on the waiting list, and the actions that follow from signed inputs.
+    pub fn new(requests: &'a [WaitingRequest], derived: &'a [Derived]) -> Self {
+        Unsigned { requests, derived }
+    }
+
+    /// One sentence for each item that would change a month's bills.
+    fn concerning(self, draft: &DraftMonth, park: Park<'_>) -> Vec<String> {
+        let (month, last) = (draft.status.month, draft.status.last);
+        let requests = self
+            .requests
+            .iter()
+            .filter(|it| task::starts_by(&it.request, last, park));
+        let requests = requests.map(|it| {
+            tr!(
+                "item {0} changes {1}, and still waits for wattle sign",
+                it.entry,
+                month
+            )
+        });
+        let derived = self
+            .derived
+            .iter()
+            .filter(|it| it.month.is_some_and(|own| own <= month));
+        let derived = derived.map(|it| tr!("this still waits for wattle sign: {}", it.text));
+        requests.chain(derived).collect()
+    }
+}
+
+/// Everything that an approval would override, with any reason that still applies.
+pub fn problems(
+    draft: &DraftMonth,
+    review: Review<'_>,
+    unsigned: Unsigned<'_>,
+    park: Park<'_>,
+) -> Vec<Warning> {
+    let month = draft.status.month;
+    let mut all = review
+        .reconciliation
+        .map_or_else(Vec::new, |it| failures(it, draft, park));
+    let mut add = |one: Override, text, (doubt, stops): (DoubtCode, bool)| match all
+        .iter_mut()
+        .find(|it| it.key == one.code)
+    {
+        Some(same) => {
+            if stops && !same.stops {
+                (same.text, same.stops) = (text, true);
+            }
+            if !same.overrides.contains(&one) {
+                same.overrides.push(one);
+            }
+        }
+        None => {
+            all.push(Warning {
+                key: one.code.clone(),
+                ..warning(one, text, (doubt, stops))
+            });
+        }
+    };
+    let of_park = |name: &str| Override::new(month, name, (None, None), None);
+    for flag in draft
+        .flags
+        .iter()
+        .filter(|it| it.is_warning() && !is_checked(it, review))
+    {
+        let severity = (DoubtCode::DraftWarnings, !is_harmless(flag, draft));
+        add(
+            flag_override(month, flag),
+            describe(flag.kind, park.offset()),
+            severity,
+        );
+    }
+    let waiting = unsigned.concerning(draft, park);
+    if !waiting.is_empty() {
+        let text = waiting.join(&tr!("; "));
+        add(
+            of_park("draft.unsigned"),
+            text,
+            (DoubtCode::UnsignedChange, true),
+        );
+    }
+    if let Some(text) = lease::unpriced(&draft.status, park) {
+        add(
+            of_park("draft.average_not_priced"),
+            text,
+            (DoubtCode::AverageNotPriced, true),
+        );
+    }
+    let is_reported = review
+        .reconciliation
+        .and_then(|it| it.failure(CheckCode::Tariff))
+        .is_some();
+    if let Some(text) = old_prices(draft, park).filter(|_| !is_reported) {
+        add(
+            of_park("draft.old_prices"),
+            text,
+            (DoubtCode::OldPrices, false),
+        );
+    }
+    for group in all.iter_mut().filter(|it| it.overrides.len() > 1) {
+        group.text = tr!(
+            "{0}, and {1} more like it",
+            group.text,
+            group.overrides.len() - 1
+        );
+    }
+    all
+}
+
+fn warning(one: Override, text: String, (doubt, stops): (DoubtCode, bool)) -> Warning {
+    let (participant, meter) = (
+        one.participant.unwrap_or_default(),
+        one.meter.unwrap_or_default(),
+    );
+    Warning {
+        code: one.code.clone(),
+        key: format!(
+            "{}.{participant}.{meter}.{}",
+            one.code,
+            one.value.unwrap_or(0)
+        ),
+        text,
+        reason: String::new(),
+        stops,
+        doubt,
+        overrides: vec![one],
+    }
+}
+
+fn failures(own: &Reconciliation, draft: &DraftMonth, park: Park<'_>) -> Vec<Warning> {
+    let report = ReconciliationReport::among(own, &park.registry.participants);
+    let bills = own.failed_bills().map(|it| {
+        warning(
+            it.to_override(own.month),
+            report.bill_failure(it),
+            (DoubtCode::FailedChecks, true),
+        )
+    });
+    let checks = own.failures().map(|check| {
+        let is_flagged = draft
+            .flags
+            .iter()
+            .any(|it| check_of(it) == Some(check.code));
+        let severity = (
+            DoubtCode::FailedChecks,
+            is_flagged || is_probably_misbilled(check),
+        );
+        Warning {
+            reason: check.reason.clone().unwrap_or_default(),
+            ..warning(
+                check.to_override(own.month),
+                report.failure(check),
+                severity,
+            )
+        }
+    });
+    bills.chain(checks).collect()
+}
+
+/// An honest park fails a few checks each month, so most failures stop no script.
+fn is_probably_misbilled(check: &Check) -> bool {
+    let (value, (low, high)) = (check.value.unwrap_or(0), check.limits.unwrap_or_default());
+    match check.code {
+        CheckCode::Identity | CheckCode::Tariff => true,
+        CheckCode::Margin => value < low.saturating_mul(LOSS_FACTOR),
+        CheckCode::TenantUse => {
+            let (factor, (over, under)) = (LIMITS.short_period_use_factor, LIMITS.usual_use_factor);
+            let (value, low, high) = (i128::from(value), i128::from(low), i128::from(high));
+            // The limits of a short period or of a single meter are fivefold already.
+            let is_wide = check.meter.is_some() || low > 0 && high >= low * factor * factor;
+            let fivefold = if is_wide {
+                high
+            } else {
+                high * under * factor / over
+            };
+            // A unit that stood empty has no usual use.
+            let was_in_use = high > factor * LIMITS.negligible_use_wh;
+            was_in_use && value >= fivefold || value * i128::from(VANISHED_FACTOR) < low
+        }
+        _ => false,
+    }
+}
+
+/// Whether the reconciliation has the last word on what a flag says.
+fn is_checked(flag: &Flag, review: Review<'_>) -> bool {
+    let checks = review.reconciliation.into_iter().flat_map(|it| &it.checks);
+    checks
+        .filter(|it| Some(it.code) == check_of(flag))
+        .any(|it| it.missing.is_none())
+}
+
+/// Registers on both sides of a gap give its energy, so that only the timing is estimated.
+fn is_harmless(flag: &Flag, draft: &DraftMonth) -> bool {
+    let FlagKind::Gap {
+        meter, first, last, ..
+    } = flag.kind
+    else {
+        return false;
+    };
+    let rows = draft
+        .bills
+        .iter()
+        .flat_map(|it| &it.meters)
+        .filter(|it| it.meter == meter);
+    rows.filter_map(|it| it.opening.zip(it.closing))
+        .any(|(opening, closing)| opening.interval < first && last <= closing.interval)
+}
+
+/// Names the tariffs that look like monthly tables, and have no version for this month. A table by
+/// kind of day does, and so do prices that changed with each of the two months before.
+fn old_prices(draft: &DraftMonth, park: Park<'_>) -> Option<String> {
+    let (registry, status) = (park.registry, &draft.status);
+    let occupied = registry
+        .points
+        .iter()
+        .filter(|it| it.point.from <= status.last && it.until.is_none_or(|end| end > status.first));
+    let used =
+        BTreeSet::from_iter(occupied.map(|it| registry.lease(&it.point, status.last).tariff));
+    let since = |at| LocalMonth::of(at, park.offset());
+    let is_old = |id: &TariffId| {
+        let changed = |back: u32| {
+            registry
+                .tariffs
+                .iter()
+                .any(|it| it.id == *id && since(it.from).0 + back == status.month.0)
+        };
+        let is_average = registry.leases().and_then(|it| it.average(*id)).is_some();
+        tariff_at(*id, status.last, registry).is_some_and(|row| {
+            since(row.from) < status.month
+                && (row.by_calendar.is_some() || !is_average && changed(1) && changed(2))
+        })
+    };
+    let old = Vec::from_iter(used.into_iter().filter(is_old).map(|id| id.to_string()));
+    let is_repriced = draft.average_price.is_some()
+        || registry
+            .spot
+            .as_ref()
+            .is_some_and(|it| it.at(status.last).is_some());
+    (!old.is_empty() && !is_repriced).then(|| {
+        tr!(
+            "tariff {0} has no prices of its own for {1}, so those of an earlier month apply",
+            old.join(", "),
+            status.month
+        )
+    })
+}
+
+fn flag_override(month: LocalMonth, flag: &Flag) -> Override {
+    let (name, meter) = match flag.kind {
+        FlagKind::Gap { meter, .. } => ("gap", Some(meter)),
+        FlagKind::OtherGaps { meter, .. } => ("other_gaps", Some(meter)),
+        FlagKind::MissingRead { meter, .. } => ("missing_read", Some(meter)),
+        FlagKind::NightGeneration { meter, .. } => ("night_generation", Some(meter)),
+        FlagKind::DemandEstimated { .. } => ("demand_estimated", None),
+        FlagKind::Losses { .. } => ("losses", None),
+        FlagKind::PriceJump { .. } => ("price_jump", None),
+        FlagKind::UtilityBillMissing => ("utility_bill_missing", None),
+        FlagKind::UtilityBillMismatch { .. } => ("utility_bill_mismatch", None),
+        FlagKind::SpotPricesMissing { .. } => ("spot_prices_missing", None),
+        FlagKind::NoMainMeter => ("no_main_meter", None),
+        FlagKind::Held { .. } => ("held", None),
+    };
+    Override::new(
+        month,
+        &format!("draft.{name}"),
+        (flag.participant, meter),
+        None,
+    )
+}

@@ -1,0 +1,130 @@
+//! The actions that follow from the park's inputs without any decision.
+//!
+//! A meter's hours follow its tariff, an average price follows the utility bill, and a reading on
+//! the park's reading day closes its month. Nothing remembers that such work is due: [`missing`]
+//! finds it by comparing the ledger with itself, so it can be repeated at any time.
+
+mod bands;
+mod reading_day;
+
+#[cfg(feature = "correction")]
+pub(crate) use bands::hours;
+pub(crate) use bands::tariff_at;
+pub(crate) use reading_day::recorded_at;
+
+use tr::tr;
+use wattle_client::api::{BillingStatus, MonthState, Registry};
+use wattle_formats::event::Action;
+use wattle_formats::metering::MeterValues;
+use wattle_formats::record::Record;
+use wattle_market::interval::LocalMonth;
+
+use super::{DoubtCode, Plan, lease};
+use crate::{Park, Records, utility_bill};
+
+/// Some of the registrar's actions that belong together.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct Derived {
+    /// The first month whose bills depend on them, if any do.
+    pub month: Option<LocalMonth>,
+    /// What they do, in the user's language.
+    pub text: String,
+    /// The actions, in order.
+    pub actions: Vec<Action>,
+}
+
+/// What is still to be signed. `before` is the registry before the latest change, if the caller has
+/// just made one, because a tariff's replaced version leaves no trace in the ledger's state.
+pub fn missing(park: Park<'_>, records: &dyn Records, before: Option<&Registry>) -> Vec<Derived> {
+    let billing = park.registry.billing.as_ref();
+    let Some((billing, status)) = billing.and_then(|it| Some((it, records.billing()?))) else {
+        return Vec::new();
+    };
+    let unlocked = status
+        .months
+        .iter()
+        .find(|it| it.state != MonthState::Locked);
+    let start = unlocked.map_or(park.now.max(billing.from), |it| it.first);
+    let mut all = bands::amendments(start, park, before);
+    all.extend(reading_day::moves(&status, park, records));
+    all.extend(average_prices(&status, park));
+    all.extend(seller(park, records));
+    all
+}
+
+/// The plan that signs some derived actions.
+pub fn plan(derived: &[Derived]) -> Plan {
+    let mut plan = Plan::of(derived.iter().flat_map(|it| it.actions.clone()));
+    // Their values were questioned when they were entered.
+    plan.answered = vec![
+        DoubtCode::UseJump,
+        DoubtCode::UseDrop,
+        DoubtCode::BandMismatch,
+        DoubtCode::BandsMissing,
+        DoubtCode::BandDecrease,
+        DoubtCode::ImplausiblePrice,
+    ];
+    plan
+}
+
+/// Whether anything can follow from an action. Routine entries cause no search.
+pub fn may_follow(action: &Action, registry: &Registry) -> bool {
+    let has_reading_day = registry.reading_day().is_some();
+    match action {
+        Action::Backdate { .. } => action
+            .backdated()
+            .is_some_and(|it| may_follow(&it, registry)),
+        Action::SetTariff { .. }
+        | Action::SetCalendarTariff { .. }
+        | Action::SetLease { .. }
+        | Action::RecordUtilityBill { .. }
+        | Action::SetGridLines { .. }
+        | Action::RecordParty { .. }
+        | Action::SetEdition(_) => true,
+        Action::EnterReadings {
+            values: MeterValues::Reads(_),
+            ..
+        }
+        | Action::ReviseReadings(_)
+        | Action::EndPoint { .. }
+        | Action::AssignMeter { .. } => has_reading_day,
+        Action::Record(record) => record.reading_day().is_some(),
+        _ => false,
+    }
+}
+
+fn average_prices(status: &BillingStatus, park: Park<'_>) -> Vec<Derived> {
+    let unlocked = status
+        .months
+        .iter()
+        .filter(|it| it.state != MonthState::Locked);
+    let derived = unlocked.flat_map(|month| {
+        let exports = utility_bill::items(status, month.month).exports;
+        let prices = lease::outdated_averages(month, exports, park).into_iter();
+        prices.map(|(text, actions)| Derived {
+            month: Some(month.month),
+            text,
+            actions,
+        })
+    });
+    derived.collect()
+}
+
+/// The landlord's own details are in no tenant's view of the ledger.
+fn seller(park: Park<'_>, records: &dyn Records) -> Option<Derived> {
+    // Only a node of edition 7 reports what is published.
+    park.registry.leases()?.inclusive_from?;
+    let landlord = park.registry.month_terms.last()?.terms.residue_owner;
+    let (_, party) = records
+        .customer(landlord)?
+        .invoices
+        .account?
+        .details
+        .pop()?;
+    (!park.registry.has_published(&party)).then(|| Derived {
+        month: None,
+        text: tr!("the supplier's legal details are published to the tenants"),
+        actions: vec![Record::of_seller(&party)],
+    })
+}

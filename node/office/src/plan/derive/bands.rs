@@ -1,0 +1,204 @@
+//! A meter whose time-of-use hours were those of its tariff follows that tariff's new hours.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use tr::tr;
+use wattle_client::api::{InstalledMeter, RegisteredTariff, Registry};
+use wattle_formats::event::Action;
+use wattle_formats::metering::{Amendment, BandWindow, FLAT_BAND};
+use wattle_formats::record::{DerivedEntry, Record};
+use wattle_formats::registration::TariffId;
+use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_reports::bands::Bands;
+
+use super::Derived;
+use crate::{Park, directory};
+
+/// The ledger takes no amendment further ahead than 62 days.
+const HORIZON: u64 = 61 * DeliveryInterval::PER_DAY;
+
+/// The band of every interval of every kind of day in every month.
+pub(crate) type Hours = Vec<u8>;
+
+/// The hours of some windows, in a form that does not depend on how they are written.
+pub(crate) fn hours(windows: &[BandWindow]) -> Hours {
+    let mut all = vec![FLAT_BAND; 12 * 4 * 96];
+    for window in windows.iter().rev() {
+        for (index, day) in all.chunks_mut(96).enumerate() {
+            let range = usize::from(window.from_quarter)..usize::from(window.until_quarter);
+            if window.months & (1 << (index / 4)) != 0
+                && window.days & (1 << (index % 4)) != 0
+                && let Some(quarters) = day.get_mut(range)
+            {
+                quarters.fill(window.band);
+            }
+        }
+    }
+    all
+}
+
+/// The version of a tariff that applies in an interval.
+pub(crate) fn tariff_at(
+    id: TariffId,
+    at: DeliveryInterval,
+    registry: &Registry,
+) -> Option<&RegisteredTariff> {
+    let begun = registry
+        .tariffs
+        .iter()
+        .filter(|it| it.id == id && it.from <= at);
+    begun.max_by_key(|it| it.from)
+}
+
+/// The windows of each tariff version that has several bands.
+struct Programs(BTreeMap<(TariffId, DeliveryInterval), (Vec<BandWindow>, Hours)>);
+
+impl Programs {
+    fn of(registry: &Registry) -> Programs {
+        let banded = registry.tariffs.iter().filter(|row| {
+            row.prices
+                .as_ref()
+                .is_none_or(|it| it.price_min() != it.price_max())
+        });
+        let programs = banded.filter_map(|row| {
+            let windows = Bands::of(row, registry)
+                .windows()
+                .filter(|it| !it.is_empty())?;
+            let own = hours(&windows);
+            Some(((row.id, row.from), (windows, own)))
+        });
+        Programs(programs.collect())
+    }
+
+    /// The program of a meter's tariff. A fixed or average price has none, and leaves the meter
+    /// with that of the tariff on which its point was registered.
+    fn of_meter(
+        &self,
+        (meter, at): (&InstalledMeter, DeliveryInterval),
+        registry: &Registry,
+    ) -> Option<&(Vec<BandWindow>, Hours)> {
+        let row = registry
+            .points
+            .iter()
+            .find(|it| Some(it.point.id) == meter.point(at));
+        let tariffs = row.map_or([wattle_defaults::park::TARIFF; 2], |it| {
+            [registry.lease(&it.point, at).tariff, it.point.tariff]
+        });
+        tariffs
+            .into_iter()
+            .find_map(|id| self.0.get(&(id, tariff_at(id, at, registry)?.from)))
+    }
+
+    fn contains(&self, hours: &Hours) -> bool {
+        self.0.values().any(|(_, own)| own == hours)
+    }
+}
+
+/// The amendments from `start` on, by month.
+pub(super) fn amendments(
+    start: DeliveryInterval,
+    park: Park<'_>,
+    before: Option<&Registry>,
+) -> Vec<Derived> {
+    let has_windows = |it: &&InstalledMeter| it.setups.iter().any(|(_, it)| !it.windows.is_empty());
+    let meters = park.registry.billing.iter().flat_map(|it| &it.meters);
+    let meters: Vec<_> = meters.filter(has_windows).collect();
+    if meters.is_empty() {
+        return Vec::new();
+    }
+    let programs = Programs::of(park.registry);
+    let before = before.map(|registry| (registry, Programs::of(registry)));
+    let mut by_start = BTreeMap::<_, Vec<Amendment>>::new();
+    for meter in meters {
+        let own = follow((meter, start), (park, &programs), before.as_ref());
+        if let Some(first) = own.first() {
+            by_start.entry(first.from).or_default().extend(own);
+        }
+    }
+    by_start
+        .into_iter()
+        .map(|(from, all)| derived(from, all, park))
+        .collect()
+}
+
+/// One meter's amendments. An amendment discards later setups, so these are entered again.
+fn follow(
+    (meter, start): (&InstalledMeter, DeliveryInterval),
+    (park, programs): (Park<'_>, &Programs),
+    before: Option<&(&Registry, Programs)>,
+) -> Vec<Amendment> {
+    let registry = park.registry;
+    let setups: BTreeSet<_> = meter.setups.iter().map(|it| it.0).collect();
+    let start = setups.first().map_or(start, |first| start.max(*first));
+    let leases = registry
+        .leases()
+        .into_iter()
+        .flat_map(|it| &it.versions)
+        .map(|it| it.1);
+    let changes = registry.tariffs.iter().map(|it| it.from).chain(leases);
+    let changes = changes
+        .filter(|at| *at <= park.now.plus(HORIZON))
+        .chain(setups.iter().copied());
+    let mut all = Vec::<Amendment>::new();
+    for from in BTreeSet::from_iter(changes.map(|at| at.max(start))) {
+        let mut setup = meter.setup(from);
+        let (own, is_stated) = (hours(&setup.windows), setups.contains(&from));
+        let previous = all.last().map(|it| &it.setup.windows);
+        let old = before.and_then(|(registry, old)| old.of_meter((meter, from), registry));
+        // Hours that were stated for this very time are a decision, unless the tariff came later.
+        let stated = setups.range(..=from).next_back().copied().unwrap_or(from);
+        let follows = old.is_some_and(|(_, old)| *old == own)
+            || programs.contains(&own)
+                && programs
+                    .of_meter((meter, stated), registry)
+                    .is_some_and(|it| it.1 == own);
+        if let Some((windows, _)) = programs
+            .of_meter((meter, from), registry)
+            .filter(|_| follows)
+        {
+            setup.windows.clone_from(windows);
+        } else if let Some(windows) = previous.filter(|_| !is_stated) {
+            setup.windows.clone_from(windows);
+        }
+        let is_new = hours(&setup.windows) != previous.map_or(own, |it| hours(it));
+        if is_new || is_stated && previous.is_some() {
+            all.push(Amendment {
+                meter: meter.meter,
+                from,
+                ratio: meter.ratio(from),
+                rated_w: meter.rated_w,
+                setup,
+                reason: tr!("the tariff's hours changed"),
+            });
+        }
+    }
+    all
+}
+
+fn derived(from: DeliveryInterval, all: Vec<Amendment>, park: Park<'_>) -> Derived {
+    let meters = BTreeSet::from_iter(all.iter().map(|it| it.meter));
+    let text = match Vec::from_iter(meters)[..] {
+        [meter] => tr!(
+            "{0} follows the tariff's new hours from {1}",
+            directory::label(meter, from, park),
+            park.time(from)
+        ),
+        ref all => tr!(
+            "{0} meters follow the tariff's new hours from {1}",
+            all.len(),
+            park.time(from)
+        ),
+    };
+    let entries = all
+        .iter()
+        .map(|it| DerivedEntry::new(it.meter, (it.from, park.offset()), None));
+    // A park without the lease rules may have nodes that know no records.
+    let entries = Vec::from_iter(entries.filter(|_| park.registry.leases().is_some()));
+    let mut actions = Record::of_derived_entries(&entries);
+    actions.extend(all.into_iter().map(|it| Action::AmendMeter(Box::new(it))));
+    Derived {
+        month: Some(LocalMonth::of(from, park.offset())),
+        text,
+        actions,
+    }
+}

@@ -1,0 +1,252 @@
+//! What a meter's registers cost on a tariff: the advance times the ratio and the band's price.
+
+use std::collections::BTreeMap;
+
+use wattle_formats::metering::BANDS;
+use wattle_formats::registration::{MeterId, TariffId};
+use wattle_market::interval::{DeliveryInterval, LocalQuarter};
+use wattle_market::units::Price;
+use wattle_reports::bands::Bands;
+use wattle_state::State;
+use wattle_state::billing::MonthDraft;
+
+use crate::plan::derive::{hours, tariff_at};
+use crate::plan::lease::formula_price;
+use crate::{Park, Period};
+
+/// Energy in watt-hours, and its cost in nano-yuan.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Cost {
+    pub(super) energy: i128,
+    /// The lowest and the highest cost, unless spot prices apply. They differ if the registers do
+    /// not show at which of several prices the energy was used.
+    pub(super) range: Option<(i128, i128)>,
+}
+
+impl Cost {
+    pub(super) const ZERO: Cost = Cost {
+        energy: 0,
+        range: Some((0, 0)),
+    };
+
+    pub(super) fn plus(self, other: Cost, is_added: bool) -> Cost {
+        let (energy, range) = match is_added {
+            true => (other.energy, other.range),
+            false => (-other.energy, other.range.map(|(low, high)| (-high, -low))),
+        };
+        Cost {
+            energy: self.energy + energy,
+            range: self.range.zip(range).map(|(a, b)| (a.0 + b.0, a.1 + b.1)),
+        }
+    }
+
+    fn within(energy: i128, prices: impl Iterator<Item = Price> + Clone) -> Cost {
+        let at = |price: Price| energy * i128::from(price.0);
+        Cost {
+            energy,
+            range: prices
+                .clone()
+                .min()
+                .zip(prices.max())
+                .map(|(a, b)| (at(a), at(b))),
+        }
+    }
+}
+
+/// A tariff in one interval.
+#[derive(Clone, Copy)]
+struct Rate {
+    at: DeliveryInterval,
+    price: Price,
+    /// The tariff's own name for the interval.
+    band: Option<u8>,
+}
+
+/// Prices meters for one month.
+pub(super) struct Pricer<'a> {
+    state: &'a State,
+    park: Park<'a>,
+    draft: &'a MonthDraft,
+    rates: BTreeMap<TariffId, Option<Vec<Rate>>>,
+}
+
+impl<'a> Pricer<'a> {
+    pub(super) fn new(state: &'a State, park: Park<'a>, draft: &'a MonthDraft) -> Self {
+        Pricer {
+            state,
+            park,
+            draft,
+            rates: BTreeMap::new(),
+        }
+    }
+
+    /// `None` if the price is provisional, or the meter has neither a complete load curve nor
+    /// registers at both ends.
+    pub(super) fn cost(
+        &mut self,
+        meter: MeterId,
+        period: Period,
+        tariff: TariffId,
+    ) -> Option<Cost> {
+        if !self.rates.contains_key(&tariff) {
+            self.rates.insert(tariff, self.rates_of(tariff));
+        }
+        let all = self.rates[&tariff].as_ref()?.iter().copied();
+        let rates: Vec<Rate> = all
+            .filter(|it| (period.0..=period.1).contains(&it.at))
+            .collect();
+        let mut cost = self.metered(meter, period, &rates)?;
+        let is_spot = rates
+            .iter()
+            .any(|it| self.state.registry.spot().at(it.at).is_some());
+        cost.range = cost.range.filter(|_| !is_spot);
+        Some(cost)
+    }
+
+    fn metered(&self, meter: MeterId, period: Period, rates: &[Rate]) -> Option<Cost> {
+        let total = self.state.readings.total(meter, period);
+        let curve = rates.iter().try_fold(Cost::ZERO, |sum, rate| {
+            let energy = self.state.measured(meter, rate.at)?.0.into();
+            Some(sum.plus(Cost::within(energy, [rate.price].into_iter()), true))
+        });
+        match (total, curve) {
+            (Some(total), Some(curve)) if curve.energy == total => Some(curve),
+            (Some(total), _) => self
+                .by_band(meter, (period, total), rates)
+                .or(Some(Cost::within(total, rates.iter().map(|it| it.price)))),
+            // The registers around a load curve can scale it.
+            (None, curve) => {
+                let is_read_later = self.state.readings.since(meter, period.0).next().is_some();
+                curve.filter(|_| !is_read_later)
+            }
+        }
+    }
+
+    /// The advances of the time-of-use registers, scaled to that of the total.
+    fn by_band(
+        &self,
+        meter: MeterId,
+        (period, total): (Period, i128),
+        rates: &[Rate],
+    ) -> Option<Cost> {
+        let registers = |at| self.state.billing_reads(meter, (at, at)).next()?.bands;
+        let (opening, closing) = (registers(period.0.minus(1))?, registers(period.1)?);
+        let breaks = self.state.readings.breaks().of(meter);
+        let advances = [0, 1, 2, 3, 4].map(|band| i128::from(closing[band].0 - opening[band].0));
+        let sum: i128 = advances.iter().sum();
+        if breaks.at(period.0) != breaks.at(period.1)
+            || sum == 0
+            || advances.iter().any(|it| *it < 0)
+        {
+            return None;
+        }
+        let prices = self.band_prices(meter, rates);
+        let mut cost = Cost::ZERO;
+        for (advance, prices) in advances.into_iter().zip(prices).filter(|(it, _)| *it > 0) {
+            let part = Cost::within(advance * total / sum, prices.into_iter());
+            cost = cost.plus(part, true);
+        }
+        Some(Cost {
+            energy: total,
+            range: Some(cost.range?),
+        })
+    }
+
+    /// The prices of each band. A meter that had its tariff's hours is priced by the tariff's own
+    /// bands, so that hours which were left behind by a new version fail the check.
+    fn band_prices(&self, meter: MeterId, rates: &[Rate]) -> [Vec<Price>; BANDS] {
+        let (registry, offset) = (self.park.registry, self.park.offset());
+        let mut follows = BTreeMap::new();
+        let (mut counted, mut named): ([Vec<Price>; BANDS], [Vec<Price>; BANDS]) =
+            Default::default();
+        let point = self.state.registry.meters().get(&meter);
+        let point = point.and_then(|it| self.state.registry.points().get(&it.point));
+        for rate in rates {
+            let setups = self
+                .state
+                .billing
+                .setups(meter)
+                .take_while(|it| it.0 <= rate.at);
+            let own = setups.last().and_then(|(from, setup)| {
+                let follows = *follows.entry(from).or_insert_with(|| {
+                    let tariff = point.and_then(|it| tariff_at(it.tariff, from, registry));
+                    let windows = tariff.and_then(|it| Bands::of(it, registry).windows());
+                    windows.is_some_and(|it| hours(&it) == hours(&setup.windows))
+                });
+                let day = registry.kind_of_day(rate.at, offset);
+                (!follows).then(|| setup.band(LocalQuarter::of(rate.at, offset), day))
+            });
+            for (all, band) in [(&mut counted, own.or(rate.band)), (&mut named, rate.band)] {
+                if let Some(prices) = band.and_then(|it| all.get_mut(usize::from(it))) {
+                    prices.push(rate.price);
+                }
+            }
+        }
+        for (counted, named) in counted
+            .iter_mut()
+            .zip(named)
+            .filter(|(it, _)| it.is_empty())
+        {
+            *counted = named;
+        }
+        counted
+    }
+
+    /// An average price comes from the utility bill, and not from the tariff that stores it. It is
+    /// unknown until that bill is recorded.
+    fn rates_of(&self, tariff: TariffId) -> Option<Vec<Rate>> {
+        let (
+            state,
+            MonthDraft {
+                month, first, last, ..
+            },
+        ) = (self.state, self.draft);
+        let (registry, offset) = (self.park.registry, self.park.offset());
+        let lines = state.months.grid().lines().find(|(of, _)| *of == month);
+        let exports = lines.map(|(_, it)| it.exports).unwrap_or_default();
+        let bill = state
+            .billing
+            .utility_bill(*month)
+            .map(|bill| (*month, bill, exports));
+        let average = state
+            .average_price(*first)
+            .or_else(|| formula_price(tariff, bill?, self.park));
+        if average.is_none()
+            && registry
+                .leases()
+                .and_then(|it| it.average(tariff))
+                .is_some()
+        {
+            return None;
+        }
+        let mut days = BTreeMap::new();
+        let rate = |at: DeliveryInterval| {
+            let (row, kind) = (
+                tariff_at(tariff, at, registry)?,
+                registry.kind_of_day(at, offset),
+            );
+            let bands = days
+                .entry((row.from, kind as u8))
+                .or_insert_with(|| Bands::of(row, registry).day(*month, kind));
+            let quarter = usize::from(LocalQuarter::of(at, offset).quarter_of_day);
+            let by_day = row
+                .by_calendar
+                .as_ref()
+                .map(|it| it.price(at, offset, kind));
+            let price = average
+                .or(by_day)
+                .or_else(|| Some(row.prices.as_ref()?.price(at, offset)))?;
+            Some(Rate {
+                at,
+                price,
+                band: bands.as_ref().and_then(|it| it.get(quarter).copied()),
+            })
+        };
+        Some(
+            (first.0..=last.0)
+                .map(DeliveryInterval)
+                .filter_map(rate)
+                .collect(),
+        )
+    }
+}
