@@ -2,10 +2,13 @@
 #![allow(clippy::unwrap_used)]
 
 mod it {
+    mod approval;
+    mod bills;
     mod doubts;
     mod effect;
     mod mistakes;
     mod office;
     mod questions;
+    mod remarks;
     mod waiting;
 }

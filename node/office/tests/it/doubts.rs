@@ -1,21 +1,22 @@
 //! Each doubt has a case that raises it, and a near miss that does not.
 
 use strum::VariantArray as _;
+use wattle_formats::edition::INCLUSIVE_LEASES;
 use wattle_formats::event::Action;
 use wattle_formats::metering::{Amendment, BandWindow};
+use wattle_market::grid_bill::GridTerms;
 
 use wattle_market::tariff::{Band, BandPrice, BandRange, Tariff, TariffId};
 use wattle_market::units::WattHours;
-use wattle_office::Records;
+use wattle_office::plan::DoubtCode;
 use wattle_office::plan::correction::{Correction, Input};
 use wattle_office::plan::prices::Prices;
 use wattle_office::plan::reading::{self, ReadingRequest};
-use wattle_office::plan::{DoubtCode, lease};
 use wattle_office::review::Reviewed;
 use wattle_office::values::ratio;
 
 use super::mistakes::check;
-use super::office::{MILL_METER, Office, SHOP_METER, at, price, yuan};
+use super::office::{MILL_METER, Office, SHOP_METER, accepted, at, price};
 
 const UTILITY_BILL: &str = "imported=33000&amount=25000";
 
@@ -34,6 +35,20 @@ fn shop_reading(office: &Office, date: &str, (total, bands): (i64, Option<[i64; 
 
 /// The shop's next reading, after one of 4,500 kWh with 1,500 in the peak band.
 fn after_bands(value: (i64, Option<[i64; 2]>)) -> Reviewed {
+    shop_reading(&with_bands(), "2026-12-01", value)
+}
+
+/// A table by kind of day that no utility has published.
+fn own_table() -> Prices {
+    let mut prices = wattle_defaults::published::tariffs()[0].prices.clone();
+    prices.days.truncate(1);
+    prices.days[0].truncate(1);
+    (prices.days[0][0].until_quarter, prices.days[0][0].price) = (96, price("0.80"));
+    prices.months = Default::default();
+    Prices::CalendarTariff(TariffId(1), prices)
+}
+
+fn with_bands() -> Office {
     let (mut office, from) = (Office::before_readings(), at("2026-11-01"));
     let desk = office.desk();
     let mut meters = desk
@@ -66,7 +81,7 @@ fn after_bands(value: (i64, Option<[i64; 2]>)) -> Reviewed {
         "2026-11-15",
         (4_500, Some([1_500, 3_000])),
     ));
-    shop_reading(&office, "2026-12-01", value)
+    office
 }
 
 fn mill_ratio(text: &str) -> Correction {
@@ -195,14 +210,58 @@ fn case(code: DoubtCode, is_wrong: bool) -> Option<Reviewed> {
         }
         AverageNotPriced => {
             office.enter("form=lease&point=2&month=2026-11&average-uplift=4&reason=lease");
-            office.enter_utility_bill("2026-11", UTILITY_BILL);
             if !is_wrong {
-                let desk = office.desk();
-                let month = &desk.records().billing().unwrap().months[0];
-                let plan = lease::price_month(month, (yuan("0"), None), desk.park());
-                office.sign(&desk.review(plan.unwrap()));
+                office.enter_utility_bill("2026-11", UTILITY_BILL);
             }
             office.desk().approval("2026-11")
+        }
+        UnsignedChange => {
+            let mut form = office.desk().form(&format!(
+                "form=lease&point=2&month={}&fixed-price=1.10",
+                pick("2026-11", "2026-12")
+            ));
+            form.delegate(&|_| false);
+            office.sign(&accepted(form));
+            office.desk().approval("2026-11")
+        }
+        OldPrices => {
+            let from = at(pick("2026-11-01", "2026-12-01"));
+            office.submit(own_table().action(at("2026-11-01")).backdate("table"));
+            office.submit(own_table().action(from).backdate("table"));
+            office.close("2026-11");
+            office.advance("2027-01-02");
+            office.desk().approval("2026-12")
+        }
+        BandWithoutHours => {
+            let mut request =
+                ReadingRequest::new(SHOP_METER, at("2026-12-01"), Some(WattHours(6_100_000)));
+            request.bands[1..3]
+                .copy_from_slice(&[Some(WattHours(1_500_000)), Some(WattHours(3_000_000))]);
+            let band = if is_wrong { 0 } else { 2 };
+            request.bands[band].get_or_insert_default().0 += 1_600_000;
+            let office = with_bands();
+            let desk = office.desk();
+            desk.review(reading::enter(&request, desk.park(), &desk.records()).unwrap())
+        }
+        UpgradeChangesBills => {
+            let mut office = Office::found(INCLUSIVE_LEASES - 1);
+            let terms = Some(GridTerms {
+                steps: Vec::new(),
+                resale_cap_bp: None,
+            });
+            office.submit(Action::SetGridTerms {
+                from: at("2026-10-01"),
+                terms,
+            });
+            office.enter("form=lease&point=2&month=2026-10&fixed-price=1.10");
+            office.advance("2026-11-02");
+            office.sign(&office.desk().sheet("2026-11-01", [341, 4_100, 3_100]));
+            let query = format!(
+                "imported=34100&amount=26000&power_factor={}",
+                number(500, 0)
+            );
+            office.enter_utility_bill("2026-10", &query);
+            office.desk().action(Action::SetEdition(INCLUSIVE_LEASES))
         }
         DemandPaidTwice => {
             office.enter("form=lease&point=2&month=2027-01&demand=40");

@@ -6,11 +6,11 @@
 use std::cell::OnceCell;
 use std::sync::{LazyLock, Mutex};
 
-use wattle_checks::{draft, reconciliation};
-use wattle_client::api::{ClosedMonth, Draft, Extent, Registry};
+use wattle_checks::draft;
+use wattle_client::api::{ClosedMonth, Draft, Extent, Registry, WaitingRequest};
 use wattle_defaults::park::{Offices, TARIFF, UTC_OFFSET_MINUTES, founding_rules, genesis_body};
 use wattle_formats::bill::Note;
-use wattle_formats::books::Books;
+use wattle_formats::books::{Books, Reconciliation};
 use wattle_formats::derived::{BillingFact, Fact};
 use wattle_formats::edition::EDITIONS;
 use wattle_formats::entry::Entry;
@@ -30,13 +30,15 @@ use wattle_office::checklist::Month;
 use wattle_office::entry::{self, CheckedForm, task};
 use wattle_office::plan::correction::{Archive, Correction, Pricing};
 use wattle_office::plan::prices::Prices;
-use wattle_office::plan::{Plan, Refusal, approval, note};
-use wattle_office::records::{LedgerRecords, registry_of, status_of};
+use wattle_office::plan::{Plan, Refusal, approval, derive, note};
+use wattle_office::records::{LedgerRecords, reconcile_drafts, registry_of, status_of};
 use wattle_office::review::{Reviewed, review};
 use wattle_office::upload::{Kind, Parsed, readings};
 use wattle_office::{Fields, Park, Records};
 use wattle_reports::account::Customer;
+use wattle_reports::invoice::Bill;
 use wattle_reports::offline::LoggedAccounts;
+use wattle_state::billing::{MonthDraft, Rehearsal};
 use wattle_state::ledger::Ledger;
 use wattle_testkit::{Driver, Node};
 use wattle_words::{amount, shown};
@@ -59,6 +61,8 @@ pub(crate) struct Office {
     /// What a node's index and cache would hold.
     records: Vec<Record>,
     locks: Vec<(LocalMonth, Ledger)>,
+    /// The books, and the number of entries that they have read.
+    books: (Books, usize),
 }
 
 /// What the office sees at one moment.
@@ -100,7 +104,7 @@ pub(crate) fn uniform(text: &str) -> Prices {
     Prices::Tariff(TARIFF, Tariff::uniform(price(text)))
 }
 
-fn submitted(query: &str) -> Fields {
+pub(crate) fn submitted(query: &str) -> Fields {
     Fields::decode(query.as_bytes()).with("step", "review")
 }
 
@@ -109,7 +113,7 @@ impl Office {
     /// entered for November yet.
     pub(crate) fn before_readings() -> Office {
         static PARK: LazyLock<Mutex<Office>> = LazyLock::new(|| {
-            let mut office = Office::found();
+            let mut office = Office::found(EDITIONS.newest());
             office.advance("2026-11-02");
             office.sign(&office.desk().sheet("2026-11-01", [341, 4_100, 3_100]));
             office.enter_utility_bill("2026-10", "imported=34100&amount=26000");
@@ -130,10 +134,11 @@ impl Office {
         PARK.lock().unwrap().clone()
     }
 
-    fn found() -> Office {
+    /// A park with the default rules and no tenants, an hour before its first interval.
+    pub(crate) fn empty(first: DeliveryInterval, edition: u32) -> Office {
         let [registrar, treasurer, regulator] = [1, 2, 3].map(|it| key(it).public());
         let [transport, log, cosigner, batch, receipt] = [4, 5, 6, 7, 8].map(|it| key(it).public());
-        let (id, building, first) = (NodeId(1), BuildingId(1), at("2026-10-01"));
+        let (id, building) = (NodeId(1), BuildingId(1));
         let node = NodeRecord {
             id,
             building,
@@ -154,12 +159,19 @@ impl Office {
             driver: Driver::from_genesis(&genesis, Node::new(id, [5, 6, 7].map(key))),
             records: Vec::new(),
             locks: Vec::new(),
+            books: Default::default(),
         };
         office.driver.now = office.driver.now.minus_millis(3_600_000);
         let mut setup = wattle_defaults::start::actions(&genesis, first);
-        setup.push(Action::SetEdition(EDITIONS.newest()));
-        setup.push(uniform("0.80").action(first));
+        setup.push(Action::SetEdition(edition));
         setup.into_iter().for_each(|it| _ = office.submit(it));
+        office
+    }
+
+    /// The park just before October.
+    pub(crate) fn found(edition: u32) -> Office {
+        let mut office = Office::empty(at("2026-10-01"), edition);
+        office.submit(uniform("0.80").action(at("2026-10-01")));
 
         let list = Parsed::of(
             Kind::Tenants,
@@ -193,8 +205,66 @@ impl Office {
         outcome.leaf
     }
 
-    /// Signs a plan, and countersigns its notes.
+    /// Signs a plan and what follows from it, as a computer with both office keys does.
     pub(crate) fn sign(&mut self, reviewed: &Reviewed) {
+        let before = self.registry();
+        self.sign_alone(reviewed);
+        self.derive(Some(&before));
+    }
+
+    /// Signs what follows from the signed inputs.
+    pub(crate) fn derive(&mut self, before: Option<&Registry>) {
+        let reviewed = self.at_counter(|park, records| {
+            review(
+                derive::plan(&derive::missing(park, records, before)),
+                park,
+                records,
+            )
+            .unwrap()
+        });
+        assert_eq!(reviewed.doubts(), []);
+        self.sign_alone(&reviewed);
+    }
+
+    /// Works on the ledger's state alone, which is much quicker than [`Office::desk`].
+    pub(crate) fn at_counter<T>(
+        &self,
+        work: impl FnOnce(Park<'_>, &mut LedgerRecords<'_>) -> T,
+    ) -> T {
+        let (ledger, registry) = (&self.driver.ledger, &self.registry());
+        let now = DeliveryInterval::containing(self.driver.now);
+        let park = Park {
+            genesis: ledger.genesis(),
+            registry,
+            now,
+        };
+        work(park, &mut LedgerRecords::new(ledger, park))
+    }
+
+    fn registry(&self) -> Registry {
+        let public = self
+            .records
+            .iter()
+            .filter(|it| it.audience == Audience::Everyone);
+        registry_of(&self.driver.ledger, public, Extent::default())
+    }
+
+    /// The oldest open month, and its reconciliation.
+    pub(crate) fn oldest_draft(&mut self) -> (MonthDraft, Reconciliation) {
+        let (ledger, (books, read)) = (&self.driver.ledger, &mut self.books);
+        for leaf in &self.driver.leaves[*read..] {
+            books.read_entry(&Entry::decode(leaf).unwrap());
+        }
+        *read = self.driver.leaves.len();
+        let month = ledger.state().oldest_open_month().unwrap();
+        let mut drafts = Rehearsal::new(ledger.clone()).draft_through(month).months;
+        let mut reconciled = self
+            .at_counter(|park, _| reconcile_drafts(&self.books.0, (ledger.state(), park), &drafts));
+        (drafts.remove(0), reconciled.remove(0))
+    }
+
+    /// Signs a plan, and countersigns its notes.
+    pub(crate) fn sign_alone(&mut self, reviewed: &Reviewed) {
         let mut notes = Vec::new();
         for action in reviewed.actions() {
             let entry = self.submit(action.clone());
@@ -245,11 +315,7 @@ impl Office {
             entries.push(Ok(IndexedEntry { index, entry }));
         }
         let accounts = LoggedAccounts::read(entries.into_iter(), ledger.size(), None).unwrap();
-        let public = self
-            .records
-            .iter()
-            .filter(|it| it.audience == Audience::Everyone);
-        let registry = registry_of(ledger, public, Extent::default());
+        let registry = self.registry();
         Desk {
             office: self,
             customers: registry
@@ -264,6 +330,24 @@ impl Office {
             notes,
         }
     }
+}
+
+/// The plan of a reading sheet whose doubts are confirmed.
+pub(crate) fn uploaded(file: &str, park: Park<'_>, records: &mut dyn Records) -> Plan {
+    let mut parsed = Parsed::of(
+        Kind::Readings,
+        format!("\n{file}").as_bytes(),
+        UTC_OFFSET_MINUTES,
+    );
+    assert!(parsed.stop.is_none(), "{:?}", parsed.stop);
+    let confirmed = parsed
+        .series
+        .iter()
+        .map(|it| format!("checked:{}", it.title()));
+    let fields = confirmed.fold(Fields::default(), |all, name| all.with(&name, "on"));
+    let rows = readings::preview(&mut parsed, &fields, park, records);
+    assert!(!rows.iter().any(readings::Row::needs_decision), "{rows:?}");
+    Plan::of(readings::plan_of(&rows).actions)
 }
 
 /// The review of a form that the ledger would accept.
@@ -346,19 +430,10 @@ impl Desk<'_> {
         let rows = ["MAIN", "MILL", "SHOP"].into_iter().zip(registers);
         let rows = rows.map(|(asset, register)| format!("{asset},{date} 00:00,{register}\n"));
         let file = format!(
-            "\n表号,抄表时间,本期示数(kWh)\n{}",
+            "表号,抄表时间,本期示数(kWh)\n{}",
             Vec::from_iter(rows).concat()
         );
-        let mut parsed = Parsed::of(Kind::Readings, file.as_bytes(), UTC_OFFSET_MINUTES);
-        assert!(parsed.stop.is_none(), "{:?}", parsed.stop);
-        let confirmed = parsed
-            .series
-            .iter()
-            .map(|it| format!("checked:{}", it.title()));
-        let fields = confirmed.fold(Fields::default(), |all, name| all.with(&name, "on"));
-        let rows = readings::preview(&mut parsed, &fields, self.park(), &mut self.records());
-        assert!(!rows.iter().any(readings::Row::needs_decision), "{rows:?}");
-        self.review(Plan::of(readings::plan_of(&rows).actions))
+        self.review(uploaded(&file, self.park(), &mut self.records()))
     }
 
     /// The inputs of a correction, and its review.
@@ -374,14 +449,32 @@ impl Desk<'_> {
     pub(crate) fn approval(&self, name: &str) -> Reviewed {
         let state = self.office.driver.ledger.state();
         let drafts = state.clone().into_draft().months;
-        let reconciled = reconciliation::drafted(&self.books, state, &drafts);
+        let reconciled = reconcile_drafts(&self.books, (state, self.park()), &drafts);
         let considered = approval::Review {
             reconciliation: reconciled.iter().find(|it| it.month == month(name)),
             edition: EDITIONS.newest(),
         };
         let draft = self.drafted().draft(month(name)).unwrap();
-        let warnings = approval::warnings(&draft, considered, self.park());
+        let derived = derive::missing(self.park(), &self.records(), None);
+        let requests = self.office.records.iter().filter_map(Record::request);
+        let requests =
+            Vec::from_iter(requests.map(|it| WaitingRequest::new(1, key(9).public(), it)));
+        let unsigned = approval::Unsigned::new(&requests, &derived);
+        let warnings = approval::problems(&draft, considered, unsigned, self.park());
         self.review(approval::approve(&draft, considered, &warnings, self.park()).unwrap())
+    }
+
+    /// A closed bill, as it is reproduced from the log.
+    pub(crate) fn bill(&self, id: ParticipantId, name: &str) -> Bill {
+        let customer = self.customers.iter().find(|it| it.id == id).unwrap();
+        let invoice = customer
+            .invoices
+            .invoices
+            .iter()
+            .find(|it| it.month == month(name))
+            .unwrap();
+        let park = (self.park().genesis.body(), &self.registry);
+        Bill::new(park, customer, (invoice.clone(), None), None).unwrap()
     }
 
     /// A month's draft, or its closed bill with its notes.

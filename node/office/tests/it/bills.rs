@@ -1,0 +1,155 @@
+//! A bill is the lease applied to the registers, in every combination of terms.
+//!
+//! Each seed is a park. `WATTLE_BILL_SEEDS=100..200` runs others than the usual ones.
+
+mod clerk;
+mod model;
+
+pub(crate) use clerk::time_of_use;
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+use wattle_formats::bill::{Bill, LineKind, Section};
+use wattle_formats::books::{CheckCode, CheckOutcome};
+use wattle_formats::event::Action;
+use wattle_formats::registration::ParticipantId;
+use wattle_office::plan::derive;
+
+use super::office::{Office, month};
+use clerk::{Clerk, NAMES};
+use model::{MONTHS, PARK_TERMS, Park, REFUSED, TENANT_TERMS, Term};
+
+/// These parks combine every pair of terms that Wattle accepts.
+const USUAL_SEEDS: Range<u64> = 4..14;
+
+/// The lines of a bill are rounded, and so is an average price.
+const TOLERANCE: f64 = 0.50;
+
+fn seeds() -> Range<u64> {
+    let chosen = std::env::var("WATTLE_BILL_SEEDS").ok();
+    let ends = chosen
+        .as_deref()
+        .map(|it| it.split_once("..").expect("FIRST..END"));
+    ends.map_or(USUAL_SEEDS, |(first, end)| {
+        first.parse().unwrap()..end.parse().unwrap()
+    })
+}
+
+#[test]
+fn random_parks_are_billed_as_their_leases_say() {
+    let failed = seeds().filter(|seed| {
+        let park = Park::random(*seed);
+        let has_failed = catch_unwind(AssertUnwindSafe(|| run(&park))).is_err();
+        if has_failed {
+            println!("WATTLE_BILL_SEEDS={seed}..{}\n{park}", seed + 1);
+        }
+        has_failed
+    });
+    assert_eq!(Vec::from_iter(failed), [0_u64; 0], "these seeds failed");
+}
+
+#[test]
+fn the_usual_parks_combine_every_pair_of_terms() {
+    let all = || PARK_TERMS.into_iter().chain(TENANT_TERMS);
+    let covered: BTreeSet<_> = USUAL_SEEDS
+        .flat_map(|seed| Park::random(seed).pairs())
+        .collect();
+    let pairs = all().flat_map(|a| all().filter(move |b| a < *b).map(move |b| (a, b)));
+    let never: Vec<(Term, Term)> = pairs.filter(|it| !covered.contains(it)).collect();
+    assert_eq!(never, REFUSED, "these pairs were never combined");
+}
+
+#[test]
+fn the_other_pairs_are_refused_with_their_cause() {
+    let mut office = Office::new();
+    let prices = wattle_market::capacity::CapacityPrices {
+        connected_w: 1_000_000,
+        ..Default::default()
+    };
+    office.submit(Action::SetCapacity {
+        from: super::office::at("2027-01-01"),
+        prices: Some(prices),
+    });
+    for (terms, cause) in [
+        ("demand=40", "capacity"),
+        ("fixed-price=1&average-uplift=4", "only one"),
+    ] {
+        let form = office
+            .desk()
+            .form(&format!("form=lease&point=2&month=2027-01&{terms}"))
+            .form;
+        let message = form.review.unwrap().unwrap_err();
+        assert!(message.contains(cause), "{message}");
+    }
+}
+
+fn run(park: &Park) {
+    let mut clerk = Clerk::found(park);
+    for (index, name) in NAMES.into_iter().enumerate().take(MONTHS) {
+        clerk.enter_month(index);
+        let missing = clerk
+            .office
+            .at_counter(|park, records| derive::missing(park, records, None));
+        assert!(missing.is_empty(), "{name}: still missing: {missing:?}");
+        let (draft, reconciled) = clerk.office.oldest_draft();
+        assert_eq!(draft.month, month(name));
+        for (id, expected) in (1..).zip(park.bills(index)) {
+            let bill = draft.bills.get(&ParticipantId(id));
+            let billed = bill.map_or(0.0, |it| total(it, park.knows_refunds(index)));
+            assert!(
+                (billed - expected.total()).abs() <= TOLERANCE,
+                "{name}, t{}: billed {billed:.2}, but the lease gives {:.2}\n{expected:?}\n{}",
+                id - 1,
+                expected.total(),
+                bill.map(describe).unwrap_or_default()
+            );
+        }
+        let landlord = draft
+            .bills
+            .get(&ParticipantId(0))
+            .into_iter()
+            .flat_map(|it| &it.lines);
+        let charged = Vec::from_iter(landlord.filter(|it| it.kind.section() != Section::Sales));
+        assert!(
+            charged.is_empty(),
+            "{name}: the roof is charged {charged:?}"
+        );
+        // The model's utility bill is not chosen for a usual margin, price or yield.
+        let is_hint = |code| {
+            matches!(
+                code,
+                CheckCode::Margin | CheckCode::UtilityPrice | CheckCode::PlantYield
+            )
+        };
+        let failures = Vec::from_iter(reconciled.failures().filter(|it| !is_hint(it.code)));
+        assert!(failures.is_empty(), "{name}: {failures:?}");
+        let doubted = reconciled
+            .bills
+            .iter()
+            .filter(|it| it.outcome != CheckOutcome::Passed);
+        assert_eq!(Vec::from_iter(doubted), [&reconciled.bills[0]; 0], "{name}");
+        if index + 1 < MONTHS {
+            clerk
+                .office
+                .submit(Action::ApproveMonth { month: draft.month });
+        }
+    }
+}
+
+fn total(bill: &Bill, has_refund: bool) -> f64 {
+    let lines = bill
+        .lines
+        .iter()
+        .filter(|it| has_refund || it.kind != LineKind::CapRefund);
+    lines.map(|it| it.amount.0 as f64 / 1e9).sum()
+}
+
+fn describe(bill: &Bill) -> String {
+    let mut text = Vec::new();
+    wattle_reports::draft::lines(bill)
+        .write(&mut text, "")
+        .unwrap();
+    String::from_utf8(text).unwrap()
+}

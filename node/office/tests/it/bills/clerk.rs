@@ -1,0 +1,385 @@
+//! Enters a random park as its office would: from a tenant list, reading sheets and forms.
+
+use wattle_defaults::park::{MONTH_TERMS, TARIFF, UTC_OFFSET_MINUTES};
+use wattle_formats::billing::UtilityBill;
+use wattle_formats::edition::{EDITIONS, INCLUSIVE_LEASES};
+use wattle_formats::event::Action;
+use wattle_formats::record::Record;
+use wattle_formats::registration::MeterId;
+use wattle_market::capacity::CapacityPrices;
+use wattle_market::grid_bill::GridTerms;
+use wattle_market::point::PointId;
+use wattle_market::resale::BillingTerms;
+use wattle_market::tariff::{Band, BandPrice, BandRange, Tariff};
+use wattle_market::units::WattHours;
+use wattle_office::Records;
+use wattle_office::entry::task;
+use wattle_office::plan::Plan;
+use wattle_office::plan::prices::Prices;
+use wattle_office::plan::reading::{self, ReadingRequest};
+use wattle_office::plan::utility_bill::{self, UtilityBillRequest};
+use wattle_office::review::review;
+use wattle_office::upload::{Kind, Parsed};
+
+use super::super::office::{
+    Office, accepted, at, month, price, submitted, uniform, uploaded, yuan,
+};
+use super::model::Term::*;
+use super::model::{self, MONTHS, Park, Tenant};
+
+pub(super) const NAMES: [&str; MONTHS + 1] = ["2026-11", "2026-12", "2027-01", "2027-02"];
+const MOVE_OUT: &str = "2026-12-16";
+const COLUMNS: &str = "participant,building,connection,generation,meter,asset,register (kWh),ratio,\
+    mode,profile,parent,fixed price,average uplift,demand price,fee,loss uplift,windows,\
+    sharp (kWh),peak (kWh),flat (kWh),valley (kWh)";
+
+pub(super) struct Clerk<'a> {
+    park: &'a Park,
+    pub(super) office: Office,
+}
+
+/// Shanghai's hours, with or without the sharp hours of winter.
+pub(crate) fn time_of_use(has_sharp_hours: bool) -> Prices {
+    use Band::{Flat, Peak, SuperPeak, Valley};
+    let evening = if has_sharp_hours { SuperPeak } else { Peak };
+    let starts = [
+        (0, Valley),
+        (6, Flat),
+        (8, Peak),
+        (11, Flat),
+        (18, evening),
+        (21, Flat),
+        (22, Valley),
+        (24, Valley),
+    ];
+    let mut tariff = Tariff::uniform(price("1"));
+    let season = &mut tariff.seasons[0];
+    let range = |pair: &[(u8, Band)]| BandRange {
+        from_quarter: 4 * pair[0].0,
+        until_quarter: 4 * pair[1].0,
+        band: pair[0].1,
+    };
+    season.ranges = starts.windows(2).map(range).collect();
+    let prices = [SuperPeak, Peak, Flat, Valley]
+        .into_iter()
+        .zip(model::BAND_PRICES);
+    let prices = prices.skip(usize::from(!has_sharp_hours));
+    season.prices = prices
+        .map(|(band, it)| BandPrice {
+            band,
+            price: price(&it.to_string()),
+        })
+        .collect();
+    season.prices.sort_by_key(|it| it.band);
+    Prices::Tariff(TARIFF, tariff)
+}
+
+fn first_of(index: usize) -> String {
+    format!("{}-01", NAMES[index])
+}
+
+fn percent(share: f64) -> String {
+    format!("{:.0}%", share * 100.0)
+}
+
+fn ratio(tenant: &Tenant) -> f64 {
+    if tenant.has(Ratio) { 40.0 } else { 1.0 }
+}
+
+impl<'a> Clerk<'a> {
+    /// Founds the park and enters its tenants.
+    pub(super) fn found(park: &'a Park) -> Clerk<'a> {
+        let edition = if park.has(Upgrade) {
+            INCLUSIVE_LEASES - 1
+        } else {
+            EDITIONS.newest()
+        };
+        let mut clerk = Clerk {
+            park,
+            office: Office::empty(at(&first_of(0)), edition),
+        };
+        clerk
+            .terms()
+            .into_iter()
+            .for_each(|it| _ = clerk.office.submit(it));
+        if park.has(MoveIn) {
+            clerk.office.advance("2026-12-02");
+        }
+        let mut rows = Vec::from_iter(park.tenants.iter().enumerate().map(|it| clerk.row(it)));
+        rows.push("park-operator,,5MW,,main-import,MAIN,0,1,periodic,flat".to_owned());
+        clerk.import(&rows, 0);
+        if !park.has(Upgrade) {
+            clerk.add_roof(0);
+        }
+        clerk
+    }
+
+    fn terms(&self) -> Vec<Action> {
+        let (park, from) = (self.park, at(&first_of(0)));
+        let tariff = match park.has(TimeOfUse) {
+            true => time_of_use(false),
+            false => uniform(&model::UNIFORM_PRICE.to_string()),
+        };
+        let mut monthly = MONTH_TERMS;
+        monthly.prices.demand = (model::DEMAND_PRICE * 1e6) as i64;
+        let capacity = CapacityPrices {
+            connected_w: (model::CONNECTED_KW * 1e3) as u32,
+            capacity: (model::CAPACITY_PRICE * 1e6) as i64,
+            ..CapacityPrices::default()
+        };
+        let resale_cap_bp = park.has(Cap).then_some((model::CAP * 1e4) as u32);
+        let grid = GridTerms {
+            steps: Vec::new(),
+            resale_cap_bp,
+        };
+        let loss = BillingTerms {
+            loss_bp: (model::PARK_LOSS * 1e4) as u32,
+            ..BillingTerms::default()
+        };
+        let all = [
+            (true, tariff.action(from)),
+            (park.has(ParkDemand), Prices::Monthly(monthly).action(from)),
+            (
+                park.has(Capacity),
+                Action::SetCapacity {
+                    from,
+                    prices: Some(capacity),
+                },
+            ),
+            (
+                park.has(PowerFactor) || park.has(Cap),
+                Action::SetGridTerms {
+                    from,
+                    terms: Some(grid),
+                },
+            ),
+            (
+                park.has(ParkLoss),
+                Action::SetBillingTerms { from, terms: loss },
+            ),
+            (park.has(ReadingDay), Record::of_reading_day(25)),
+        ];
+        all.into_iter()
+            .filter_map(|(applies, action)| applies.then_some(action))
+            .collect()
+    }
+
+    fn row(&self, (index, it): (usize, &Tenant)) -> String {
+        let cell = |term, text: String| if it.has(term) { text } else { String::new() };
+        let cells = [
+            format!(
+                "t{index},{},{}kW,,load,T{index},0,{},periodic",
+                index + 1,
+                it.rating_kw,
+                ratio(it)
+            ),
+            ["flat", "day-shift", "night-shift"][index % 3].to_owned(),
+            cell(SubMeter, format!("T{}", index.saturating_sub(1))),
+            cell(FixedPrice, it.fixed_price.to_string()),
+            cell(AveragePrice, percent(it.uplift)),
+            cell(OwnDemand, it.demand_price.to_string()),
+            cell(Fee, it.fee.to_string()),
+            cell(OwnLoss, percent(it.loss)),
+            if self.park.has(TimeOfUse) {
+                "tariff,0,0,0,0"
+            } else {
+                ""
+            }
+            .to_owned(),
+        ];
+        cells.join(",")
+    }
+
+    fn import(&mut self, rows: &[String], first_month: usize) {
+        let file = format!("\n{COLUMNS}\n{}\n", rows.join("\n"));
+        let list = Parsed::of(Kind::Tenants, file.as_bytes(), UTC_OFFSET_MINUTES);
+        assert!(list.stop.is_none(), "{:?}", list.stop);
+        let reviewed = self.office.at_counter(|park, records| {
+            let fields = task::list_fields(&list.rows, park).with("from", first_of(first_month));
+            accepted(task::check(&fields, park, records).unwrap())
+        });
+        self.office.sign(&reviewed);
+    }
+
+    fn add_roof(&mut self, first_month: usize) {
+        if self.park.has(Roof) {
+            let row = "park-operator,9,400kW,400kW,generation,PV,0,1,periodic,daylight";
+            self.import(&[row.to_owned()], first_month);
+        }
+    }
+
+    fn form(&mut self, query: &str) {
+        let fields = submitted(query).with("reason", "agreed");
+        let reviewed = self
+            .office
+            .at_counter(|park, records| accepted(task::check(&fields, park, records).unwrap()));
+        self.office.sign(&reviewed);
+    }
+
+    fn sign(&mut self, plan: impl FnOnce(wattle_office::Park<'_>, &mut dyn Records) -> Plan) {
+        let reviewed = self
+            .office
+            .at_counter(|park, records| review(plan(park, records), park, records));
+        let reviewed = reviewed.unwrap();
+        let stops = reviewed.doubts().iter().find(|it| it.is_probably_wrong);
+        assert_eq!(stops, None, "a correct input stops a script");
+        self.office.sign(&reviewed);
+    }
+
+    /// Enters everything about a month, two days after its end or after the last close.
+    pub(super) fn enter_month(&mut self, index: usize) {
+        if index == 1 {
+            self.change_terms();
+        }
+        // From the second month on, the reading day's sheet is imported before the month ends.
+        let (month_end, is_early) = (
+            format!("{}-02", NAMES[index + 1]),
+            index > 0 && self.park.has(ReadingDay),
+        );
+        if is_early {
+            self.office.advance(&format!("{}-26", NAMES[index]));
+        } else if index > 0 || !self.park.has(MoveIn) {
+            self.office.advance(&month_end);
+        }
+        if index == 1 && self.park.tenants.iter().any(|it| it.has(MoveOut)) {
+            let sheet = self.sheet(MOVE_OUT, 3, false);
+            self.sign(|park, records| uploaded(&sheet, park, records));
+        }
+        let day = match self.park.has(ReadingDay) {
+            true => format!("{}-25", NAMES[index]),
+            false => first_of(index + 1),
+        };
+        let sheet = self.sheet(&day, 2 * index + 2, index == 0);
+        self.sign(|park, records| uploaded(&sheet, park, records));
+        if index == 0 {
+            self.correct_totals(&day);
+        }
+        let sheet = self.sheet(&day, 2 * index + 2, false);
+        let again = self
+            .office
+            .at_counter(|park, records| uploaded(&sheet, park, records));
+        assert_eq!(again.actions, [], "a repeated import plans nothing");
+        if is_early {
+            self.office.advance(&month_end);
+        }
+        for (point, tenant) in (1..)
+            .zip(&self.park.tenants)
+            .filter(|it| it.1.occupancy(index) > 0.0)
+        {
+            let watts = (tenant.demand_kw[index] * 1e3) as u32;
+            self.office.submit(Action::SetDemand {
+                point: PointId(point),
+                month: month(NAMES[index]),
+                watts,
+                reason: "register".to_owned(),
+            });
+        }
+        self.enter_utility_bill(index);
+    }
+
+    /// December's changes, which are entered while November is locked.
+    fn change_terms(&mut self) {
+        let park = self.park;
+        if park.has(Upgrade) {
+            self.sign(|_, _| Plan::of([Action::SetEdition(EDITIONS.newest())]));
+            self.add_roof(1);
+        }
+        if park.has(NewHours) {
+            self.sign(|_, _| {
+                Plan::of([time_of_use(true)
+                    .action(at(&first_of(1)))
+                    .backdate("winter")])
+            });
+        }
+        for (point, tenant) in (1..).zip(&park.tenants) {
+            let lease = format!("form=lease&point={point}&month={}", NAMES[1]);
+            if tenant.has(BackToTariff) {
+                self.form(&format!("{lease}&tariff=1"));
+            } else if park.has(Upgrade) && park.has(Capacity) && tenant.has_own_price(1) {
+                // The upgrade steps say this for a price that is meant to include capacity.
+                self.form(&format!("{lease}&demand=0"));
+            }
+            if tenant.has(MoveOut) {
+                self.form(&format!("form=move-out&point={point}&from={MOVE_OUT}"));
+            }
+        }
+    }
+
+    /// All registers after some half months. The main meter and the roof are read monthly.
+    fn sheet(&self, day: &str, parts: usize, has_typos: bool) -> String {
+        let (park, months) = (self.park, 0..parts / 2);
+        let has_bands = park.has(TimeOfUse);
+        let mut rows = vec!["资产编号,抄表时间,总示数(kWh)".to_owned()];
+        rows[0] += if has_bands {
+            ",尖(kWh),峰(kWh),平(kWh),谷(kWh)"
+        } else {
+            ""
+        };
+        for (index, tenant) in park.tenants.iter().enumerate() {
+            let bands = park.metered(index, parts).map(|it| it / ratio(tenant));
+            let typo = if has_typos && tenant.has(CorrectedTotal) {
+                2.5
+            } else {
+                0.0
+            };
+            let mut row = format!("T{index},{day} 00:00,{}", bands.iter().sum::<f64>() + typo);
+            row.extend(
+                bands
+                    .iter()
+                    .filter(|_| has_bands)
+                    .map(|it| format!(",{it}")),
+            );
+            rows.push(row);
+        }
+        let totals = [
+            (
+                "MAIN",
+                months.clone().map(|it| park.imported(it)).sum::<f64>(),
+            ),
+            ("PV", months.map(|it| park.generated(it)).sum()),
+        ];
+        for (asset, total) in totals
+            .into_iter()
+            .filter(|it| it.1 > 0.0 && parts.is_multiple_of(2))
+        {
+            rows.push(format!(
+                "{asset},{day} 00:00,{total}{}",
+                if has_bands { ",,,," } else { "" }
+            ));
+        }
+        rows.join("\n") + "\n"
+    }
+
+    fn correct_totals(&mut self, day: &str) {
+        let site = self.park;
+        for (index, tenant) in site
+            .tenants
+            .iter()
+            .enumerate()
+            .filter(|it| it.1.has(CorrectedTotal))
+        {
+            let total = site.metered(index, 2).iter().sum::<f64>() / ratio(tenant);
+            let register = Some(WattHours((total * 1e3).round() as i64));
+            let mut request = ReadingRequest::new(MeterId(index as u32 + 1), at(day), register);
+            (request.is_correction, request.reason) = (true, Some("typo".to_owned()));
+            self.sign(|park, records| reading::enter(&request, park, records).unwrap());
+        }
+    }
+
+    fn enter_utility_bill(&mut self, index: usize) {
+        let paper = self.park.utility_bill(index);
+        let money = |amount: f64| yuan(&(amount + 0.0).to_string());
+        let bill = UtilityBill {
+            imported: WattHours((paper.kwh * 1e3) as i64),
+            exported: WattHours::ZERO,
+            amount: money(paper.amount),
+            reference: NAMES[index].to_owned(),
+        };
+        let mut request = UtilityBillRequest::new(month(NAMES[index]), bill);
+        request.items[0] = Some(money(paper.power_factor));
+        request.energy_charge = Some(money(paper.energy_charge));
+        self.sign(|park, records| {
+            utility_bill::record(&request, &records.billing().unwrap(), park, records)
+        });
+    }
+}

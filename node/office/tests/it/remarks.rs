@@ -1,0 +1,107 @@
+//! A bill shows its calculations, and mentions only the changes that affected it.
+
+use wattle_formats::event::Action;
+use wattle_formats::record::{Audience, Record};
+use wattle_formats::registration::ParticipantId;
+use wattle_market::grid_bill::GridTerms;
+use wattle_market::resale::BillingTerms;
+
+use super::approval::{park_of, read};
+use super::office::{MILL, Office, SHOP, at, uniform};
+
+fn remarks(office: &Office, id: ParticipantId) -> String {
+    office.desk().bill(id, "2026-11").remarks().join("\n")
+}
+
+#[test]
+fn a_first_bill_has_its_formulas_and_mentions_no_change() {
+    let from = at("2026-11-01");
+    let terms = Some(GridTerms {
+        steps: Vec::new(),
+        resale_cap_bp: Some(1_000),
+    });
+    let loss = BillingTerms {
+        loss_bp: 300,
+        ..BillingTerms::default()
+    };
+    let setup = vec![
+        uniform("0.80").action(from),
+        Action::SetGridTerms { from, terms },
+        Action::SetBillingTerms { from, terms: loss },
+        Record::of_reading_day(25),
+    ];
+    let rows = "mill,1,600kW,load,MILL,0,periodic,flat,,\nshop,2,100kW,load,SHOP,0,periodic,flat,4%,\n\
+        cafe,3,100kW,load,CAFE,0,periodic,flat,,1.20";
+    let mut office = park_of(setup, ",average uplift,fixed price", rows);
+    let registers = [
+        ("MILL", 80_000),
+        ("SHOP", 30_000),
+        ("CAFE", 10_000),
+        ("MAIN", 120_000),
+    ];
+    read(
+        &mut office,
+        "",
+        &registers
+            .map(|(id, it)| format!("{id},2026-11-25 00:00,{it}"))
+            .join("\n"),
+    );
+    office.enter_utility_bill("2026-11", "imported=120000&amount=87720");
+    office.close("2026-11");
+    // The cap allows 0.731 × 1.1 = 0.8041. The mill pays 1,592 more and the cafe 3,959, while the
+    // shop pays 1,315.80 less. So 4,235.20 of their 5,551 go back.
+    let formulas = [
+        "64,000.00 CNY × 3.00 % = 1,920.00 CNY",
+        "87,720.00 CNY ÷ 120,000.000 kWh × 1.04 = 0.760240 CNY/kWh",
+        "(12,000.00 CNY − 10,000.000 kWh × 0.8041 CNY/kWh) × 0.76296",
+    ];
+    for (id, formula) in (1..).zip(formulas) {
+        let text = remarks(&office, ParticipantId(id));
+        assert!(text.contains(formula), "{text}");
+        assert!(
+            !text.contains("changed") && !text.contains("corrected"),
+            "{text}"
+        );
+    }
+    let mut table = Vec::new();
+    office
+        .desk()
+        .bill(MILL, "2026-11")
+        .readings()
+        .write(&mut table, "")
+        .unwrap();
+    assert!(String::from_utf8(table).unwrap().contains("2026-11-25"));
+}
+
+#[test]
+fn only_its_tenant_reads_why_a_price_was_changed() {
+    const REASON: &str = "short of cash";
+    let mut office = Office::new();
+    let query = format!("form=lease&point=2&month=2026-11&fixed-price=0.70&reason={REASON}");
+    let reviewed = office.desk().task(&query);
+    for action in reviewed.actions() {
+        let encoded = wattle_formats::codec::encode(action);
+        let is_private =
+            matches!(action, Action::Record(it) if it.audience == Audience::Participant(SHOP));
+        assert_eq!(
+            String::from_utf8_lossy(&encoded).contains(REASON),
+            is_private,
+            "{action:?}"
+        );
+    }
+    office.sign(&reviewed);
+    office.close("2026-11");
+    assert_eq!(remarks(&office, SHOP).matches("changed").count(), 1);
+    assert!(remarks(&office, SHOP).contains(REASON));
+    assert!(!remarks(&office, MILL).contains("changed"));
+}
+
+#[test]
+fn a_corrected_tariff_is_mentioned_only_to_its_tenants() {
+    let mut office = Office::new();
+    office.enter("form=lease&point=2&month=2026-11&fixed-price=0.70&reason=agreed");
+    office.submit(uniform("0.81").action(at("2026-11-01")).backdate("typo"));
+    office.close("2026-11");
+    assert!(remarks(&office, MILL).contains("typo"));
+    assert!(!remarks(&office, SHOP).contains("typo"));
+}
