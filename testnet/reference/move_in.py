@@ -101,7 +101,7 @@ def move_in(home: Path) -> None:
     documents = office.close(DECEMBER, warnings)
     bills = check_documents(office, DECEMBER, documents)
     page = (home / DECEMBER / "bill-202612-0002.html").read_text(encoding="utf-8")
-    assert page.count("Point 2 changed retroactively") == 1, "equal remarks must be merged"
+    assert "Point 2 changed retroactively" not in page, "moving in is no change"
     due = {bill["participant"]: bill["account"]["amount_due"] for bill in documents["bills"]}
     for name, opening in (("mill", 30_000), ("shop", -5_000)):
         expected = bills[name].amounts.total() + opening * YUAN
