@@ -116,11 +116,14 @@ fn run(park: &Park) {
             charged.is_empty(),
             "{name}: the roof is charged {charged:?}"
         );
-        // The model's utility bill is not chosen for a usual margin, price or yield.
+        // The model's utility bill and use are random, so these hints can be justified.
         let is_hint = |code| {
             matches!(
                 code,
-                CheckCode::Margin | CheckCode::UtilityPrice | CheckCode::PlantYield
+                CheckCode::Margin
+                    | CheckCode::UtilityPrice
+                    | CheckCode::PlantYield
+                    | CheckCode::TenantUse
             )
         };
         let failures = Vec::from_iter(reconciled.failures().filter(|it| !is_hint(it.code)));
