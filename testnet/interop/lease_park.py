@@ -44,8 +44,8 @@ class LeasePark(BillingPark):
         rng, ledger = self.rng, self.ledger
         terms = (rng.choice((None, rng.randrange(limit))) for limit in (10**8, 10**11, 900))
         demand, *others = terms
-        lease = (rng.choice((TARIFF, TARIFF + 1, TARIFF + 1, 9)), rng.randrange(8) * 70_000)
-        lease = (*lease, 0 if demand and demand % 2 else demand, *others)
+        tariff, rating = rng.choice((TARIFF, TARIFF + 1, TARIFF + 1, 9)), rng.randrange(8) * 70_000
+        lease = (tariff, rating, 0 if demand and demand % 2 else demand, *others)
         first = ledger.first_unfixed()
         start = rng.choice((first, first, ledger.month_first(self.interval()), self.interval() + 5))
         action = (f.SET_LEASE, (rng.randint(1, 5), start, rng.choice((None, lease, lease, lease))))

@@ -66,7 +66,8 @@ class Leases(LedgerPart):
         if not (self.is_amended(at) and point and terms and point.participant == terms.owner):
             return False
         meters = self.state.rows[f.T_METERS].values()
-        return point.generation > 0 or any((it.point, it.kind) == (number, f.GENERATION) for it in meters)
+        kinds = (it.kind for it in meters if it.point == number)
+        return point.generation > 0 or f.GENERATION in kinds
 
     def starts_billing_month(self, at: int) -> bool:
         return at in (self.month_first(at - 1), self.state.get(f.T_BILLING).start)
