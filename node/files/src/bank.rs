@@ -14,7 +14,7 @@ use crate::records::{self, Body, Field};
 use crate::{stamp, words};
 
 mod evidence;
-mod marks;
+pub(crate) mod marks;
 
 pub use evidence::Objection;
 use evidence::{Entry, Source};

@@ -79,7 +79,7 @@ pub use options::{
 };
 pub use prices::{PriceError, PriceOptions, PriceTable, prices, prices_as};
 pub use reader::read;
-pub use records::{Field, Records, local_time, records};
+pub use records::{Field, Records, is_credit_mark, local_time, records};
 pub use series::{BillingRead, Readings, Series, Values};
 pub use weather::{WeatherError, WeatherTable, weather, weather_table};
 

@@ -1,5 +1,7 @@
 //! Tables with named fields and no time axis, such as tenant lists.
 
+mod amounts;
+
 use tr::tr;
 use unicode_normalization::UnicodeNormalization;
 
@@ -38,7 +40,8 @@ pub struct Records {
 /// Reads the given fields, of which the first is required. Titles, units and totals are skipped.
 ///
 /// # Errors
-/// [`FileError`], also for an unknown column that contains numbers or looks misspelled.
+/// [`FileError`], also for an unknown column that contains amounts or looks misspelled, and for a
+/// qualifier such as 万元. The role `NAME*FACTOR` answers that.
 pub fn records(
     bytes: &[u8],
     fields: &[Field],
@@ -54,6 +57,19 @@ pub fn local_time(cell: &str) -> Option<String> {
     Some(time.strftime("%Y-%m-%dT%H:%M").to_string())
 }
 
+/// Whether a cell marks an amount as a credit (贷) or as a debit (借).
+#[must_use]
+pub fn is_credit_mark(cell: &str) -> Option<bool> {
+    crate::bank::marks::is_incoming(cell)
+}
+
+/// A field's column, and the factor for its numbers.
+#[derive(Clone, Copy)]
+struct Column {
+    at: usize,
+    factor: Option<f64>,
+}
+
 /// A table without its titles and footers.
 pub(crate) struct Body<'a> {
     pub(crate) header_line: u64,
@@ -62,6 +78,8 @@ pub(crate) struct Body<'a> {
     pub(crate) how: Vec<String>,
     /// Whether a comma in a number can only separate thousands.
     has_thousands: bool,
+    /// The unit of money in a title above the header.
+    stated_unit: Option<String>,
 }
 
 /// Finds the sheet and the header that name the fields.
@@ -138,6 +156,10 @@ fn body<'a>(
         data,
         how,
         has_thousands: false,
+        stated_unit: rows[..at]
+            .iter()
+            .flat_map(|row| &row.cells)
+            .find_map(|it| amounts::stated_unit(it)),
     })
 }
 
@@ -148,14 +170,19 @@ fn read(body: Body<'_>, fields: &[Field], options: &ReadOptions) -> Result<Recor
         data,
         mut how,
         has_thousands,
+        stated_unit,
     } = body;
-    let columns = columns(&headers, &data, fields, options, &mut how)
+    let columns = columns((&headers, stated_unit), &data, fields, options, &mut how)
         .map_err(|reason| reason.at(header_line))?;
     let mut rows = Vec::new();
     for row in data {
-        let value = |(field, column): (&Field, &Option<usize>)| match *column {
-            Some(at) if field.is_numeric => number(cell(row, at), &headers[at], has_thousands),
-            Some(at) => cell(row, at).nfc().collect(),
+        let value = |(field, column): (&Field, &Option<Column>)| match *column {
+            Some(it) if field.is_numeric => number(
+                cell(row, it.at),
+                (&headers[it.at], it.factor),
+                has_thousands,
+            ),
+            Some(it) => cell(row, it.at).nfc().collect(),
             None => String::new(),
         };
         let cells: Vec<String> = fields.iter().zip(&columns).map(value).collect();
@@ -238,7 +265,7 @@ fn extend_header(headers: &mut [String], row: &ListRow, fields: &[Field]) -> boo
         return false;
     }
     for (cell, header) in row.cells.iter().zip(headers) {
-        if is_unit(cell) {
+        if is_unit(cell) || cell.starts_with(['(', '[', '（']) {
             *header = format!("{header} ({})", bare(cell));
         } else if field(cell, fields).is_some_and(|own| field(header, fields) != Some(own)) {
             header.clone_from(cell);
@@ -249,12 +276,12 @@ fn extend_header(headers: &mut [String], row: &ListRow, fields: &[Field]) -> boo
 
 /// The column of each field.
 fn columns(
-    headers: &[String],
+    (headers, stated_unit): (&[String], Option<String>),
     data: &[&ListRow],
     fields: &[Field],
     options: &ReadOptions,
     how: &mut Vec<String>,
-) -> Result<Vec<Option<usize>>, Reason> {
+) -> Result<Vec<Option<Column>>, Reason> {
     let roles = fields
         .iter()
         .map(|field| field.name)
@@ -278,7 +305,17 @@ fn columns(
                 tr!("{0}, or assign one of these roles: {1}", ignore, roles),
             )
         };
-        let found = match (assigned[at], field(header, fields)) {
+        let (role, factor) = match assigned[at].and_then(|it| it.rsplit_once('*')) {
+            Some((role, factor)) => {
+                let number = factor.parse().ok().filter(|it| (1e-9..=1e9).contains(it));
+                (
+                    Some(role),
+                    Some(number.ok_or_else(|| ask(tr!("invalid factor {}", shown(factor))))?),
+                )
+            }
+            None => (assigned[at], None),
+        };
+        let found = match (role, field(header, fields)) {
             (Some("ignore"), _) => None,
             (Some(role), _) => Some(
                 field(role, fields)
@@ -288,10 +325,26 @@ fn columns(
                 let question = || ask(tr!("column {0} has no known role", format!("{name:?}")));
                 Some(proposed().ok_or_else(question)?)
             }
+            (None, None) if cells.clone().any(|it| it.starts_with(char::is_numeric)) => proposed(),
             (None, found) => found,
         };
+        if let Some(field) = found
+            .map(|it| &fields[it])
+            .filter(|it| it.is_numeric && factor.is_none())
+        {
+            let own = Some(words::split_brackets(header).1).filter(|it| !it.is_empty());
+            let is_bare = cells
+                .clone()
+                .any(|it| it.ends_with(|sign: char| sign.is_ascii_digit()));
+            let qualifier = own
+                .or(stated_unit.clone())
+                .filter(|it| is_bare && !amounts::is_plain(it));
+            if let Some(qualifier) = qualifier {
+                return Err(ask_factor(&qualifier, (headers, at), field));
+            }
+        }
         if let Some(found) = found
-            && columns[found].replace(at).is_some()
+            && columns[found].replace(Column { at, factor }).is_some()
         {
             return Err(ask(tr!(
                 "column {0} is a second {1} column",
@@ -318,6 +371,25 @@ fn columns(
         )),
         _ => Ok(columns),
     }
+}
+
+/// Asks by how much a qualifier changes a column's numbers.
+fn ask_factor(qualifier: &str, (headers, at): (&[String], usize), field: &Field) -> Reason {
+    let [same, myriad, taxed] = ["1", "10000", "1.13"]
+        .map(|it| column_option(headers, at, &format!("{}*{it}", field.name)));
+    Reason::choice(
+        tr!(
+            "the numbers in column {0} are qualified by {1}",
+            format!("{:?}", shown(&headers[at])),
+            format!("{:?}", shown(qualifier))
+        ),
+        tr!(
+            "{0} for units of ten thousand, {1} to add 13% VAT, or {2} to take them as they are",
+            myriad,
+            taxed,
+            same
+        ),
+    )
 }
 
 /// The field that a column has by the vocabulary of readings, or by cells such as `CT 200/5`.
@@ -375,25 +447,24 @@ fn is_unexplained<'a>(
             .zip(first..)
             .all(|(cell, count)| cell.parse() == Ok(count))
     };
-    let is_known = matches!(
-        words::role(header),
-        Some(Role::Other | Role::Time(_) | Role::Account)
-    ) && !["kw", "kva", "容量", "capacity"]
-        .iter()
-        .any(|part| header.to_lowercase().contains(part));
-    let is_number = |cell: &str| {
+    let is_data = |cell: &str| {
         let is_key = cell.len() >= 32 && cell.bytes().all(|byte| byte.is_ascii_hexdigit());
+        let is_date = || {
+            crate::stamp::parse(cell, None).is_ok()
+                && cell.len() > 7
+                && cell.parse::<f64>().is_err()
+        };
         is_key
-            || has_ratio(cell)
-            || cell.starts_with(char::is_numeric) && crate::stamp::parse(cell, None).is_err()
+            || amounts::is_qualifier(cell)
+            || (has_ratio(cell) || amounts::is_amount(cell)) && !is_date()
     };
-    is_misspelled
-        || !(is_known || name.is_empty() && (counts_from(0) || counts_from(1)))
-            && cells.clone().any(is_number)
+    let is_counter =
+        (name.is_empty() || cells.clone().count() > 2) && (counts_from(0) || counts_from(1));
+    is_misspelled || !words::is_annotation(header) && !is_counter && cells.clone().any(is_data)
 }
 
 /// A numeric cell with ASCII digits, and with its header's unit if it has none.
-fn number(cell: &str, header: &str, has_thousands: bool) -> String {
+fn number(cell: &str, (header, factor): (&str, Option<f64>), has_thousands: bool) -> String {
     let mut cell: String = cell.nfkc().collect();
     let digits = |group: &str| group.bytes().take_while(u8::is_ascii_digit).count();
     if has_thousands
@@ -407,11 +478,17 @@ fn number(cell: &str, header: &str, has_thousands: bool) -> String {
     {
         cell = number.to_string();
     }
-    if cell.ends_with(|sign: char| sign.is_ascii_digit()) {
+    if let Some(factor) = factor {
+        cell = amounts::scaled(&cell, factor);
+    }
+    // The unit of a price is no unit of energy or power.
+    if cell.ends_with(|sign: char| sign.is_ascii_digit()) && !amounts::names_currency(header) {
         let bracket = words::split_brackets(header).1;
         match words::split_unit(header).1 {
-            Some(unit) if words::unit_shift(header) == 0 => cell += unit.name(),
+            Some(unit) if factor.is_some() || words::unit_shift(header) == 0 => cell += unit.name(),
             _ if bracket.eq_ignore_ascii_case("kva") => cell += "kVA",
+            // A workbook stores 4% as 0.04, whatever the header says.
+            _ if bracket == "%" && cell.parse::<f64>().is_ok_and(|it| it >= 0.2) => cell += "%",
             _ => {}
         }
     }

@@ -284,6 +284,12 @@ pub(crate) fn unit_shift(text: &str) -> i32 {
     if is_scaled { 4 } else { 0 }
 }
 
+/// Whether a header is a common one for remarks, contacts or row numbers.
+pub(crate) fn is_annotation(header: &str) -> bool {
+    let word = plain(header);
+    is_listed(OTHER, &word) && !word.split(' ').any(is_money)
+}
+
 /// Whether a word speaks of money: "Estimated Cost Inc. Tax", "Energiekosten".
 fn is_money(word: &str) -> bool {
     const MONEY: [&str; 8] = ["cost", "costs", "price", "tax", "eur", "usd", "cny", "rmb"];

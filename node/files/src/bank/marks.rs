@@ -23,7 +23,7 @@ pub(super) fn role<'a>(cells: impl Iterator<Item = &'a str> + Clone) -> Option<R
 }
 
 /// The bank credits (贷) the account when money arrives. A mark may be bilingual, as in `贷 Cr`.
-pub(super) fn is_incoming(direction: &str) -> Option<bool> {
+pub(crate) fn is_incoming(direction: &str) -> Option<bool> {
     let mark = words::plain(direction);
     let parts = mark.split(' ').flat_map(|word| {
         let latin = word.trim_matches(|sign: char| !sign.is_ascii());

@@ -1,0 +1,104 @@
+//! Amounts in a list's cells, and the qualifiers that change what they mean.
+
+use unicode_normalization::UnicodeNormalization as _;
+
+use crate::bank::marks;
+use crate::words;
+
+const CURRENCIES: [&str; 6] = ["元", "人民币", "cny", "rmb", "yuan", "¥"];
+/// A price or fee may be given per one of these without changing its value.
+const DENOMINATORS: [&str; 9] = [
+    "kwh",
+    "度",
+    "千瓦时",
+    "kw",
+    "千瓦",
+    "kva",
+    "月",
+    "month",
+    "含税",
+];
+const OTHER_UNITS: [&str; 6] = ["%", "kva", "kwp", "天", "days", "倍"];
+/// A whole number this long is a telephone or account number.
+const IDENTIFIER_DIGITS_MIN: usize = 8;
+
+fn folded(text: &str) -> String {
+    text.nfkc().collect::<String>().trim().to_lowercase()
+}
+
+pub(super) fn names_currency(text: &str) -> bool {
+    let text = folded(text);
+    CURRENCIES.iter().any(|it| text.contains(it))
+}
+
+/// Whether a number with this qualifier can be taken as it stands.
+pub(super) fn is_plain(qualifier: &str) -> bool {
+    let text = folded(qualifier);
+    let parts = text.split(['/', '·', ',', '.', '*', ' ']);
+    let mut parts = parts.filter(|it| !it.is_empty() && *it != "per");
+    match parts.next() {
+        None => true,
+        Some(first) if CURRENCIES.contains(&first) || first == "含税" => {
+            parts.all(|it| DENOMINATORS.contains(&it) || CURRENCIES.contains(&it))
+        }
+        Some(_) => {
+            let is_unit = words::unit(text.trim_start_matches("in ")).is_some();
+            OTHER_UNITS.contains(&text.as_str()) || is_unit && words::unit_shift(&text) == 0
+        }
+    }
+}
+
+/// The text before a cell's first number, the number, and the text after it.
+fn split(cell: &str) -> Option<(&str, &str, &str)> {
+    let (before, rest) = cell.split_at(cell.find(|it: char| it.is_ascii_digit())?);
+    let end = rest.find(|it: char| !it.is_ascii_digit() && !".,".contains(it));
+    let (number, after) = rest.split_at(end.unwrap_or(rest.len()));
+    Some((before, number, after))
+}
+
+/// Whether a cell is one number, with at most a sign, a currency and a unit.
+pub(super) fn is_amount(cell: &str) -> bool {
+    let cell = folded(cell);
+    let Some((before, number, after)) = split(&cell) else {
+        return false;
+    };
+    let before = before.trim_matches(['+', '-', '(', 'x', '×', '*', '$', ' ']);
+    let after = after.trim_matches([')', ' ']).trim_start_matches('万');
+    let is_identifier = !number.contains(['.', ','])
+        && (number.len() >= IDENTIFIER_DIGITS_MIN || number.len() > 1 && number.starts_with('0'));
+    let is_qualifier = is_plain(after)
+        || CURRENCIES
+            .iter()
+            .any(|it| after.starts_with(&format!("{it}/")));
+    is_plain(before) && is_qualifier && !is_identifier
+}
+
+/// Whether a cell qualifies an amount in another column, as a side or a unit of money does.
+pub(super) fn is_qualifier(cell: &str) -> bool {
+    // A single Latin letter may as well be a building or a grade.
+    let is_side = cell.len() > 1 && marks::is_incoming(cell).is_some();
+    let is_scale =
+        cell.chars().count() == 2 && cell.ends_with('元') && !cell.contains(char::is_numeric);
+    is_side || is_scale
+}
+
+/// The unit of money that a title such as `单位：万元` states for the whole table.
+pub(super) fn stated_unit(title: &str) -> Option<String> {
+    let title = folded(title);
+    let (label, unit) = title.rsplit_once(':')?;
+    let unit = unit.trim_matches([')', ' ']);
+    (label.ends_with("单位") && unit.ends_with('元')
+        || label.ends_with("unit") && names_currency(unit))
+    .then(|| unit.to_owned())
+}
+
+/// Multiplies the number in a cell. A cell with a word of its own is left for its parser to judge.
+pub(super) fn scaled(cell: &str, factor: f64) -> String {
+    let product = split(cell).and_then(|(before, number, after)| {
+        let value = number.replace(',', ".").parse::<f64>().ok()? * factor;
+        let text = format!("{value:.6}");
+        let text = text.trim_end_matches('0').trim_end_matches('.');
+        (!after.contains(char::is_alphabetic)).then(|| format!("{before}{text}{after}"))
+    });
+    product.unwrap_or_else(|| cell.to_owned())
+}
