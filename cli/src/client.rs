@@ -33,6 +33,7 @@ pub(crate) mod receipts;
 pub(crate) mod records;
 #[cfg(test)]
 pub(crate) mod registry_fixture;
+pub(crate) mod replacement;
 pub(crate) mod replay;
 pub(crate) mod restore;
 pub(crate) mod review;

@@ -5,7 +5,7 @@ use wattle_checks::billing::inactive;
 use wattle_checks::energy_balance::Period;
 use wattle_client::Client;
 use wattle_client::api::{InstalledMeter, MonthState, RegisteredBilling, Registry, UnclosedMonth};
-use wattle_files::Zone;
+use wattle_files::{Series, Zone};
 use wattle_formats::limits::READING_AGE_INTERVALS_MAX;
 use wattle_formats::registration::ParticipantId;
 use wattle_formats::rejection::Rejection;
@@ -62,13 +62,16 @@ pub(crate) fn load(
     (path, words): (&std::path::Path, &[String]),
     meter: &InstalledMeter,
     park: &Park<'_>,
-) -> Result<Converted, Failure> {
+) -> Result<(Converted, Series), Failure> {
     let mut options = meter_file::options(words)?;
     options.default_zone = Some(Zone::fixed(park.offset()));
     let file = meter_file::read(path, &options)?;
     let [series] = &file.series[..] else {
         let what = tr!("the file has {} meters", file.series.len());
-        return Err(Failure::usage(what, tr!("give a file with one meter")));
+        return Err(Failure::usage(
+            what,
+            tr!("give a file with one meter, or run: wattle reading import FILE --replace"),
+        ));
     };
     let now = DeliveryInterval::containing(park.status.park_time_ms);
     let recorded = client.registers(meter.meter, now.minus(READING_AGE_INTERVALS_MAX), now)?;
@@ -79,11 +82,8 @@ pub(crate) fn load(
         &options,
         true,
     )?;
-    Ok(readings::convert(
-        series,
-        meter,
-        readings::is_primary(series, &options),
-    )?)
+    let values = readings::convert(series, meter, readings::is_primary(series, &options))?;
+    Ok((values, series.clone()))
 }
 
 /// The reason that is recorded for everything that a park enters while it moves in.

@@ -7,6 +7,7 @@ use std::path::Path;
 
 use tr::tr;
 use wattle_client::{durable, given};
+use wattle_reports::sheet::Sheet;
 
 use crate::client::failure::{Exit, Failure};
 
@@ -84,4 +85,17 @@ pub(crate) fn read_lossy(path: &Path) -> Result<String, Failure> {
 /// Reads a whole file as text.
 pub(crate) fn read_text(path: &Path) -> Result<String, Failure> {
     given::read_text(path, FILE_BYTES_MAX).map_err(|error| Failure::file("read", path, &error))
+}
+
+/// Writes a workbook, or CSV if the name says so. An existing file may be one that was filled in,
+/// so it is kept.
+pub(crate) fn write_sheet(path: &Path, sheet: &Sheet) -> Result<(), Failure> {
+    let is_csv = path
+        .extension()
+        .is_some_and(|it| it.eq_ignore_ascii_case("csv"));
+    let written = std::fs::File::create_new(path).and_then(|mut file| match is_csv {
+        true => sheet.write_csv(&mut file),
+        false => std::io::Write::write_all(&mut file, &wattle_office::xlsx::workbook(sheet)?),
+    });
+    written.map_err(|error| Failure::file("write", path, &error))
 }

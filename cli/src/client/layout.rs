@@ -1,5 +1,5 @@
-//! Settles how a file is read. A terminal is asked once for each header row, and the answers are
-//! kept in the data directory. A script gets all open questions in one failure.
+//! Settles how a file is read. A terminal is asked once for each header row and purpose, and the
+//! answers are kept in the data directory. A script gets all open questions in one failure.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -17,21 +17,46 @@ use crate::client::{meter_file, question};
 const FOLDER: &str = "layouts";
 
 /// Reads a file with the saved answers for its header row, then `words`, then any new answers.
-/// Returns the content and all of those options.
+/// Returns the content and all of those options. A list has `fields`.
 pub(crate) fn read<T>(
     (bytes, words): (&[u8], &[String]),
+    (purpose, fields): (&str, &[Field]),
     settings: &Settings,
     read: impl Fn(&ReadOptions) -> Result<Attempt<T>, FileError>,
 ) -> Result<(T, Vec<String>), Failure> {
     let can_ask = question::is_possible(settings);
     let folder = settings.data_dir().ok().map(|it| it.join(FOLDER));
     let folder = folder.filter(|it| can_ask || it.exists());
-    let path = folder.and_then(|it| Some(it.join(wattle_files::layout_key(bytes)? + ".txt")));
-    let saved = path
-        .as_deref()
-        .filter(|it| it.exists())
-        .map(load)
+    let stem = folder.and_then(|it| Some(it.join(wattle_files::layout_key(bytes)?)));
+    let path = stem
+        .as_ref()
+        .map(|it| it.with_extension(format!("{purpose}.txt")));
+    // Version 0.3 kept one file for all purposes, so it may name roles that this list lacks.
+    let shared = stem
+        .map(|it| it.with_extension("txt"))
+        .filter(|it| it.exists());
+    let own = path.clone().filter(|it| it.exists());
+    let mut saved = own
+        .as_ref()
+        .or(shared.as_ref())
+        .map(|it| load(it))
         .transpose()?;
+    if let Some(saved) = saved
+        .as_mut()
+        .filter(|_| own.is_none() && !fields.is_empty())
+    {
+        let is_own = |role: &str| {
+            role == "ignore"
+                || fields
+                    .iter()
+                    .any(|it| it.name == role || it.aliases.split('|').any(|name| name == role))
+        };
+        saved.retain(|it| {
+            it.strip_prefix("column:")
+                .and_then(|it| it.rsplit_once('='))
+                .is_none_or(|it| is_own(it.1))
+        });
+    }
     let mut all = [
         saved.clone().unwrap_or_default(),
         meter_file::expand(words)?,
@@ -65,11 +90,11 @@ pub(crate) fn read<T>(
 /// Reads the named columns of a list.
 pub(crate) fn list(
     (path, words): (&Path, &[String]),
-    fields: &[Field],
+    (purpose, fields): (&str, &[Field]),
     settings: &Settings,
 ) -> Result<Vec<ListRow>, Failure> {
     let bytes = meter_file::bytes(path, wattle_files::limits::LIST_BYTES_MAX)?;
-    let table = read((&bytes, words), settings, |options| {
+    let table = read((&bytes, words), (purpose, fields), settings, |options| {
         let table = wattle_files::records(&bytes, fields, options)?;
         Ok(Attempt::new(table.how, table.rows))
     });

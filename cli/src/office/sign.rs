@@ -13,6 +13,7 @@ use wattle_checks::participant::Whose;
 use wattle_client::Client;
 use wattle_client::api::{PendingNote, Registry, WaitingRequest};
 use wattle_formats::browser::UnconfirmedDeposit;
+use wattle_formats::event::Action;
 use wattle_formats::keys::SigningKey;
 use wattle_formats::record::Record;
 use wattle_formats::registration::Role;
@@ -31,7 +32,7 @@ use crate::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
 use crate::client::records::NodeRecords;
 use crate::client::review::{Confirmed, Gate, derived};
 use crate::client::settings::Settings;
-use crate::client::{accounts, question};
+use crate::client::{accounts, question, replacement};
 
 /// `wattle sign`.
 #[derive(Debug, Args)]
@@ -403,13 +404,30 @@ impl Signer<'_> {
             .confirm_reviewed(reviewed, &mut output)?
             .unwrap_or_default();
         let office = |it: &Confirmed| task::signer(it.action());
-        for actions in confirmed.chunk_by(|a, b| office(a) == office(b)) {
-            let key = self.park.key(match office(&actions[0]) {
-                Role::Treasurer => TREASURER_KEY,
-                _ => REGISTRAR_KEY,
-            })?;
+        let key = |role| {
+            self.park.key(if role == Role::Treasurer {
+                TREASURER_KEY
+            } else {
+                REGISTRAR_KEY
+            })
+        };
+        // A missing key must stop the item before its first signature.
+        let parts = confirmed.chunk_by(|a, b| office(a) == office(b));
+        let parts: Vec<_> = parts
+            .map(|it| Ok((it, key(office(&it[0]))?)))
+            .collect::<Result<_, Failure>>()?;
+        for (actions, signer) in parts {
+            let mut notes = Vec::new();
             for action in actions {
-                action.clone().sign(&key, &self.park)?.check()?;
+                let recorded = action.clone().sign(&signer, &self.park)?;
+                recorded.check()?;
+                notes.extend(
+                    matches!(action.action(), Action::IssueNote(_))
+                        .then_some(recorded.outcome.leaf),
+                );
+            }
+            if !notes.is_empty() {
+                replacement::countersign(&notes, &key(Role::Registrar)?, (&self.park, &registry))?;
             }
         }
         Ok(())

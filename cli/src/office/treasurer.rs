@@ -4,6 +4,7 @@ pub(crate) mod args;
 mod deposits;
 mod month;
 mod transfer;
+mod utility_bill;
 
 use serde::Serialize;
 use tr::tr;
@@ -11,6 +12,7 @@ use wattle_checks::participant::Whose;
 use wattle_client::api::EventOutcome;
 use wattle_formats::event::Action;
 use wattle_formats::registration::ParticipantId;
+use wattle_formats::rejection::Rejection;
 use wattle_office::plan::{Plan, payment, payout};
 use wattle_words::shown;
 use wattle_words::text::printable;
@@ -21,7 +23,7 @@ use crate::client::park::{Park, TREASURER_KEY};
 use crate::client::participant;
 use crate::client::review::{self, Consent, Gate};
 use crate::client::settings::Settings;
-use args::{DefaultCommand, TreasurerCommand, TreasurerMonthCommand};
+use args::{BillCommand, DefaultCommand, TreasurerCommand, TreasurerMonthCommand};
 use transfer::Treasury;
 
 /// What was recorded, and whose account it was.
@@ -60,6 +62,11 @@ pub(crate) fn run(
         key,
         client,
     };
+    if let TreasurerCommand::Month(TreasurerMonthCommand::Bill(BillCommand::Record(args))) = command
+        && utility_bill::enter_again(args, &treasury, output)?
+    {
+        return Ok(());
+    }
     let Posting {
         plan,
         consent,
@@ -110,7 +117,19 @@ pub(crate) fn run(
             recorded.staged_text()
         )
     })?;
-    recorded.check()
+    recorded
+        .check()
+        .map_err(|failure| match &recorded.event.body().action {
+            Action::RecordUtilityBill { .. }
+                if recorded
+                    .outcome
+                    .first_refusal()
+                    .is_some_and(|it| it.1.code == Rejection::MonthBilled.code()) =>
+            {
+                failure.with_next(tr!("if this bill is right, add --replace"))
+            }
+            _ => failure,
+        })
 }
 
 fn posting(command: &TreasurerCommand, treasury: &Treasury<'_>) -> Result<Posting, Failure> {

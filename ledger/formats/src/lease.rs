@@ -3,9 +3,14 @@
 use crate::registration::{Point, TariffId};
 use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
+use wattle_market::interval::DeliveryInterval;
 use wattle_market::invoice::MonthPrices;
 use wattle_market::resale::WHOLE_BP;
 use wattle_market::units::Money;
+
+/// The start of the year 2100 in UTC. The ledger cannot remove the end of a point, so a cancelled
+/// move-out is moved here, and readers show it as no end.
+pub const NO_END: DeliveryInterval = DeliveryInterval(47_482 * DeliveryInterval::PER_DAY);
 
 /// A point's own terms. Where one is absent, the park's applies.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]

@@ -10,7 +10,7 @@ mod prices;
 mod request;
 
 pub use billing::{DerivedEntry, LeaseReason, READING_DAYS};
-pub use correction::CORRECTION_BYTES_MAX;
+pub use correction::{CORRECTION_BYTES_MAX, UncitedCorrection};
 pub use prices::{AverageInputs, AveragePrice, BandNames};
 pub use request::{Decision, Request};
 
@@ -83,6 +83,10 @@ pub struct Answer {
 }
 
 impl Override {
+    /// The code of the reason for an opening balance that changes after the first close. Its value
+    /// is the additional debt.
+    pub const OPENING_BALANCE: &str = "change.opening_balance";
+
     /// An override under the current limits, still without a reason.
     pub fn new(
         month: LocalMonth,

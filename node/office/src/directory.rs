@@ -8,6 +8,7 @@ use wattle_formats::event::Reading;
 use wattle_formats::registration::{MeterId, MeterKind, ParticipantId, Point};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
+use wattle_reports::labels::building_name;
 use wattle_words::moment::of_month;
 
 use crate::{Park, Records};
@@ -72,7 +73,11 @@ pub fn meters_of(point: PointId, at: DeliveryInterval, park: Park<'_>) -> Vec<Me
 
 /// A point's building and ID.
 pub fn place(point: &Point) -> String {
-    tr!("Building {0}, point {1}", point.building.0, point.id.0)
+    tr!(
+        "Building {0}, point {1}",
+        building_name(point.building),
+        point.id.0
+    )
 }
 
 /// A point's tenant, building and ID.

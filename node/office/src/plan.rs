@@ -22,7 +22,8 @@ pub mod payment;
 pub mod payout;
 pub mod prices;
 pub mod reading;
-pub(crate) mod tenancy;
+pub mod replacement;
+pub mod tenancy;
 pub mod tenants;
 pub mod utility_bill;
 
@@ -35,7 +36,7 @@ use wattle_formats::rejection::Rejection;
 use wattle_words::language::translated;
 
 /// What a request would do.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 #[non_exhaustive]
 pub struct Plan {
     /// The request as it was understood and its consequence, as labeled values.
@@ -146,6 +147,8 @@ pub enum DoubtCode {
     OldPrices,
     /// Recording a new edition changes draft bills.
     UpgradeChangesBills,
+    /// A file replaces recorded values.
+    ValuesDiffer,
 }
 
 impl DoubtCode {

@@ -3,6 +3,7 @@
 mod billing;
 mod convert;
 pub mod demand;
+mod differences;
 mod guards;
 pub mod meters;
 mod plan;
@@ -110,6 +111,11 @@ pub struct Planned {
     pub problems: Vec<Problem>,
     /// Remarks that need no decision.
     pub notes: Vec<String>,
+}
+
+/// The reason that is recorded for a file's differences if the user gives none.
+pub fn correction_reason() -> String {
+    tr!("the readings were corrected")
 }
 
 /// Whether a series' energy values include the transformer ratio.

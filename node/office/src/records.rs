@@ -10,6 +10,7 @@ pub use bill_check::reconcile_drafts;
 pub use registers::registers_of;
 pub use registry::{capacity, point_of, registry_of};
 pub use status::status_of;
+pub(crate) use trial::registry_after;
 pub use trial::trial;
 
 use std::sync::Mutex;
@@ -114,7 +115,10 @@ impl Records for LedgerRecords<'_> {
         new: &Correction,
         reason: &str,
     ) -> Option<Result<CorrectionPlan, Refusal>> {
-        let (archive, _turn) = (self.archive?, TURN.lock());
+        let Some(archive) = self.archive else {
+            return correction::calculate_open((new, reason), self.park, self.ledger);
+        };
+        let _turn = TURN.lock();
         correction::calculate((new, reason), self.park, self, archive)
     }
 

@@ -15,7 +15,7 @@ use wattle_files::{FileError, Series, Transaction, Zone};
 use crate::Fields;
 use crate::layout::{self, Attempt};
 use crate::limits::{READINGS_MAX, TENANT_ROWS_MAX, TRANSACTIONS_MAX};
-use crate::plan::tenants::FIELDS;
+use crate::plan::tenants::COLUMNS;
 use question::Question;
 
 /// The value of a row's field that leaves the row out.
@@ -118,7 +118,7 @@ impl Parsed {
             }
             Kind::Tenants => {
                 let rows = self.content(layout::read(bytes.len(), &options, |options| {
-                    let file = wattle_files::records(bytes, &FIELDS, options)?;
+                    let file = wattle_files::records(bytes, COLUMNS, options)?;
                     Ok(Attempt::new(file.how, file.rows))
                 }))?;
                 self.rows = rows.into_iter().map(|it| (it.line, it.cells)).collect();

@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used)]
 
 mod it {
+    mod again;
     mod approval;
     mod bills;
     mod doubts;

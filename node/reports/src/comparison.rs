@@ -37,7 +37,8 @@ pub struct Comparison {
 
 #[derive(Debug, Serialize)]
 struct ComparedTenant {
-    participant: ParticipantId,
+    /// Null for a name that is only in the spreadsheet.
+    participant: Option<ParticipantId>,
     name: String,
     spreadsheet: ComparedFigures,
     draft: ComparedFigures,
@@ -102,7 +103,7 @@ impl Comparison {
             spreadsheet.amount = spreadsheet.amount.map(crate::account::fen);
             let draft = bill.as_ref().map(ComparedFigures::of).unwrap_or_default();
             ComparedTenant {
-                participant,
+                participant: Some(participant),
                 name: name.to_owned(),
                 spreadsheet,
                 draft,
@@ -115,6 +116,20 @@ impl Comparison {
             month,
             tenants: compared.collect(),
         }
+    }
+
+    /// Adds the rows of a name that is not registered, such as a forgotten tenant.
+    pub fn add_unregistered(&mut self, name: String, mut spreadsheet: ComparedFigures) {
+        spreadsheet.amount = spreadsheet.amount.map(crate::account::fen);
+        self.tenants.push(ComparedTenant {
+            participant: None,
+            name,
+            spreadsheet,
+            draft: ComparedFigures::default(),
+            difference: -spreadsheet.amount.unwrap_or(0),
+            items: Vec::new(),
+            readings: None,
+        });
     }
 
     fn sheet(&self) -> Sheet {
@@ -151,9 +166,10 @@ impl ComparedTenant {
             document.text(tr!("The spreadsheet has no amount for this tenant."));
         }
         let Some(readings) = &self.readings else {
-            document.text(tr!(
-                "This tenant has no bill. Check the date on which they moved in."
-            ));
+            document.text(match self.participant {
+                Some(_) => tr!("This tenant has no bill. Check the date on which they moved in."),
+                None => tr!("No tenant has this name. Correct it, or add the tenant to the tenant list and import that again."),
+            });
             return;
         };
         let labels = [
@@ -192,7 +208,11 @@ impl Report for Comparison {
     fn document(&self) -> Document {
         let sheet = self.sheet();
         let mut document = Document::new(sheet.title.clone());
-        let differing = || self.tenants.iter().filter(|it| it.difference != 0);
+        let differing = || {
+            self.tenants
+                .iter()
+                .filter(|it| it.difference != 0 || it.participant.is_none())
+        };
         document.text(tr!(
             "Bills that agree to the fen: {0} of {1}.",
             self.tenants.len() - differing().count(),

@@ -369,10 +369,13 @@ impl AmountDue {
             .filter(|entry| is_latest || entry.month == Some(invoice.month));
         let sum = |entries: &[Entry]| entries.iter().map(|entry| entry.amount).sum::<i128>();
         let is_opening = |it: &Entry| matches!(&it.kind, EntryKind::Payment(it) if it.is_opening());
-        let (opening, before): (Vec<_>, Vec<_>) = before.iter().cloned().partition(is_opening);
+        // Only the first bill brings an opening balance forward. Later bills list its change.
+        let is_brought_forward = |it: &Entry| settled.is_empty() && is_opening(it);
+        let (opening, before): (Vec<_>, Vec<_>) =
+            before.iter().cloned().partition(is_brought_forward);
         let payments = before
             .iter()
-            .filter(|entry| matches!(entry.kind, EntryKind::Payment(_)));
+            .filter(|entry| matches!(entry.kind, EntryKind::Payment(_)) && !is_opening(entry));
         let payments = payments.map(|entry| entry.amount).sum();
         AmountDue {
             brought_forward: sum(settled) + sum(&opening),

@@ -4,6 +4,7 @@ use tr::tr;
 use wattle_client::api::{ChargeKind, Extent};
 use wattle_formats::bill::LineKind;
 use wattle_formats::registration::{MeterKind, Role};
+use wattle_market::point::BuildingId;
 use wattle_market::point::PointId;
 use wattle_market::settlement::PostingKind;
 
@@ -111,4 +112,25 @@ pub fn line_name(kind: LineKind) -> String {
         LineKind::SalesTrueUp => tr!("True-up of earlier sales"),
         LineKind::ValleyDeduction => tr!("Valley deduction"),
     }
+}
+
+/// The ledger numbers buildings. From here on, each letter has a hundred numbers: A, A1 to A99, B.
+const LETTERED_BUILDINGS: u16 = 60_000;
+
+/// The ID of a building such as `A` or `B2`.
+pub fn lettered_building(letter: char, number: u16) -> Option<BuildingId> {
+    let index = letter.to_digit(36)?.checked_sub(10)? as u16;
+    (number < 100).then(|| BuildingId(LETTERED_BUILDINGS + 100 * index + number))
+}
+
+/// A building's number, or its letter with any number.
+pub fn building_name(BuildingId(id): BuildingId) -> String {
+    let lettered = id.checked_sub(LETTERED_BUILDINGS).and_then(|rest| {
+        let letter = char::from_digit(u32::from(rest / 100) + 10, 36)?.to_ascii_uppercase();
+        Some(match rest % 100 {
+            0 => letter.to_string(),
+            number => format!("{letter}{number}"),
+        })
+    });
+    lettered.unwrap_or_else(|| id.to_string())
 }

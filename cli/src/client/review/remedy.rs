@@ -39,6 +39,17 @@ pub(super) fn remedy(
     let for_closed = || {
         let command = match action {
             Action::AmendMeter(it) if changes_parent(it, park, registry) => "correct sub-meter",
+            Action::AmendMeter(it)
+                if park
+                    .office(registry)
+                    .installed(it.meter)
+                    .is_some_and(|old| old.ratio(it.from) == it.ratio) =>
+            {
+                "registrar import FILE --replace --from TIME"
+            }
+            Action::AssignMeter { from, .. } if is_covered(*from) => {
+                "registrar import FILE --replace"
+            }
             Action::SetRatio { .. } | Action::AmendMeter(_) => "correct ratio",
             Action::SetTariff { from, .. } | Action::SetCalendarTariff { from, .. }
                 if is_covered(*from) =>
@@ -49,11 +60,11 @@ pub(super) fn remedy(
             Action::CorrectReading { interval, .. } if is_covered(*interval) => "correct reading",
             Action::ReviseReadings(revision) if is_covered(revision.first) => "correct readings",
             Action::SetLease { .. } => "correct lease",
-            Action::EndPoint { from, .. } | Action::AssignMeter { from, .. }
-                if is_covered(*from) =>
-            {
-                "correct move-out"
+            Action::EndPoint { from, .. } if is_covered(*from) => "correct move-out",
+            Action::RegisterPoint(_) | Action::InstallMeter { .. } | Action::RegisterMeter(_) => {
+                "registrar import FILE --reason TEXT"
             }
+            Action::SetDemand { .. } => "reading import FILE --replace",
             _ => "billing note issue",
         };
         match billing {
@@ -66,6 +77,14 @@ pub(super) fn remedy(
     };
     Some(match (rejection, action) {
         (Rejection::GateClosed, Action::SetCalendar(_)) => return None,
+        (Rejection::PointEnded, &Action::EndPoint { point, from }) if billing.is_some() => tr!(
+            "to postpone the move-out, run: {}",
+            format!(
+                "wattle correct move-out --point {} --at {} --reason TEXT",
+                point.0,
+                wattle_checks::billing::time_argument(from, park.offset())
+            )
+        ),
         (Rejection::KeyTaken, Action::ReplaceMeter { .. }) => tr!(
             "give the new meter a key of its own. If this replacement is recorded already, \
              correct its registers with: {}",

@@ -41,20 +41,30 @@ const fn numeric(name: &'static str, aliases: &'static str) -> Field {
 }
 
 pub(super) fn run(
-    (file, settings): ((&Path, &[String]), &Settings),
+    ((file, words), settings): ((&Path, &[String]), &Settings),
     (draft, month): (&Draft, &DraftMonth),
     client: &Client,
     park: Park<'_>,
 ) -> Result<Comparison, Failure> {
-    let table = layout::list(file, &FIELDS, settings)?;
+    // A comparison signs nothing, so it need not ask about the sheet's other columns.
+    let words = [&["column:*=ignore".to_owned()], words].concat();
+    let table = layout::list((file, &words), ("comparison", &FIELDS), settings)?;
     let customers = accounts::customers(client, park)?;
     let mut rows: BTreeMap<ParticipantId, ComparedFigures> = BTreeMap::new();
+    let mut unregistered: BTreeMap<&str, ComparedFigures> = BTreeMap::new();
     for row in &table {
-        let read = || Ok((owner(&row.cells[0], &customers, park)?, figures(row)?));
-        let (id, figures) = read().map_err(|failure: Failure| failure.on_line(row.line))?;
-        rows.entry(id).or_default().add_row(figures);
+        let figures = figures(row).map_err(|failure| failure.on_line(row.line))?;
+        match owner(&row.cells[0], &customers, park) {
+            Some(id) => rows.entry(id).or_default().add_row(figures),
+            // The main meter's row in a reading sheet has no amount.
+            None if figures.amount.is_none() => {}
+            None => unregistered
+                .entry(&row.cells[0])
+                .or_default()
+                .add_row(figures),
+        }
     }
-    if rows.values().all(|row| row.amount.is_none()) {
+    if unregistered.is_empty() && rows.values().all(|row| row.amount.is_none()) {
         return Err(Failure::usage(
             tr!("the file has no amounts"),
             tr!("name the column with each tenant's total amount or 金额"),
@@ -69,18 +79,22 @@ pub(super) fn run(
             tenants.push((customer.id, &customer.name[..], row, bill));
         }
     }
-    Ok(Comparison::new(month, tenants))
+    let mut comparison = Comparison::new(month, tenants);
+    for (name, figures) in unregistered {
+        comparison.add_unregistered(name.to_owned(), figures);
+    }
+    Ok(comparison)
 }
 
 /// The tenant with this legal or registered name.
-fn owner(name: &str, customers: &[Customer], park: Park<'_>) -> Result<ParticipantId, Failure> {
+fn owner(name: &str, customers: &[Customer], park: Park<'_>) -> Option<ParticipantId> {
     let mut legal = customers
         .iter()
         .filter(|it| !name.is_empty() && it.party.legal_name == name);
-    participant::find(park.registry, name).or_else(|unknown| match (legal.next(), legal.next()) {
-        (Some(only), None) => Ok(only.id),
-        _ => Err(unknown),
-    })
+    let only = legal.next().filter(|_| legal.next().is_none());
+    participant::find(park.registry, name)
+        .ok()
+        .or(only.map(|it| it.id))
 }
 
 fn figures(row: &ListRow) -> Result<ComparedFigures, Failure> {

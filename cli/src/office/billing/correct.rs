@@ -10,7 +10,6 @@ use tr::tr;
 use wattle_formats::event::Action;
 use wattle_formats::hash::sha256;
 use wattle_formats::registration::Role;
-use wattle_office::plan::correction::CorrectionPlan;
 
 use super::Context;
 use super::note::{self, Office};
@@ -19,8 +18,8 @@ use crate::client::failure::Failure;
 use crate::client::output::Output;
 use crate::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
 use crate::client::records::with_records;
-use crate::client::review;
 use crate::client::settings::Settings;
+use crate::client::{replacement, review};
 use args::CorrectCommand;
 
 pub(crate) fn run(
@@ -55,20 +54,15 @@ fn correct(
     let calculated = with_records(context, &office.treasurer, |records| {
         records.correction(&new, &args.reason)
     })?;
-    let CorrectionPlan {
-        plan: calculated,
-        notes,
-        open_from,
-        evidence,
-        ..
-    } = calculated.ok_or_else(|| {
+    let calculated = calculated.ok_or_else(|| {
         Failure::usage(
             tr!("this key may not read the closed months"),
             tr!("run the command on the computer that has {}", TREASURER_KEY),
         )
     })??;
-    plan.append(calculated);
-    let from = open_from.map(|from| park.interval_text(from));
+    plan.append(calculated.plan.clone());
+    let notes = &calculated.notes;
+    let from = calculated.open_from.map(|from| park.interval_text(from));
     let is_open = |action: &Action| !matches!(action, Action::IssueNote(_));
     match &from {
         Some(from) if office.registrar.is_none() && has_closed => {
@@ -93,25 +87,25 @@ fn correct(
         Some(from) => tr!("Correct the open months from {}?", from),
         None => tr!("Sign these notes?"),
     };
-    let Some(actions) = office.confirm((&notes, plan), (args.consent, question), output)? else {
+    let Some(actions) = office.confirm((notes, plan), (args.consent, question), output)? else {
         let outcome = match has_closed || from.is_some() {
             true => tr!("nothing was signed"),
             false => tr!("the ledger already has these values"),
         };
-        return note::print(&notes, None, &outcome, output);
+        return note::print(notes, None, &outcome, output);
     };
     let (open, issued): (Vec<_>, Vec<_>) = actions.into_iter().partition(|it| is_open(it.action()));
     if has_closed {
         inputs::import_directory(&office.client, &office.treasurer, park)?;
     }
-    if !notes.is_empty() {
-        inputs::store(&evidence, &office.client, &office.treasurer, park)?;
-    }
+    replacement::record(&calculated, &office.treasurer, park)?;
     if let Some(key) = &office.registrar {
         review::sign_all(open, key, park)?.map_or(Ok(()), |last| last.check())?;
     }
     let outcome = match from {
-        _ if has_closed => return office.issue(&notes, issued, Some(sha256(&[&evidence])), output),
+        _ if has_closed => {
+            return office.issue(notes, issued, Some(sha256(&[&calculated.evidence])), output);
+        }
         Some(from) => tr!("The open months are corrected from {}.", from),
         None => tr!("the ledger already has these values"),
     };

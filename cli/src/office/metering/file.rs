@@ -1,6 +1,5 @@
 //! Files of `wattle metering`: the blank reading sheet, and readings that replace a range.
 
-use std::io::Write as _;
 use std::path::Path;
 
 use tr::tr;
@@ -9,11 +8,11 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_office::plan::Plan;
 use wattle_office::plan::import::revision;
 use wattle_office::readings::{Converted, sheet};
-use wattle_office::xlsx;
 
 use super::args::ReviseArgs;
 use crate::client::billing_rules::load;
 use crate::client::failure::Failure;
+use crate::client::folder;
 use crate::client::output::Output;
 use crate::client::park::{Park, REGISTRAR_KEY};
 use crate::client::records::with_records;
@@ -31,7 +30,7 @@ pub(super) fn revise(
     let key = park.key(REGISTRAR_KEY)?;
     let client = park.private_client(key.clone())?;
     let mut file = match &args.file {
-        Some(path) => load(&client, (path, &args.words), meter, park)?,
+        Some(path) => load(&client, (path, &args.words), meter, park)?.0,
         None => Converted::default(),
     };
     let first = match args.from {
@@ -73,7 +72,7 @@ pub(super) fn revise(
     }
 }
 
-/// Writes a reading sheet. An existing file may be one that was filled in, so it is kept.
+/// Writes a reading sheet.
 pub(super) fn write_sheet(
     path: &Path,
     (park, registry): (&Park<'_>, &Registry),
@@ -82,16 +81,7 @@ pub(super) fn write_sheet(
     let sheet = with_records((park, registry), &park.key(REGISTRAR_KEY)?, |records| {
         sheet::blank(park.office(registry), records)
     })?;
-    let written = std::fs::File::create_new(path).and_then(|mut file| {
-        match path
-            .extension()
-            .is_some_and(|it| it.eq_ignore_ascii_case("csv"))
-        {
-            true => sheet.write_csv(&mut file),
-            false => file.write_all(&xlsx::workbook(&sheet)?),
-        }
-    });
-    written.map_err(|error| Failure::file("write", path, &error))?;
+    folder::write_sheet(path, &sheet)?;
     let meters = sheet.rows.len();
     output.print(
         &serde_json::json!({ "file": path, "meters": meters }),

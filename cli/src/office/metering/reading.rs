@@ -2,6 +2,7 @@
 
 pub(crate) mod args;
 mod demand;
+mod differences;
 mod import;
 mod meters;
 mod profile;

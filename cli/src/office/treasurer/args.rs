@@ -110,6 +110,11 @@ pub(crate) struct BillRecordArgs {
     /// The bill's charges for energy alone, for tenants who pay for demand separately
     #[arg(long, value_name = "CNY", value_parser = amount::money)]
     pub(crate) energy_charge: Option<Money>,
+    #[command(flatten)]
+    pub(crate) replace: crate::client::replacement::ReplaceArgs,
+    /// Reason for replacing values, which tenants and the regulator see
+    #[arg(long)]
+    pub(crate) reason: Option<String>,
 
     #[command(flatten)]
     pub(crate) consent: Consent,

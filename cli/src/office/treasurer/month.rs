@@ -2,14 +2,13 @@
 
 use tr::tr;
 use wattle_client::Client;
-use wattle_formats::billing::UtilityBill;
 use wattle_formats::event::Action;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::grid_bill::GridLines;
 use wattle_market::interval::LocalMonth;
 use wattle_office::plan::Plan;
 use wattle_office::plan::payout;
-use wattle_office::plan::utility_bill::{self, UtilityBillRequest};
+use wattle_office::plan::utility_bill;
 use wattle_words::shown;
 
 use super::Posting;
@@ -111,15 +110,7 @@ fn bill(
     let Treasury { park, registry, .. } = *treasury;
     match command {
         BillCommand::Record(args) => {
-            let bill = UtilityBill {
-                imported: args.imported,
-                exported: args.exported,
-                amount: args.amount,
-                reference: args.reference.clone(),
-            };
-            let mut request = UtilityBillRequest::new(args.month, bill);
-            request.items = [args.power_factor, args.overrun, args.exports];
-            request.energy_charge = args.energy_charge;
+            let request = super::utility_bill::request(args);
             let status = treasury.client.billing(None)?.unwrap_or_default();
             let plan = with_records((park, registry), &treasury.key, |records| {
                 utility_bill::record(&request, &status, park.office(registry), records)

@@ -151,6 +151,10 @@ pub(crate) struct ParkListArgs {
     /// Filter by participant name or ID
     #[arg(long, value_name = "NAME|ID", requires = "what")]
     pub(crate) participant: Option<String>,
+    /// Instead, write the current tenant list with its leases and meters, as XLSX or CSV. It can be
+    /// corrected and imported again
+    #[arg(long, value_name = "FILE", conflicts_with = "participant")]
+    pub(crate) sheet: Option<PathBuf>,
 }
 
 /// What a park has registered.

@@ -2,6 +2,8 @@
 
 mod tables;
 
+use std::path::Path;
+
 use serde::Serialize;
 use serde_json::json;
 use tr::tr;
@@ -9,6 +11,7 @@ use wattle_client::api::Registry;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::grid_bill::{GridTerms, PriceStep};
 use wattle_market::interval::DeliveryInterval;
+use wattle_office::plan::tenants;
 use wattle_reports::labels::extent_text;
 use wattle_words::language::translated;
 use wattle_words::shown;
@@ -18,11 +21,12 @@ use wattle_words::terminal::padded;
 use super::args::{Listed, ParkListArgs};
 use crate::client::failure::Failure;
 use crate::client::output::Output;
-use crate::client::park::Park;
+use crate::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
+use crate::client::records::with_records;
 use crate::client::rule_sets::RulesArg;
 use crate::client::settings::Settings;
 use crate::client::values::bounds_text;
-use crate::client::{formula, participant};
+use crate::client::{accounts, folder, formula, participant};
 
 pub(crate) fn run(
     args: &ParkListArgs,
@@ -31,6 +35,9 @@ pub(crate) fn run(
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
     let mut registry = park.registry()?;
+    if let Some(path) = &args.sheet {
+        return write_list(path, (&park, &registry), output);
+    }
     let whose = args.participant.as_deref();
     let whose = whose
         .map(|text| participant::find(&registry, text))
@@ -74,6 +81,31 @@ pub(crate) fn run(
         ),
     };
     print(&value, &table, &extent_text(&log), output)
+}
+
+/// Writes the tenant list that `wattle registrar import` reads.
+fn write_list(
+    path: &Path,
+    context @ (park, registry): (&Park<'_>, &Registry),
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let (key, office) = (
+        park.first_key(&[REGISTRAR_KEY, TREASURER_KEY, REGISTRAR_KEY])?,
+        park.office(registry),
+    );
+    let customers = accounts::customers(&park.private_client(key.clone())?, office)?;
+    let sheet = with_records(context, &key, |records| {
+        tenants::current(office, records, &customers)
+    })?;
+    folder::write_sheet(path, &sheet)?;
+    let rows = sheet.rows.len();
+    output.print(&json!({ "file": path, "rows": rows }), |writer| {
+        writeln!(
+            writer,
+            "{}",
+            tr!("Wrote {0} with {1} row(s).", path.display(), rows)
+        )
+    })
 }
 
 fn print(

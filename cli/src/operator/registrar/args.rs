@@ -123,19 +123,19 @@ pub(crate) struct StartArgs {
 pub(crate) struct RegistryImportArgs {
     /// CSV file or workbook
     pub(crate) file: PathBuf,
-
-    /// First interval of new points and meters [default: the next open interval, or the park's
-    /// first while it moves in]
+    /// First interval of new points and meters, and of changed ratios and terms [default: the next
+    /// open interval, or the park's first while it moves in; for changes, the oldest open month]
     #[arg(long, value_name = "TIME")]
     pub(crate) from: Option<Moment>,
-
     /// File format hint, such as encoding=gb18030 or sheet=NAME; repeatable
     #[arg(long = "as", value_name = "WORD")]
     pub(crate) words: Vec<String>,
 
-    /// Reason for a start in the past, within an open month
+    /// Reason for a start in the past, or for a correction
     #[arg(long)]
     pub(crate) reason: Option<String>,
+    #[command(flatten)]
+    pub(crate) replace: crate::client::replacement::ReplaceArgs,
 
     /// Store generated keys unencrypted [default: only if the registrar's key is unencrypted]
     #[arg(long)]

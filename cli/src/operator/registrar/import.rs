@@ -1,19 +1,23 @@
 //! `wattle registrar import`: tenants, keys, points and meters from a table, a hundred at a time
 //! under one signature.
 
+mod changes;
 mod keys;
 
 use std::path::PathBuf;
 
 use serde::Serialize;
 use tr::tr;
-use wattle_client::api::{ItemOutcome, Registry};
+use wattle_client::api::{ItemOutcome, MeterRegisters, Registry};
+use wattle_files::ListRow;
 use wattle_formats::event::Action;
 use wattle_formats::keys::{PublicKey, SigningKey};
-use wattle_formats::registration::{ParticipantId, Role};
+use wattle_formats::registration::{MeterId, ParticipantId, Role};
 use wattle_market::interval::DeliveryInterval;
+use wattle_office::Period;
 use wattle_office::plan::Plan;
-use wattle_office::plan::tenants::{self, FIELDS, ListPlan, Planned, Sources, Start};
+use wattle_office::plan::replacement::Replace;
+use wattle_office::plan::tenants::{self, COLUMNS, ListPlan, Planned, Sources, Start};
 use wattle_reports::account::Customer;
 use wattle_words::language::translated;
 
@@ -22,12 +26,14 @@ use crate::client::billing_rules::{move_in_reason, move_in_start};
 use crate::client::failure::Failure;
 use crate::client::output::Output;
 use crate::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY, meter_key};
+use crate::client::records::if_available;
 use crate::client::review::Confirmed;
 use crate::client::review::Consent;
 use crate::client::review::Gate;
 use crate::client::settings::Settings;
 use crate::client::time_argument::Moment;
 use crate::client::{accounts, layout, meter_file};
+use changes::Changes;
 use keys::Keys;
 
 /// Registrations under one signature. A list can hold more, but who proves later that one of its
@@ -57,6 +63,12 @@ struct Report {
     /// The key files that were generated.
     keys: Vec<PathBuf>,
     warnings: Vec<String>,
+    /// The recorded values that the list replaces.
+    replaced: Vec<String>,
+    /// The number of actions and notes that correct the months.
+    corrections: usize,
+    #[serde(skip)]
+    dry_run: bool,
 }
 
 pub(super) fn run(
@@ -73,7 +85,16 @@ pub(super) fn run(
     };
     let mut start = Start::new(default, park.status.next_open());
     start.reason = args.reason.clone().or(past.map(|_| move_in_reason()));
-    let rows = layout::list((&args.file, &args.words), &FIELDS, settings)?;
+    (start.stated_reason, start.changes_from) = (args.reason.clone(), args.from.map(|_| default));
+    if let Some(key) = registry
+        .billing
+        .as_ref()
+        .and_then(|_| office_key(park).ok())
+    {
+        let status = if_available(park.private_client(key)?.billing(None))?.flatten();
+        start.observe(&status.unwrap_or_default());
+    }
+    let rows = layout::list((&args.file, &args.words), ("tenants", COLUMNS), settings)?;
     let registered = park.client.keys()?.keys;
     let mut desk = Desk {
         park,
@@ -82,11 +103,27 @@ pub(super) fn run(
         keys: Keys::new(settings),
         failure: None,
     };
-    let work = tenants::plan(&rows, &start, park.office(registry), &mut desk);
-    let (mut work, keys) = (desk.failure.map_or_else(|| Ok(work?), Err)?, desk.keys);
+    let (mut work, consent) = (
+        desk.plan(&rows, &start)?,
+        Consent::new(args.yes, args.dry_run),
+    );
+    let outdated = work
+        .differences
+        .iter()
+        .filter(|it| it.is_outdated)
+        .map(|it| &it.text);
+    let outdated = Vec::from_iter(outdated.chain(&work.outdated).map(String::as_str));
+    start.replace = args.replace.choose(&outdated, consent, park);
+    let skipped = outdated.iter().filter(|_| start.replace < Replace::All);
+    let skipped = Vec::from_iter(skipped.map(|it| wattle_office::plan::replacement::outdated(it)));
+    if start.replace == Replace::All && !work.outdated.is_empty() {
+        work = desk.plan(&rows, &start)?;
+    }
+    let keys = desk.keys;
     let treasurer = (!work.balances.is_empty())
         .then(|| treasurer_key(park))
         .transpose()?;
+    let changes = Changes::of(&mut work, (args, start.replace), (park, registry))?;
     if past == Some(default) && !work.planned.is_empty() {
         let note = tr!(
             "Rows without a date start at {}.",
@@ -98,28 +135,43 @@ pub(super) fn run(
         work.warnings.push(super::start::without_main_meter());
     }
     meter_file::show(&work.warnings);
+    work.warnings.extend(skipped);
     let steps = || work.planned.iter().chain(&work.balances);
     let mut plan = Plan::of(steps().map(|it| it.action.clone()));
     plan.doubts = work.doubts.clone();
+    plan.preview.extend(work.totals());
+    let count = plan.actions.len();
+    plan.append(changes.plan.clone());
     let labels = steps().map(|it| format!("{}, {}", tr!("line {}", it.line), it.what));
     let key = match args.dry_run || work.planned.is_empty() {
         true => treasurer.clone().or_else(|| office_key(park).ok()),
         false => Some(park.key(REGISTRAR_KEY)?),
     };
-    let gate = Gate::with_key(
+    let shown_only = Consent::new(args.yes, args.dry_run || changes.stop.is_some());
+    let mut gate = Gate::with_key(
         (park, registry),
-        Consent::new(args.yes, args.dry_run),
-        key.clone(),
+        shown_only,
+        key.clone().or_else(|| office_key(park).ok()),
     );
+    if !changes.overwritten().is_empty() {
+        gate = gate.asking(tr!("Replace these values?"));
+    }
     let confirmed = gate.for_items(labels.collect()).confirm(plan, output)?;
+    if let Some((what, next)) = changes.stop.clone() {
+        return Err(Failure::usage(what, next));
+    }
     let mut report = Report {
         known: work.known,
         items: Vec::new(),
         entries: Vec::new(),
         keys: Vec::new(),
         warnings: work.warnings.clone(),
+        replaced: changes.overwritten().to_vec(),
+        corrections: changes.plan.actions.len(),
+        dry_run: args.dry_run,
     };
-    if let Some(confirmed) = confirmed {
+    if let Some(mut confirmed) = confirmed {
+        let corrections = confirmed.split_off(count);
         let (registrations, balances) = confirmed.split_at(work.planned.len());
         report.keys = keys.save(args.no_passphrase)?;
         if let Some(key) = &key {
@@ -127,6 +179,7 @@ pub(super) fn run(
         }
         if report.check().is_ok() {
             open_bands(&work, &keys, park)?;
+            changes.sign(corrections, (park, registry))?;
             if let Some(treasurer) = &treasurer {
                 report.register((&work.balances, balances), treasurer, park)?;
             }
@@ -176,6 +229,11 @@ struct Desk<'a> {
 }
 
 impl Desk<'_> {
+    fn plan(&mut self, rows: &[ListRow], start: &Start) -> Result<ListPlan, Failure> {
+        let work = tenants::plan(rows, start, self.park.office(self.registry), self);
+        self.failure.take().map_or_else(|| Ok(work?), Err)
+    }
+
     fn attempt<T>(&mut self, work: impl FnOnce(&mut Self) -> Result<T, Failure>) -> Option<T> {
         let result = self.failure.is_none().then(|| work(self))?;
         result.map_err(|failure| self.failure = Some(failure)).ok()
@@ -199,6 +257,15 @@ impl Sources for Desk<'_> {
             _ => return None,
         };
         self.attempt(|desk| desk.keys.provide(&name))
+    }
+
+    fn registers(&mut self, meter: MeterId, (first, last): Period) -> Option<MeterRegisters> {
+        let key = office_key(self.park).ok()?;
+        self.attempt(|desk| {
+            Ok(if_available(
+                desk.park.private_client(key)?.registers(meter, first, last),
+            )?)
+        })?
     }
 
     fn account(&mut self, id: ParticipantId) -> Option<Customer> {
@@ -332,6 +399,13 @@ impl Report {
             _ => tr!("{} registered", list),
         }];
         let refused = self.refused().count();
+        if self.corrections + self.replaced.len() > 0 {
+            parts.retain(|_| !list.is_empty());
+            parts.push(match self.dry_run {
+                true => tr!("the bills would be corrected"),
+                false => tr!("the bills are corrected"),
+            });
+        }
         parts.extend((self.known > 0).then(|| tr!("{} already registered", self.known)));
         parts.extend((refused > 0).then(|| tr!("{} rejected", refused)));
         parts.join(&tr!("; "))

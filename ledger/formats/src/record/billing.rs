@@ -142,7 +142,7 @@ impl Record {
     }
 
     /// A statement that concerns everyone counts only if everyone can see it.
-    fn read_public<T: Decode<()>>(&self, kind: u16) -> Option<T> {
+    pub(super) fn read_public<T: Decode<()>>(&self, kind: u16) -> Option<T> {
         self.read(kind)
             .filter(|_| self.audience == Audience::Everyone)
     }

@@ -1,9 +1,12 @@
-//! The inputs of a correction, which can span several records.
+//! The inputs of a correction, which can span several records, and the traces that it leaves.
 
 use super::{Audience, RECORD_BYTES_MAX, Record};
 use crate::event::Action;
 use crate::hash::{Hash, sha256};
+use crate::lease::Lease;
 use bincode::{Decode, Encode};
+use serde::{Deserialize, Serialize};
+use wattle_market::point::PointId;
 
 /// The largest inputs of one correction, which is enough for years of one meter's readings.
 pub const CORRECTION_BYTES_MAX: usize = 16 << 20;
@@ -19,7 +22,44 @@ struct CorrectionPart {
     bytes: Vec<u8>,
 }
 
+/// A correction that no note of its last month cites. Later corrections still build on it.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct UncitedCorrection {
+    /// The hash of its inputs.
+    pub evidence: Hash,
+    /// The latest correction that it builds on.
+    pub after: Option<Hash>,
+}
+
 impl Record {
+    /// An [`UncitedCorrection`].
+    pub const UNCITED_CORRECTION: u16 = 11;
+    /// A point's lease that another one with the same start has replaced.
+    pub const REPLACED_LEASE: u16 = 12;
+
+    /// The action that keeps a correction in force without a note.
+    pub fn of_uncited_correction(evidence: Hash, after: Option<Hash>) -> Action {
+        let content = UncitedCorrection { evidence, after };
+        Record::action(Audience::Everyone, Record::UNCITED_CORRECTION, &content)
+    }
+
+    /// The correction that this record keeps in force.
+    pub fn uncited_correction(&self) -> Option<UncitedCorrection> {
+        self.read_public(Record::UNCITED_CORRECTION)
+    }
+
+    /// The action that remembers a lease which the ledger's state is about to forget.
+    pub fn of_replaced_lease(point: PointId, lease: Lease) -> Action {
+        Record::action(Audience::Everyone, Record::REPLACED_LEASE, &(point, lease))
+    }
+
+    /// The replaced lease in this record.
+    pub fn replaced_lease(&self) -> Option<(PointId, Lease)> {
+        self.read_public(Record::REPLACED_LEASE)
+    }
+
     /// The actions that record a correction's inputs, in order.
     pub fn of_correction(inputs: &[u8]) -> Vec<Action> {
         let (evidence, count) = (sha256(&[inputs]), inputs.len().div_ceil(PART_BYTES));

@@ -87,16 +87,17 @@ impl Rehearsal {
     /// # Errors
     /// The rejection of the action, or of its first rejected item.
     pub fn apply(&mut self, role: Role, action: Action) -> Result<(), Rejection> {
+        self.reopen();
+        self.0.perform_unsigned(role, action)
+    }
+
+    /// Reopens a locked month, unless its close has begun.
+    pub fn reopen(&mut self) {
         let state = self.0.state_mut();
-        if state
-            .billing
-            .lock
-            .get(&())
-            .is_some_and(|lock| state.clock().time < lock.closes_at)
-        {
+        let lock = state.billing.lock.get(&());
+        if lock.is_some_and(|lock| state.clock().time < lock.closes_at) {
             state.billing.unlock();
         }
-        self.0.perform_unsigned(role, action)
     }
 
     /// Performs an unsigned action as the ledger would at `time`, so a locked month stays locked.

@@ -5,7 +5,7 @@ use wattle_formats::billing::Party;
 use wattle_formats::codec;
 use wattle_formats::hash::{Hash, sha256};
 use wattle_formats::lease::Lease;
-use wattle_formats::record::{AveragePrice, BandNames, DerivedEntry, Record};
+use wattle_formats::record::{AveragePrice, BandNames, DerivedEntry, Record, UncitedCorrection};
 use wattle_formats::registration::{Point, RuleSet, TariffId};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::invoice::MonthPrices;
@@ -28,6 +28,9 @@ pub struct RegisteredLeases {
     /// power factor adjustment and the excess demand charge. It needs edition 7.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub inclusive_from: Option<DeliveryInterval>,
+    /// Leases that were replaced by others with the same start, oldest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub replaced: Vec<(PointId, Lease)>,
 }
 
 impl RegisteredLeases {
@@ -94,6 +97,13 @@ impl Registry {
         self.capacity.as_ref().map_or(&[], |it| &it.derived_entries)
     }
 
+    /// The corrections that no note of their last month cites, oldest first.
+    pub fn uncited_corrections(&self) -> &[UncitedCorrection] {
+        self.capacity
+            .as_ref()
+            .map_or(&[], |it| &it.uncited_corrections)
+    }
+
     /// Whether these details are the seller's latest published ones.
     pub fn has_published(&self, seller: &Party) -> bool {
         self.capacity.as_ref().and_then(|it| it.seller) == Some(digest(seller))
@@ -137,11 +147,18 @@ impl Registry {
             }
             all.push(entry);
         }
+        if let Some(correction) = record.uncited_correction() {
+            self.capacity
+                .get_or_insert_default()
+                .uncited_corrections
+                .push(correction);
+        }
         if let Some(names) = record.band_names() {
             self.capacity.get_or_insert_default().band_names.push(names);
         }
         if let Some(leases) = self.capacity.as_mut().and_then(|it| it.leases.as_mut()) {
             leases.average_prices.extend(record.average_price());
+            leases.replaced.extend(record.replaced_lease());
         }
     }
 }

@@ -186,6 +186,9 @@ pub struct RegisteredCapacity {
     /// The moved readings, and the time-of-use hours that followed a tariff, oldest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub derived_entries: Vec<wattle_formats::record::DerivedEntry>,
+    /// The corrections that no note of their last month cites, oldest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub uncited_corrections: Vec<wattle_formats::record::UncitedCorrection>,
     /// The SHA-256 of the seller's latest published details.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub seller: Option<Hash>,

@@ -8,7 +8,7 @@ use wattle_formats::rejection::Rejection;
 use wattle_reports::payment;
 
 use super::{Form, InputKind, Review, rejected, task};
-use crate::plan::{Plan, Refusal};
+use crate::plan::{DoubtCode, Plan, Refusal};
 use crate::review::{self, Reviewed};
 use crate::{Fields, Park, Records};
 
@@ -186,7 +186,8 @@ pub(super) fn defer(
         return None;
     }
     // Only a list skips what is already done when it is planned again.
-    let count = if name == "list" { allowed } else { 0 };
+    let is_divisible = name == "list" && !review.codes.contains(&DoubtCode::ValuesDiffer);
+    let count = if is_divisible { allowed } else { 0 };
     review.actions.truncate(count);
     review.actions.push(request.clone());
     review.is_waiting = true;

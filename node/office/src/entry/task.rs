@@ -6,6 +6,7 @@
 mod account;
 mod list;
 mod meter;
+mod sheet;
 mod tenancy;
 
 use tr::tr;
@@ -19,11 +20,13 @@ use super::checked::Submission;
 #[allow(deprecated)]
 pub use super::compat::{delegate, reopen, task_form as form};
 use super::{CheckedForm, Form, Input, InputKind, tariff, text};
+use crate::checklist::Month;
 use crate::plan::correction::Correction;
-use crate::plan::tenants::{FIELDS, dated};
+use crate::plan::tenants::{COLUMNS, dated};
 use crate::plan::{Plan, Refusal};
 use crate::{Fields, Park, Records, directory};
 pub use list::list_fields;
+pub(crate) use sheet::sheet_request;
 
 /// A form in the making.
 struct Task<'a> {
@@ -49,6 +52,8 @@ pub fn check(fields: &Fields, park: Park<'_>, records: &mut dyn Records) -> Opti
         "tenant" => list::tenant(task),
         "details" => list::details(task),
         "list" => Ok(list::list(task)),
+        "sheet" => Ok(sheet::sheet(task)),
+        "utility-bill" => return utility_bill(task),
         "move-out" => tenancy::move_out(task),
         "lease" => tenancy::lease(task),
         "prices" => Ok(prices(task)?),
@@ -86,13 +91,13 @@ pub fn check_request(request: &Request, park: Park<'_>, records: &mut dyn Record
 
 /// Whether a waiting form changes what is billed for an interval, or for an earlier one.
 pub(crate) fn starts_by(request: &Request, last: DeliveryInterval, park: Park<'_>) -> bool {
-    if ["details", "credit", "payout", "note"].contains(&request.form.as_str()) {
+    if ["details", "credit", "payout", "note", "utility-bill"].contains(&request.form.as_str()) {
         return false;
     }
-    let column = FIELDS.iter().position(|it| it.name == "from");
+    let column = COLUMNS.iter().position(|it| it.name == "from");
     let start = |(name, value): &(String, String)| match name.as_str() {
         "month" => Some(moment::of_month(moment::month(value).ok()?, park.offset())?.0),
-        "from" => park.interval(value).ok(),
+        "from" | "since" => park.interval(value).ok(),
         // A reading at the start of a month closes the month before.
         "at" => Some(park.interval(value).ok()?.minus(1)),
         _ if name.starts_with("row") => {
@@ -113,6 +118,19 @@ pub(crate) fn starts_by(request: &Request, last: DeliveryInterval, park: Park<'_
 /// The office that signs an action.
 pub fn signer(action: &Action) -> Role {
     crate::review::office(action).unwrap_or(Role::Registrar)
+}
+
+/// A closed month's utility bill, whose notes wait for a signature.
+fn utility_bill(task: Task<'_>) -> Option<CheckedForm> {
+    let (status, closed) = (task.records.billing()?, task.records.closed_months());
+    let month = Month::select(task.fields.parse("month"), &status, &closed, task.park);
+    Some(super::utility_bill::check(
+        month,
+        &status,
+        task.fields,
+        task.park,
+        task.records,
+    ))
 }
 
 /// Next month's prices, or those of the month in the field `month`.
@@ -274,7 +292,7 @@ impl<'a> Task<'a> {
 
 /// Work that a command signs. Each value is joined to its flag, so that no text can become an
 /// option.
-fn command(plan: Plan, words: &str, flags: &[(&str, String)]) -> Submission {
+pub(super) fn command(plan: Plan, words: &str, flags: &[(&str, String)]) -> Submission {
     let flags = flags
         .iter()
         .map(|(name, value)| format!("--{name}={value}"));

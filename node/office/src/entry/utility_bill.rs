@@ -1,10 +1,13 @@
 //! The utility's bill to the park, or its correction.
 
-use crate::plan::Plan;
-use crate::plan::utility_bill::{UtilityBillRequest, facts, item_labels, record};
+use super::checked::Submission;
+use super::task::command;
+use crate::plan::utility_bill::{UtilityBillRequest, facts, item_labels, late_reason, record};
 use tr::tr;
 use wattle_client::api::BillingStatus;
+use wattle_formats::bill::{LineKind, Note};
 use wattle_formats::billing::UtilityBill;
+use wattle_market::units::Money;
 use wattle_words::shown;
 
 use super::{CheckedForm, Form, Input, InputKind, frozen, kwh, rejected, text, typed, yuan};
@@ -48,6 +51,7 @@ pub fn check(
         .unwrap_or_default()
         .map(|it| it.map(|it| tr!("Main meter: {}", shown::kwh(it.0.into()))));
     form.inputs = vec![
+        Input::hidden("form", "utility-bill"),
         Input::hidden("month", month.month),
         Input::new(
             "reference",
@@ -81,6 +85,22 @@ pub fn check(
                 .value((amount.0 != 0).then(|| typed(amount.0, 9))),
         );
     }
+    let mut formulas = park
+        .registry
+        .leases()
+        .into_iter()
+        .flat_map(|it| &it.average_prices);
+    let energy_charge = Input::new(
+        "energy_charge",
+        InputKind::Number,
+        tr!("Charges for energy, CNY"),
+    )
+    .optional();
+    form.inputs.extend(
+        formulas
+            .any(|it| it.is_energy_only)
+            .then_some(energy_charge),
+    );
     form.inputs.extend(old.map(|_| Input::reason()));
     form.submit(fields, (park, records), |form, records| {
         plan(form, month, status, park, records)
@@ -93,7 +113,7 @@ fn plan(
     status: &BillingStatus,
     park: Park<'_>,
     records: &mut dyn Records,
-) -> Result<Plan, String> {
+) -> Result<Submission, String> {
     let bill = UtilityBill {
         imported: form.required("imported", kwh)?,
         exported: form.optional("exported", kwh)?.unwrap_or_default(),
@@ -110,5 +130,39 @@ fn plan(
         .utility_bill()
         .map(|_| form.required("reason", text))
         .transpose()?;
-    Ok(record(&request, status, park, records))
+    request.energy_charge = form.optional("energy_charge", yuan)?;
+    let mut plan = record(&request, status, park, records);
+    let reason = request.reason.clone().unwrap_or_else(late_reason);
+    let calculated = request
+        .correction(records)
+        .and_then(|it| records.correction(&it, &reason));
+    // A bill that cannot be recalculated is recorded all the same.
+    let calculated = calculated
+        .and_then(Result::ok)
+        .filter(|it| it.notes.iter().any(is_more_than_refund));
+    let Some(calculated) = calculated else {
+        return Ok(plan.into());
+    };
+    plan.append(calculated.plan);
+    let (bill, money) = (&request.bill, |it: Money| typed(it.0, 9));
+    let mut flags = vec![
+        ("month", request.month.to_string()),
+        ("imported", format!("{}Wh", bill.imported.0)),
+        ("exported", format!("{}Wh", bill.exported.0)),
+        ("amount", money(bill.amount)),
+        ("reference", bill.reference.clone()),
+        ("reason", reason),
+        ("replace", "new".to_owned()),
+    ];
+    let items = request.items.into_iter().chain([request.energy_charge]);
+    let items = ["power-factor", "overrun", "exports", "energy-charge"]
+        .into_iter()
+        .zip(items);
+    flags.extend(items.filter_map(|(name, amount)| Some((name, money(amount?)))));
+    Ok(command(plan, "treasurer bill record", &flags))
+}
+
+/// The ledger recalculates the resale cap's refunds by itself.
+fn is_more_than_refund(note: &Note) -> bool {
+    note.lines.iter().any(|it| it.kind != LineKind::CapRefund)
 }

@@ -1,8 +1,8 @@
 //! The correction of a wrong input, in closed and open months.
 //!
-//! The caller hands over each closed month as it was locked. [`Correction`] applies the corrected
-//! input to it, and `Pricing` compares the resulting bills with what was charged. The open months
-//! get the same actions, signed.
+//! The caller hands over each closed month as it was locked. The same planners run on a copy of it
+//! and on the open months. `Pricing` compares the corrected bills of a closed month with what was
+//! charged, and records the actions that it applied. The open months' actions are signed.
 
 #[cfg(feature = "correction")]
 mod actions;
@@ -15,16 +15,28 @@ mod open_months;
 mod pricing;
 #[cfg(feature = "correction")]
 mod reach;
+mod recorded;
+#[cfg(feature = "correction")]
+mod request;
+#[cfg(feature = "correction")]
+mod tenancy;
+#[cfg(feature = "correction")]
+mod working_copy;
 
 #[cfg(feature = "correction")]
+pub(crate) use archive::calculate_open;
+#[cfg(feature = "correction")]
 pub use archive::{Archive, Earlier, calculate};
-pub use input::{Correction, Input};
+pub use input::{Correction, Input, LateBill, SetupChange, Tenancy};
 #[cfg(feature = "correction")]
 pub use pricing::Pricing;
+pub use recorded::RecordedActions;
 
 use tr::tr;
 use wattle_formats::bill::{LineKind, Note};
+use wattle_formats::event::Action;
 use wattle_formats::hash::Hash;
+use wattle_formats::record::UncitedCorrection;
 use wattle_market::interval::DeliveryInterval;
 
 use super::{Doubt, DoubtCode, Plan};
@@ -36,6 +48,23 @@ pub fn sequence<'a>(notes: impl IntoIterator<Item = &'a Note>) -> Vec<Hash> {
     let mut all: Vec<Hash> = all.filter(|hash| *hash != Hash::ZERO).collect();
     all.dedup();
     all
+}
+
+/// The evidence of the corrections that are in force, in order. `all` also has the reversed notes.
+pub fn in_force(standing: &[&Note], all: &[&Note], uncited: &[UncitedCorrection]) -> Vec<Hash> {
+    let mut hashes = sequence(standing.iter().copied());
+    let mut unanchored = 0;
+    for it in uncited {
+        let cites = |notes: &[&Note]| notes.iter().any(|note| note.evidence == it.evidence);
+        let is_reversed = cites(all) && !cites(&super::note::standing(all.iter().copied()));
+        if is_reversed || hashes.contains(&it.evidence) {
+            continue;
+        }
+        let anchor = hashes.iter().rposition(|hash| Some(*hash) == it.after);
+        hashes.insert(anchor.map_or(unanchored, |at| at + 1), it.evidence);
+        unanchored += usize::from(anchor.is_none_or(|at| at < unanchored));
+    }
+    hashes
 }
 
 /// Asks before a correction builds on notes that only one key has signed.
@@ -76,4 +105,15 @@ pub struct CorrectionPlan {
     pub open_from: Option<DeliveryInterval>,
     /// The inputs, whose hash the notes cite. They are recorded before the notes.
     pub evidence: Vec<u8>,
+    /// The record that keeps the correction in force, if no note of its last month cites it.
+    pub marker: Option<Action>,
+    /// Whether each part of [`Input::Several`], or else the one input, changes anything.
+    pub(crate) effective: Vec<bool>,
+}
+
+impl CorrectionPlan {
+    /// Whether the evidence must be recorded.
+    pub fn needs_evidence(&self) -> bool {
+        !self.notes.is_empty() || self.marker.is_some()
+    }
 }

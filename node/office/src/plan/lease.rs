@@ -59,17 +59,55 @@ pub struct LeaseChange {
     pub fee: Option<Money>,
     /// The loss uplift, in basis points.
     pub loss_bp: Option<u32>,
+    /// The terms that return to the park's.
+    #[serde(default, skip_serializing_if = "Cleared::is_empty")]
+    pub(crate) cleared: Cleared,
+}
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Cleared {
+    pub(crate) demand_price: bool,
+    pub(crate) fee: bool,
+    pub(crate) loss_bp: bool,
+}
+
+impl Cleared {
+    fn is_empty(&self) -> bool {
+        *self == Cleared::default()
+    }
+}
+
+/// How a lease prices energy. A uniform tariff that no point is registered with is a fixed price.
+pub(crate) fn pricing_of(lease: &Lease, registry: &Registry, at: DeliveryInterval) -> LeasePricing {
+    let formula = registry.leases().and_then(|it| it.average(lease.tariff));
+    let is_own = registry
+        .points
+        .iter()
+        .all(|it| it.point.tariff != lease.tariff);
+    let fixed = wattle_reports::leases::fixed_price(lease.tariff, registry, at).filter(|_| is_own);
+    let own = formula
+        .map(|it| LeasePricing::Average(it.uplift_bp))
+        .or(fixed.map(LeasePricing::Fixed));
+    own.unwrap_or(LeasePricing::Tariff(lease.tariff))
 }
 
 impl LeaseChange {
     /// Removes the zeros with which a fixed or average price included demand and losses, if this
-    /// change replaces that price by a tariff.
-    pub(super) fn without_inclusions(&self, mut lease: Lease, has_own_price: bool) -> Lease {
+    /// change replaces that price by a tariff. It also removes the cleared terms.
+    fn without_inclusions(&self, mut lease: Lease, has_own_price: bool) -> Lease {
         let leaves = matches!(self.pricing, Some(LeasePricing::Tariff(id)) if id != lease.tariff);
         if has_own_price && leaves {
             lease.demand_price = lease.demand_price.filter(|price| *price > 0);
             lease.loss_bp = lease.loss_bp.filter(|loss| *loss > 0);
         }
+        let included = Some(0).filter(|_| has_own_price && !leaves);
+        if self.cleared.demand_price {
+            lease.demand_price = included.map(i64::from);
+        }
+        if self.cleared.loss_bp {
+            lease.loss_bp = included;
+        }
+        lease.fee = lease.fee.filter(|_| !self.cleared.fee);
         lease
     }
 
@@ -159,12 +197,16 @@ impl<'a> LeasePlanner<'a> {
                 describe(&new, price, (registry, from))
             ),
         );
+        let versions = registry.leases().map_or(&[][..], |it| &it.versions);
+        // An outdated tenant list is recognized by the terms that were replaced.
+        if versions.iter().any(|it| (it.0, it.1) == (point.id, from)) {
+            plan.actions.push(Record::of_replaced_lease(point.id, old));
+        }
         plan.actions.push(Action::SetLease {
             point: point.id,
             from,
             lease,
         });
-        let versions = registry.leases().map_or(&[][..], |it| &it.versions);
         let mut later = versions.iter().filter(|it| it.0 == point.id && it.1 > from);
         plan.notes.extend(later.next().map(|(_, at, _)| {
             tr!(
@@ -196,12 +238,8 @@ impl<'a> LeasePlanner<'a> {
         change.pricing = change
             .pricing
             .or(formula.map(|it| LeasePricing::Average(it.uplift_bp)));
-        let has_own_price = wattle_reports::leases::fixed_price(old.tariff, registry, from)
-            .is_some()
-            && registry
-                .points
-                .iter()
-                .all(|it| it.point.tariff != old.tariff);
+        let has_own_price = old.tariff != point.tariff
+            && !matches!(pricing_of(&old, registry, from), LeasePricing::Tariff(_));
         let kept = change.without_inclusions(old, has_own_price);
         let mut lease = change.applied(kept, old.tariff, shares_capacity);
         let pays_demand = shares_capacity || lease.demand_price != Some(0);

@@ -1,13 +1,15 @@
 //! Tenants, keys, points, meters, leases and opening balances from a tenant list. A list can be
-//! planned again at any time, and then yields only what is still missing.
+//! planned again at any time, and then yields what is still missing and what differs.
 
 mod columns;
+mod differences;
+mod download;
 mod registrations;
 mod terms;
 
 use tr::tr;
 use unicode_normalization::UnicodeNormalization as _;
-use wattle_client::api::MeterRegisters;
+use wattle_client::api::{BillingStatus, MeterRegisters, MonthState};
 use wattle_files::ListRow;
 use wattle_formats::event::Action;
 use wattle_formats::keys::PublicKey;
@@ -15,13 +17,16 @@ use wattle_formats::limits::REGISTRATIONS_MAX;
 use wattle_formats::metering::BillingRead;
 use wattle_formats::registration::{MeterId, Participant, ParticipantId, Registration, Role};
 use wattle_market::interval::DeliveryInterval;
+use wattle_market::units::Money;
 use wattle_reports::account::Customer;
 
+use super::replacement::{Difference, Replace};
 use super::{Doubt, Refusal};
-use crate::Park;
-pub use columns::FIELDS;
+use crate::{Park, Period};
 use columns::Line;
 pub(crate) use columns::heading;
+pub use columns::{COLUMNS, FIELDS};
+pub use download::current;
 
 /// What the planner needs besides the list and the registry.
 pub trait Sources {
@@ -33,6 +38,10 @@ pub trait Sources {
     fn generate(&mut self, role: Role) -> Option<PublicKey>;
     /// A registered participant's account.
     fn account(&mut self, id: ParticipantId) -> Option<Customer>;
+    /// A meter's values in a period.
+    fn registers(&mut self, _meter: MeterId, _period: Period) -> Option<MeterRegisters> {
+        None
+    }
 }
 
 /// When new points and meters start.
@@ -45,6 +54,15 @@ pub struct Start {
     pub next_open: DeliveryInterval,
     /// The reason for a start before that. Without one, such a date is refused.
     pub reason: Option<String>,
+    /// From when a differing ratio or lease applies, unless from the oldest open month.
+    pub changes_from: Option<DeliveryInterval>,
+    /// The reason that the user gave, which a late change of an opening balance needs.
+    pub stated_reason: Option<String>,
+    /// Whether details and balances return to values that were corrected before.
+    pub replace: Replace,
+    /// The start of the oldest month that is not closed, and of the oldest that is not locked.
+    unclosed: DeliveryInterval,
+    unlocked: DeliveryInterval,
 }
 
 impl Start {
@@ -54,7 +72,22 @@ impl Start {
             default,
             next_open,
             reason: None,
+            changes_from: None,
+            stated_reason: None,
+            replace: Replace::Nothing,
+            unclosed: DeliveryInterval(0),
+            unlocked: DeliveryInterval(0),
         }
+    }
+
+    /// Takes note of the months that are closed or locked.
+    pub fn observe(&mut self, status: &BillingStatus) {
+        let unlocked = status
+            .months
+            .iter()
+            .find(|it| it.state != MonthState::Locked);
+        self.unclosed = status.months.first().map_or(self.unclosed, |it| it.first);
+        self.unlocked = unlocked.map_or(self.unclosed, |it| it.first);
     }
 }
 
@@ -76,6 +109,26 @@ pub struct ListPlan {
     pub warnings: Vec<String>,
     /// Doubts about the leases.
     pub doubts: Vec<Doubt>,
+    /// The cells that differ from the registry, in the order in which they are applied.
+    pub differences: Vec<Difference>,
+    /// The details and balances that were left out, because they were corrected before.
+    pub outdated: Vec<String>,
+    /// Since when a differing ratio or lease has applied, if closed months keep it.
+    pub kept_since: Option<DeliveryInterval>,
+    /// The sums of the list's opening debts and of its opening credits, if it has any.
+    pub opening_totals: Option<(Money, Money)>,
+}
+
+impl ListPlan {
+    /// The line of a preview that totals the opening balances.
+    pub fn totals(&self) -> Option<(String, String)> {
+        let (debts, credits) = self.opening_totals?;
+        let [debts, credits] = [debts, credits].map(wattle_words::shown::amount);
+        Some((
+            tr!("Opening balances in the list"),
+            tr!("debts of {0}, credits of {1}", debts, credits),
+        ))
+    }
 }
 
 /// One step, with the line that asks for it.
@@ -103,7 +156,7 @@ impl Planned {
     }
 }
 
-/// Plans the rows of a list, whose cells are in the order of [`FIELDS`].
+/// Plans the rows of a list, whose cells are in the order of [`COLUMNS`].
 pub fn plan(
     rows: &[ListRow],
     start: &Start,
@@ -123,15 +176,24 @@ pub fn plan(
     let lines = Line::all(rows, &|text| sources.time(text))?;
     let mut work = registrations::plan(&lines, park.registry, start, sources)?;
     work.plan.has_main_meter = lines.iter().any(|line| line.is_main);
-    terms::plan_details(&mut work, park, sources);
-    terms::plan_leases(&mut work, park)?;
-    terms::plan_balances(&mut work, park, sources);
+    terms::plan_details(&mut work, start, park, sources);
+    terms::plan_leases(&mut work, start, park)?;
+    terms::plan_ends(&mut work, &lines, start);
+    terms::plan_balances(&mut work, start, park, sources)?;
+    if park.allows_backdating() {
+        differences::find(&mut work, &lines, (start, park), sources)?;
+    }
     if let Some(reason) = &start.reason {
         for item in &mut work.plan.planned {
             item.action = dated(item.action.clone(), reason, start.next_open);
         }
     }
     Ok(work.plan)
+}
+
+/// The reason that is recorded for a list's differences if the user gives none.
+pub fn correction_reason() -> String {
+    tr!("the tenant list was corrected")
 }
 
 /// Backdates an action if it starts before the first open interval.

@@ -11,6 +11,7 @@ use wattle_market::interval::LocalMonth;
 use wattle_market::units::{Money, Price, WattHours};
 use wattle_words::{moment::of_month, shown};
 
+use super::correction::{Correction, Input, LateBill};
 use super::{Doubt, DoubtCode, Plan};
 use crate::utility_bill::{items, unallocated};
 use crate::{Park, Records};
@@ -54,6 +55,33 @@ impl UtilityBillRequest {
             energy_charge: None,
             reason: None,
         }
+    }
+
+    /// The correction that settles a closed month at this bill.
+    pub fn correction(&self, records: &dyn Records) -> Option<Correction> {
+        let closed = records
+            .closed_months()
+            .into_iter()
+            .find(|it| it.month == self.month)?;
+        let late = LateBill {
+            month: self.month,
+            bill: self.bill.clone(),
+            items: self.items,
+            energy_charge: self.energy_charge,
+        };
+        Some(Correction::new(closed.first, None, Input::Bill(late)))
+    }
+
+    /// A closed month's adjustment and excess demand charge are replaced by its correction alone.
+    fn signable(&self, status: &BillingStatus, records: &dyn Records) -> UtilityBillRequest {
+        let mut request = self.clone();
+        if self.reason.is_some()
+            && status.months.iter().all(|it| it.month != self.month)
+            && self.correction(records).is_some()
+        {
+            request.items = [None, None, self.items[2]];
+        }
+        request
     }
 }
 
@@ -117,12 +145,13 @@ pub fn record(
         plan.preview
             .extend(amount.map(|it| (label, shown::yuan(it.0.into()))));
     }
-    plan.actions.extend(
-        request
-            .reason
-            .as_ref()
-            .map(|reason| reversal(month, reason)),
-    );
+    let request = &request.signable(status, records);
+    let reason = request
+        .reason
+        .as_ref()
+        .filter(|_| recorded(month, status, records).is_some());
+    plan.actions
+        .extend(reason.map(|reason| reversal(month, reason)));
     plan.actions
         .extend(assessment(request, (status, &records.closed_months()), park).changed_items);
     plan.actions.push(Action::RecordUtilityBill { month, bill });
@@ -137,6 +166,29 @@ pub fn record(
         ));
     }
     plan
+}
+
+/// The reason that is recorded if the user gives none.
+pub fn late_reason() -> String {
+    tr!("the utility bill was entered again")
+}
+
+/// The bill that a month has.
+pub fn recorded(
+    month: LocalMonth,
+    status: &BillingStatus,
+    records: &dyn Records,
+) -> Option<UtilityBill> {
+    match status.months.iter().find(|it| it.month == month) {
+        Some(unclosed) => unclosed.utility_bill.clone(),
+        None => {
+            records
+                .closed_months()
+                .into_iter()
+                .find(|it| it.month == month)?
+                .bill
+        }
+    }
 }
 
 /// Assesses a bill as if the one that it replaces were already reversed.

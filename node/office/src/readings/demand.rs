@@ -112,7 +112,9 @@ impl Status {
         match self {
             Status::Entered => Ok(tr!("would be entered")),
             Status::Known => Ok(tr!("already entered")),
-            Status::Unneeded => Ok(tr!("ignored because the month is closed or fully measured")),
+            Status::Unneeded => Ok(tr!(
+                "not entered as new, because the month is closed or fully measured"
+            )),
             Status::Differs => Err(tr!("another value was entered earlier")),
             Status::Shared => Err(tr!(
                 "the point has several meters, a sub-meter or a change of tenant"

@@ -28,6 +28,7 @@ pub fn find(all: &[Series], mapping: &Mapping, registry: &Registry) -> Vec<Optio
             .or_else(|| saved(series, mapping))
             .or_else(|| by_asset(series, registry, &kinds))
             .or_else(|| numbered(series, &kinds))
+            .or_else(|| by_tenant(series, registry, &kinds))
     };
     all.iter().map(find).collect()
 }
@@ -224,7 +225,12 @@ fn by_asset(
         .flatten();
     names.find_map(|name| {
         let named = meters.iter().filter(|meter| {
-            let setup = meter.setups.iter().rfind(|(from, _)| *from <= at);
+            // A forgotten tenant's meter has readings from before its registration.
+            let setup = meter
+                .setups
+                .iter()
+                .rfind(|(from, _)| *from <= at)
+                .or(meter.setups.first());
             setup.is_some_and(|(_, setup)| setup.asset.as_ref() == Some(name))
         });
         let mut named: Vec<MeterId> = named.map(|meter| meter.meter).collect();
@@ -233,6 +239,41 @@ fn by_asset(
         }
         named.pop().filter(|_| named.is_empty())
     })
+}
+
+/// The only meter of the tenant whom a series names, if it names no meter.
+fn by_tenant(
+    series: &Series,
+    registry: &Registry,
+    kinds: &Map<MeterId, MeterKind>,
+) -> Option<MeterId> {
+    let name = series
+        .participant
+        .as_deref()
+        .filter(|_| series.meter.is_none() && series.asset.is_none())?;
+    let tenant = registry
+        .participants
+        .iter()
+        .find(|it| it.name.to_lowercase() == name.trim().to_lowercase())?;
+    let own = Vec::from_iter(
+        registry
+            .points
+            .iter()
+            .filter(|it| it.point.participant == tenant.id)
+            .map(|it| it.point.id),
+    );
+    let at = series.values.readings().last()?;
+    let mut meters = registry.billing.as_ref()?.meters.iter().filter(|it| {
+        // A reading at a handover concerns the tenants on both sides of it.
+        [at, at.next()]
+            .iter()
+            .any(|at| it.point(*at).is_some_and(|id| own.contains(&id)))
+            && kinds.get(&it.meter).copied().map(is_use) == Some(series.kind.is_none_or(is_use))
+    });
+    meters
+        .next()
+        .map(|it| it.meter)
+        .filter(|_| meters.next().is_none())
 }
 
 /// A name that is a meter's id, as `12` or `meter 12`, unless the meter measures the other

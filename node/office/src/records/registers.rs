@@ -52,6 +52,8 @@ fn open_from(state: &State, now: DeliveryInterval) -> DeliveryInterval {
     let oldest = now
         .minus(READING_AGE_INTERVALS_MAX)
         .min(state.billing.first_unlocked());
+    // Nothing before the park's start is open.
+    let oldest = oldest.max(state.registry.first_interval()).min(now);
     let is_closed =
         |at: &DeliveryInterval| state.rules_at(*at).has_final_run() && state.is_past_last_run(*at);
     let mut all = (oldest.0..now.0).map(DeliveryInterval);

@@ -6,6 +6,7 @@ use wattle_client::api::{
     RegisteredNode, RegisteredPoint, RegisteredSpot, RegisteredSpotTerms, RegisteredTariff,
     RegisteredTerms, Registry,
 };
+use wattle_formats::lease::NO_END;
 use wattle_formats::limits::ORDER_HORIZON_INTERVALS;
 use wattle_formats::nodes::NodeRecord;
 use wattle_formats::record::Record;
@@ -183,7 +184,7 @@ pub fn point_of(state: &State, point: &Point) -> RegisteredPoint {
         bid_limit: instruction.bid_limit,
         retail: registry.point_terms(point, gate).map(|terms| terms.retail),
         scheduled: schedules.entry(point.id, gate, offset).cloned(),
-        until: registry.tenancy().end(point.id),
+        until: registry.tenancy().end(point.id).filter(|it| *it < NO_END),
     }
 }
 

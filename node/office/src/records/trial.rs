@@ -70,7 +70,7 @@ pub fn trial(
 }
 
 /// The registry of a ledger on which some actions were rehearsed. A state keeps no records.
-fn registry_after(ledger: &Ledger, actions: &[Action], before: &Registry) -> Registry {
+pub(crate) fn registry_after(ledger: &Ledger, actions: &[Action], before: &Registry) -> Registry {
     let mut registry = registry_of(ledger, [].into_iter(), Extent::default());
     registry.copy_records(before);
     for action in actions {

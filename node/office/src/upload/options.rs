@@ -9,7 +9,7 @@ use super::Kind;
 use super::question::Question;
 use crate::Fields;
 use crate::directory::kind_name;
-use crate::plan::tenants::{FIELDS, heading};
+use crate::plan::tenants::{COLUMNS, heading};
 
 /// The parts of an option that the user fills in, with the text on either side.
 const PLACEHOLDERS: [(&str, &str, &str); 6] = [
@@ -50,7 +50,7 @@ impl Kind {
             }
             Kind::Tenants => "ignore",
         };
-        let listed = FIELDS.iter().filter(move |_| self == Kind::Tenants);
+        let listed = COLUMNS.iter().filter(move |_| self == Kind::Tenants);
         all.split(' ').chain(listed.map(|it| it.name))
     }
 }
@@ -172,6 +172,9 @@ fn switch_name(option: &str) -> Option<String> {
 
 /// Describes the role of a column.
 pub fn role_name(role: &str) -> String {
+    if let Some((role, factor)) = role.rsplit_once('*') {
+        return format!("{} × {factor}", role_name(role));
+    }
     match role {
         "ignore" => tr!("Do not import"),
         "date" | "time" => tr!("Date or time"),

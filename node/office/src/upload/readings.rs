@@ -9,12 +9,15 @@ use wattle_formats::codec;
 use wattle_formats::event::Action;
 use wattle_formats::limits::EVENT_BYTES_MAX;
 use wattle_formats::registration::{MeterId, Role};
+use wattle_words::shown;
 
 use super::question::Question;
 use super::{Parsed, SKIP, options};
 use crate::entry::rejected;
+use crate::entry::task::sheet_request;
+use crate::plan::replacement::{self, Difference, Replacement};
 use crate::readings::meters::{Claims, Mapping, check_identity, drop_idle_exports, find};
-use crate::readings::{Cause, Counts, Import, Problem, demand};
+use crate::readings::{self, Cause, Counts, Import, Problem, demand};
 use crate::{Fields, Park, Period, Records, review};
 
 /// Room for an event's header and signature.
@@ -172,25 +175,18 @@ impl Planner<'_> {
             self.park,
             self.records,
         )?;
-        let mut planned = import.plan(&known, &[])?;
+        let planned = import.plan(&known, &[])?;
         (row.counts, row.notes) = (planned.counts, planned.notes);
         (row.energy, row.previous) = (preview.usage.map(|it| it.energy_wh), preview.previous);
+        let is_compared = self.replace(row, &import.differences(&known, false, self.records))?;
         for problem in planned.problems {
             match problem.cause {
-                Cause::Differing(_) | Cause::DifferingRegister(..) | Cause::DifferingRange => {
-                    (row.can_keep, row.can_replace) =
-                        (true, matches!(problem.cause, Cause::Differing(_)));
-                    let reason = self
-                        .fields
-                        .get(&format!("reason:{}", row.title))
-                        .filter(|_| row.can_replace);
-                    match (self.fields.get(&format!("keep:{}", row.title)), reason) {
-                        (Some(_), _) => row.notes.push(problem.what),
-                        (None, Some(reason)) => {
-                            self.revise(row, &import, (known.open_from, period.1), reason)?;
-                            planned.events.clear();
-                        }
-                        (None, None) => return Err(problem.into()),
+                Cause::Differing(_) | Cause::OutsideOpenMonths if is_compared => {}
+                Cause::DifferingRegister(..) | Cause::DifferingRange => {
+                    row.can_keep = true;
+                    match self.fields.get(&format!("keep:{}", row.title)) {
+                        Some(_) => row.notes.push(problem.what),
+                        None => return Err(problem.into()),
                     }
                 }
                 Cause::Unconnected(..) if planned.counts.new > 0 => {
@@ -234,33 +230,66 @@ impl Planner<'_> {
         Ok(())
     }
 
-    fn revise(
-        &mut self,
-        row: &mut Row,
-        import: &Import<'_>,
-        open: Period,
-        reason: &str,
-    ) -> Result<(), Question> {
-        let mut file = import.converted()?.unwrap_or_default();
-        file.restrict(open);
-        let period = file
-            .intervals()
-            .min()
-            .zip(file.intervals().max())
-            .ok_or_else(|| Question::of(&crate::entry::frozen()))?;
-        let (action, added, removed) =
-            plan::import::revision(file, period, self.registers(import.meter, period)?, reason);
-        let text = tr!(
-            "{0} values will replace {1} recorded values.",
-            added,
-            removed
-        );
-        if codec::encode(&action).len() + ENVELOPE_BYTES > EVENT_BYTES_MAX {
-            return Err(Question::of(&tr!("Replace one month at a time.")));
+    /// Asks about the values that differ, and plans them once they have a reason. Returns whether
+    /// there was anything to compare.
+    fn replace(&mut self, row: &mut Row, differences: &[Difference]) -> Result<bool, Question> {
+        let answer = |name: &str| self.fields.get(&format!("{name}:{}", row.title));
+        let (is_kept, reason) = (answer("keep").is_some(), answer("reason"));
+        let why = reason.map_or_else(readings::correction_reason, str::to_owned);
+        let Some(calculated) =
+            replacement::calculate(differences, (&[], &why), self.records).transpose()
+        else {
+            return Ok(!differences.is_empty());
+        };
+        (row.can_keep, row.can_replace) = (true, true);
+        if is_kept {
+            row.notes
+                .extend(differences.iter().map(|it| replacement::kept(&it.text)));
+            return Ok(true);
         }
-        self.rehearse(row, action, period)?;
-        row.warnings.push(Question::of(&text));
-        Ok(())
+        let Replacement {
+            correction,
+            overwritten,
+        } = calculated.map_err(|it| Question::of(&it.what))?;
+        row.warnings
+            .extend(overwritten.iter().map(|it| Question::of(it)));
+        if differences.iter().any(|it| it.is_outdated) {
+            row.warnings.push(Question::of(&tr!(
+                "This value was corrected before, so the file may be outdated."
+            )));
+        }
+        for note in &correction.notes {
+            let name = self.park.name(note.participant).unwrap_or_default();
+            row.notes.push(tr!(
+                "Note to {0} for {1}: {2}",
+                name,
+                note.month,
+                shown::amount(note.total())
+            ));
+        }
+        if let Some(obstacle) = correction.plan.obstacle {
+            return Err(Question::of(&obstacle.rule.map_or(obstacle.what, rejected)));
+        }
+        if reason.is_none() {
+            return Err(Question::of(&tr!(
+                "The file differs from the recorded values."
+            )));
+        }
+        let too_large = || Question::of(&tr!("Replace one month at a time."));
+        let mut actions = correction.plan.actions;
+        if !correction.notes.is_empty() || correction.marker.is_some() {
+            actions = vec![sheet_request(differences, &why, self.park).ok_or_else(too_large)?];
+            row.notes
+                .push(tr!("The month is closed, so this waits for a signature."));
+        }
+        for action in actions {
+            if codec::encode(&action).len() + ENVELOPE_BYTES > EVENT_BYTES_MAX {
+                return Err(too_large());
+            }
+            let (first, last) = row.period.unwrap_or_default();
+            self.rehearse(row, action, (first.minus(1), last.minus(1)))?;
+        }
+        Ok(true)
     }
 
     fn add_demand(
@@ -271,7 +300,11 @@ impl Planner<'_> {
     ) -> Result<(), Question> {
         let entries =
             plan::demand::of_registers(demand::registers(series), meter, self.park, self.records);
-        for DemandEntry { demand, action, .. } in entries {
+        let is_answered = row.can_keep;
+        for DemandEntry { demand, action, .. } in entries
+            .into_iter()
+            .filter(|it| it.action.is_some() || !is_answered)
+        {
             if let Some(action) = action {
                 self.rehearse(row, action, demand.period)?;
             }

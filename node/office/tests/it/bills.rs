@@ -4,6 +4,7 @@
 
 mod clerk;
 mod model;
+mod twin;
 
 pub(crate) use clerk::time_of_use;
 
@@ -39,9 +40,18 @@ fn seeds() -> Range<u64> {
 
 #[test]
 fn random_parks_are_billed_as_their_leases_say() {
+    for_each_park(|park, _| run(park));
+}
+
+#[test]
+fn the_true_files_correct_a_park_that_made_mistakes() {
+    for_each_park(twin::run);
+}
+
+fn for_each_park(run: impl Fn(&Park, u64)) {
     let failed = seeds().filter(|seed| {
         let park = Park::random(*seed);
-        let has_failed = catch_unwind(AssertUnwindSafe(|| run(&park))).is_err();
+        let has_failed = catch_unwind(AssertUnwindSafe(|| run(&park, *seed))).is_err();
         if has_failed {
             println!("WATTLE_BILL_SEEDS={seed}..{}\n{park}", seed + 1);
         }
@@ -86,7 +96,7 @@ fn the_other_pairs_are_refused_with_their_cause() {
 }
 
 fn run(park: &Park) {
-    let mut clerk = Clerk::found(park);
+    let mut clerk = Clerk::found(park, &[]);
     for (index, name) in NAMES.into_iter().enumerate().take(MONTHS) {
         clerk.enter_month(index);
         let missing = clerk

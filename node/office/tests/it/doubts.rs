@@ -185,8 +185,7 @@ fn case(code: DoubtCode, is_wrong: bool) -> Option<Reviewed> {
             office.desk().correction(&mill_ratio("8")).1
         }
         PendingCorrection => {
-            let (evidence, first) = office.desk().correction(&mill_ratio("8"));
-            let inputs = wattle_formats::record::Record::of_correction(&evidence);
+            let (inputs, first) = office.desk().correction(&mill_ratio("8"));
             inputs.into_iter().for_each(|it| _ = office.submit(it));
             match is_wrong {
                 true => first
@@ -262,6 +261,13 @@ fn case(code: DoubtCode, is_wrong: bool) -> Option<Reviewed> {
             );
             office.enter_utility_bill("2026-10", &query);
             office.desk().action(Action::SetEdition(INCLUSIVE_LEASES))
+        }
+        ValuesDiffer => {
+            let list = format!(
+                "participant,building,meter,asset,ratio,address\nmill,1,load,MILL,{},Hall 1\n",
+                number(12, 10)
+            );
+            accepted(office.desk().list(&list, ""))
         }
         DemandPaidTwice => {
             office.enter("form=lease&point=2&month=2027-01&demand=40");

@@ -28,9 +28,9 @@ use wattle_market::tariff::Tariff;
 use wattle_market::units::{Money, Price};
 use wattle_office::checklist::Month;
 use wattle_office::entry::{self, CheckedForm, task};
-use wattle_office::plan::correction::{Archive, Correction, Pricing};
+use wattle_office::plan::correction::{Archive, Correction, Earlier, Pricing, in_force};
 use wattle_office::plan::prices::Prices;
-use wattle_office::plan::{Plan, Refusal, approval, derive, note};
+use wattle_office::plan::{Plan, Refusal, approval, derive, note, tenants};
 use wattle_office::records::{LedgerRecords, reconcile_drafts, registry_of, status_of};
 use wattle_office::review::{Reviewed, review};
 use wattle_office::upload::{Kind, Parsed, readings};
@@ -48,7 +48,7 @@ pub(crate) const SHOP: ParticipantId = ParticipantId(2);
 pub(crate) const MILL_METER: MeterId = MeterId(2);
 pub(crate) const SHOP_METER: MeterId = MeterId(3);
 
-const TENANTS: &str = "\
+pub(crate) const TENANTS: &str = "\
 participant,building,connection,meter,asset,register,ratio,mode,profile,bank account
 park-operator,,2MW,main-import,MAIN,0kWh,100,periodic,flat,
 mill,1,600kW,load,MILL,1000kWh,10,periodic,flat,1001
@@ -284,12 +284,42 @@ impl Office {
 
     /// Records the inputs of a correction, and signs its review.
     pub(crate) fn correct(&mut self, correction: &Correction) -> Reviewed {
-        let (evidence, reviewed) = self.desk().correction(correction);
-        Record::of_correction(&evidence)
-            .into_iter()
-            .for_each(|it| _ = self.submit(it));
+        let (records, reviewed) = self.desk().correction(correction);
+        records.into_iter().for_each(|it| _ = self.submit(it));
         self.sign(&reviewed);
         reviewed
+    }
+
+    /// Imports a tenant list on the page, with further fields, and signs it.
+    pub(crate) fn import_list(&mut self, file: &str, query: &str) -> Reviewed {
+        let reviewed = accepted(self.desk().list(file, query));
+        self.sign(&reviewed);
+        reviewed
+    }
+
+    /// Uploads a reading sheet, replaces what differs, and signs whatever then waits.
+    pub(crate) fn replace_readings(&mut self, file: &str) {
+        let desk = self.desk();
+        let reviewed = desk.review(answered(
+            file,
+            &["checked", "reason"],
+            desk.park(),
+            &mut desk.records(),
+        ));
+        self.sign(&reviewed);
+        for action in reviewed.actions() {
+            if let Action::Record(record) = action
+                && let Some(request) = record.request()
+            {
+                let desk = self.desk();
+                let reviewed = accepted(task::check_request(
+                    &request,
+                    desk.park(),
+                    &mut desk.records(),
+                ));
+                self.sign(&reviewed);
+            }
+        }
     }
 
     /// Approves a month, and waits until it is closed.
@@ -334,6 +364,16 @@ impl Office {
 
 /// The plan of a reading sheet whose doubts are confirmed.
 pub(crate) fn uploaded(file: &str, park: Park<'_>, records: &mut dyn Records) -> Plan {
+    answered(file, &["checked"], park, records)
+}
+
+/// The same with an answer in each of these fields of each row.
+pub(crate) fn answered(
+    file: &str,
+    answers: &[&str],
+    park: Park<'_>,
+    records: &mut dyn Records,
+) -> Plan {
     let mut parsed = Parsed::of(
         Kind::Readings,
         format!("\n{file}").as_bytes(),
@@ -343,7 +383,7 @@ pub(crate) fn uploaded(file: &str, park: Park<'_>, records: &mut dyn Records) ->
     let confirmed = parsed
         .series
         .iter()
-        .map(|it| format!("checked:{}", it.title()));
+        .flat_map(|it| answers.iter().map(|name| format!("{name}:{}", it.title())));
     let fields = confirmed.fold(Fields::default(), |all, name| all.with(&name, "on"));
     let rows = readings::preview(&mut parsed, &fields, park, records);
     assert!(!rows.iter().any(readings::Row::needs_decision), "{rows:?}");
@@ -395,6 +435,65 @@ impl Desk<'_> {
         task::check(&submitted(query), self.park(), &mut self.records()).unwrap()
     }
 
+    pub(crate) fn list(&self, file: &str, query: &str) -> CheckedForm {
+        let list = Parsed::of(
+            Kind::Tenants,
+            format!("\n{file}").as_bytes(),
+            UTC_OFFSET_MINUTES,
+        );
+        assert!(list.stop.is_none(), "{:?}", list.stop);
+        let more = Fields::decode(query.as_bytes());
+        let fields = more.prefixed("").fold(
+            task::list_fields(&list.rows, self.park()),
+            |all, (name, it)| all.with(name, it),
+        );
+        task::check(&fields, self.park(), &mut self.records()).unwrap()
+    }
+
+    /// The current tenant list as a file.
+    pub(crate) fn download(&self) -> String {
+        let (sheet, mut file) = (
+            tenants::current(self.park(), &self.records(), &self.customers),
+            Vec::new(),
+        );
+        sheet.write_csv(&mut file).unwrap();
+        String::from_utf8(file).unwrap()
+    }
+
+    /// Asserts that importing a list plans nothing, and returns its remarks.
+    pub(crate) fn assert_unchanged_by(&self, file: &str, query: &str) -> Vec<String> {
+        match self.list(file, query).form.review.unwrap() {
+            Ok(review) => {
+                assert!(review.actions.is_empty(), "{file}\n{:?}", review.facts);
+                review.notes
+            }
+            Err(text) => {
+                assert_eq!(text, "There is nothing new to record.", "{file}");
+                Vec::new()
+            }
+        }
+    }
+
+    /// The notes that the recorded corrections would still need, as `wattle correct check` finds.
+    pub(crate) fn unsettled(&self) -> Vec<Note> {
+        let all = Vec::from_iter(self.notes.iter().map(|it| &it.1));
+        let standing = note::standing(all.iter().copied());
+        let hashes = in_force(&standing, &all, self.registry.uncited_corrections());
+        let earlier = Earlier::of(hashes, &mut |hash| self.inputs(hash));
+        let lines = self.records().billing().unwrap().bill_lines;
+        let mut pricing = Pricing::new(earlier.corrections, self.closed.clone(), lines).of_all();
+        let ledger = self.recalculate(&mut pricing).unwrap().unwrap();
+        pricing.notes(ledger.state(), &standing, ("", Hash::ZERO))
+    }
+
+    pub(crate) fn id(&self, name: &str) -> ParticipantId {
+        self.customers.iter().find(|it| it.name == name).unwrap().id
+    }
+
+    pub(crate) fn notes(&self) -> impl Iterator<Item = &Note> {
+        self.notes.iter().map(|it| &it.1)
+    }
+
     pub(crate) fn task(&self, query: &str) -> Reviewed {
         accepted(self.form(query))
     }
@@ -436,14 +535,17 @@ impl Desk<'_> {
         self.review(uploaded(&file, self.park(), &mut self.records()))
     }
 
-    /// The inputs of a correction, and its review.
-    pub(crate) fn correction(&self, correction: &Correction) -> (Vec<u8>, Reviewed) {
+    /// The records of a correction, and its review.
+    pub(crate) fn correction(&self, correction: &Correction) -> (Vec<Action>, Reviewed) {
         let calculated = self
             .records()
             .correction(correction, "typo")
             .unwrap()
             .unwrap();
-        (calculated.evidence, self.review(calculated.plan))
+        let records = Record::of_correction(&calculated.evidence)
+            .into_iter()
+            .chain(calculated.marker);
+        (records.collect(), self.review(calculated.plan))
     }
 
     pub(crate) fn approval(&self, name: &str) -> Reviewed {

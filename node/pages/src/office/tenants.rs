@@ -61,6 +61,16 @@ pub fn corrections(open: Option<LocalMonth>) -> Content {
     let prices = Fields::default().with("month", open.map(|it| it.to_string()).unwrap_or_default());
     let rows = [
         (
+            "/office/tenants/import".to_owned(),
+            Icon::Building,
+            tr!("Something in the tenant list"),
+        ),
+        (
+            "/office/readings".to_owned(),
+            Icon::Meter,
+            tr!("Something in a reading sheet"),
+        ),
+        (
             "/office/meters".to_owned(),
             Icon::Meter,
             tr!("A reading in an open month"),
@@ -74,7 +84,7 @@ pub fn corrections(open: Option<LocalMonth>) -> Content {
         (
             task("move-out"),
             Icon::Building,
-            tr!("A move-out that was recorded late"),
+            tr!("The date of a move-out"),
         ),
         (task("lease"), Icon::User, tr!("The terms of a lease")),
         (
@@ -108,7 +118,7 @@ fn points<'a>(tenant: &Participant, park: Park<'a>) -> impl Iterator<Item = &'a 
     park.registry
         .points
         .iter()
-        .filter(|it| it.point.participant == tenant.id)
+        .filter(|it| it.point.participant == tenant.id && it.until != Some(it.point.from))
 }
 
 fn account(tenant: &Participant, park: Park<'_>) -> Content {

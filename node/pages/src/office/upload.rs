@@ -42,7 +42,9 @@ pub fn page(fields: &Fields) -> Content {
 /// The page for tenant lists.
 pub fn tenant_page() -> Content {
     let title = tr!("Import a tenant list");
-    let subtitle = tr!("One row for each meter. What is already registered is skipped.");
+    let subtitle = tr!(
+        "One row for each meter. To correct a mistake, import the list again with the right value."
+    );
     let columns = tr!(
         "The usual columns are tenant, building, connection, meter, asset, ratio, register and \
          from. Put units in the cells or the headings."
@@ -51,6 +53,9 @@ pub fn tenant_page() -> Content {
         (ui::heading(&title, &subtitle, html! {}))
         (picker("/office/tenants/preview", &title))
         p.soft { (columns) }
+        p { a href="/office/bills/download?file=tenants.xlsx" download {
+            (tr!("Download the current tenant list"))
+        } }
     };
     super::page(title, body)
 }
@@ -100,11 +105,34 @@ fn tenant_preview(
         ],
         undecided: 0,
         signable: signable.unwrap_or_default(),
-        questions: html! {},
+        questions: differences(fields),
         rows: review.facts.iter().map(row).collect(),
         choices: Vec::new(),
     };
     preview.render(&file, fields)
+}
+
+/// How a list's values replace recorded ones.
+fn differences(fields: &Fields) -> Markup {
+    let choices = [
+        ("", tr!("Replace them, unless they were corrected before")),
+        ("all", tr!("Replace them all")),
+        ("none", tr!("Keep them")),
+    ];
+    let chosen = fields.get("replace").unwrap_or_default();
+    html! {
+        label { (tr!("Recorded values that differ from the list"))
+            select name="replace" { @for (value, label) in choices {
+                option value=(value) selected[value == chosen] { (label) }
+            } }
+        }
+        label { (tr!("Apply changed ratios and terms from"))
+            input type="date" name="since" value=[fields.get("since")];
+            small { (tr!("If empty, they apply from the oldest open month.")) }
+        }
+        label { (tr!("Reason")) input name="reason" value=[fields.get("reason")]; }
+        div { (answers::apply()) }
+    }
 }
 
 /// The message for a file above the size limit.

@@ -7,6 +7,7 @@ use wattle_client::api::{
 };
 use wattle_formats::event::Action;
 use wattle_formats::genesis::Genesis;
+use wattle_formats::lease::NO_END;
 use wattle_formats::record::Audience;
 use wattle_formats::registration::{RuleSet, TariffId};
 use wattle_market::interval::DeliveryInterval;
@@ -67,7 +68,7 @@ pub(super) fn apply(registry: &mut Registry, action: &Action) {
                 .points
                 .iter_mut()
                 .filter(|row| row.point.id == *point);
-            own.for_each(|row| row.until = Some(*from));
+            own.for_each(|row| row.until = Some(*from).filter(|it| *it < NO_END));
         }
         Action::SetTariff {
             tariff: id,

@@ -83,7 +83,7 @@ pub(crate) enum CorrectCommand {
         #[command(flatten)]
         options: CorrectArgs,
     },
-    /// Correct a move-out that was recorded too late, or not at all
+    /// Correct the date of a move-out, or record one in a closed month
     MoveOut {
         /// Metering point ID
         #[arg(long)]
@@ -131,7 +131,7 @@ pub(crate) enum CorrectCommand {
         #[command(flatten)]
         options: CorrectArgs,
     },
-    /// Apply the average price of a utility bill that was recorded after the close
+    /// Apply the average prices of a utility bill that was recorded after the close
     UtilityBill {
         /// Closed month, such as 2026-07
         #[arg(long, value_parser = wattle_words::moment::month)]

@@ -11,10 +11,10 @@ use wattle_formats::entry::Entry;
 use wattle_formats::event::{Action, SignedEvent};
 use wattle_formats::export::Entries;
 use wattle_formats::hash::Hash;
-use wattle_formats::record::Record;
+use wattle_formats::record::{Record, UncitedCorrection};
 use wattle_market::grid_bill::GridLines;
 use wattle_market::interval::LocalMonth;
-use wattle_office::plan::correction::{Earlier, Pricing, sequence};
+use wattle_office::plan::correction::{Earlier, Pricing, in_force};
 use wattle_office::plan::note::standing;
 use wattle_words::document::Document;
 use wattle_words::shown;
@@ -41,6 +41,7 @@ struct CheckResult {
 struct Corrections {
     records: BTreeMap<Hash, Vec<Record>>,
     notes: Vec<Note>,
+    uncited: Vec<UncitedCorrection>,
     months: Vec<ClosedMonth>,
     bill_lines: BTreeMap<LocalMonth, GridLines>,
 }
@@ -61,6 +62,7 @@ impl Corrections {
                     .map(|it| &it.body().action)
                 {
                     Ok(Action::Record(record)) => {
+                        self.uncited.extend(record.uncited_correction());
                         if let Some(evidence) = record.correction_evidence() {
                             self.records
                                 .entry(evidence)
@@ -89,9 +91,10 @@ pub(super) fn run(args: &ExportArgs, output: &mut Output<'_>) -> Result<(), Fail
         log.read(entry.index, entry.entry);
     }
     let all = standing(&log.notes);
-    let earlier = Earlier::of(sequence(all.iter().copied()), &mut |hash| {
-        Record::correction(log.records.get(&hash)?, hash)
-    });
+    let earlier = Earlier::of(
+        in_force(&all, &Vec::from_iter(&log.notes), &log.uncited),
+        &mut |hash| Record::correction(log.records.get(&hash)?, hash),
+    );
     let is_checked =
         |note: &&Note| note.evidence == Hash::ZERO || earlier.evidence.contains(&note.evidence);
     let (notes, manual): (Vec<&Note>, Vec<&Note>) = all.into_iter().partition(is_checked);

@@ -5,56 +5,17 @@ use tr::tr;
 use wattle_client::Client;
 use wattle_formats::hash::sha256;
 use wattle_formats::keys::SigningKey;
-use wattle_formats::record::{CORRECTION_BYTES_MAX, RECORD_EDITION, Record};
+use wattle_formats::record::CORRECTION_BYTES_MAX;
 use wattle_office::plan::correction::sequence;
 
 use crate::client::failure::Failure;
+use crate::client::folder;
 use crate::client::park::Park;
 use crate::client::records::{CORRECTION_FILE_BYTES_MAX, corrections_directory};
-use crate::client::{folder, review};
+use crate::client::replacement::{store, takes_records};
 
 /// The extension of a file that has been recorded in the ledger.
 const IMPORTED: &str = "imported";
-fn takes_records(park: &Park<'_>) -> bool {
-    park.status
-        .edition
-        .is_some_and(|it| it.park >= RECORD_EDITION)
-}
-
-pub(super) fn store(
-    inputs: &[u8],
-    client: &Client,
-    key: &SigningKey,
-    park: &Park<'_>,
-) -> Result<(), Failure> {
-    let hash = sha256(&[inputs]);
-    if takes_records(park) && inputs.len() <= CORRECTION_BYTES_MAX {
-        if client.correction_inputs(hash)?.is_some() {
-            return Ok(());
-        }
-        for part in Record::of_correction(inputs) {
-            park.submit_plain(key, part)?.check()?;
-        }
-        return Ok(());
-    }
-    let path = corrections_directory(park)?.join(format!("{hash}.json"));
-    review::warn(&match takes_records(park) {
-        true => tr!(
-            "the inputs are too large for the ledger, so back up {}",
-            path.display()
-        ),
-        false => tr!(
-            "the ledger takes the inputs only after wattle node finish-upgrade, so back up {}",
-            path.display()
-        ),
-    });
-    if !path.exists() {
-        folder::create(&corrections_directory(park)?)?;
-        folder::write_new(&path, inputs, true)?;
-    }
-    Ok(())
-}
-
 /// Records the files that some note cites, and marks them as imported.
 pub(in super::super) fn import_directory(
     client: &Client,

@@ -1,6 +1,5 @@
 //! Turns the command line into a correction, and describes it.
 
-use tr::tr;
 use wattle_client::Client;
 use wattle_formats::metering::BillingRead;
 use wattle_formats::registration::MeterId;
@@ -8,9 +7,10 @@ use wattle_formats::rejection::Rejection;
 use wattle_market::point::PointId;
 use wattle_office::plan::Plan;
 use wattle_office::plan::correction::{Correction, Input};
-use wattle_office::plan::lease::LeasePricing;
 use wattle_office::plan::prices::Prices;
 use wattle_office::plan::reading::{self, ReadingRequest};
+use wattle_office::plan::tenancy;
+use wattle_office::readings::demand;
 
 use super::super::Context;
 use super::args::{CorrectArgs, CorrectCommand};
@@ -67,15 +67,6 @@ pub(super) fn parse<'a>(
             options,
         } => {
             let (point, change) = (point(*id)?, terms.change());
-            if let Some(LeasePricing::Average(_)) = change.pricing {
-                return Err(Failure::usage(
-                    tr!("a correction cannot calculate average prices"),
-                    tr!(
-                        "correct each closed month with --fixed-price and --through, and open \
-                         months with wattle registrar lease set"
-                    ),
-                ));
-            }
             let from = start(*month)?.max(point.from);
             (from, Input::Lease(point.id, change), options)
         }
@@ -96,16 +87,25 @@ pub(super) fn parse<'a>(
             successor,
             options,
         } => {
+            let (row, end) = (
+                registry.points.iter().find(|it| it.point.id.0 == *id),
+                at.first(park.clock())?,
+            );
+            if let Some(row) =
+                row.filter(|it| successor.is_none() && it.until.is_some_and(|old| old < end))
+            {
+                return Ok((
+                    tenancy::change_end(row, Some(end), park.office(registry)),
+                    plan,
+                    options,
+                ));
+            }
             let next = successor
                 .as_ref()
                 .map(|name| participant::find(registry, name))
                 .transpose()?;
             let next = registry.participants.iter().find(|it| Some(it.id) == next);
-            (
-                at.first(park.clock())?,
-                Input::MoveOut(point(*id)?.id, next.cloned()),
-                options,
-            )
+            (end, Input::MoveOut(point(*id)?.id, next.cloned()), options)
         }
         CorrectCommand::Ratio {
             meter,
@@ -153,7 +153,7 @@ pub(super) fn parse<'a>(
             words,
             options,
         } => {
-            let values =
+            let (values, series) =
                 billing_rules::load(client, (file, words), installed(billing, *meter)?, park)?;
             let first = values.intervals().min().ok_or(Rejection::ListEmpty)?;
             // The opening register belongs to the interval before the billing rules.
@@ -162,7 +162,16 @@ pub(super) fn parse<'a>(
             } else {
                 first
             };
-            (from, Input::Readings(MeterId(*meter), values), options)
+            let readings = Correction::new(
+                from,
+                options.through,
+                Input::Readings(MeterId(*meter), values),
+            );
+            return Ok((
+                readings.with_demands(demand::registers(&series), park.office(registry)),
+                plan,
+                options,
+            ));
         }
         CorrectCommand::UtilityBill { month, options } => {
             (start(*month)?, Input::UtilityBill(*month), options)

@@ -7,6 +7,7 @@ use tr::tr;
 use wattle_market::units::WattHours;
 use wattle_words::amount;
 
+use crate::client::replacement::ReplaceArgs;
 use crate::client::review::Consent;
 use crate::client::time_argument::Moment;
 
@@ -93,6 +94,11 @@ pub(crate) struct ImportArgs {
     #[arg(long, value_name = "FILE")]
     pub(crate) save_profile: Option<PathBuf>,
 
+    #[command(flatten)]
+    pub(crate) replace: ReplaceArgs,
+    /// Reason for replacing values, which tenants and the regulator see
+    #[arg(long)]
+    pub(crate) reason: Option<String>,
     /// Preview the import without signing anything
     #[arg(long)]
     pub(crate) dry_run: bool,

@@ -76,6 +76,10 @@ impl Demands {
                     tr!("entered")
                 }
                 (None, Ok(outcome)) => outcome,
+                (None, Err(reason)) if demand.status == Status::Differs => tr!(
+                    "NOT entered: {}; if the file is right, add --replace",
+                    reason
+                ),
                 (None, Err(reason)) => tr!(
                     "NOT entered: {}; the registrar can enter the correct value with wattle \
                      metering demand",

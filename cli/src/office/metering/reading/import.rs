@@ -4,7 +4,7 @@ use std::io::{self, Write};
 
 use serde::Serialize;
 use tr::tr;
-use wattle_client::api::{EventOutcome, MeterRegisters};
+use wattle_client::api::{EventOutcome, MeterRegisters, Registry};
 use wattle_files::limits::FILE_BYTES_MAX;
 use wattle_files::{MeterFile, Zone};
 use wattle_formats::export::Progress;
@@ -15,20 +15,21 @@ use wattle_office::layout::Attempt;
 use wattle_office::plan::Plan;
 use wattle_office::plan::import as planner;
 use wattle_office::plan::import::ImportPreview;
-use wattle_office::readings::demand::Demand;
+use wattle_office::plan::replacement::Difference;
+use wattle_office::readings::demand::{Demand, registers};
 use wattle_office::readings::meters::{Mapping, check_identity, drop_idle_exports};
-use wattle_office::readings::{self, Counts, Import};
+use wattle_office::readings::{self, Cause, Counts, Import};
 use wattle_office::review::Effect;
 use wattle_words::table::Table;
 
 use super::args::ImportArgs;
 use super::demand::Demands;
-use super::meters;
 use super::profile::Profile;
 use super::remedy::remedy;
+use super::{differences, meters};
 use crate::client::failure::{Exit, Failure};
 use crate::client::output::Output;
-use crate::client::park::Park;
+use crate::client::park::{Park, REGISTRAR_KEY};
 use crate::client::records::{self, with_records};
 use crate::client::review::Confirmed;
 use crate::client::review::Consent;
@@ -68,6 +69,8 @@ struct Report {
     flags: Vec<String>,
     meters: Vec<Imported>,
     demands: Vec<Demand>,
+    /// The recorded values that it replaces.
+    replaced: Vec<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     effect: Option<Effect>,
     /// The entry of the last list that was sent.
@@ -160,26 +163,26 @@ fn record(
             key,
         ));
     }
-    let (mut previews, mut plans) = (Vec::new(), Vec::new());
-    for (import, key) in &all {
-        if !args.dry_run {
-            park.send_waiting(key).map_err(go_on)?;
-        }
-        let (known, pending) = (
-            reported(import, key, park).map_err(go_on)?,
-            waiting(park, import.meter, key)?,
-        );
-        let preview = with_records((park, &registry), key, |records| {
-            planner::review(
-                import,
-                &profile.options,
-                (&known, &pending),
-                park.office(&registry),
-                records,
-            )
+    let mut checked = check(&all, (args, profile), (park, &registry))?;
+    let outcome = differences::settle(&checked.differences, args, (park, &registry))?;
+    if !outcome.replaced.is_empty() && !args.dry_run {
+        let compared = checked.compared;
+        checked = Checked {
+            compared,
+            ..check(&all, (args, profile), (park, &registry))?
+        };
+    }
+    let Checked {
+        previews,
+        mut plans,
+        compared,
+        ..
+    } = checked;
+    for ((import, _), plan) in all.iter().zip(&mut plans) {
+        let is_settled = outcome.is_settled && compared.contains(&import.meter);
+        plan.problems.retain(|it| {
+            !is_settled || !matches!(it.cause, Cause::Differing(_) | Cause::OutsideOpenMonths)
         });
-        previews.push(preview.map_err(go_on)??);
-        plans.push(import.plan(&known, &pending)?);
     }
     show_usage(all.iter().map(|(import, _)| import.meter).zip(&previews))?;
     let agreeing = all
@@ -219,7 +222,8 @@ fn record(
         flags,
         meters: Vec::new(),
         demands: Vec::new(),
-        effect: shown.effect.take(),
+        effect: outcome.effect.or(shown.effect.take()),
+        replaced: outcome.replaced,
         last: None,
         problems: Vec::new(),
     };
@@ -239,7 +243,63 @@ fn record(
             .any(|it| it.meter == id && it.refused > 0)
     };
     report.demands = demands.enter(&mut confirmed, is_rejected, park)?;
+    if let Some((what, next)) = outcome.stop.filter(|_| report.problems.is_empty()) {
+        report.problem(Exit::Usage, what, next);
+    }
     Ok(report)
+}
+
+/// Each meter's values beside the ledger.
+#[derive(Default)]
+struct Checked {
+    previews: Vec<ImportPreview>,
+    plans: Vec<readings::Planned>,
+    differences: Vec<Difference>,
+    /// The meters that have some of those.
+    compared: Vec<MeterId>,
+}
+
+fn check(
+    all: &[(Import<'_>, SigningKey)],
+    (args, profile): (&ImportArgs, &Profile),
+    context @ (park, registry): (&Park<'_>, &Registry),
+) -> Result<Checked, Failure> {
+    let mut checked = Checked::default();
+    for (import, key) in all {
+        if !args.dry_run {
+            park.send_waiting(key).map_err(go_on)?;
+        }
+        let known = reported(import, key, park).map_err(go_on)?;
+        let pending = waiting(park, import.meter, key)?;
+        let preview = with_records(context, key, |records| {
+            planner::review(
+                import,
+                &profile.options,
+                (&known, &pending),
+                park.office(registry),
+                records,
+            )
+        });
+        checked.previews.push(preview.map_err(go_on)??);
+        let plan = import.plan(&known, &pending)?;
+        let unsent = plan.counts.differing + plan.counts.too_old;
+        checked.plans.push(plan);
+        if unsent > 0 || registers(import.series).next().is_some() {
+            // A meter's own key may not read its tenant's earlier corrections.
+            let office = park
+                .key_unasked(&park.settings.data_dir()?.join(REGISTRAR_KEY))
+                .ok()
+                .flatten();
+            let differences = with_records(context, office.as_ref().unwrap_or(key), |records| {
+                import.differences(&known, args.replace.replace.is_some(), records)
+            })?;
+            checked
+                .compared
+                .extend(differences.first().map(|_| import.meter));
+            checked.differences.extend(differences);
+        }
+    }
+    Ok(checked)
 }
 
 /// Shows the energy that each meter's values will bill, beside the period before.
@@ -266,11 +326,16 @@ pub(super) fn read(
     park: &Park<'_>,
 ) -> Result<(MeterFile, Profile), Failure> {
     let bytes = meter_file::bytes(&args.file, FILE_BYTES_MAX)?;
-    let (file, words) = layout::read((&bytes, &profile.words), park.settings, |options| {
-        let mut options = options.clone();
-        options.default_zone = Some(Zone::fixed(park.offset()));
-        wattle_files::read(&bytes, &options).map(Attempt::from)
-    })?;
+    let (file, words) = layout::read(
+        (&bytes, &profile.words),
+        ("readings", &[]),
+        park.settings,
+        |options| {
+            let mut options = options.clone();
+            options.default_zone = Some(Zone::fixed(park.offset()));
+            wattle_files::read(&bytes, &options).map(Attempt::from)
+        },
+    )?;
     let (options, map) = (meter_file::options(&words)?, profile.map.clone());
     Ok((
         file,
@@ -385,7 +450,8 @@ impl Report {
         table.write(writer, &tr!("the file has no meters"))?;
         let last = match &self.last {
             Some(last) => tr!("up to entry {0} ({1})", last.leaf, outcome_stage(last)),
-            None => tr!("nothing was sent"),
+            None if self.dry_run || self.replaced.is_empty() => tr!("nothing was sent"),
+            None => tr!("the bills are corrected"),
         };
         writeln!(writer, "{last}")
     }

@@ -58,11 +58,7 @@ pub(super) fn remedy(cause: Cause) -> String {
         Cause::NoWindows => tr!("add them with wattle metering amend --window"),
         Cause::BandSum => tr!("correct them, or use wattle metering read --allow-mismatch"),
         Cause::Interpolated(start) => tr!("split the file at {}", start),
-        Cause::Differing(meter) => tr!(
-            "if the file is right, run wattle metering revise FILE --meter {0} \
-             --reason TEXT",
-            meter
-        ),
+        Cause::Differing(_) => tr!("if the file is right, add --replace"),
         Cause::DifferingRegister(meter, interval, register) => tr!(
             "if the file is right, ask the registrar: wattle registrar reading correct --meter \
              {meter} --interval '{interval}' --register {0}Wh --reason …",
@@ -82,7 +78,7 @@ pub(super) fn remedy(cause: Cause) -> String {
             at
         ),
         Cause::OutsideOpenMonths => {
-            tr!("check the dates, or correct a closed month: wattle correct readings")
+            tr!("check the dates, or add --replace to correct a closed month")
         }
         Cause::OutsideWindow => tr!(
             "use readings from the last 40 days and after the meter's start date, \

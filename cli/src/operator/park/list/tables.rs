@@ -87,7 +87,7 @@ pub(super) fn points(registry: &Registry, gate: DeliveryInterval, offset: i16) -
         table.row(vec![
             point.id.0.to_string(),
             names.text(point.participant),
-            point.building.0.to_string(),
+            wattle_reports::labels::building_name(point.building),
             lease.tariff.to_string(),
             power(point.generation_w),
             power(lease.connection_w),

@@ -1,6 +1,7 @@
 //! A tenant list, and the forms that are one row of it: a new tenant, and a tenant's details.
 
 use tr::tr;
+use wattle_client::api::MeterRegisters;
 use wattle_files::ListRow;
 use wattle_formats::browser::is_unowned_key;
 use wattle_formats::event::Action;
@@ -13,9 +14,10 @@ use super::meter::key_input;
 use super::{Built, Task, reason, reason_input, what};
 use crate::entry::checked::Submission;
 use crate::entry::{CheckedForm, Form, Input, InputKind, kw, kwh, text};
-use crate::plan::tenants::{self, FIELDS, ListPlan, Sources, Start};
+use crate::plan::replacement::{self, Replace, Replacement};
+use crate::plan::tenants::{self, COLUMNS, ListPlan, Sources, Start};
 use crate::plan::{Plan, reading, tenancy};
-use crate::{Fields, Park, directory};
+use crate::{Fields, Park, Period, directory};
 
 /// The fields of the form `list` for these rows. Rows without a date start in the next open
 /// interval, even if the list is signed later.
@@ -23,7 +25,9 @@ pub fn list_fields(rows: &[(u64, Vec<String>)], park: Park<'_>) -> Fields {
     let fields = Fields::default()
         .with("form", "list")
         .with("step", "review");
-    let fields = fields.with("from", park.time(park.next_open()));
+    let fields = fields
+        .with("from", park.time(park.next_open()))
+        .with("replace", "new");
     rows.iter().fold(fields, |all, (line, cells)| {
         let cells = Vec::from_iter(cells.iter().map(|it| it.replace('\t', " ")));
         all.with(&format!("row{line:07}"), cells.join("\t").trim_end())
@@ -36,22 +40,30 @@ pub(super) fn list(task: Task<'_>) -> CheckedForm {
         title: tr!("Tenant list"),
         ..Form::default()
     };
-    form.inputs.push(Input::hidden(
-        "from",
-        fields.get("from").unwrap_or_default(),
-    ));
+    for name in ["from", "since", "replace", "reason"] {
+        form.inputs
+            .push(Input::hidden(name, fields.get(name).unwrap_or_default()));
+    }
     let mut rows = Vec::new();
     for (line, cells) in fields.prefixed("row") {
         form.inputs
             .push(Input::hidden(&format!("row{line}"), cells));
         let mut cells = Vec::from_iter(cells.split('\t').map(str::to_owned));
-        cells.resize(FIELDS.len(), String::new());
+        cells.resize(COLUMNS.len(), String::new());
         rows.push(ListRow::new(line.parse().unwrap_or_default(), cells));
     }
     task.submit(form, |form, task| {
         let from = form.required("from", |it| task.park.interval(it))?;
-        let plan = task.plan_rows(&rows, from, form)?;
-        task.dated(plan, form)
+        let replace = match fields.get("replace") {
+            Some("all") => Replace::All,
+            Some("new") => Replace::New,
+            _ => Replace::Nothing,
+        };
+        let plan = task.plan_rows(&rows, (from, replace), form)?;
+        match plan.actions.is_empty() && !plan.notes.is_empty() {
+            true => Ok(plan.into()),
+            false => task.dated(plan, form),
+        }
     })
 }
 
@@ -93,7 +105,7 @@ pub(super) fn tenant(task: Task<'_>) -> Built {
             tr!("Asset number of the new meter"),
         )
         .optional(),
-        number("register", tr!("First reading of the new meter, kWh")).optional(),
+        number("register", tr!("Reading on the first day, kWh")).optional(),
         Input::new(
             "ratio",
             InputKind::Signed,
@@ -148,6 +160,14 @@ pub(super) fn tenant(task: Task<'_>) -> Built {
         plan.show(tr!("First day"), park.time(point.from));
         if let Some(meter) = existing {
             tenancy::hand_over(meter, (&point, point.from), park, &mut plan);
+            // Without it, the new tenant would pay for the vacancy.
+            if let Some(register) = form
+                .optional("register", kwh)?
+                .filter(|_| point.from <= park.now)
+            {
+                let request = reading::ReadingRequest::new(meter, point.from, Some(register));
+                plan.append(reading::enter(&request, park, task.records).map_err(what)?);
+            }
         }
         task.dated(plan, form)
     })
@@ -180,6 +200,9 @@ pub(super) fn details(task: Task<'_>) -> Built {
         input("key", InputKind::Text, tr!("Tenant's public key")).hint(Some(tr!(
             "Only for the command line. A phone needs an invitation instead."
         ))),
+        reason_input().hint(Some(tr!(
+            "Needed for an opening balance once a month has closed."
+        ))),
     ];
     task.finish(form, inputs, |form, task| {
         let visible = form.inputs.iter().filter(|it| it.kind != InputKind::Hidden);
@@ -209,13 +232,19 @@ impl Task<'_> {
         };
         let row = ListRow::new(
             0,
-            FIELDS
+            COLUMNS
                 .iter()
                 .map(|it| cell(it.name).unwrap_or_default())
                 .collect(),
         );
         let line = tr!("line {}", 0);
-        let planned = self.plan_rows(&[row], from, form);
+        // A form's details are typed on purpose, and its other cells replace nothing.
+        let replace = if cell("building").is_some() {
+            Replace::Nothing
+        } else {
+            Replace::All
+        };
+        let planned = self.plan_rows(&[row], (from, replace), form);
         let mut plan = planned.map_err(|text| text.replace(&format!("{line}: "), ""))?;
         for (label, _) in &mut plan.preview {
             *label = tr!("To be recorded");
@@ -226,24 +255,53 @@ impl Task<'_> {
     fn plan_rows(
         &mut self,
         rows: &[ListRow],
-        from: DeliveryInterval,
+        (from, replace): (DeliveryInterval, Replace),
         form: &Form,
     ) -> Result<Plan, String> {
         let mut start = Start::new(from, self.park.next_open());
         start.reason = Some(reason(form)?).filter(|_| self.park.allows_backdating());
+        start.stated_reason = form.optional("reason", text)?;
+        start.changes_from = form.optional("since", |it| self.park.interval(it))?;
+        start.replace = replace;
+        start.observe(&self.records.billing().unwrap_or_default());
+        let list = tenants::plan(rows, &start, self.park, self).map_err(what)?;
+        let totals = list.totals().filter(|_| rows.len() > 1);
         let ListPlan {
             planned,
             opening,
             balances,
             warnings,
             doubts,
+            differences,
+            outdated,
+            kept_since,
             ..
-        } = tenants::plan(rows, &start, self.park, self).map_err(what)?;
+        } = list;
         let mut plan = Plan {
+            preview: Vec::from_iter(totals),
             notes: warnings,
             doubts,
             ..Plan::default()
         };
+        plan.notes
+            .extend(outdated.iter().map(|it| replacement::outdated(it)));
+        let pending = Vec::from_iter(planned.iter().map(|it| it.action.clone()));
+        let (applied, skipped): (Vec<_>, Vec<_>) =
+            differences.iter().partition(|it| it.is_applied(replace));
+        plan.notes
+            .extend(skipped.iter().map(|it| match it.is_outdated {
+                true => replacement::outdated(&it.text),
+                false => replacement::kept(&it.text),
+            }));
+        let why = start
+            .stated_reason
+            .clone()
+            .unwrap_or_else(tenants::correction_reason);
+        let replaced =
+            replacement::calculate(applied, (&pending, &why), self.records).map_err(what)?;
+        plan.notes.extend(kept_since.filter(|_| replaced.is_some()).map(|it| {
+            tr!("Closed months keep the old ratios and terms. To correct them too, apply the changes from {}.", self.park.time(it))
+        }));
         // No browser can sign details, so they come after everything that one may sign.
         let (details, first): (Vec<_>, Vec<_>) = planned.into_iter().partition(|it| {
             matches!(
@@ -270,6 +328,7 @@ impl Task<'_> {
                 plan.actions.push(reading::opening(read).entered_for(meter));
             }
         }
+        plan.append(replaced.map(Replacement::into_plan).unwrap_or_default());
         add(&mut plan, details);
         add(&mut plan, balances);
         Ok(plan)
@@ -302,5 +361,9 @@ impl Sources for Task<'_> {
 
     fn account(&mut self, id: ParticipantId) -> Option<Customer> {
         self.records.customer(id)
+    }
+
+    fn registers(&mut self, meter: MeterId, period: Period) -> Option<MeterRegisters> {
+        self.records.registers(meter, period)
     }
 }

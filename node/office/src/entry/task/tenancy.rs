@@ -6,10 +6,11 @@ use wattle_market::interval::LocalMonth;
 use wattle_reports::leases::describe;
 use wattle_words::{amount, moment};
 
-use super::{Built, Task, reason_input, what};
+use super::{Built, Task, reason, reason_input, what};
 use crate::entry::{Input, InputKind, kw, tariff, text, yuan};
 use crate::plan::correction::{self, Correction};
 use crate::plan::lease::{LeaseChange, LeasePlanner, LeasePricing, keep_reasons_private};
+use crate::plan::replacement::{self, Difference};
 use crate::plan::{Plan, tenancy};
 use crate::values;
 
@@ -17,7 +18,7 @@ use crate::values;
 const MONTHS_BACK: u32 = 24;
 
 pub(super) fn move_out(task: Task<'_>) -> Built {
-    let ((form, point), park) = (task.about_point(tr!("Move out"))?, task.park);
+    let ((mut form, point), park) = (task.about_point(tr!("Move out"))?, task.park);
     let others = park
         .registry
         .participants
@@ -26,8 +27,22 @@ pub(super) fn move_out(task: Task<'_>) -> Built {
     let others = others
         .map(|it| (it.id.to_string(), it.name.clone()))
         .collect();
+    let row = park
+        .registry
+        .points
+        .iter()
+        .find(|it| it.point.id == point.id)
+        .expect("it was chosen from these");
+    form.facts
+        .extend(row.until.map(|it| (tr!("Billed until"), park.time(it))));
+    let end = Input::new("from", InputKind::Date, tr!("First day after the tenancy"));
+    let cancel = Input::new("cancel", InputKind::Check, tr!("Cancel the move-out")).optional();
     let inputs = [
-        Input::new("from", InputKind::Date, tr!("First day after the tenancy")),
+        if row.until.is_some() {
+            end.optional()
+        } else {
+            end
+        },
         Input::new(
             "successor",
             InputKind::Choice(others),
@@ -36,10 +51,35 @@ pub(super) fn move_out(task: Task<'_>) -> Built {
         .optional(),
         reason_input(),
     ];
+    let inputs = inputs.into_iter().chain(row.until.map(|_| cancel));
     task.finish(form, inputs, |form, task| {
-        let from = form.required("from", |it| park.interval(it))?;
+        let from = match form.optional("cancel", text)? {
+            Some(_) => None,
+            None => Some(form.required("from", |it| park.interval(it))?),
+        };
+        let Some(from) = from.filter(|from| row.until.is_none_or(|end| *from <= end)) else {
+            if form.optional("successor", text)?.is_some() {
+                return Err(tr!(
+                    "Change the date first, and then enter the move-out again with the next tenant."
+                ));
+            }
+            let difference = Difference::new(String::new(), tenancy::change_end(row, from, park));
+            let mut calculated =
+                replacement::calculate([&difference], (&[], &reason(form)?), task.records)
+                    .map_err(what)?;
+            calculated.iter_mut().for_each(|it| it.overwritten.clear());
+            return Ok(calculated
+                .ok_or_else(|| tr!("There is nothing new to record."))?
+                .into_plan()
+                .into());
+        };
+        let open = task
+            .records
+            .billing()
+            .and_then(|it| Some(it.months.first()?.first))
+            .unwrap_or_default();
         let successor = form.optional("successor", |it| it.parse().map_err(|_| tr!("Choose…")))?;
-        let mut plan = tenancy::move_out(point, from, successor.map(ParticipantId), park);
+        let mut plan = tenancy::move_out(point, (from, open), successor.map(ParticipantId), park);
         if !task.is_closed(from) {
             return task.dated(plan, form);
         }
@@ -128,6 +168,7 @@ pub(super) fn lease(task: Task<'_>) -> Built {
             demand_price: form.optional("demand", values::demand)?.map(|it| it.0),
             fee: form.optional("fee", yuan)?,
             loss_bp: form.optional("loss-uplift", amount::percent)?,
+            ..LeaseChange::default()
         };
         let ends = form.optional("end", text)?.is_some();
         if pricing.next().is_some() || ends && change != LeaseChange::default() {
@@ -145,7 +186,7 @@ pub(super) fn lease(task: Task<'_>) -> Built {
             keep_reasons_private(&mut submission.plan, park);
             return Ok(submission);
         }
-        if ends || matches!(change.pricing, Some(LeasePricing::Average(_))) {
+        if ends {
             return Err(tr!(
                 "For a closed month, enter the right tariff, price or fee."
             ));
@@ -154,7 +195,14 @@ pub(super) fn lease(task: Task<'_>) -> Built {
             ("point", point.id.0.to_string()),
             ("month", month.to_string()),
         ];
-        for name in ["tariff", "fixed-price", "demand", "fee", "loss-uplift"] {
+        for name in [
+            "tariff",
+            "fixed-price",
+            "average-uplift",
+            "demand",
+            "fee",
+            "loss-uplift",
+        ] {
             flags.extend(form.optional(name, text)?.map(|value| (name, value)));
         }
         flags.extend(

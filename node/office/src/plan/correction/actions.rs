@@ -1,4 +1,7 @@
 //! The registrar's actions that would have fixed an input while its month was open.
+//!
+//! Version 0.3 recorded these inputs instead of their actions, so checking its corrections calls
+//! [`Correction::plan`] again. Its results must not change.
 
 use tr::tr;
 use wattle_formats::event::Action;
@@ -11,10 +14,10 @@ use wattle_market::tariff::Tariff;
 use wattle_state::State;
 
 use super::input::{Correction, Input};
-use super::reach::{fixed_price, ratio_at};
+use super::reach::ratio_at;
 use crate::plan::lease::{LeaseChange, LeasePricing, unused_tariff};
 use crate::plan::prices::Prices;
-use crate::plan::{Plan, Refusal, demand, reading};
+use crate::plan::{Plan, Refusal, demand};
 use crate::readings::Converted;
 
 impl Correction {
@@ -39,14 +42,16 @@ impl Correction {
             }
             _ if !state.rules_at(from).is_billing() => return Err(under_old_rules()),
             Input::Readings(meter, values) => {
-                let mut values = values.clone();
-                let is_kept = self.derives_terms && keep_bands(state, *meter, &mut values);
-                let action = revision(state, (*meter, &values), first, reason);
-                plan.notes
-                    .extend((is_kept && action.is_some()).then(reading::bands_kept));
-                Vec::from_iter(action)
+                Vec::from_iter(revision(state, (*meter, values), first, reason))
             }
-            Input::UtilityBill(_) => Vec::new(),
+            Input::UtilityBill(_)
+            | Input::Tenancy(_)
+            | Input::Handover(..)
+            | Input::Setup(..)
+            | Input::Demand(..)
+            | Input::Bill(_)
+            | Input::Several(_)
+            | Input::Actions(_) => Vec::new(),
             Input::Tariff(id, prices) => vec![Prices::Tariff(*id, prices.clone()).action(from)],
             Input::CalendarTariff(id, prices) => {
                 vec![Prices::CalendarTariff(*id, prices.clone()).action(from)]
@@ -66,28 +71,28 @@ impl Correction {
                     }
                 })
             }
-            Input::Lease(point, change) => {
-                lease(state, (*point, change), (from, self.derives_terms))
-            }
+            Input::Lease(point, change) => lease(state, (*point, change), from),
             Input::MoveOut(point, next) => {
                 if self.from >= first && state.registry.tenancy().has_ended(*point, from.minus(1)) {
                     return Err(Refusal::new(
                         tr!("the recorded move-out is earlier than that"),
                         tr!(
-                            "in an open month, use wattle registrar point-end, and otherwise \
-                             wattle billing note issue"
+                            "enter the right date in the tenant list's until column, and import it again"
                         ),
                     ));
                 }
                 move_out(state, (*point, next.as_ref()), from)
             }
         };
-        let dated = |action: Action| match action.effective_from() {
-            Some(_) => action.backdate(reason),
-            None => action,
-        };
-        plan.actions = actions.into_iter().map(dated).collect();
+        plan.actions = actions.into_iter().map(|it| dated(it, reason)).collect();
         Ok(plan)
+    }
+}
+
+pub(super) fn dated(action: Action, reason: &str) -> Action {
+    match action.effective_from() {
+        Some(_) => action.backdate(reason),
+        None => action,
     }
 }
 
@@ -139,7 +144,7 @@ fn new_ratio(
 }
 
 /// An amendment discards later setups, so each is changed and entered again.
-fn amendments(
+pub(super) fn amendments(
     state: &State,
     meter: MeterId,
     (from, reason): (DeliveryInterval, &str),
@@ -217,7 +222,7 @@ fn rescale_demand(
 fn lease(
     state: &State,
     (id, change): (PointId, &LeaseChange),
-    (from, derives_terms): (DeliveryInterval, bool),
+    from: DeliveryInterval,
 ) -> Vec<Action> {
     let (registry, offset) = (&state.registry, state.registry.utc_offset_minutes());
     let is_billed = |point: &&Point| {
@@ -241,22 +246,7 @@ fn lease(
         .prices()
         .rfind(|(at, _)| **at <= from);
     let shares_capacity = capacity.is_some_and(|(_, prices)| prices.is_some());
-    let allows_inclusive = registry
-        .leases()
-        .inclusive_from()
-        .is_some_and(|it| it <= from);
-    let old = registry.lease_of(point, from);
-    let has_own_price = fixed_price(state, old.tariff, from).is_some()
-        && registry
-            .points()
-            .iter()
-            .all(|(_, it)| it.tariff != old.tariff);
-    let kept = change.without_inclusions(old, derives_terms && has_own_price);
-    let lease = Some(change.applied(
-        kept,
-        own,
-        shares_capacity && !(derives_terms && allows_inclusive),
-    ));
+    let lease = Some(change.applied(registry.lease_of(point, from), own, shares_capacity));
     let tariff = match change.pricing {
         Some(LeasePricing::Fixed(price)) => {
             Some(Prices::Tariff(own, Tariff::uniform(price)).action(from))
@@ -350,19 +340,8 @@ fn move_out(
     actions
 }
 
-/// Gives each total without time-of-use registers the recorded ones. Returns whether any had some.
-fn keep_bands(state: &State, meter: MeterId, values: &mut Converted) -> bool {
-    let mut is_kept = false;
-    for read in values.reads.iter_mut().filter(|it| it.bands.is_none()) {
-        let mut recorded = state.billing_reads(meter, (read.interval, read.interval));
-        read.bands = recorded.next().and_then(|it| it.bands);
-        is_kept |= read.bands.is_some();
-    }
-    is_kept
-}
-
 /// Replaces the values from the month's opening register on, as far as they were in the past.
-fn revision(
+pub(super) fn revision(
     state: &State,
     (meter, values): (MeterId, &Converted),
     start: DeliveryInterval,

@@ -1,23 +1,27 @@
 //! A corrected input.
 
 use serde::{Deserialize, Serialize};
+use wattle_formats::billing::UtilityBill;
 use wattle_formats::event::Action;
-use wattle_formats::metering::{Amendment, BillingRead, Revision};
-use wattle_formats::registration::{MeterId, Participant, Ratio, TariffId};
+use wattle_formats::metering::{Amendment, BandWindow, BillingRead, LoadProfile, Revision};
+use wattle_formats::registration::{MeterId, Participant, Point, Ratio, TariffId};
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::point::PointId;
 use wattle_market::tariff::{CalendarTariff, Tariff};
+use wattle_market::units::Money;
 
+use super::RecordedActions;
 use crate::Park;
 use crate::plan::derive::recorded_at;
 use crate::plan::lease::{LeaseChange, LeasePlanner};
 use crate::plan::prices::Prices;
 use crate::plan::{DoubtCode, Plan, Refusal};
 use crate::readings::Converted;
+use crate::readings::demand::by_month;
 
 /// A corrected input. Its JSON is recorded in the ledger, and its notes cite the hash of that.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Correction {
     pub(super) from: DeliveryInterval,
@@ -26,17 +30,16 @@ pub struct Correction {
     /// Whether entered demands stay as they are when a ratio changes.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub keeps_demand: bool,
-    /// Whether a corrected total keeps its bands, and a lease gains and loses what its price
-    /// includes. Earlier versions did neither, and their corrections must still recalculate.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub(super) derives_terms: bool,
+    /// Registrations that are signed just before it, and that it may refer to.
+    #[serde(skip)]
+    pub(crate) preceded_by: Vec<Action>,
     #[serde(skip)]
     #[cfg_attr(not(feature = "correction"), allow(dead_code))]
     pub(super) error: Error,
 }
 
 /// What the months so far have shown about the wrong value.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone, Default, PartialEq)]
 #[cfg_attr(not(feature = "correction"), allow(dead_code))]
 pub(super) enum Error {
     #[default]
@@ -77,6 +80,50 @@ pub enum Input {
     Parent(MeterId, Option<MeterId>),
     /// The end of a point's tenancy, and the tenant who took over its meters.
     MoveOut(PointId, Option<Participant>),
+    /// The period in which a tenant occupies a unit.
+    Tenancy(Tenancy),
+    /// The point that a meter measures.
+    Handover(MeterId, PointId),
+    /// Some attributes of a meter.
+    Setup(MeterId, SetupChange),
+    /// A maximum-demand register in watts as displayed, read at the end of an interval.
+    Demand(MeterId, DeliveryInterval, i64),
+    /// The utility bill of a closed month.
+    Bill(LateBill),
+    /// The differences in one file. They change no value that the file lacks.
+    Several(Vec<Correction>),
+    /// What a request came to in the closed months. This is the form that is recorded.
+    Actions(RecordedActions),
+}
+
+/// A tenant's stay in a unit.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Tenancy {
+    /// The point, with the true start.
+    pub(crate) point: Point,
+    pub(crate) until: Option<DeliveryInterval>,
+    /// Its meters, each with the interval from which the tenant has it.
+    pub(crate) meters: Vec<(MeterId, DeliveryInterval)>,
+}
+
+/// The attributes to change. The others keep their values.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct SetupChange {
+    pub(crate) asset: Option<String>,
+    pub(crate) periodic: Option<bool>,
+    pub(crate) profile: Option<LoadProfile>,
+    pub(crate) windows: Option<Vec<BandWindow>>,
+    pub(crate) rated_w: Option<u32>,
+}
+
+/// A closed month's utility bill, with the items that the ledger no longer takes.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct LateBill {
+    pub(crate) month: LocalMonth,
+    pub(crate) bill: UtilityBill,
+    /// The power factor adjustment, the excess demand charge and the feed-in revenue.
+    pub(crate) items: [Option<Money>; 3],
+    pub(crate) energy_charge: Option<Money>,
 }
 
 impl Input {
@@ -99,11 +146,7 @@ impl Correction {
         Correction {
             from,
             through,
-            derives_terms: match &input {
-                Input::Readings(_, values) => values.reads.iter().any(|it| it.bands.is_none()),
-                Input::Lease(_, change) => change.pricing.is_some(),
-                _ => false,
-            },
+            preceded_by: Vec::new(),
             input,
             keeps_demand: false,
             error: Error::NotReached,
@@ -118,6 +161,37 @@ impl Correction {
         let start = park.registry.billing.as_ref().map(|it| it.from);
         let from = read.interval.max(start.unwrap_or(read.interval));
         Correction::new(from, None, Input::reading(meter, read))
+    }
+
+    /// The differences in one file.
+    pub(crate) fn of_several(parts: Vec<Correction>) -> Option<Self> {
+        let from = parts.iter().map(Correction::from).min()?;
+        Some(Correction::new(from, None, Input::Several(parts)))
+    }
+
+    /// Adds a sheet's maximum-demand registers to the correction of its readings.
+    #[must_use]
+    pub fn with_demands(
+        self,
+        registers: impl Iterator<Item = (DeliveryInterval, i64)>,
+        park: Park<'_>,
+    ) -> Self {
+        let Input::Readings(meter, _) = self.input else {
+            return self;
+        };
+        let demands = registers.filter_map(|(at, shown)| {
+            let demand = by_month([(at, shown)], meter, park).pop()?;
+            let from = demand.period.0.max(park.registry.billing.as_ref()?.from);
+            Some(Correction::new(
+                from,
+                Some(demand.month),
+                Input::Demand(meter, at, shown),
+            ))
+        });
+        let parts = Vec::from_iter([self.clone()].into_iter().chain(demands));
+        Correction::of_several(parts)
+            .filter(|it| matches!(&it.input, Input::Several(all) if all.len() > 1))
+            .unwrap_or(self)
     }
 
     /// Limits it to the months up to and including one.
@@ -197,7 +271,15 @@ impl Correction {
                 return Ok(plan);
             }
             Input::MoveOut(point, _) => Action::EndPoint { point, from },
-            Input::UtilityBill(_) => return Ok(plan),
+            // These are reviewed on each month's copy, where their old values are.
+            Input::UtilityBill(_)
+            | Input::Tenancy(_)
+            | Input::Handover(..)
+            | Input::Setup(..)
+            | Input::Demand(..)
+            | Input::Bill(_)
+            | Input::Several(_)
+            | Input::Actions(_) => return Ok(plan),
         };
         plan.corrected_inputs.push(action);
         Ok(plan)
@@ -205,11 +287,19 @@ impl Correction {
 
     /// Whether a month, which ends with `last`, is in the requested period.
     pub fn concerns(&self, month: LocalMonth, last: DeliveryInterval) -> bool {
-        let through = match self.input {
-            Input::UtilityBill(only) => self.through.or(Some(only)),
+        let through = match &self.input {
+            Input::UtilityBill(only) | Input::Bill(LateBill { month: only, .. }) => {
+                self.through.or(Some(*only))
+            }
+            Input::Several(parts) => return parts.iter().any(|it| it.concerns(month, last)),
+            Input::Actions(recorded) => return recorded.of(month).is_some(),
             _ => self.through,
         };
         self.from <= last && through.is_none_or(|through| month <= through)
+    }
+
+    pub(crate) fn input(&self) -> &Input {
+        &self.input
     }
 
     /// Its first interval.

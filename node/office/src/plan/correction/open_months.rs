@@ -1,93 +1,121 @@
 //! The actions that correct the open months.
 
 use tr::tr;
-use wattle_formats::registration::Role;
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
-use wattle_state::billing::Rehearsal;
 use wattle_state::ledger::Ledger;
 
-use super::{Correction, Input, Pricing, actions};
+use super::request::Request;
+use super::working_copy::{Context, WorkingCopy};
+use super::{Correction, Input, Pricing};
 use crate::plan::{Plan, Refusal};
+
+type OpenMonths = (Option<DeliveryInterval>, Plan);
 
 impl Pricing {
     /// Plans the registrar's actions for the open months, and returns their start if the error
     /// reaches them. The plan's notes include the warnings of the recalculation.
-    pub fn open_months(
-        &self,
-        ledger: &Ledger,
-        reason: &str,
-    ) -> Result<(Option<DeliveryInterval>, Plan), Refusal> {
-        let mut plan = Plan {
-            notes: self.warnings.clone(),
-            ..Plan::default()
+    pub fn open_months(&self, ledger: &Ledger, reason: &str) -> Result<OpenMonths, Refusal> {
+        let Some((new, earlier)) = self.corrections.split_last() else {
+            return Ok((None, Plan::default()));
         };
-        let (state, mut start) = (ledger.state(), None);
-        let Some(((new, earlier), course)) = self.corrections.split_last().zip(state.runs.course())
-        else {
-            return Ok((None, plan));
-        };
-        let (mut correction, offset) = (new.clone(), state.registry.utc_offset_minutes());
-        let (mut rehearsal, mut first) = (Rehearsal::new(ledger.clone()), course.month);
-        let now = DeliveryInterval::containing(state.clock().time).max(new.from);
-        while first <= now && !correction.is_superseded() {
-            let (month, next) = (
-                LocalMonth::of(first, offset),
-                first.last_of_month(offset).next(),
-            );
-            if correction.reaches(rehearsal.state(), first, earlier) {
-                let own = correction
-                    .plan(rehearsal.state(), first, reason)
-                    .map_err(|refusal| match correction.input {
-                        Input::Ratio { .. } => refusal.with_remedy(tr!(
-                            "submit the opening reading of {0}, or add --through {1}",
-                            month,
-                            LocalMonth(month.0 - 1)
-                        )),
-                        _ => refusal,
-                    })?;
-                if !own.actions.is_empty() {
-                    start = start.or(Some(first.max(new.from)));
-                    if state
-                        .next_close()
-                        .is_some_and(|(locked, _)| locked == month)
-                    {
-                        let remedy =
-                            tr!("run wattle billing withdraw first, or wait for the close");
-                        plan.obstacle =
-                            Some(Refusal::from(Rejection::MonthLocked).with_remedy(remedy));
-                    }
-                }
-                rehearse(own, (&mut rehearsal, month), &mut plan);
-            } else if correction.is_superseded() {
-                plan.notes.push(tr!(
-                    "{} has a value that was entered later, which is kept",
-                    month
-                ));
-            }
-            // The actions would otherwise outlast the requested period.
-            if let Some(old) = new.input.current(state, next)
-                && new.through == Some(month)
-            {
-                let mut restoration = Correction::new(next, None, old);
-                restoration.keeps_demand = new.keeps_demand;
-                let own = restoration.plan(rehearsal.state(), next, reason)?;
-                rehearse(own, (&mut rehearsal, month), &mut plan);
-            }
-            first = next;
-        }
+        let mut request = Request::new(new, Context::default());
+        let (start, mut plan) = request.correct_open((ledger, reason), earlier)?;
+        plan.notes = [self.warnings.clone(), request.preview.notes].concat();
         Ok((start, plan))
     }
 }
 
-/// Adds one month's plan to the whole, with the first rejection as its obstacle.
-fn rehearse(own: Plan, (rehearsal, month): (&mut Rehearsal, LocalMonth), plan: &mut Plan) {
-    for action in &own.actions {
-        if let Err(rejection) = rehearsal.apply(Role::Registrar, action.clone()) {
-            plan.obstacle
-                .get_or_insert(actions::rejected(rejection, month));
+impl Request {
+    /// A rejection becomes the plan's obstacle, because the treasurer may still issue the notes.
+    pub(super) fn correct_open(
+        &mut self,
+        (ledger, reason): (&Ledger, &str),
+        earlier: &[Correction],
+    ) -> Result<OpenMonths, Refusal> {
+        let (state, mut start, mut obstacle) = (ledger.state(), None, None);
+        let Some(mut first) = state.runs.course().map(|it| it.month) else {
+            return Ok((None, Plan::default()));
+        };
+        let offset = state.registry.utc_offset_minutes();
+        let mut copy = WorkingCopy::new(
+            ledger,
+            (LocalMonth::of(first, offset), reason),
+            &self.context,
+        );
+        // The review reports a registration that the ledger would reject.
+        for action in &self.whole.preceded_by {
+            _ = copy.perform([action.clone()]);
         }
+        copy.plan = Plan::default();
+        let starts = self.parts.iter().map(Correction::from);
+        let leases = state.registry.leases().iter().map(|it| it.1);
+        let leases = leases.filter(|_| {
+            self.parts
+                .iter()
+                .any(|it| matches!(it.input, Input::Lease(..)))
+        });
+        let last = starts.chain(leases).fold(copy.park().now, Ord::max);
+        while first <= last && obstacle.is_none() {
+            copy.month = LocalMonth::of(first, offset);
+            for index in 0..self.parts.len() {
+                let count = copy.plan.actions.len();
+                match self.correct_month(index, (&mut copy, first), (ledger, earlier)) {
+                    Err(refusal) if refusal.rule.is_none() => return Err(refusal),
+                    result => obstacle = obstacle.or(result.err()),
+                }
+                if copy.plan.actions.len() > count {
+                    self.effective[index] = true;
+                    start = start.or(Some(first.max(self.parts[index].from)));
+                }
+            }
+            if start.is_some() && state.next_close().is_some_and(|it| it.0 == copy.month) {
+                let remedy = tr!("run wattle billing withdraw first, or wait for the close");
+                obstacle = Some(Refusal::from(Rejection::MonthLocked).with_remedy(remedy));
+            }
+            first = first.last_of_month(offset).next();
+        }
+        let mut plan = copy.plan;
+        self.keep_remarks(&mut plan);
+        plan.obstacle = obstacle;
+        Ok((start, plan))
     }
-    plan.actions.extend(own.actions);
-    plan.notes.extend(own.notes);
+
+    fn correct_month(
+        &mut self,
+        index: usize,
+        (copy, first): (&mut WorkingCopy, DeliveryInterval),
+        (ledger, earlier): (&Ledger, &[Correction]),
+    ) -> Result<(), Refusal> {
+        let (month, was_superseded) = (copy.month, self.parts[index].is_superseded());
+        let is_reached = self.reaches(index, (copy, first), earlier);
+        let (part, context) = (&self.parts[index], &self.context);
+        if is_reached {
+            let corrected = copy.correct((part, self.is_file()), first, context);
+            corrected.map_err(|refusal| match part.input {
+                Input::Ratio { .. } if refusal.rule.is_none() => refusal.with_remedy(tr!(
+                    "submit the opening reading of {0}, or add --through {1}",
+                    month,
+                    LocalMonth(month.0 - 1)
+                )),
+                _ => refusal,
+            })?;
+        } else if part.is_superseded() && !was_superseded {
+            copy.plan.notes.push(tr!(
+                "{} has a value that was entered later, which is kept",
+                month
+            ));
+        }
+        // The actions would otherwise outlast the requested period.
+        if part.through == Some(month) && !was_superseded {
+            let next = first.last_of_month(copy.park().offset()).next();
+            let unchanged = WorkingCopy::new(ledger, (month, ""), context);
+            if let Some(old) = unchanged.current(&part.input, next, context) {
+                let mut restoration = Correction::new(next, None, old);
+                restoration.keeps_demand = part.keeps_demand;
+                copy.correct((&restoration, false), next, context)?;
+            }
+        }
+        Ok(())
+    }
 }

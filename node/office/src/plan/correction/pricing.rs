@@ -6,7 +6,7 @@ use wattle_formats::bill::{LineKind, Note, NoteLine, Section};
 use wattle_formats::derived::Fact;
 use wattle_formats::event::Action;
 use wattle_formats::hash::Hash;
-use wattle_formats::registration::{MeterId, ParticipantId, Role};
+use wattle_formats::registration::{MeterId, ParticipantId};
 
 use wattle_market::grid_bill::GridLines;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
@@ -17,9 +17,11 @@ use wattle_state::State;
 use wattle_state::billing::{Draft, Rehearsal};
 use wattle_state::ledger::Ledger;
 
-use super::actions::{rejected, under_old_rules};
-use super::input::Correction;
-use crate::plan::Refusal;
+use super::actions::under_old_rules;
+use super::input::{Correction, Input};
+use super::request::Request;
+use super::working_copy::{Context, WorkingCopy};
+use crate::plan::{Plan, Refusal};
 
 /// The reason of actions that are only rehearsed.
 const REHEARSAL: &str = "recalculation";
@@ -27,8 +29,9 @@ const REHEARSAL: &str = "recalculation";
 /// The recalculation of closed months.
 #[derive(Debug)]
 pub struct Pricing {
-    /// Oldest first, ending with the new one.
+    /// Oldest first. The last one is the new one, unless that is `request`.
     pub(super) corrections: Vec<Correction>,
+    pub(super) request: Option<Request>,
     /// The number of corrections that are applied only because later ones build on them.
     settled: usize,
     months: Vec<ClosedMonth>,
@@ -85,11 +88,21 @@ impl Pricing {
         Pricing {
             settled: corrections.len().saturating_sub(1),
             recalculated: Set::new(),
+            request: None,
             corrections,
             months,
             bill_lines,
             differences: Map::new(),
             warnings: Vec::new(),
+        }
+    }
+
+    /// Plans a new correction on top of all those given.
+    pub(super) fn with_request(self, request: Request) -> Pricing {
+        Pricing {
+            settled: self.corrections.len(),
+            request: Some(request),
+            ..self
         }
     }
 
@@ -101,15 +114,14 @@ impl Pricing {
 
     /// The closed months that `add_month` needs, in order.
     pub fn months(&self) -> Vec<LocalMonth> {
+        let requested = || self.request.iter().map(|it| &it.whole);
         let is_needed = |it: &&ClosedMonth| {
-            self.corrections
-                .iter()
-                .any(|own| own.concerns(it.month, it.last))
+            let mut all = self.corrections.iter().chain(requested());
+            all.any(|own| own.concerns(it.month, it.last))
         };
         let is_subject = |it: &&ClosedMonth| {
-            self.corrections[self.settled..]
-                .iter()
-                .any(|own| own.concerns(it.month, it.last))
+            let mut new = self.corrections[self.settled..].iter().chain(requested());
+            new.any(|own| own.concerns(it.month, it.last))
         };
         let last = self.months.iter().rfind(is_subject).map(|it| it.month);
         let needed = self.months.iter().filter(is_needed).map(|it| it.month);
@@ -156,12 +168,12 @@ impl Pricing {
             ));
         }
         // No later month takes up a correction that ends here.
-        let continues = |meter| {
-            !self
-                .corrections
-                .iter()
-                .any(|own| own.ends_with(meter, month))
-        };
+        let all = self
+            .corrections
+            .iter()
+            .chain(self.request.iter().map(|it| &it.whole));
+        let ending = Vec::from_iter(all.flat_map(|it| it.ending(month)));
+        let continues = |meter| !ending.contains(&meter);
         for (key @ (meter, _, point), (before, price)) in
             billed.carried.iter().filter(|(key, _)| continues(key.0))
         {
@@ -209,50 +221,63 @@ impl Pricing {
         closed: &ClosedMonth,
         locked: &Ledger,
     ) -> Result<Option<(Rehearsal, Set<ParticipantId>)>, Refusal> {
-        let (
-            state,
-            ClosedMonth {
-                month, first, last, ..
-            },
-        ) = (locked.state(), closed);
-        let (mut rehearsal, mut liable) = (Rehearsal::new(locked.clone()), Set::new());
-        let (rejected, mut is_reached) = (|rejection| rejected(rejection, *month), false);
+        let (state, period @ (first, last)) = (locked.state(), (closed.first, closed.last));
+        let unknown = Context::default();
+        let context = self.request.as_ref().map_or(&unknown, |it| &it.context);
+        let mut copy = WorkingCopy::new(locked, (closed.month, REHEARSAL), context);
+        let (mut liable, mut is_reached) = (Set::new(), false);
         for index in 0..self.corrections.len() {
             let (earlier, rest) = self.corrections.split_at_mut(index);
-            let correction = &mut rest[0];
-            if !correction.reaches(rehearsal.state(), *first, earlier) {
+            let (correction, is_new) = (&mut rest[0], index >= self.settled);
+            let current = |input: &Input, at| input.current(copy.state(), at);
+            if !correction.reaches((copy.state(), &current), first, earlier) {
                 continue;
             }
-            correction.check_closing_read(state, *last)?;
-            liable.extend(correction.liable(rehearsal.state(), (*first, *last)));
-            let plan = correction.plan(rehearsal.state(), *first, REHEARSAL)?;
-            for action in plan.actions {
-                rehearsal.apply(Role::Registrar, action).map_err(rejected)?;
+            is_reached |= is_new;
+            if let Input::Actions(recorded) = &correction.input
+                && let Some(own) = recorded.of(closed.month)
+            {
+                liable.extend(own.liable.iter().copied());
+                copy.perform(
+                    own.decoded()
+                        .ok_or_else(|| tr!("a recorded correction is damaged"))?,
+                )?;
+                continue;
             }
-            liable.extend(correction.liable(rehearsal.state(), (*first, *last)));
-            if index >= self.settled {
-                is_reached = true;
-                self.warnings.extend(plan.notes);
-            }
+            correction.check_closing_read(state, last)?;
+            liable.extend(correction.liable(copy.state(), period));
+            let plan = correction.plan(copy.state(), first, REHEARSAL)?;
+            copy.perform(plan.actions)?;
+            liable.extend(correction.liable(copy.state(), period));
+            self.warnings
+                .extend(plan.notes.into_iter().filter(|_| is_new));
         }
-        if !is_reached {
-            return Ok(None);
+        if state.rules_at(last).is_billing() {
+            copy.perform(self.utility_bill(closed, copy.state()))?;
         }
-        if state.rules_at(*last).is_billing() {
-            for action in self.utility_bill(closed, state) {
-                rehearsal.apply(Role::Treasurer, action).map_err(rejected)?;
-            }
+        if let Some(request) = &mut self.request {
+            copy.plan = Plan::default();
+            let own = request.correct_closed((&mut copy, state), closed, &self.corrections)?;
+            is_reached = own.is_some();
+            liable.extend(own.into_iter().flatten());
         }
-        if rehearsal.state().average_price(*last) != state.average_price(*last) {
+        if copy.state().average_price(last) != state.average_price(last) {
             liable.extend(state.registry.participants().iter().map(|(id, _)| *id));
         }
-        Ok(Some((rehearsal, liable)))
+        Ok(is_reached.then_some((copy.rehearsal, liable)))
     }
 
-    /// Replaces the utility bill that the month was locked with by the one recorded now.
-    fn utility_bill(&self, closed: &ClosedMonth, locked: &State) -> impl Iterator<Item = Action> {
+    /// Replaces the utility bill that the month was locked with by the one recorded now. The ledger
+    /// keeps a closed month's adjustment and excess demand charge, so only a correction changes them.
+    fn utility_bill(&self, closed: &ClosedMonth, locked: &State) -> Vec<Action> {
         let (month, text) = (closed.month, || REHEARSAL.to_owned());
         let lines = self.bill_lines.iter().find(|(own, _)| *own == month);
+        let charged = locked
+            .months
+            .grid()
+            .lines()
+            .find(|it| *it.0 == month)
+            .map(|it| *it.1);
         let actions = [
             locked
                 .billing
@@ -263,7 +288,10 @@ impl Pricing {
                 }),
             lines.map(|(_, lines)| Action::SetGridLines {
                 month,
-                lines: *lines,
+                lines: GridLines {
+                    exports: lines.exports,
+                    ..charged.unwrap_or_default()
+                },
                 source: text(),
             }),
             closed
@@ -271,7 +299,7 @@ impl Pricing {
                 .clone()
                 .map(|bill| Action::RecordUtilityBill { month, bill }),
         ];
-        actions.into_iter().flatten()
+        actions.into_iter().flatten().collect()
     }
 
     /// The differences less true-ups and `earlier` notes. Whoever is not liable is only credited.

@@ -11,6 +11,9 @@ use crate::Period;
 use crate::plan::Refusal;
 use crate::plan::lease::{LeaseChange, LeasePricing};
 
+/// Gives an input the value that it has in an interval.
+type Lookup<'a> = &'a dyn Fn(&Input, DeliveryInterval) -> Option<Input>;
+
 impl Input {
     /// The same input with the value that a state has, if it is one that lasts until it is changed.
     pub(super) fn current(&self, state: &State, at: DeliveryInterval) -> Option<Input> {
@@ -48,30 +51,42 @@ impl Input {
                 let terms = LeaseChange {
                     pricing: change.pricing.and(Some(pricing)),
                     connection_w: change.connection_w.and(Some(lease.connection_w)),
-                    demand_price: change.demand_price.and(Some(prices.demand)),
-                    fee: change.fee.and(Some(prices.fee)),
-                    loss_bp: change.loss_bp.and(Some(loss_bp)),
+                    demand_price: (change.demand_price.is_some() || change.cleared.demand_price)
+                        .then_some(prices.demand),
+                    fee: (change.fee.is_some() || change.cleared.fee).then_some(prices.fee),
+                    loss_bp: (change.loss_bp.is_some() || change.cleared.loss_bp)
+                        .then_some(loss_bp),
+                    ..LeaseChange::default()
                 };
                 Input::Lease(id, terms)
             }
-            Input::Readings(..) | Input::UtilityBill(_) | Input::MoveOut(..) => return None,
+            _ => return None,
         })
     }
 }
 
 impl Correction {
-    /// Whether it corrects this meter only up to the end of this month.
-    pub(super) fn ends_with(&self, id: MeterId, month: LocalMonth) -> bool {
-        self.through == Some(month)
-            && matches!(self.input, Input::Ratio { meter, .. } | Input::Readings(meter, _)
-                if meter == id)
+    /// The meters that it corrects only up to the end of this month.
+    pub(super) fn ending(&self, month: LocalMonth) -> Vec<MeterId> {
+        match &self.input {
+            Input::Actions(all) => all
+                .of(month)
+                .map(|it| it.ending.clone())
+                .unwrap_or_default(),
+            Input::Ratio { meter, .. } | Input::Readings(meter, _)
+                if self.through == Some(month) =>
+            {
+                vec![*meter]
+            }
+            _ => Vec::new(),
+        }
     }
 
     /// Whether the month that starts with `first` has the error. It must be given the months in
-    /// order, each with the `earlier` corrections applied.
+    /// order, each with the `earlier` corrections applied. `current` gives an input's value there.
     pub(super) fn reaches(
         &mut self,
-        state: &State,
+        (state, current): (&State, Lookup<'_>),
         first: DeliveryInterval,
         earlier: &[Correction],
     ) -> bool {
@@ -80,11 +95,14 @@ impl Correction {
             return false;
         }
         let start = first.max(self.from);
-        let value = self.input.current(state, start).map(Box::new);
+        let value = current(&self.input, start).map(Box::new);
         if let Input::Tariff(id, _) | Input::CalendarTariff(id, _) = self.input {
             // A correction that went on into a later month has left a version of its own there.
             let is_correction = |prices: &Input| {
-                self.input == *prices || earlier.iter().any(|other| other.input == *prices)
+                self.input == *prices
+                    || earlier
+                        .iter()
+                        .any(|other| other.requested().input == *prices)
             };
             let mut later =
                 tariff_versions(state, id).filter(|it| self.from < it.0 && it.0 <= start);
@@ -106,6 +124,14 @@ impl Correction {
                 }
                 false
             }
+        }
+    }
+
+    /// What the office asked for, if this is the record of its actions.
+    pub(super) fn requested(&self) -> &Correction {
+        match &self.input {
+            Input::Actions(recorded) => &recorded.request,
+            _ => self,
         }
     }
 
@@ -143,8 +169,12 @@ impl Correction {
     pub(super) fn liable(&self, state: &State, (first, last): Period) -> Set<ParticipantId> {
         let registry = &state.registry;
         let mut metered = Set::new();
-        if let Input::Ratio { meter, .. } | Input::Readings(meter, _) | Input::Parent(meter, _) =
-            &self.input
+        if let Input::Ratio { meter, .. }
+        | Input::Readings(meter, _)
+        | Input::Parent(meter, _)
+        | Input::Setup(meter, _)
+        | Input::Handover(meter, _)
+        | Input::Demand(meter, ..) = &self.input
             && let Some(meter) = registry.meters().get(meter)
         {
             // The month's true-up can belong to an earlier occupant.
@@ -157,14 +187,20 @@ impl Correction {
             .points()
             .iter()
             .filter(|(id, point)| match &self.input {
-                Input::Ratio { .. } | Input::Readings(..) | Input::Parent(..) => {
-                    metered.contains(*id)
-                }
+                Input::Ratio { .. }
+                | Input::Readings(..)
+                | Input::Parent(..)
+                | Input::Setup(..)
+                | Input::Handover(..)
+                | Input::Demand(..) => metered.contains(*id),
                 Input::Tariff(tariff, _) | Input::CalendarTariff(tariff, _) => {
                     registry.lease_of(point, last).tariff == *tariff
                 }
                 Input::DemandPrice { .. } => registry.lease_of(point, last).demand_price.is_none(),
-                Input::UtilityBill(_) => false,
+                Input::UtilityBill(_) | Input::Bill(_) | Input::Several(_) | Input::Actions(_) => {
+                    false
+                }
+                Input::Tenancy(tenancy) => tenancy.point.participant == point.participant,
                 Input::Lease(own, _) => own == *id,
                 Input::MoveOut(own, next) => {
                     own == *id || next.as_ref().is_some_and(|it| it.id == point.participant)

@@ -11,14 +11,15 @@ use wattle_formats::metering::{BANDS, BandWindow, LoadProfile};
 use wattle_formats::registration::{MeterKind, Metering, Ratio, is_name, is_text};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::{Money, WattHours};
+use wattle_reports::labels::lettered_building;
 use wattle_words::amount;
 use wattle_words::language::{Language, spoken};
 
 use crate::plan::Refusal;
-use crate::plan::lease::{LeaseChange, LeasePricing};
+use crate::plan::lease::{Cleared, LeaseChange, LeasePricing};
 use crate::values;
 
-/// The columns of a tenant list.
+/// The first columns of a tenant list. [`COLUMNS`] has all of them.
 pub const FIELDS: [Field; 36] = [
     text(
         "participant",
@@ -59,6 +60,42 @@ pub const FIELDS: [Field; 36] = [
     numeric("flat", "平|平段"),
     numeric("valley", "谷|低谷"),
     numeric("deep valley", "深谷"),
+];
+
+/// The columns of a tenant list.
+pub const COLUMNS: &[Field] = &{
+    let later = [
+        text("until", "退租日期|move out"),
+        text("direction", "借贷方向"),
+        numeric("wattle point", "wattle 计量点"),
+    ];
+    let mut all = [later[0]; FIELDS.len() + 3];
+    let (first, rest) = all.split_at_mut(FIELDS.len());
+    first.copy_from_slice(&FIELDS);
+    rest.copy_from_slice(&later);
+    all
+};
+
+/// The keywords of cells, each with its Chinese forms.
+const KEYWORDS: [(&str, &str); 18] = [
+    ("load", "用电|负荷"),
+    ("generation", "发电|光伏|pv|PV"),
+    ("charge", "充电"),
+    ("discharge", "放电"),
+    ("import", "下网"),
+    ("export", "上网"),
+    ("connection", "关口|并网点"),
+    ("main-import", "总表正向|总"),
+    ("main-export", "总表反向"),
+    ("interval", "自动|远程|自动抄|远程抄"),
+    ("periodic", "人工|手抄|人工抄|每月|manual|monthly"),
+    ("flat", "全天|全天均匀|三班"),
+    ("day-shift", "白班"),
+    ("night-shift", "夜班"),
+    ("daylight", "日照"),
+    ("tariff", "同电价"),
+    ("new", "生成"),
+    ("none", "取消"),
 ];
 
 const METERING: [(&str, Metering); 2] = [
@@ -124,6 +161,15 @@ pub(super) struct Line {
     /// The opening time-of-use registers.
     pub(super) bands: Option<[WattHours; BANDS]>,
     pub(super) from: Option<DeliveryInterval>,
+    /// The first interval after the tenancy. The inner `None` cancels a move-out.
+    pub(super) until: Option<Option<DeliveryInterval>>,
+    /// The point, for a tenant who has several in one building.
+    pub(super) point: Option<u32>,
+    /// The ID of a registered meter, which the asset column gives as `#ID`.
+    pub(super) meter_id: Option<u32>,
+    pub(super) clears_parent: bool,
+    /// Whether the point returns from a fixed or average price to its tariff.
+    pub(super) clears_price: bool,
     pub(super) party: Party,
     /// The balance at the park's first interval. A debt is negative.
     pub(super) opening_balance: Option<Money>,
@@ -138,7 +184,7 @@ impl Line {
         for row in rows {
             let line = Line::of(row, time)?;
             let first = *firsts
-                .entry((line.participant.clone(), line.building))
+                .entry((line.participant.clone(), line.building, line.point))
                 .or_insert(lines.len());
             if let Some(first) = lines.get_mut(first) {
                 let merged = [
@@ -146,6 +192,7 @@ impl Line {
                     ("generation", merge(&mut first.generation, line.generation)),
                     ("connection", merge(&mut first.connection, line.connection)),
                     ("metering", merge(&mut first.metering, line.metering)),
+                    ("until", merge(&mut first.until, line.until)),
                     ("price", merge(&mut first.lease.pricing, line.lease.pricing)),
                     (
                         "demand price",
@@ -192,18 +239,33 @@ impl Line {
             demand_price: read(row, "demand price", values::demand)?.map(|it| it.0),
             fee: read(row, "fee", values::money_cell)?,
             loss_bp: read(row, "loss uplift", percent)?,
+            cleared: Cleared {
+                demand_price: clears(row, "demand price"),
+                fee: clears(row, "fee"),
+                loss_bp: clears(row, "loss uplift"),
+            },
         };
-        let debt = read(row, "opening debt", values::money_cell)?.map(|debt| Money(-debt.0));
-        let balances = read(row, "opening balance", values::money_cell)?
-            .into_iter()
-            .chain(debt);
+        let date = |text: &str| {
+            time(text).or_else(|error| time(&wattle_files::local_time(text).ok_or(error)?))
+        };
+        let asset = read(row, "asset", identifier)?;
+        let meter_id = asset
+            .as_ref()
+            .and_then(|it| it.strip_prefix('#')?.parse().ok());
         Ok(Line {
-            opening_balance: balances.reduce(|a, b| Money(a.0.saturating_add(b.0))),
+            opening_balance: opening_balance(row)?,
+            until: read(row, "until", date)?
+                .map(Some)
+                .or(clears(row, "until").then_some(None)),
+            point: read(row, "wattle point", |it| number(it).map(u32::from))?,
+            meter_id,
+            clears_parent: clears(row, "parent"),
+            clears_price: clears(row, "fixed price") || clears(row, "average uplift"),
             lease,
             line: row.line,
             participant: row.cells[0].clone(),
             key: read(row, "key", key)?,
-            building: read(row, "building", number)?,
+            building: read(row, "building", building)?,
             tariff: read(row, "tariff", number)?,
             generation: read(row, "generation", power)?,
             connection: read(row, "connection", power)?,
@@ -214,7 +276,7 @@ impl Line {
             rated: read(row, "rated", power)?,
             register: read(row, "register", register)?,
             ratio: read(row, "ratio", ratio)?,
-            asset: read(row, "asset", identifier)?,
+            asset,
             parent: read(row, "parent", identifier)?,
             is_periodic: read(row, "mode", |text| {
                 choice(text, &[("interval", false), ("periodic", true)])
@@ -222,9 +284,7 @@ impl Line {
             profile: read(row, "profile", |text| values::profile(&english(text)))?,
             windows: read(row, "windows", windows)?,
             bands,
-            from: read(row, "from", |text| {
-                time(text).or_else(|error| time(&wattle_files::local_time(text).ok_or(error)?))
-            })?,
+            from: read(row, "from", date)?,
             party: Party {
                 legal_name: read(row, "legal name", sentence)?.unwrap_or_default(),
                 tax_id: read(row, "tax id", identifier)?
@@ -237,6 +297,30 @@ impl Line {
             },
         })
     }
+}
+
+/// The credit less the debt. A debit or credit mark overrules the column's own sign.
+fn opening_balance(row: &ListRow) -> Result<Option<Money>, Refusal> {
+    let mark = |text: &str| {
+        wattle_files::is_credit_mark(text)
+            .or((text == "平").then_some(true))
+            .ok_or_else(|| tr!("expected debit or credit"))
+    };
+    let is_credit = read(row, "direction", mark)?;
+    let mut total = None;
+    for (name, is_usually_credit) in [("opening balance", true), ("opening debt", false)] {
+        let amount =
+            read(row, name, values::money_cell)?.or(clears(row, name).then_some(Money::ZERO));
+        let signed = amount.map(|it| {
+            if is_credit.unwrap_or(is_usually_credit) {
+                it.0
+            } else {
+                -it.0
+            }
+        });
+        total = total.into_iter().chain(signed).reduce(i64::saturating_add);
+    }
+    Ok(total.map(Money))
 }
 
 /// A workbook stores 4% as 0.04. A number with neither that form nor a sign is ambiguous.
@@ -295,7 +379,7 @@ fn register(text: &str) -> Result<WattHours, String> {
 
 fn ratio(text: &str) -> Result<Ratio, String> {
     let bare = text
-        .trim_start_matches(['C', 'T', 'c', 't', ' ', ':'])
+        .trim_start_matches(['C', 'T', 'c', 't', ' ', ':', 'x', 'X', '×', '*'])
         .replace('A', "");
     let whole = bare.strip_suffix(".0").or(bare.strip_suffix(".00"));
     values::ratio(whole.unwrap_or(&bare))
@@ -341,9 +425,8 @@ fn read<T>(
     name: &str,
     parse: impl Fn(&str) -> Result<T, String>,
 ) -> Result<Option<T>, Refusal> {
-    let field = FIELDS.iter().position(|field| field.name == name);
-    let text = &row.cells[field.expect("a listed field")];
-    (!values::is_blank(text))
+    let text = cell(row, name);
+    (!values::is_blank(text) && !clears(row, name))
         .then(|| parse(text))
         .transpose()
         .map_err(|error| {
@@ -384,27 +467,66 @@ fn power(text: &str) -> Result<u32, String> {
 
 /// The English keyword for a cell.
 fn english(text: &str) -> String {
-    let name = match text.trim_end_matches('表') {
-        "用电" | "负荷" => "load",
-        "发电" | "光伏" | "pv" | "PV" => "generation",
-        "充电" => "charge",
-        "放电" => "discharge",
-        "下网" => "import",
-        "上网" => "export",
-        "关口" | "并网点" => "connection",
-        "总" | "总表正向" => "main-import",
-        "总表反向" => "main-export",
-        "自动" | "远程" | "自动抄" | "远程抄" => "interval",
-        "人工" | "手抄" | "人工抄" | "每月" | "manual" | "monthly" => "periodic",
-        "全天" | "全天均匀" | "三班" => "flat",
-        "白班" => "day-shift",
-        "夜班" => "night-shift",
-        "日照" => "daylight",
-        "同电价" => "tariff",
-        "生成" => "new",
-        other => other,
+    let text = text.trim_end_matches('表');
+    let known = KEYWORDS
+        .iter()
+        .find(|it| it.1.split('|').any(|form| form == text));
+    known.map_or(text, |it| it.0).to_lowercase()
+}
+
+/// A keyword in the user's language.
+pub(super) fn keyword(name: &str) -> &str {
+    let known = KEYWORDS
+        .iter()
+        .find(|it| it.0 == name && spoken() == Language::Chinese);
+    known.and_then(|it| it.1.split('|').next()).unwrap_or(name)
+}
+
+fn cell<'a>(row: &'a ListRow, name: &str) -> &'a str {
+    let column = COLUMNS
+        .iter()
+        .position(|it| it.name == name)
+        .expect("a listed field");
+    row.cells.get(column).map_or("", String::as_str)
+}
+
+/// Whether a cell removes the recorded value. A blank one keeps it.
+fn clears(row: &ListRow, name: &str) -> bool {
+    const CLEARABLE: [&str; 9] = [
+        "fixed price",
+        "average uplift",
+        "demand price",
+        "fee",
+        "loss uplift",
+        "parent",
+        "until",
+        "opening balance",
+        "opening debt",
+    ];
+    CLEARABLE.contains(&name) && english(cell(row, name)) == "none"
+}
+
+/// `3`, `3号楼`, the room `3-201`, `A栋` or `B2`.
+fn building(text: &str) -> Result<u16, String> {
+    let name = text
+        .split(['-', '号', '楼', '栋', '幢', '座'])
+        .next()
+        .unwrap_or(text)
+        .trim();
+    let lettered = || {
+        let mut signs = name.chars();
+        let (letter, rest) = (signs.next()?, signs.as_str());
+        lettered_building(
+            letter,
+            if rest.is_empty() {
+                0
+            } else {
+                rest.parse().ok()?
+            },
+        )
     };
-    name.to_lowercase()
+    let id = number(name).ok().or_else(|| Some(lettered()?.0));
+    id.ok_or_else(|| tr!("expected a number or a letter, such as 3, 3-201 or A"))
 }
 
 fn choice<T: Copy>(text: &str, all: &[(&str, T)]) -> Result<T, String> {
@@ -415,7 +537,7 @@ fn choice<T: Copy>(text: &str, all: &[(&str, T)]) -> Result<T, String> {
 
 /// A column's heading in the user's language.
 pub(crate) fn heading(name: &str) -> &str {
-    let aliases = FIELDS
+    let aliases = COLUMNS
         .iter()
         .filter(|it| it.name == name)
         .flat_map(|it| it.aliases.split('|'));

@@ -2,6 +2,8 @@
 
 mod meters;
 
+pub(super) use meters::tariff_windows;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use tr::tr;
@@ -10,12 +12,12 @@ use wattle_formats::billing::Party;
 use wattle_formats::event::Action;
 use wattle_formats::keys::PublicKey;
 use wattle_formats::registration::{
-    Metering, Participant, ParticipantId, Point, Registration, Role, TariffId,
+    MeterId, Metering, Participant, ParticipantId, Point, Registration, Role, TariffId,
 };
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::{BuildingId, PointId};
 use wattle_market::units::Money;
-use wattle_reports::labels::point_name;
+use wattle_reports::labels::{building_name, point_name};
 
 use super::columns::{Key, Line, heading};
 use super::{ListPlan, Planned, Sources, Start, check_new, next_id, normalized};
@@ -37,6 +39,22 @@ pub(super) struct Work {
     pub(super) balances: BTreeMap<ParticipantId, (u64, Money)>,
     /// The leases in the list, each with its point and first line.
     pub(super) leases: BTreeMap<PointId, (u64, Point, LeaseChange)>,
+    /// What each line with a point or meter stands for.
+    pub(super) rows: Vec<Row>,
+}
+
+/// A line with its registered or planned point and meter.
+#[derive(Debug, Clone)]
+pub(super) struct Row {
+    /// The index of the line.
+    pub(super) index: usize,
+    pub(super) point: Option<Point>,
+    pub(super) is_new_point: bool,
+    pub(super) meter: Option<MeterId>,
+    pub(super) is_new_meter: bool,
+    pub(super) parent: Option<MeterId>,
+    /// The true start of what is new, which may be in a closed month.
+    pub(super) from: DeliveryInterval,
 }
 
 impl Work {
@@ -92,11 +110,21 @@ pub(super) fn plan<'a>(
         work: Work::default(),
         known: BTreeSet::new(),
     };
-    for line in lines {
+    for (index, line) in lines.iter().enumerate() {
+        plan.work.rows.push(Row {
+            index,
+            point: None,
+            is_new_point: false,
+            meter: None,
+            is_new_meter: false,
+            parent: None,
+            from: start.default,
+        });
         plan.add(line)
             .map_err(|refusal| refusal.on_line(line.line))?;
     }
     plan.install_meters()?;
+    plan.find_parents()?;
     plan.work.plan.known = plan.known.len();
     plan.work.names = BTreeMap::from_iter(plan.participants.into_iter().map(|it| (it.id, it.name)));
     Ok(plan.work)
@@ -158,22 +186,19 @@ impl<'a> Plan<'a> {
         }
         match line.building.map(BuildingId) {
             _ if line.is_main => self.meter(line, None),
-            Some(building) if self.has_left(line, participant, building) => {
-                self.warn(
-                    line,
-                    tr!(
-                        "skipped because the tenant has moved out. For a new lease, enter its \
-                         date in the from column"
-                    ),
-                );
-                Ok(())
-            }
             Some(building) => {
+                if let Some(point) = self.former(line, (participant, building))? {
+                    self.known.insert(point.id.to_string());
+                    self.row().point = Some(point.clone());
+                    return self.former_meter(line, &point);
+                }
                 let point = self.point(line, participant, building)?;
                 if line.lease != LeaseChange::default() {
                     let lease = (line.line, point.clone(), line.lease);
                     self.work.leases.entry(point.id).or_insert(lease);
                 }
+                let is_new = self.points[self.before[2]..].contains(&point);
+                (self.row().point, self.row().is_new_point) = (Some(point.clone()), is_new);
                 self.meter(line, Some(point))
             }
             None if line.meter.is_some()
@@ -187,6 +212,10 @@ impl<'a> Plan<'a> {
             }
             None => Ok(()),
         }
+    }
+
+    fn row(&mut self) -> &mut Row {
+        self.work.rows.last_mut().expect("each line begins a row")
     }
 
     fn push(&mut self, line: u64, what: String, action: Action) {
@@ -206,6 +235,8 @@ impl<'a> Plan<'a> {
             default,
             next_open,
             ref reason,
+            unclosed,
+            ..
         } = *self.start;
         let from = line.from.unwrap_or(default);
         let billed_from = self.registry.billing.as_ref().map(|billing| billing.from);
@@ -214,30 +245,53 @@ impl<'a> Plan<'a> {
             .and(billed_from)
             .unwrap_or(next_open)
             .min(default);
-        if from < earliest && billed_from.is_some_and(|first| first <= from) {
+        let is_unexplained = from < earliest || from < unclosed && reason.is_none();
+        if is_unexplained && billed_from.is_some_and(|first| first <= from) {
             return Err(Refusal::new(
                 tr!("the start date has passed"),
                 tr!("add --reason to bill from that date, or clear the cell"),
             ));
         }
         // A lease that is older than the park's billing starts with the other rows.
-        Ok(if from < earliest { default } else { from })
+        let from = if from < earliest { default } else { from };
+        self.row().from = from;
+        // The closed months are settled by notes.
+        Ok(match billed_from.is_some_and(|first| first <= from) {
+            true => from.max(unclosed),
+            false => from,
+        })
     }
 
-    /// Whether the row repeats a tenancy that has ended.
-    fn has_left(&self, line: &Line, participant: ParticipantId, building: BuildingId) -> bool {
-        let is_here =
-            |point: &Point| (point.participant, point.building) == (participant, building);
-        let ended = self
+    /// The point of a row that repeats a tenancy with an end.
+    fn former(
+        &mut self,
+        line: &Line,
+        unit: (ParticipantId, BuildingId),
+    ) -> Result<Option<Point>, Refusal> {
+        let is_here = |point: &Point| {
+            (point.participant, point.building) == unit
+                && line.point.is_none_or(|id| id == point.id.0)
+        };
+        let here = self
             .registry
             .points
             .iter()
-            .filter(|row| is_here(&row.point))
-            .filter_map(|row| row.until)
-            .max();
+            .filter(|row| is_here(&row.point));
+        if line.point.is_some() && here.clone().next().is_none() {
+            return Err(Refusal::new(
+                tr!("the tenant has no such point in this building"),
+                tr!("correct the cell"),
+            ));
+        }
+        let former = here.max_by_key(|it| (it.until > Some(it.point.from), it.until));
         let is_new = |key| self.keys.iter().all(|known| known.0 != key);
         let is_new_meter = matches!(line.meter_key, Some(Key::Given(key)) if is_new(key));
-        line.from < ended && !is_new_meter && !self.points.iter().any(is_here)
+        let former = former
+            .filter(|it| line.from < it.until && !is_new_meter && !self.points.iter().any(is_here));
+        if former.is_some() && line.until.is_none() {
+            self.warn(line, tr!("the tenant's move-out is kept. To cancel it, enter none in the until column. For a new lease, enter its date in the from column"));
+        }
+        Ok(former.map(|it| it.point.clone()))
     }
 
     fn details(&mut self, line: &Line, participant: ParticipantId) -> Result<(), Refusal> {
@@ -279,10 +333,10 @@ impl<'a> Plan<'a> {
                 tr!("enter the tenant's name in every row"),
             ));
         }
-        let place = self
-            .participants
-            .iter()
-            .position(|known| known.name == *name);
+        // A downloaded list has an apostrophe before a name that looks like a formula.
+        let is_named =
+            |it: &Participant| it.name == *name || name.strip_prefix('\'') == Some(&it.name);
+        let place = self.participants.iter().position(is_named);
         if let Some(place) = place {
             if place < self.before[0] {
                 self.known.insert(name.clone());
@@ -340,8 +394,10 @@ impl<'a> Plan<'a> {
         building: BuildingId,
     ) -> Result<Point, Refusal> {
         let points = self.points.iter().enumerate();
-        let mut same = points
-            .filter(|(_, point)| (point.participant, point.building) == (participant, building));
+        let mut same = points.filter(|(_, point)| {
+            (point.participant, point.building) == (participant, building)
+                && line.point.is_none_or(|id| id == point.id.0)
+        });
         match (same.next(), same.next()) {
             (Some((place, point)), None) => {
                 for (name, stated, registered) in [
@@ -352,7 +408,9 @@ impl<'a> Plan<'a> {
                         .registry
                         .lease(point, DeliveryInterval(u64::MAX))
                         .connection_w;
-                    let is_leased = |stated| name == "connection" && stated == leased;
+                    let can_change = self.registry.leases().is_some() && place < self.before[2];
+                    let is_leased =
+                        |stated| name == "connection" && (stated == leased || can_change);
                     if let Some(stated) = stated.filter(|it| *it != registered && !is_leased(*it)) {
                         return Err(Refusal::new(
                             tr!(
@@ -362,7 +420,9 @@ impl<'a> Plan<'a> {
                                 point_name(point.id),
                                 registered
                             ),
-                            tr!("correct or clear the cell (imports never change a point)"),
+                            tr!(
+                                "clear the cell. For another rating, end the point in the until column, and add a row with a later date"
+                            ),
                         ));
                     }
                 }
@@ -376,9 +436,9 @@ impl<'a> Plan<'a> {
                     tr!(
                         "{0} has several points in building {1}",
                         line.participant,
-                        building.0
+                        building_name(building)
                     ),
-                    tr!("register this line with wattle metering install"),
+                    tr!("name the point in the column wattle point, as the downloaded list does"),
                 ));
             }
             (None, _) => {}
@@ -388,7 +448,7 @@ impl<'a> Plan<'a> {
                 tr!(
                     "{0} has no point in building {1} yet",
                     line.participant,
-                    building.0
+                    building_name(building)
                 ),
                 tr!("enter the connection rating, such as 250kW"),
             )
@@ -416,7 +476,7 @@ impl<'a> Plan<'a> {
             "point {0} of {1} in building {2}",
             id.0,
             line.participant,
-            building.0
+            building_name(building)
         );
         self.push(line.line, what, Registration::Point(point.clone()).into());
         Ok(point)

@@ -1,25 +1,64 @@
 //! The legal details, leases and opening balances in a tenant list.
 
+use std::collections::BTreeSet;
+
 use tr::tr;
+use wattle_formats::billing::Party;
 use wattle_formats::event::Action;
+use wattle_formats::record::{Override, Record};
+use wattle_market::interval::LocalMonth;
+use wattle_market::units::Money;
+use wattle_reports::account::Customer;
 use wattle_reports::labels::point_name;
 use wattle_words::shown;
 
+use super::columns::{Line, heading};
+use super::differences::changed;
 use super::registrations::{Work, updated};
-use super::{Planned, Sources};
+use super::{Planned, Sources, Start};
 use crate::Park;
-use crate::plan::lease::LeasePlanner;
+use crate::plan::lease::{LeaseChange, LeasePlanner};
+use crate::plan::replacement::Replace;
 use crate::plan::{Plan, Refusal, payment};
 
+type TextField = fn(&mut Party) -> &mut String;
+
+const TEXTS: [(&str, TextField); 5] = [
+    ("legal name", |it| &mut it.legal_name),
+    ("tax id", |it| &mut it.tax_id),
+    ("address", |it| &mut it.address),
+    ("bank", |it| &mut it.bank),
+    ("bank account", |it| &mut it.bank_account),
+];
+
 /// Adds the legal details that differ from those recorded.
-pub(super) fn plan_details(work: &mut Work, park: Park<'_>, sources: &mut dyn Sources) {
+pub(super) fn plan_details(
+    work: &mut Work,
+    start: &Start,
+    park: Park<'_>,
+    sources: &mut dyn Sources,
+) {
     for (&participant, (line, listed)) in &work.details {
         let customer = park
             .name(participant)
             .and_then(|_| sources.account(participant));
-        let old = customer.and_then(|it| it.invoices.account?.details.pop());
-        let (_, old) = old.unwrap_or_default();
-        let party = Box::new(updated(&old, listed));
+        let mut versions = customer
+            .and_then(|it| it.invoices.account)
+            .map(|it| it.details)
+            .unwrap_or_default();
+        let (_, old) = versions.pop().unwrap_or_default();
+        let mut party = Box::new(updated(&old, listed));
+        for (name, field) in TEXTS.into_iter().filter(|_| start.replace < Replace::All) {
+            let (kept, new) = (field(&mut old.clone()).clone(), field(&mut party));
+            if *new != kept && versions.iter_mut().any(|it| field(&mut it.1) == new) {
+                work.plan.outdated.push(changed(
+                    *line,
+                    (heading(name), &work.name(participant)),
+                    (&kept, new),
+                ));
+                *new = kept;
+            }
+        }
         if *party != old {
             let texts = [
                 &party.legal_name,
@@ -40,32 +79,28 @@ pub(super) fn plan_details(work: &mut Work, park: Park<'_>, sources: &mut dyn So
     }
 }
 
-/// Adds the first lease of each point that has none. Later changes need a date, which a list lacks.
-pub(super) fn plan_leases(work: &mut Work, park: Park<'_>) -> Result<(), Refusal> {
+/// Adds the first lease of each point that has none, as far as it can still be signed.
+pub(super) fn plan_leases(work: &mut Work, start: &Start, park: Park<'_>) -> Result<(), Refusal> {
     if work.leases.is_empty() {
         return Ok(());
     }
     let mut planner = LeasePlanner::new(park)?;
     let versions = park.registry.leases().map_or(&[][..], |it| &it.versions);
+    work.leases.retain(|id, (_, point, change)| {
+        let is_registered = park.registry.points.iter().any(|it| it.point.id == *id);
+        let earliest = start
+            .reason
+            .as_ref()
+            .map_or(start.next_open, |_| start.unlocked);
+        let only_clears = LeaseChange {
+            cleared: Default::default(),
+            ..*change
+        } == LeaseChange::default();
+        !only_clears
+            && (!is_registered || earliest <= point.from && versions.iter().all(|it| it.0 != *id))
+    });
     for (line, point, change) in work.leases.values() {
         let mut plan = Plan::default();
-        if let Some((_, latest, _)) = versions.iter().rfind(|(id, ..)| *id == point.id) {
-            let mut trial = LeasePlanner::new(park)?;
-            if trial
-                .add((point, *latest), Some(change), &mut plan)
-                .is_err()
-                || !plan.actions.is_empty()
-            {
-                let text = tr!(
-                    "{} has another lease, which is kept. Change it with wattle registrar lease set",
-                    point_name(point.id)
-                );
-                work.plan
-                    .warnings
-                    .push(tr!("warning: line {0}: {1}", line, text));
-            }
-            continue;
-        }
         planner
             .add((point, point.from), Some(change), &mut plan)
             .map_err(|refusal| refusal.on_line(*line))?;
@@ -95,26 +130,102 @@ pub(super) fn plan_leases(work: &mut Work, park: Park<'_>) -> Result<(), Refusal
     Ok(())
 }
 
+/// Ends the new points whose rows have a move-out.
+pub(super) fn plan_ends(work: &mut Work, lines: &[Line], start: &Start) {
+    let mut ended = BTreeSet::new();
+    for row in work.rows.iter().filter(|it| it.is_new_point) {
+        let line = &lines[row.index];
+        if let Some((point, until)) = row.point.as_ref().zip(line.until.flatten())
+            && ended.insert(point.id)
+        {
+            work.plan.planned.push(Planned {
+                line: line.line,
+                what: tr!("move-out from {}", point_name(point.id)),
+                action: Action::EndPoint {
+                    point: point.id,
+                    from: until.max(start.unclosed),
+                },
+            });
+        }
+    }
+}
+
 /// The treasurer's entries for the opening balances that differ from those recorded.
-pub(super) fn plan_balances(work: &mut Work, park: Park<'_>, sources: &mut dyn Sources) {
+pub(super) fn plan_balances(
+    work: &mut Work,
+    start: &Start,
+    park: Park<'_>,
+    sources: &mut dyn Sources,
+) -> Result<(), Refusal> {
+    let sum = |sign: i64| {
+        Money(
+            work.balances
+                .values()
+                .fold(0, |sum: i64, it| sum.saturating_add((sign * it.1.0).max(0))),
+        )
+    };
+    work.plan.opening_totals = (!work.balances.is_empty()).then(|| (sum(-1), sum(1)));
+    let has_closed = park
+        .registry
+        .billing
+        .as_ref()
+        .is_some_and(|it| it.from < start.unclosed);
     for (&id, &(line, balance)) in &work.balances {
         let account = park.name(id).and_then(|_| sources.account(id));
-        let action = payment::opening_balance((id, balance), account.as_ref(), park);
+        let Some(action) = payment::opening_balance((id, balance), account.as_ref(), park) else {
+            continue;
+        };
+        let entered = account
+            .iter()
+            .flat_map(Customer::payments)
+            .filter(|it| it.is_opening());
+        let history = Vec::from_iter(entered.scan(0_i64, |sum, it| {
+            *sum = sum.saturating_add(it.amount.0);
+            Some(Money(*sum))
+        }));
+        let (name, old) = (work.name(id), history.last().copied().unwrap_or_default());
+        if history.contains(&balance) && start.replace < Replace::All {
+            let [old, new] = [old, balance].map(shown::amount);
+            work.plan.outdated.push(changed(
+                line,
+                (heading("opening balance"), &name),
+                (&old, &new),
+            ));
+            continue;
+        }
+        if has_closed {
+            let reason = start.stated_reason.clone().ok_or_else(|| {
+                let what = tr!("the opening balance of {} changes after a month has closed, which needs a reason", name);
+                Refusal::new(what, tr!("add --reason TEXT, or clear the cell")).on_line(line)
+            })?;
+            let (month, debt) = (
+                LocalMonth::of(start.unclosed, park.offset()),
+                old.0.saturating_sub(balance.0),
+            );
+            let mut record = Override::new(
+                month,
+                Override::OPENING_BALANCE,
+                (Some(id), None),
+                Some(debt),
+            );
+            let what = tr!("reason for the balance of {0}: {1}", name, reason);
+            record.reason = reason;
+            // Records came with the lease rules.
+            let records = Record::of_overrides(vec![record])
+                .into_iter()
+                .filter(|_| park.registry.leases().is_some());
+            work.plan.balances.extend(records.map(|action| Planned {
+                line,
+                what: what.clone(),
+                action,
+            }));
+        }
         let amount = shown::money(balance.0.unsigned_abs().into());
         let what = match balance.0 {
-            ..0 => tr!(
-                "balance of {0}: an opening debt of {1}",
-                work.name(id),
-                amount
-            ),
-            _ => tr!(
-                "balance of {0}: an opening credit of {1}",
-                work.name(id),
-                amount
-            ),
+            ..0 => tr!("balance of {0}: an opening debt of {1}", name, amount),
+            _ => tr!("balance of {0}: an opening credit of {1}", name, amount),
         };
-        work.plan
-            .balances
-            .extend(action.map(|action| Planned { line, what, action }));
+        work.plan.balances.push(Planned { line, what, action });
     }
+    Ok(())
 }

@@ -26,16 +26,20 @@ use super::super::office::{
 };
 use super::model::Term::*;
 use super::model::{self, MONTHS, Park, Tenant};
+use super::twin::{Mistake, Slip};
 
 pub(super) const NAMES: [&str; MONTHS + 1] = ["2026-11", "2026-12", "2027-01", "2027-02"];
 const MOVE_OUT: &str = "2026-12-16";
 const COLUMNS: &str = "participant,building,connection,generation,meter,asset,register (kWh),ratio,\
-    mode,profile,parent,fixed price,average uplift,demand price,fee,loss uplift,windows,\
+    mode,profile,parent,fixed price,average uplift,demand price,fee,loss uplift,until,\
+    windows,\
     sharp (kWh),peak (kWh),flat (kWh),valley (kWh)";
 
 pub(super) struct Clerk<'a> {
-    park: &'a Park,
+    pub(super) park: &'a Park,
     pub(super) office: Office,
+    /// What the files get wrong, until they are corrected.
+    pub(super) mistakes: Vec<Mistake>,
 }
 
 /// Shanghai's hours, with or without the sharp hours of winter.
@@ -82,13 +86,13 @@ fn percent(share: f64) -> String {
     format!("{:.0}%", share * 100.0)
 }
 
-fn ratio(tenant: &Tenant) -> f64 {
+pub(super) fn ratio(tenant: &Tenant) -> f64 {
     if tenant.has(Ratio) { 40.0 } else { 1.0 }
 }
 
 impl<'a> Clerk<'a> {
     /// Founds the park and enters its tenants.
-    pub(super) fn found(park: &'a Park) -> Clerk<'a> {
+    pub(super) fn found(park: &'a Park, mistakes: &[Mistake]) -> Clerk<'a> {
         let edition = if park.has(Upgrade) {
             INCLUSIVE_LEASES - 1
         } else {
@@ -96,6 +100,7 @@ impl<'a> Clerk<'a> {
         };
         let mut clerk = Clerk {
             park,
+            mistakes: mistakes.to_vec(),
             office: Office::empty(at(&first_of(0)), edition),
         };
         clerk
@@ -105,9 +110,7 @@ impl<'a> Clerk<'a> {
         if park.has(MoveIn) {
             clerk.office.advance("2026-12-02");
         }
-        let mut rows = Vec::from_iter(park.tenants.iter().enumerate().map(|it| clerk.row(it)));
-        rows.push("park-operator,,5MW,,main-import,MAIN,0,1,periodic,flat".to_owned());
-        clerk.import(&rows, 0);
+        clerk.import(&clerk.list(), 0);
         if !park.has(Upgrade) {
             clerk.add_roof(0);
         }
@@ -164,34 +167,101 @@ impl<'a> Clerk<'a> {
             .collect()
     }
 
+    pub(super) fn has(&self, index: usize, kind: Slip) -> bool {
+        self.mistakes.contains(&Mistake {
+            tenant: index,
+            kind,
+        })
+    }
+
+    fn listed(&self) -> impl Iterator<Item = (usize, &'a Tenant)> {
+        self.park
+            .tenants
+            .iter()
+            .enumerate()
+            .filter(|it| !self.has(it.0, Slip::Forgotten))
+    }
+
+    pub(super) fn list(&self) -> String {
+        let mut rows = Vec::from_iter(self.listed().map(|it| self.row(it)));
+        rows.push("park-operator,,5MW,,main-import,MAIN,0,1,periodic,flat".to_owned());
+        format!("{COLUMNS}\n{}\n", rows.join("\n"))
+    }
+
     fn row(&self, (index, it): (usize, &Tenant)) -> String {
-        let cell = |term, text: String| if it.has(term) { text } else { String::new() };
+        let cell = |term, text: String| {
+            if it.has(term) {
+                text
+            } else {
+                "none".to_owned()
+            }
+        };
+        let slip = |kind, size: f64| f64::from(self.has(index, kind)) * size;
+        let swapped = self.mistakes.iter().filter(|it| it.kind == Slip::Swapped);
+        let meter = swapped.fold(index, |meter, it| match it.tenant.checked_sub(meter) {
+            Some(0) => meter - 1,
+            Some(1) => meter + 1,
+            _ => meter,
+        });
+        let (ratio, opening) = (
+            ratio(&self.park.tenants[meter]),
+            slip(Slip::OpeningRegister, 7.0),
+        );
+        let has_wrong_price = self.has(index, Slip::Price);
         let cells = [
             format!(
-                "t{index},{},{}kW,,load,T{index},0,{},periodic",
+                "t{index},{},{}kW,,load,T{meter},{opening},{},periodic",
                 index + 1,
-                it.rating_kw,
-                ratio(it)
+                it.rating_kw + slip(Slip::Rating, 100.0),
+                ratio + slip(Slip::Ratio, 1.0)
             ),
             ["flat", "day-shift", "night-shift"][index % 3].to_owned(),
             cell(SubMeter, format!("T{}", index.saturating_sub(1))),
-            cell(FixedPrice, it.fixed_price.to_string()),
-            cell(AveragePrice, percent(it.uplift)),
-            cell(OwnDemand, it.demand_price.to_string()),
-            cell(Fee, it.fee.to_string()),
-            cell(OwnLoss, percent(it.loss)),
-            if self.park.has(TimeOfUse) {
-                "tariff,0,0,0,0"
+            if has_wrong_price {
+                "1.3".to_owned()
             } else {
-                ""
+                cell(FixedPrice, it.fixed_price.to_string())
+            },
+            if has_wrong_price {
+                String::new()
+            } else {
+                cell(AveragePrice, percent(it.uplift))
+            },
+            cell(OwnDemand, it.demand_price.to_string()),
+            if self.has(index, Slip::Fee) {
+                "999".to_owned()
+            } else {
+                cell(Fee, it.fee.to_string())
+            },
+            cell(OwnLoss, percent(it.loss)),
+            if self.has(index, Slip::MoveOut) {
+                "2026-11-16"
+            } else {
+                "none"
             }
             .to_owned(),
+            if self.park.has(TimeOfUse) {
+                format!("tariff,0,0,0,{opening}")
+            } else {
+                String::new()
+            },
         ];
         cells.join(",")
     }
 
-    fn import(&mut self, rows: &[String], first_month: usize) {
-        let file = format!("\n{COLUMNS}\n{}\n", rows.join("\n"));
+    /// A tenant's current point.
+    fn point(&self, index: usize) -> PointId {
+        self.office.at_counter(|park, _| {
+            let all = park.registry.points.iter().map(|it| &it.point);
+            all.filter(|it| park.name(it.participant) == Some(&format!("t{index}")))
+                .map(|it| it.id)
+                .max()
+                .unwrap()
+        })
+    }
+
+    fn import(&mut self, list: &str, first_month: usize) {
+        let file = format!("\n{list}");
         let list = Parsed::of(Kind::Tenants, file.as_bytes(), UTC_OFFSET_MINUTES);
         assert!(list.stop.is_none(), "{:?}", list.stop);
         let reviewed = self.office.at_counter(|park, records| {
@@ -204,7 +274,7 @@ impl<'a> Clerk<'a> {
     fn add_roof(&mut self, first_month: usize) {
         if self.park.has(Roof) {
             let row = "park-operator,9,400kW,400kW,generation,PV,0,1,periodic,daylight";
-            self.import(&[row.to_owned()], first_month);
+            self.import(&format!("{COLUMNS}\n{row}\n"), first_month);
         }
     }
 
@@ -245,13 +315,11 @@ impl<'a> Clerk<'a> {
             let sheet = self.sheet(MOVE_OUT, 3, false);
             self.sign(|park, records| uploaded(&sheet, park, records));
         }
-        let day = match self.park.has(ReadingDay) {
-            true => format!("{}-25", NAMES[index]),
-            false => first_of(index + 1),
-        };
-        let sheet = self.sheet(&day, 2 * index + 2, index == 0);
+        let day = self.reading_day(index);
+        let has_typos = index == 0 && self.mistakes.is_empty();
+        let sheet = self.sheet(&day, 2 * index + 2, has_typos);
         self.sign(|park, records| uploaded(&sheet, park, records));
-        if index == 0 {
+        if has_typos {
             self.correct_totals(&day);
         }
         let sheet = self.sheet(&day, 2 * index + 2, false);
@@ -262,19 +330,25 @@ impl<'a> Clerk<'a> {
         if is_early {
             self.office.advance(&month_end);
         }
-        for (point, tenant) in (1..)
-            .zip(&self.park.tenants)
-            .filter(|it| it.1.occupancy(index) > 0.0)
+        for (own, tenant) in Vec::from_iter(self.listed().filter(|it| it.1.occupancy(index) > 0.0))
         {
-            let watts = (tenant.demand_kw[index] * 1e3) as u32;
+            let watts = ((tenant.demand_kw[index] + 100.0 * f64::from(self.has(own, Slip::Demand)))
+                * 1e3) as u32;
             self.office.submit(Action::SetDemand {
-                point: PointId(point),
+                point: self.point(own),
                 month: month(NAMES[index]),
                 watts,
                 reason: "register".to_owned(),
             });
         }
         self.enter_utility_bill(index);
+    }
+
+    pub(super) fn reading_day(&self, index: usize) -> String {
+        match self.park.has(ReadingDay) {
+            true => format!("{}-25", NAMES[index]),
+            false => first_of(index + 1),
+        }
     }
 
     /// December's changes, which are entered while November is locked.
@@ -291,7 +365,8 @@ impl<'a> Clerk<'a> {
                     .backdate("winter")])
             });
         }
-        for (point, tenant) in (1..).zip(&park.tenants) {
+        for (index, tenant) in park.tenants.iter().enumerate() {
+            let point = self.point(index).0;
             let lease = format!("form=lease&point={point}&month={}", NAMES[1]);
             if tenant.has(BackToTariff) {
                 self.form(&format!("{lease}&tariff=1"));
@@ -306,7 +381,7 @@ impl<'a> Clerk<'a> {
     }
 
     /// All registers after some half months. The main meter and the roof are read monthly.
-    fn sheet(&self, day: &str, parts: usize, has_typos: bool) -> String {
+    pub(super) fn sheet(&self, day: &str, parts: usize, has_typos: bool) -> String {
         let (park, months) = (self.park, 0..parts / 2);
         let has_bands = park.has(TimeOfUse);
         let mut rows = vec!["资产编号,抄表时间,总示数(kWh)".to_owned()];
@@ -315,8 +390,9 @@ impl<'a> Clerk<'a> {
         } else {
             ""
         };
-        for (index, tenant) in park.tenants.iter().enumerate() {
-            let bands = park.metered(index, parts).map(|it| it / ratio(tenant));
+        for (index, tenant) in self.listed() {
+            let mut bands = park.metered(index, parts).map(|it| it / ratio(tenant));
+            bands[3] += 9.0 * f64::from(self.has(index, Slip::Reading));
             let typo = if has_typos && tenant.has(CorrectedTotal) {
                 2.5
             } else {
@@ -367,7 +443,19 @@ impl<'a> Clerk<'a> {
     }
 
     fn enter_utility_bill(&mut self, index: usize) {
-        let paper = self.park.utility_bill(index);
+        let request = self.utility_bill(index);
+        self.sign(|park, records| {
+            utility_bill::record(&request, &records.billing().unwrap(), park, records)
+        });
+    }
+
+    pub(super) fn utility_bill(&self, index: usize) -> UtilityBillRequest {
+        let mut paper = self.park.utility_bill(index);
+        if self.has(0, Slip::UtilityBill) {
+            (paper.amount, paper.energy_charge) =
+                (paper.amount - 900.0, paper.energy_charge - 700.0);
+            paper.power_factor -= 200.0 * f64::from(self.park.has(PowerFactor));
+        }
         let money = |amount: f64| yuan(&(amount + 0.0).to_string());
         let bill = UtilityBill {
             imported: WattHours((paper.kwh * 1e3) as i64),
@@ -378,8 +466,6 @@ impl<'a> Clerk<'a> {
         let mut request = UtilityBillRequest::new(month(NAMES[index]), bill);
         request.items[0] = Some(money(paper.power_factor));
         request.energy_charge = Some(money(paper.energy_charge));
-        self.sign(|park, records| {
-            utility_bill::record(&request, &records.billing().unwrap(), park, records)
-        });
+        request
     }
 }

@@ -32,7 +32,7 @@ pub(super) async fn download(desk: Desk) -> Page {
     let (name, format, month) = (file.0.to_owned(), file.1.to_owned(), desk.month().month);
     let (customers, has_bills) = (
         desk.customers().await?,
-        !matches!(&*name, "receivables" | "readings"),
+        !matches!(&*name, "receivables" | "readings" | "tenants"),
     );
     let draft = if has_bills {
         desk.draft(20).await?
@@ -129,6 +129,7 @@ fn sheet(
     Ok(match (name, month.closed) {
         ("receivables", _) => Receivables::of(customers, park.today()).sheet(),
         ("readings", _) => readings::sheet::blank(park, &desk.records()),
+        ("tenants", _) => wattle_office::plan::tenants::current(park, &desk.records(), customers),
         ("summary", Some(_)) => invoice::summary(bills),
         ("vouchers", Some(_)) => journal()?.voucher_sheet(),
         ("vat-invoices", Some(_)) => journal()?.vat_sheet(),

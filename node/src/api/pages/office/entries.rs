@@ -59,13 +59,15 @@ pub(super) async fn utility_bill(desk: Desk) -> Page {
         if let Drafted::Ready(draft) = &drafted {
             records.drafts = &draft.months;
         }
-        let form = entry::utility_bill::check(
+        let mut form = entry::utility_bill::check(
             desk.month(),
             &desk.status,
             &desk.fields,
             desk.park(),
             &mut records,
         );
+        // Only a bill that needs notes waits for a signature.
+        form.delegate(&|_| true);
         Some(render(&form, &desk.fields, "/office", &Markup::default()))
     })
     .await

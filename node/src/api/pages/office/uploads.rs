@@ -24,8 +24,9 @@ use crate::upload_parser;
 static TURN: Semaphore = Semaphore::const_new(1);
 
 pub(super) async fn readings(desk: Desk, request: Request) -> Page {
+    let desk = desk.with_accounts().await?;
     preview(desk, Kind::Readings, request, |desk, mut file, fields| {
-        let (park, mut records) = (desk.park(), desk.records());
+        let (park, mut records) = (desk.park(), desk.records_with_effect());
         let rows = upload::readings::preview(&mut file, fields, park, &mut records);
         // The preview is repeated after each answer, so its effect waits for the last one.
         let complete = match rows.iter().any(Row::needs_decision) {
@@ -67,10 +68,13 @@ pub(super) async fn tenants(desk: Desk, request: Request) -> Page {
         request,
         |desk, file, fields| {
             let form = file.stop.is_none().then(|| {
-                desk.task(
-                    &list_fields(&file.rows, desk.park()),
-                    desk.records_with_effect(),
-                )
+                let mut list = list_fields(&file.rows, desk.park());
+                for name in ["since", "replace", "reason"] {
+                    if let Some(value) = fields.get(name) {
+                        list = list.with(name, value);
+                    }
+                }
+                desk.task(&list, desk.records_with_effect())
             });
             pages::reviewed_tenants(file, form.flatten(), fields)
         },

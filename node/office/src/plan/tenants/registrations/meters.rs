@@ -4,22 +4,20 @@ use tr::tr;
 use wattle_client::api::{InstalledMeter, Registry};
 use wattle_formats::browser::unowned_key;
 use wattle_formats::event::Action;
-use wattle_formats::metering::{Amendment, BillingRead, MeterSetup};
+use wattle_formats::metering::{Amendment, BandWindow, BillingRead, MeterSetup};
 use wattle_formats::registration::{
     BoundaryMeter, Meter, MeterId, MeterKind, Point, Ratio, Role, TariffId,
 };
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
-use wattle_market::units::WattHours;
 use wattle_reports::bands::Bands;
 use wattle_reports::labels::point_name;
 
 use super::Plan;
 use crate::plan::Refusal;
+use crate::plan::tenancy::LATEST;
 use crate::plan::tenants::columns::{Key, Line, Windows};
 use crate::plan::tenants::next_id;
-
-const LATEST: DeliveryInterval = DeliveryInterval(u64::MAX);
 
 /// A display without decimals drops up to 1 kWh from each register.
 const BANDS_TOLERANCE_WH: u128 = 5_000;
@@ -45,6 +43,20 @@ fn installed(registry: &Registry, id: MeterId) -> Option<&InstalledMeter> {
         .meters
         .iter()
         .find(|meter| meter.meter == id)
+}
+
+/// The time-of-use hours of a tariff, if its prices identify them.
+pub(in super::super) fn tariff_windows(
+    id: TariffId,
+    at: DeliveryInterval,
+    registry: &Registry,
+) -> Option<Vec<BandWindow>> {
+    let versions = registry
+        .tariffs
+        .iter()
+        .filter(|row| row.id == id && row.from <= at);
+    let windows = Bands::of(versions.max_by_key(|row| row.from)?, registry).windows();
+    windows.filter(|all| !all.is_empty())
 }
 
 pub(super) fn registered(registry: &Registry) -> Vec<Listed<'_>> {
@@ -99,18 +111,26 @@ impl<'a> Plan<'a> {
         if let Some(place) = self.existing(line, point_id, kind)? {
             return self.revisit(line, place, (point_id, tariff));
         }
+        self.check_kind(line, point_id, kind)?;
         let id = MeterId(next_id(self.meters.iter().map(|meter| meter.id.0)));
         let from = match point {
             // A new point's meters start with it, unless their rows have a date.
             Some(point)
                 if line.from.is_none() && self.points[self.before[2]..].contains(&point) =>
             {
+                let first = self
+                    .work
+                    .rows
+                    .iter()
+                    .find(|it| it.point.as_ref() == Some(&point));
+                self.row().from = first.map_or(point.from, |it| it.from);
                 point.from
             }
             _ => self
                 .start(line)?
                 .max(point.map(|point| point.from).unwrap_or_default()),
         };
+        (self.row().meter, self.row().is_new_meter) = (Some(id), true);
         let what = match point_id {
             Some(point) => tr!(
                 "meter {0} of {1} at {2}",
@@ -194,10 +214,21 @@ impl<'a> Plan<'a> {
         let all = || self.meters.iter();
         let by_asset =
             all().position(|it| it.asset.is_some() && it.asset == line.asset && it.kind == kind);
-        if let Some(first) = by_asset.and_then(|place| self.meters[place].line) {
+        let by_asset = by_asset
+            .or_else(|| all().position(|it| (Some(it.id.0), it.kind) == (line.meter_id, kind)));
+        // One meter can have the rows of a tenant and of a successor.
+        let is_successive = |first: &&Line| {
+            first.until.or(line.until).flatten().is_some() && first.from != line.from
+        };
+        if let Some(first) = by_asset
+            .and_then(|place| self.meters[place].line)
+            .filter(|it| !is_successive(it))
+        {
             return Err(Refusal::new(
                 tr!("line {} has the same asset number", first.line),
-                tr!("correct the cell"),
+                tr!(
+                    "correct the cell. For a successor, fill in until in the earlier tenant's row and from in the later one's"
+                ),
             ));
         }
         if let Some(Key::Given(key)) = line.meter_key {
@@ -217,14 +248,57 @@ impl<'a> Plan<'a> {
         }))
     }
 
-    /// Completes an interrupted import of a meter, and reports changes that an import cannot make.
+    /// A registered meter cannot change between consumption and generation.
+    fn check_kind(
+        &self,
+        line: &Line,
+        point: Option<PointId>,
+        kind: MeterKind,
+    ) -> Result<(), Refusal> {
+        let is_listed = |it: &Listed<'_>| {
+            self.lines
+                .iter()
+                .any(|row| (&row.asset, row.meter) == (&it.asset, Some(it.kind)))
+        };
+        let is_one_way = |kind| matches!(kind, MeterKind::Load | MeterKind::Generation);
+        let mut same = self
+            .meters
+            .iter()
+            .filter(|it| it.asset.is_some() && (&it.asset, it.point) == (&line.asset, point));
+        match same.find(|it| is_one_way(it.kind) && is_one_way(kind) && !is_listed(it)) {
+            Some(it) => Err(Refusal::new(
+                tr!(
+                    "meter {} has this asset number, and a meter's kind cannot change",
+                    it.id
+                ),
+                tr!(
+                    "restore the kind. For another kind, list a new meter with another asset number, and enter no more readings for this one"
+                ),
+            )),
+            None => Ok(()),
+        }
+    }
+
+    /// Recognizes the meter of a tenancy that has an end. Nothing new is registered for it.
+    pub(super) fn former_meter(&mut self, line: &'a Line, point: &Point) -> Result<(), Refusal> {
+        let existing = line
+            .meter
+            .map(|kind| self.existing(line, Some(point.id), kind));
+        if let Some(place) = existing.transpose()?.flatten() {
+            self.meters[place].line.get_or_insert(line);
+            self.row().meter = Some(self.meters[place].id);
+        }
+        Ok(())
+    }
+
+    /// Completes an interrupted import of a meter.
     fn revisit(
         &mut self,
         line: &'a Line,
         place: usize,
         (point, tariff): (Option<PointId>, TariffId),
     ) -> Result<(), Refusal> {
-        self.meters[place].line = Some(line);
+        self.meters[place].line.get_or_insert(line);
         let Listed {
             id,
             from,
@@ -232,54 +306,40 @@ impl<'a> Plan<'a> {
             ..
         } = self.meters[place];
         self.known.insert(format!("meter {id}"));
+        self.row().meter = Some(id);
         let Some(meter) = installed(self.registry, id) else {
             return Ok(());
         };
-        let old = meter.setup(LATEST);
-        let scale = |ratio: Ratio| ratio.primary(WattHours(1_000_000));
         let is_fresh = self
             .registry
             .billing
             .iter()
-            .any(|billing| billing.from <= from)
+            .any(|billing| billing.from.max(self.start.unclosed) <= from)
             && meter.setups.is_empty()
             && meter.ratios.is_empty();
-        if point != registered {
-            self.warn(
-                line,
-                tr!(
-                    "meter {} belongs to another point. To hand it over, use wattle registrar \
-                     meter-assign",
-                    id
-                ),
-            );
-        } else if line.is_main && is_fresh {
+        if line.is_main && is_fresh {
             let setup = self.setup(line, tariff, from)?;
+            self.row().is_new_meter = setup.is_some();
             self.describe_main(line, (id, from, meter.rated_w), setup);
-        } else if line
-            .ratio
-            .is_some_and(|ratio| scale(ratio) != scale(meter.ratio(LATEST)))
-            || line.is_periodic.is_some_and(|it| it != old.periodic)
-            || line.profile.is_some() && line.profile != old.profile
-            || line.asset.is_some() && line.asset != old.asset
-            || line.parent.is_some()
-                && self
-                    .parent(line)
-                    .is_ok_and(|it| it.map(|it| it.id) != old.parent)
-        {
-            self.warn(
-                line,
-                tr!(
-                    "meter {} is registered with other details, which are kept. To change \
-                     them, use wattle metering amend",
-                    id
-                ),
-            );
         }
         match line.bands.is_some() && point == registered {
             true => self.open_bands(line, id, from),
             false => Ok(()),
         }
+    }
+
+    /// Resolves the parent that each registered meter's row names.
+    pub(super) fn find_parents(&mut self) -> Result<(), Refusal> {
+        for (index, line) in self
+            .lines
+            .iter()
+            .enumerate()
+            .filter(|it| it.1.meter.is_some())
+        {
+            let parent = self.parent(line).map_err(|it| it.on_line(line.line))?;
+            self.work.rows[index].parent = parent.map(|it| it.id);
+        }
+        Ok(())
     }
 
     /// The attributes under the billing rules, except for the parent. `None` for a plain meter.
@@ -298,21 +358,12 @@ impl<'a> Plan<'a> {
             None => Vec::new(),
             Some(Windows::Listed(windows)) => windows.clone(),
             Some(Windows::OfTariff) => {
-                let versions = self
-                    .registry
-                    .tariffs
-                    .iter()
-                    .filter(|row| row.id == tariff && row.from <= from);
-                versions
-                    .max_by_key(|row| row.from)
-                    .and_then(|row| Bands::of(row, self.registry).windows())
-                    .filter(|all| !all.is_empty())
-                    .ok_or_else(|| {
-                        Refusal::new(
-                            tr!("the tariff's prices do not identify its time-of-use bands"),
-                            tr!("list the windows, such as peak=08:00-11:00 valley=00:00-06:00"),
-                        )
-                    })?
+                tariff_windows(tariff, from, self.registry).ok_or_else(|| {
+                    Refusal::new(
+                        tr!("the tariff's prices do not identify its time-of-use bands"),
+                        tr!("list the windows, such as peak=08:00-11:00 valley=00:00-06:00"),
+                    )
+                })?
             }
         };
         let is_plain = setup == MeterSetup::default()
@@ -429,7 +480,7 @@ impl<'a> Plan<'a> {
         };
         let found = possible()
             .find(|it| it.asset == line.parent)
-            .or_else(|| possible().find(|it| it.id.to_string() == *name));
+            .or_else(|| possible().find(|it| it.id.to_string() == name.trim_start_matches('#')));
         let found = found.ok_or_else(|| {
             Refusal::new(
                 tr!("unknown parent meter {}", name),

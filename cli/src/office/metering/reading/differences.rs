@@ -1,0 +1,99 @@
+//! What a file of readings changes in the values that are recorded.
+
+use std::io;
+
+use tr::tr;
+use wattle_client::api::Registry;
+use wattle_office::plan::replacement::{Difference, kept};
+use wattle_office::readings::correction_reason;
+use wattle_office::review::Effect;
+
+use super::args::ImportArgs;
+use crate::client::failure::Failure;
+use crate::client::output::Output;
+use crate::client::park::Park;
+use crate::client::replacement::{self, Offices};
+use crate::client::review::{self, Consent, Gate};
+
+/// What became of a file's differences.
+#[derive(Default)]
+pub(super) struct Outcome {
+    /// The values that are replaced, or would be in a dry run.
+    pub(super) replaced: Vec<String>,
+    pub(super) effect: Option<Effect>,
+    /// Whether the user need hear no more of them.
+    pub(super) is_settled: bool,
+    /// Why a script fails once the new readings are imported, and what it can do.
+    pub(super) stop: Option<(String, String)>,
+}
+
+/// Shows the differences with their effect, and signs them if that is confirmed.
+pub(super) fn settle(
+    differences: &[Difference],
+    args: &ImportArgs,
+    context @ (park, _): (&Park<'_>, &Registry),
+) -> Result<Outcome, Failure> {
+    if differences.is_empty() {
+        return Ok(Outcome::default());
+    }
+    let (offices, consent) = (Offices::at_hand(park), Consent::new(args.yes, args.dry_run));
+    let is_allowed = args.replace.is_allowed(consent, park);
+    if offices.reader().is_none() && args.replace.replace.is_none() {
+        return Ok(Outcome::default());
+    }
+    let outdated = Vec::from_iter(
+        differences
+            .iter()
+            .filter(|it| it.is_outdated)
+            .map(|it| it.text.as_str()),
+    );
+    let choice = args.replace.choose(&outdated, consent, park);
+    let reason = args.reason.clone().unwrap_or_else(correction_reason);
+    let calculated = match offices.calculate((differences, choice), (&[], &reason), context) {
+        // Values that nobody asked to replace must not hold up the new ones.
+        Err(failure) if args.replace.replace.is_none() => {
+            eprint!("{failure}");
+            return Ok(Outcome::default());
+        }
+        calculated => calculated?,
+    };
+    let Some(calculated) = calculated else {
+        return Ok(Outcome {
+            is_settled: is_allowed || outdated.is_empty(),
+            ..Outcome::default()
+        });
+    };
+    replacement::show(&calculated);
+    let consent = Consent::new(args.yes, args.dry_run || !is_allowed);
+    let mut plan = offices.signable(&calculated.correction, consent)?;
+    let gate = Gate::with_key(context, consent, offices.reader().cloned());
+    let mut shown = Output::new(false, io::sink());
+    if !is_allowed {
+        plan.obstacle = None;
+        gate.confirm(plan, &mut shown)
+            .err()
+            .inspect(|failure| eprint!("{failure}"));
+        calculated
+            .overwritten
+            .iter()
+            .for_each(|it| review::warn(&kept(it)));
+        let stop = (!args.yes).then(|| replacement::unconfirmed(&calculated));
+        return Ok(Outcome {
+            stop,
+            effect: shown.effect,
+            ..Outcome::default()
+        });
+    }
+    if let Some(actions) = gate
+        .asking(tr!("Replace these values?"))
+        .confirm(plan, &mut shown)?
+    {
+        offices.sign(&calculated.correction, actions, context)?;
+    }
+    Ok(Outcome {
+        replaced: calculated.overwritten,
+        effect: shown.effect,
+        is_settled: true,
+        stop: None,
+    })
+}

@@ -1,0 +1,128 @@
+//! A utility bill that replaces a recorded one, or that arrives after its month has closed.
+
+use std::io;
+
+use tr::tr;
+use wattle_formats::billing::UtilityBill;
+use wattle_formats::event::Action;
+use wattle_office::plan::correction::CorrectionPlan;
+use wattle_office::plan::utility_bill::{self, UtilityBillRequest};
+
+use super::args::BillRecordArgs;
+use super::transfer::Treasury;
+use crate::client::failure::Failure;
+use crate::client::output::Output;
+use crate::client::records::with_records;
+use crate::client::replacement::Offices;
+use crate::client::review::{self, Gate};
+
+pub(super) fn request(args: &BillRecordArgs) -> UtilityBillRequest {
+    let bill = UtilityBill {
+        imported: args.imported,
+        exported: args.exported,
+        amount: args.amount,
+        reference: args.reference.clone(),
+    };
+    let mut request = UtilityBillRequest::new(args.month, bill);
+    request.items = [args.power_factor, args.overrun, args.exports];
+    request.energy_charge = args.energy_charge;
+    request
+}
+
+/// Returns false if the bill is simply recorded, or rejected because nobody confirms a replacement.
+pub(super) fn enter_again(
+    args: &BillRecordArgs,
+    treasury: &Treasury<'_>,
+    output: &mut Output<'_>,
+) -> Result<bool, Failure> {
+    let (context @ (park, registry), key) = ((treasury.park, treasury.registry), &treasury.key);
+    let (mut request, status) = (
+        request(args),
+        treasury.client.billing(None)?.unwrap_or_default(),
+    );
+    let reason = args
+        .reason
+        .clone()
+        .unwrap_or_else(utility_bill::late_reason);
+    request.reason = Some(reason.clone());
+    let (old, correction, mut plan) = with_records(context, key, |records| {
+        let plan = utility_bill::record(&request, &status, park.office(registry), records);
+        (
+            utility_bill::recorded(args.month, &status, records),
+            request.correction(records),
+            plan,
+        )
+    })?;
+    let correction = correction.filter(|it| {
+        registry
+            .billing
+            .as_ref()
+            .is_some_and(|rules| rules.from <= it.from())
+    });
+    if !args.replace.is_allowed(args.consent, park) {
+        let has_averages = registry
+            .leases()
+            .is_some_and(|it| !it.average_prices.is_empty());
+        if old.is_none() && correction.is_some() && has_averages {
+            review::warn(&tr!(
+                "the month is closed, so its average prices stay as billed. To settle them, repeat this with --replace"
+            ));
+        }
+        return Ok(false);
+    }
+    if old.is_none() && correction.is_none() {
+        return Ok(false);
+    }
+    let is_bill = |it: &Action| {
+        matches!(
+            it,
+            Action::RecordUtilityBill { .. } | Action::ReverseUtilityBill { .. }
+        )
+    };
+    let has_new_items = plan
+        .actions
+        .iter()
+        .any(|it| matches!(it, Action::SetGridLines { .. }));
+    if old.as_ref() == Some(&request.bill) && !has_new_items {
+        plan.actions.retain(|it| !is_bill(it));
+    }
+    let calculate = || -> Result<Option<CorrectionPlan>, Failure> {
+        let calculated = with_records(context, key, |records| {
+            records.correction(correction.as_ref()?, &reason)
+        })?;
+        Ok(calculated.transpose()?)
+    };
+    let count = plan.actions.len();
+    plan.append(calculate()?.map(|it| it.plan).unwrap_or_default());
+    let gate = Gate::with_key(context, args.consent, key.clone()).asking(tr!("Sign this change?"));
+    let Some(actions) = gate.confirm(plan, output)?.filter(|it| !it.is_empty()) else {
+        return review::print_unsigned(output).map(|()| true);
+    };
+    let last = review::sign_all(actions.into_iter().take(count), key, park)?;
+    if let Some(rejected) = last.as_ref().filter(|it| it.check().is_err()) {
+        return review::print(rejected, context, output).map(|()| true);
+    }
+    // The ledger has now refunded under the resale cap by itself, so the notes are the remainder.
+    let (offices, mut notes) = (Offices::at_hand(park), Vec::new());
+    if let Some(calculated) = calculate()? {
+        let mut shown = Output::new(false, io::sink());
+        shown.doubts.clone_from(&output.doubts);
+        let actions = Gate::follow_up(context, key.clone())
+            .confirm(offices.signable(&calculated, args.consent)?, &mut shown)?;
+        offices.sign(&calculated, actions.unwrap_or_default(), context)?;
+        notes = calculated.notes;
+    }
+    let value = serde_json::json!({ "bill": last.as_ref().map(|it| &it.outcome), "notes": notes });
+    output.print(&value, |writer| {
+        writeln!(
+            writer,
+            "{}",
+            tr!(
+                "The utility bill for {0} is recorded. Notes: {1}",
+                args.month,
+                notes.len()
+            )
+        )
+    })?;
+    Ok(true)
+}

@@ -1,0 +1,95 @@
+//! What a tenant list changes in the records that exist.
+
+use tr::tr;
+use wattle_client::api::Registry;
+use wattle_office::plan::Plan;
+use wattle_office::plan::replacement::{Replace, Replacement, kept};
+use wattle_office::plan::tenants::{ListPlan, correction_reason};
+
+use super::super::args::RegistryImportArgs;
+use crate::client::failure::Failure;
+use crate::client::park::Park;
+use crate::client::replacement::{self, Offices};
+use crate::client::review::{Confirmed, Consent};
+
+#[derive(Default)]
+pub(super) struct Changes {
+    pub(super) plan: Plan,
+    /// Why a script stops once it has seen them, and what it can do.
+    pub(super) stop: Option<(String, String)>,
+    calculated: Option<(Replacement, Offices)>,
+}
+
+impl Changes {
+    /// Adds a warning to the list for each value that is kept.
+    pub(super) fn of(
+        list: &mut ListPlan,
+        (args, choice): (&RegistryImportArgs, Replace),
+        context @ (park, _): (&Park<'_>, &Registry),
+    ) -> Result<Changes, Failure> {
+        if list.differences.is_empty() {
+            return Ok(Changes::default());
+        }
+        let (offices, consent) = (Offices::at_hand(park), Consent::new(args.yes, args.dry_run));
+        let pending = Vec::from_iter(list.planned.iter().map(|it| it.action.clone()));
+        let reason = args.reason.clone().unwrap_or_else(correction_reason);
+        let calculate =
+            |choice| offices.calculate((&list.differences, choice), (&pending, &reason), context);
+        let is_allowed = args.replace.is_allowed(consent, park);
+        let mut calculated = calculate(choice);
+        if args.yes && !is_allowed {
+            // A value that is kept anyway need not be calculable.
+            let candidates = list
+                .differences
+                .iter()
+                .filter(|it| it.overwrites && !it.is_outdated);
+            let texts = match &calculated {
+                Ok(all) => all.iter().flat_map(|it| it.overwritten.clone()).collect(),
+                Err(_) => Vec::from_iter(candidates.map(|it| it.text.clone())),
+            };
+            if !texts.is_empty() {
+                calculated = calculate(Replace::Nothing);
+            }
+            list.warnings
+                .extend(texts.iter().map(|it| tr!("warning: {}", kept(it))));
+        }
+        let Some(calculated) = calculated? else {
+            return Ok(Changes::default());
+        };
+        replacement::show(&calculated);
+        let stops = !is_allowed && !args.dry_run && !calculated.overwritten.is_empty();
+        let mut plan = offices.signable(
+            &calculated.correction,
+            Consent::new(args.yes, args.dry_run || stops),
+        )?;
+        let since = list
+            .kept_since
+            .filter(|_| !calculated.overwritten.is_empty());
+        plan.notes.extend(since.map(|it| {
+            let time = wattle_checks::billing::time_argument(it, park.offset());
+            tr!(
+                "closed months keep the old ratios and terms. To correct them too, add --from {}",
+                time
+            )
+        }));
+        Ok(Changes {
+            plan,
+            stop: stops.then(|| replacement::unconfirmed(&calculated)),
+            calculated: Some((calculated, offices)),
+        })
+    }
+
+    pub(super) fn overwritten(&self) -> &[String] {
+        self.calculated.as_ref().map_or(&[], |it| &it.0.overwritten)
+    }
+
+    pub(super) fn sign(
+        &self,
+        actions: Vec<Confirmed>,
+        context: (&Park<'_>, &Registry),
+    ) -> Result<(), Failure> {
+        let sign =
+            |(it, offices): &(Replacement, Offices)| offices.sign(&it.correction, actions, context);
+        self.calculated.as_ref().map_or(Ok(()), sign)
+    }
+}

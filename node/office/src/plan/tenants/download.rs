@@ -1,0 +1,300 @@
+//! The current tenant list, which imports again without any change.
+
+use std::collections::BTreeMap;
+
+use tr::tr;
+use wattle_client::api::RegisteredPoint;
+use wattle_files::ratio_text;
+use wattle_formats::registration::{MeterId, MeterKind, Metering, Participant};
+use wattle_market::interval::DeliveryInterval;
+use wattle_reports::account::Customer;
+use wattle_reports::labels::building_name;
+use wattle_reports::sheet::{Cell, Sheet};
+use wattle_words::shown;
+
+use super::columns::{heading, keyword};
+use crate::plan::history::History;
+use crate::plan::lease::{LeasePricing, pricing_of};
+use crate::plan::tenancy::{self, LATEST, held_since};
+use crate::{Park, Records, directory, values};
+
+/// Each column with its unit. The last one is left out unless a row needs it.
+const LAYOUT: [(&str, &str); 29] = [
+    ("participant", ""),
+    ("building", ""),
+    ("from", ""),
+    ("until", ""),
+    ("connection", "kW"),
+    ("generation", "kW"),
+    ("metering", ""),
+    ("meter", ""),
+    ("asset", ""),
+    ("rated", "kW"),
+    ("register", "kWh"),
+    ("ratio", ""),
+    ("parent", ""),
+    ("mode", ""),
+    ("profile", ""),
+    ("tariff", ""),
+    ("fixed price", "CNY/kWh"),
+    ("average uplift", ""),
+    ("demand price", "CNY/kW"),
+    ("fee", "CNY"),
+    ("loss uplift", ""),
+    ("opening balance", "CNY"),
+    ("legal name", ""),
+    ("tax id", ""),
+    ("address", ""),
+    ("bank", ""),
+    ("bank account", ""),
+    ("payment days", ""),
+    ("wattle point", ""),
+];
+
+/// The cells of one row, by column.
+#[derive(Clone, Default)]
+struct Row(BTreeMap<&'static str, Cell>);
+
+impl Row {
+    fn text(&mut self, column: &'static str, text: impl Into<Option<String>>) {
+        self.0
+            .extend(text.into().map(|it| (column, Cell::Text(it))));
+    }
+
+    /// A number without its trailing zeros.
+    fn number(&mut self, column: &'static str, value: impl Into<Option<i64>>, mut decimals: u32) {
+        if let Some(mut value) = value.into() {
+            while decimals > 0 && value % 10 == 0 {
+                (value, decimals) = (value / 10, decimals - 1);
+            }
+            self.0.insert(column, Cell::Number(value.into(), decimals));
+        }
+    }
+}
+
+/// One row for each meter of each tenant who is billed in an open month or later.
+pub fn current(park: Park<'_>, records: &dyn Records, customers: &[Customer]) -> Sheet {
+    let open = records
+        .billing()
+        .and_then(|it| Some(it.months.first()?.first))
+        .unwrap_or(park.now);
+    let mut rows = Vec::new();
+    for meter in &park.registry.boundary {
+        let mut row = Row::default();
+        row.text(
+            "participant",
+            wattle_defaults::park::OPERATOR_NAME.to_owned(),
+        );
+        describe_meter(
+            &mut row,
+            (meter.id, held_since(meter.id, LATEST, park)),
+            (open, LATEST),
+            park,
+            records,
+        );
+        rows.push(row);
+    }
+    for participant in &park.registry.participants {
+        let all = park
+            .registry
+            .points
+            .iter()
+            .filter(|it| it.point.participant == participant.id);
+        let points = Vec::from_iter(
+            all.clone()
+                .filter(|it| it.until.is_none_or(|end| end > open.max(it.point.from))),
+        );
+        let first = rows.len();
+        for point in &points {
+            let is_ambiguous = points
+                .iter()
+                .filter(|it| it.point.building == point.point.building)
+                .count()
+                > 1;
+            rows.extend(point_rows(point, (open, is_ambiguous), park, records));
+        }
+        if all.count() == 0 {
+            rows.push(Row::default());
+        }
+        for row in &mut rows[first..] {
+            row.text("participant", participant.name.clone());
+        }
+        if let Some(row) = rows.get_mut(first) {
+            describe_account(row, participant, customers);
+        }
+    }
+    let width =
+        LAYOUT.len() - usize::from(rows.iter().all(|it| !it.0.contains_key("wattle point")));
+    let header = |(name, unit): &(&str, &str)| match unit.is_empty() {
+        true => heading(name).to_owned(),
+        false => format!(">{} ({unit})", heading(name)),
+    };
+    let cells = |mut row: Row| {
+        let cell = |it: &(&str, &str)| row.0.remove(it.0).unwrap_or(Cell::Text(String::new()));
+        LAYOUT[..width].iter().map(cell).collect()
+    };
+    Sheet {
+        title: tr!("Tenant list"),
+        header: LAYOUT[..width].iter().map(header).collect(),
+        rows: rows.into_iter().map(cells).collect(),
+    }
+}
+
+fn point_rows(
+    registered: &RegisteredPoint,
+    (open, is_ambiguous): (DeliveryInterval, bool),
+    park: Park<'_>,
+    records: &dyn Records,
+) -> Vec<Row> {
+    let (point, mut row) = (&registered.point, Row::default());
+    let time = |at| {
+        park.time(at)
+            .trim_end_matches("00:00")
+            .trim_end_matches([' ', 'T'])
+            .to_owned()
+    };
+    let percent = |it: u32| shown::percent(i128::from(it));
+    row.text("building", building_name(point.building));
+    row.text("from", time(point.from));
+    row.text("until", registered.until.map(time));
+    row.number("wattle point", is_ambiguous.then_some(point.id.0.into()), 0);
+    row.number(
+        "generation",
+        Some(point.generation_w.into()).filter(|it| *it > 0),
+        3,
+    );
+    row.text(
+        "metering",
+        (point.metering == Metering::ConnectionMeter).then(|| keyword("connection").to_owned()),
+    );
+    let lease = park.registry.lease(point, LATEST);
+    let versions = park
+        .registry
+        .leases()
+        .into_iter()
+        .flat_map(|it| &it.versions);
+    let latest = versions
+        .filter(|it| it.0 == point.id)
+        .fold(park.now.max(point.from), |a, b| a.max(b.1));
+    let pricing = pricing_of(&lease, park.registry, latest);
+    match pricing {
+        LeasePricing::Tariff(id) => row.number("tariff", i64::from(id.0), 0),
+        LeasePricing::Fixed(price) => row.number("fixed price", price.0, 6),
+        LeasePricing::Average(uplift) => row.text("average uplift", percent(uplift)),
+    }
+    // A fixed or average price includes demand and losses without saying so.
+    let has_tariff = matches!(pricing, LeasePricing::Tariff(_));
+    row.number("connection", i64::from(lease.connection_w), 3);
+    row.number(
+        "demand price",
+        lease.demand_price.filter(|it| has_tariff || *it > 0),
+        6,
+    );
+    row.number("fee", lease.fee.map(|it| it.0), 9);
+    row.text(
+        "loss uplift",
+        lease
+            .loss_bp
+            .filter(|it| has_tariff || *it > 0)
+            .map(percent),
+    );
+    let last = registered.until.map_or(LATEST, |it| it.minus(1));
+    let with_meter = |meter: (MeterId, DeliveryInterval)| {
+        let mut row = row.clone();
+        describe_meter(&mut row, meter, (open, last), park, records);
+        // The register of a meter that came later belongs to another date than the row's.
+        row.0
+            .retain(|column, _| *column != "register" || meter.1 == point.from);
+        row
+    };
+    let rows = Vec::from_iter(
+        tenancy::recorded(registered, park)
+            .meters
+            .into_iter()
+            .map(with_meter),
+    );
+    if rows.is_empty() { vec![row] } else { rows }
+}
+
+/// The opening register of a closed month is left out, because notes may have corrected it.
+fn describe_meter(
+    row: &mut Row,
+    (id, since): (MeterId, DeliveryInterval),
+    (open, last): crate::Period,
+    park: Park<'_>,
+    records: &dyn Records,
+) {
+    let Some((_, kind, point)) = directory::devices(park).find(|it| it.0 == id) else {
+        return;
+    };
+    let kind = match (kind, point) {
+        (MeterKind::Import, None) => "main-import",
+        (MeterKind::Export, None) => "main-export",
+        (MeterKind::Import, _) => "import",
+        (MeterKind::Export, _) => "export",
+        (MeterKind::Load, _) => "load",
+        (MeterKind::Generation, _) => "generation",
+        (MeterKind::Charge, _) => "charge",
+        (MeterKind::Discharge, _) => "discharge",
+    };
+    let name = |id: MeterId| {
+        park.installed(id)
+            .and_then(|it| it.setup(LATEST).asset)
+            .unwrap_or_else(|| format!("#{id}"))
+    };
+    row.text("meter", keyword(kind).to_owned());
+    row.text("asset", name(id));
+    let main = park.registry.boundary.iter().find(|it| it.id == id);
+    row.number("rated", main.map(|it| it.rated_w.into()), 3);
+    let Some(meter) = park.installed(id) else {
+        return;
+    };
+    let (setup, at) = (meter.setup(last), since.minus(1));
+    let known = records.registers(id, (at, at)).filter(|_| open <= since);
+    row.number(
+        "register",
+        known
+            .and_then(|known| History { known }.recorded(at))
+            .map(|it| it.register.0),
+        3,
+    );
+    row.number("rated", i64::from(meter.rated_w), 3);
+    row.text("ratio", ratio_text(meter.ratio(last)));
+    row.text("parent", setup.parent.map(name));
+    row.text(
+        "mode",
+        keyword(if setup.periodic {
+            "periodic"
+        } else {
+            "interval"
+        })
+        .to_owned(),
+    );
+    let preset = setup
+        .profile
+        .filter(|it| values::profile(&it.name).as_ref() == Ok(it));
+    row.text("profile", preset.map(|it| keyword(&it.name).to_owned()));
+}
+
+fn describe_account(row: &mut Row, participant: &Participant, customers: &[Customer]) {
+    let Some(customer) = customers.iter().find(|it| it.id == participant.id) else {
+        return;
+    };
+    let opening = customer
+        .payments()
+        .filter(|it| it.is_opening())
+        .map(|it| it.amount.0);
+    row.number("opening balance", opening.reduce(i64::saturating_add), 9);
+    let details = customer
+        .invoices
+        .account
+        .as_ref()
+        .and_then(|it| it.details.last());
+    let party = details.map(|it| it.1.clone()).unwrap_or_default();
+    row.text("legal name", party.legal_name);
+    row.text("tax id", party.tax_id);
+    row.text("address", party.address);
+    row.text("bank", party.bank);
+    row.text("bank account", party.bank_account);
+    row.number("payment days", party.payment_days.map(i64::from), 0);
+}
