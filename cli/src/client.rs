@@ -35,6 +35,7 @@ pub(crate) mod records;
 pub(crate) mod registry_fixture;
 pub(crate) mod replacement;
 pub(crate) mod replay;
+pub(crate) mod resale_limit;
 pub(crate) mod restore;
 pub(crate) mod review;
 pub(crate) mod rule_sets;

@@ -57,6 +57,19 @@ pub struct ParkUse {
     pub exchange_w: i128,
 }
 
+impl ParkUse {
+    /// Limits the green energy to the generation less the export that the grid connection measured.
+    /// Returns whether that changed anything.
+    pub fn limit_to_export(&mut self, metered: i128) -> bool {
+        let exported = metered.min(self.generated);
+        let is_higher = exported > self.exported;
+        if is_higher {
+            (self.green, self.exported) = (self.green.min(self.generated - exported), exported);
+        }
+        is_higher
+    }
+}
+
 /// A point's energy in one interval, in watt-hours.
 #[derive(Debug, Clone, Copy, bincode::Encode, bincode::Decode)]
 pub struct Cell {

@@ -112,7 +112,7 @@ fn record_once(park: SmallPark, has_billing: bool) {
     assert_eq!(sum(&corrected, 1, "recorded"), 0);
     let told = String::from_utf8_lossy(&corrected.stderr).into_owned();
     let remedy = match has_billing {
-        true => "wattle metering revise FILE --meter 3 ",
+        true => "add --replace",
         false => "wattle registrar reading correct --meter 3 ",
     };
     assert!(told.contains(remedy), "{told}");

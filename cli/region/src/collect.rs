@@ -19,7 +19,7 @@ use wattle_analysis::green_use::Use;
 use wattle_analysis::over_issued::OverIssued;
 use wattle_checks::reconciliation;
 use wattle_formats::batch::SignedHeader;
-use wattle_formats::books::{Booking, Books, Restatement, Withheld, restate_park};
+use wattle_formats::books::{Booking, Books, Reconciliation, Restatement, Withheld, restate_park};
 use wattle_formats::certificate::{CancelPurpose, CertificateFact};
 use wattle_formats::derived::{BillingFact, Fact};
 use wattle_formats::entry::Entry;
@@ -31,7 +31,6 @@ use wattle_formats::log::tree::{Tree, leaf_hash};
 use wattle_formats::metering::MeteringChange;
 use wattle_formats::registration::{ParticipantId, Role, RuleSet};
 use wattle_formats::yearly::YearlyInput;
-use wattle_market::green::ParkUse;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::points::Points;
 use wattle_market::trace::Stock;
@@ -39,7 +38,9 @@ use wattle_state::State;
 use wattle_state::ledger::Ledger;
 
 use assets::Assets;
-use checks::{CHECKS, LATEST_MONTH, LatestMonth, MonthChecks, ParkChecks};
+use checks::{
+    CHECKS, EXCESS, LATEST_MONTH, LatestMonth, MonthChecks, ParkChecks, ParkExcess, READ_MONTHS,
+};
 use figures::{Head, Month, SUMMARY, Summary, Sums, WITHHELD, WithheldMonths, pack, unpack};
 use month::{Line, OpenMonth, Rules};
 use readings::Punctuality;
@@ -66,7 +67,6 @@ pub struct Collector {
     /// The last day of the last closed month.
     last_day: OpenMonth,
     parts: Vec<(String, Vec<u8>)>,
-    /// A collector of version 0.2 ends before this field, so its park is collected again.
     books: Books,
     identifiers: IdentifierHistory,
     punctuality: Punctuality,
@@ -136,6 +136,8 @@ impl Collector {
                 participant, fact, ..
             } => {
                 self.over_issued.gather(*participant, fact);
+                // A first entry is marked as counted, so that it is no correction.
+                self.last_correction = self.books.first_entry(fact).unwrap_or(self.last_correction);
                 self.books.read(*participant, fact);
                 self.assets.fact(fact, self.rules.offset);
                 self.settlement(participant.unwrap_or_default(), fact);
@@ -177,15 +179,22 @@ impl Collector {
                 .or_default()
                 .push(change);
         }
+        let reconciled = reconciliation::closed(&self.books, state, |_| true);
         for Month { name, sums, .. } in &mut months {
             *sums += self.amendments.get(name).copied().unwrap_or_default();
             sums.reversed_wh = self.over_issued.within(*name..=*name);
             if let Some(unknown) = changes.get(name).and_then(|own| self.restate(sums, own)) {
                 withheld.insert(*name, unknown);
             }
+            let own = reconciled.iter().find(|it| it.month == *name);
+            if let Some(exported) = own.and_then(|it| it.energy.exported) {
+                let mut park = sums.park_use();
+                park.limit_to_export(exported.0.into());
+                (sums.green_wh, sums.exported_wh) = (park.green, park.exported);
+            }
         }
         parts.push((WITHHELD.to_owned(), pack(&withheld)));
-        parts.extend(self.reconcile(state));
+        parts.extend(self.reconciled_parts(reconciled, state));
         let (assets, inventory) = assets.list(state, self.identifiers.retractions());
         let summary = Summary {
             ledger: ledger.genesis().park(),
@@ -207,9 +216,7 @@ impl Collector {
 
     /// Adds a month's true-ups and notes, and returns the figures that cannot be restated.
     fn restate(&self, sums: &mut Sums, changes: &[Restatement]) -> Option<Withheld> {
-        let mut park = ParkUse::default();
-        (park.generated, park.used) = (sums.generated_wh, sums.consumed_wh);
-        (park.green, park.exported) = (sums.green_wh, sums.exported_wh);
+        let mut park = sums.park_use();
         let withheld = restate_park(&mut park, changes);
         (sums.generated_wh, sums.consumed_wh) = (park.generated, park.used);
         (sums.green_wh, sums.exported_wh) = (park.green, park.exported);
@@ -228,8 +235,31 @@ impl Collector {
     }
 
     /// The parts that hold the reconciliations.
-    fn reconcile(&self, state: &State) -> [(String, Vec<u8>); 2] {
-        let mut months = reconciliation::closed(&self.books, state, |_| true);
+    fn reconciled_parts(
+        &self,
+        mut months: Vec<Reconciliation>,
+        state: &State,
+    ) -> [(String, Vec<u8>); 4] {
+        let participants = Vec::from_iter(
+            state
+                .registry
+                .participants()
+                .iter()
+                .map(|(_, it)| it.clone()),
+        );
+        let excess = ParkExcess {
+            months: months
+                .iter()
+                .filter_map(|it| Some((it.month, it.overcharge.clone()?)))
+                .collect(),
+            participants: participants.clone(),
+        };
+        let read = Vec::from_iter(
+            months
+                .iter()
+                .filter(|it| it.is_read_at_ends)
+                .map(|it| it.month),
+        );
         let checks = ParkChecks {
             open_from: self
                 .rules
@@ -243,17 +273,15 @@ impl Collector {
         };
         let latest = months.pop().map(|month| LatestMonth {
             month,
-            participants: state
-                .registry
-                .participants()
-                .iter()
-                .map(|(_, it)| it.clone())
-                .collect(),
+            participants,
         });
+        let excess = serde_json::to_vec(&excess).expect("the months serialize");
         let latest = serde_json::to_vec(&latest).expect("a reconciliation serializes");
         [
             (CHECKS.to_owned(), pack(&checks)),
             (LATEST_MONTH.to_owned(), pack(&latest)),
+            (EXCESS.to_owned(), pack(&excess)),
+            (READ_MONTHS.to_owned(), pack(&read)),
         ]
     }
 

@@ -26,6 +26,7 @@ mod error;
 mod limits;
 pub mod manifest;
 pub mod publish;
+pub mod ranking;
 pub mod roster;
 pub mod status;
 pub mod store;

@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use std::str::FromStr;
 use tr::tr;
 use wattle_client::{Client, given};
+use wattle_formats::books::ResaleLimit;
 use wattle_formats::hash::sha256;
 use wattle_verdict::reports::factors::FactorSet;
 use wattle_words::terminal::shortened;
@@ -23,6 +24,10 @@ pub struct Roster {
     estimated_percent: Option<u8>,
     /// The name of the emission factors that the regulator publishes with.
     factors: Option<String>,
+    /// The allowed markup on the utility's average price, in basis points.
+    markup_limit_bp: Option<u32>,
+    /// Whether that limit is weighted by each tenant's time of use and demand.
+    weighted: Option<bool>,
     /// In the order of the file.
     #[serde(default, rename = "park")]
     pub parks: Vec<Park>,
@@ -87,6 +92,15 @@ impl Roster {
                     shortened(&reason, 300)
                 ))
             })
+    }
+
+    /// The limit on resale prices that the regulator has set.
+    pub fn resale_limit(&self) -> ResaleLimit {
+        let usual = ResaleLimit::default();
+        ResaleLimit::new(
+            self.markup_limit_bp.unwrap_or(usual.markup_bp),
+            self.weighted.unwrap_or(usual.is_weighted),
+        )
     }
 
     pub(crate) fn factors(&self) -> Result<FactorSet, Error> {

@@ -11,7 +11,7 @@ use wattle_verdict::reports::factors::FactorSet;
 
 use crate::Error;
 use crate::claims::{Asset, Finding, Inventory, join};
-use crate::collect::checks::{CHECKS, ParkChecks};
+use crate::collect::checks::{CHECKS, ParkChecks, READ_MONTHS};
 use crate::collect::figures::{Head, SUMMARY, Summary, WITHHELD, WithheldMonths, unpack};
 use crate::limits::TRANSFERS_MAX;
 use crate::manifest::{Manifest, Object};
@@ -42,6 +42,8 @@ pub(crate) struct Park {
     pub(crate) withheld: WithheldMonths,
     /// Missing until a store of version 0.2 is synced again.
     pub(crate) checks: Option<ParkChecks>,
+    /// The months whose energy is given by registers at their ends.
+    pub(crate) read_months: Vec<wattle_market::interval::LocalMonth>,
     /// The intervals of each month of the summary.
     pub(crate) month_parts: Vec<Object>,
     /// Whether another roster entry represents the same ledger.
@@ -172,6 +174,9 @@ impl Park {
         self.month_parts = months.ok_or_else(|| Error::Damaged(part.key.clone()))?;
         if let Some(withheld) = manifest.parts.get(WITHHELD) {
             self.withheld = read_part(withheld, store)?;
+        }
+        if let Some(read) = manifest.parts.get(READ_MONTHS) {
+            self.read_months = read_part(read, store)?;
         }
         self.checks = manifest
             .parts

@@ -30,7 +30,8 @@ type Context<'a> = (&'a Park<'a>, &'a Registry);
 pub(crate) struct ReplaceArgs {
     /// Replace recorded values that differ, and issue notes for closed months. With =all, also
     /// return to values that were corrected before
-    #[arg(long, value_enum, value_name = "WHICH", num_args = 0..=1, require_equals = true, default_missing_value = "new")]
+    #[arg(long, value_enum, value_name = "WHICH", num_args = 0..=1)]
+    #[arg(require_equals = true, default_missing_value = "new")]
     pub(crate) replace: Option<Extent>,
 }
 

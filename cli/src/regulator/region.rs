@@ -11,7 +11,8 @@ use std::time::Duration;
 
 use tr::tr;
 use wattle_client::keyfile;
-use wattle_region::roster::{Park, Roster};
+use wattle_region::ranking::Ranking;
+use wattle_region::roster::Roster;
 use wattle_region::status::Status;
 use wattle_region::store::Store;
 use wattle_region::sync::pool::{self, Pool};
@@ -27,8 +28,8 @@ use crate::client::failure::{Exit, Failure};
 use crate::client::output::Output;
 use crate::client::park::REGULATOR_KEY;
 use crate::client::settings::Settings;
-use crate::client::{secret, verified};
-use args::{RegionArgs, RegionCommand, SelectionArgs, SyncArgs};
+use crate::client::{folder, secret, verified};
+use args::{RegionArgs, RegionCommand, SelectionArgs, StatusArgs, SyncArgs};
 
 /// Marks a child process, which has its parent's arguments and runs one park's job.
 const JOB_VARIABLE: &str = "WATTLE_REGION_JOB";
@@ -43,15 +44,7 @@ pub(crate) fn run(
 ) -> Result<(), Failure> {
     match command {
         RegionCommand::Sync(args) => run_sync(args, settings, output),
-        RegionCommand::Status(args) => {
-            let (parks, store) = select(args, settings)?;
-            let stored = parks.iter().map(|park| ParkReport::stored(&store, park));
-            let reports = stored.map(|report| match args.parks.is_empty() {
-                true => Ok(report),
-                false => report.reconciled(&store),
-            });
-            conclude(reports.collect::<Result<_, _>>()?, output)
-        }
+        RegionCommand::Status(args) => status(args, settings, output),
         RegionCommand::Claims(args) => publish::claims(args, settings, output),
         RegionCommand::Publish(args) => publish::run(args, settings, output),
         RegionCommand::Resolve {
@@ -90,12 +83,31 @@ pub(super) fn open(
     ))
 }
 
-fn select(args: &SelectionArgs, settings: &Settings) -> Result<(Vec<Park>, Store), Failure> {
+fn status(args: &StatusArgs, settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
+    let (roster, store) = select(&args.selection, settings)?;
+    let stored = roster
+        .parks
+        .iter()
+        .map(|park| ParkReport::stored(&store, park));
+    let reports = stored.map(|report| match args.selection.parks.is_empty() {
+        true => Ok(report),
+        false => report.reconciled(&store),
+    });
+    let summary = Summary::new(reports.collect::<Result<_, _>>()?);
+    let limit = args.limit.over(roster.resale_limit());
+    let ranking = Ranking::read(&roster.parks, &store, (args.from, args.through), limit)?;
+    if let Some(path) = &args.sheet {
+        folder::write_sheet(path, &ranking.sheet())?;
+    }
+    conclude(&summary.ranked(ranking), output)
+}
+
+fn select(args: &SelectionArgs, settings: &Settings) -> Result<(Roster, Store), Failure> {
     let (mut roster, store) = open(&args.region, &args.parks, settings)?;
     roster
         .parks
         .retain(|park| args.shard.is_none_or(|shard| shard.contains(&park.id)));
-    Ok((roster.parks, store))
+    Ok((roster, store))
 }
 
 fn run_sync(args: &SyncArgs, settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
@@ -116,7 +128,7 @@ fn run_sync(args: &SyncArgs, settings: &Settings, output: &mut Output<'_>) -> Re
         // Stored messages are English, and are translated when they are shown.
         return Ok(within(Language::English, || pool::serve(&store, &options))?);
     }
-    let (parks, store) = select(&args.selection, settings)?;
+    let (Roster { parks, .. }, store) = select(&args.selection, settings)?;
     let needs_key =
         !args.offline && !args.checkpoints_only && parks.iter().any(|park| !park.nodes.is_empty());
     let seed = needs_key.then(|| read_seed(settings)).transpose()?;
@@ -158,7 +170,7 @@ fn run_sync(args: &SyncArgs, settings: &Settings, output: &mut Output<'_>) -> Re
             park.status.label()
         ))
     });
-    conclude(reports, output)
+    conclude(&Summary::new(reports), output)
 }
 
 fn read_seed(settings: &Settings) -> Result<Zeroizing<[u8; 32]>, Failure> {
@@ -180,9 +192,8 @@ fn read_seed(settings: &Settings) -> Result<Zeroizing<[u8; 32]>, Failure> {
 }
 
 /// Prints the results, and exits according to the most serious one.
-fn conclude(parks: Vec<ParkReport>, output: &mut Output<'_>) -> Result<(), Failure> {
-    let summary = Summary::new(parks);
-    output.print(&summary, |writer| summary.write(writer))?;
+fn conclude(summary: &Summary, output: &mut Output<'_>) -> Result<(), Failure> {
+    output.print(summary, |writer| summary.write(writer))?;
     let failed = summary.count(|park| park.status == Status::Failed);
     let unknown = summary.count(|park| park.status.is_unknown());
     let (exit, what) = match (failed, summary.count(ParkReport::needs_attention), unknown) {

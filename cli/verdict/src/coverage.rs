@@ -20,11 +20,20 @@ pub fn rows(coverage: &Coverage, unchecked: u64, offset: i16) -> Vec<(String, St
         let share = |part, whole| {
             shown::percent(shown::share(whole - part, whole).map(|measured| 10_000 - measured))
         };
-        let used = share(coverage.estimated_used, coverage.used);
+        let confirmed = coverage.confirmed_used.min(coverage.estimated_used).max(0);
+        let used = share(coverage.estimated_used - confirmed, coverage.used);
         let lines = share(coverage.estimated_lines, coverage.lines);
         rows.push((
             message!("coverage.estimated"),
-            message!("coverage.estimated-value", used, lines),
+            match confirmed {
+                0 => message!("coverage.estimated-value", used, lines),
+                _ => tr::tr!(
+                    "{0} of consumption. For another {1}, registers give the energy and only \
+                         its timing is estimated.",
+                    used,
+                    share(confirmed, coverage.used)
+                ),
+            },
         ));
     }
     let Some(time) = coverage.complete_up_to else {
@@ -43,10 +52,20 @@ pub fn rows(coverage: &Coverage, unchecked: u64, offset: i16) -> Vec<(String, St
         ));
     }
     let record = coverage.billing.clone().unwrap_or_default();
-    let metering = coverage.corrections.as_deref().unwrap_or_default();
+    let is_setup = |event: u64| coverage.first_entries.contains(&event);
+    let (first_metering, metering): (Vec<_>, Vec<_>) = coverage
+        .corrections
+        .iter()
+        .flatten()
+        .cloned()
+        .partition(|it| is_setup(it.event));
+    let (first_backdated, backdated): (Vec<_>, Vec<_>) = record
+        .backdated
+        .into_iter()
+        .partition(|it| is_setup(it.event));
     rows.extend(crate::corrections::rows(
-        metering,
-        &record.backdated,
+        &metering,
+        &backdated,
         &record.notes,
         &record.disputes,
         offset,
@@ -56,6 +75,12 @@ pub fn rows(coverage: &Coverage, unchecked: u64, offset: i16) -> Vec<(String, St
             .unapproved
             .iter()
             .map(|month| (message!("correction.unapproved"), month.to_string())),
+    );
+    let setup = crate::corrections::rows(&first_metering, &first_backdated, &[], &[], offset);
+    rows.extend(
+        setup
+            .into_iter()
+            .map(|(_, text)| (tr::tr!("First entry"), text)),
     );
     let mut cases: Vec<String> = coverage.double_signing.iter().map(double_signing).collect();
     if cases.is_empty() {

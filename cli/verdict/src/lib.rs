@@ -2,7 +2,7 @@
 //!
 //! # Layout
 //! - `verdict`: the result; `told`: its findings; `figures`: its totals; `page`: the signed report
-//! - `months`: whether each month reconciles; `dropped`: what a restore discarded
+//! - `months`: whether anyone was overcharged; `dropped`: what a restore discarded
 //! - `coverage`: what every report states about its data
 //! - `reports`: carbon, green energy, certificates and market surveillance
 //!

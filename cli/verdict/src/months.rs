@@ -1,13 +1,16 @@
-//! Whether each month of a verified export reconciles, which is a different question from whether
+//! Whether anyone was overcharged in a verified export, which is a different question from whether
 //! its ledger is unaltered.
 
 use tr::tr;
 use wattle_formats::books::Reconciliation;
+use wattle_reports::overcharge;
 use wattle_reports::reconciliation::ReconciliationReport;
 use wattle_verify::summary::Summary;
 use wattle_words::document::Document;
+use wattle_words::table::Table;
 
 use crate::Verdict;
+use crate::period::period_text;
 
 fn named<'a>(month: &'a Reconciliation, summary: &'a Summary) -> ReconciliationReport<'a> {
     let names = summary
@@ -17,25 +20,66 @@ fn named<'a>(month: &'a Reconciliation, summary: &'a Summary) -> ReconciliationR
     ReconciliationReport::new(month, names)
 }
 
-/// Appends the overview of each month, latest first.
-pub(crate) fn add_overviews(document: &mut Document, summary: &Summary, verdict: &Verdict<'_>) {
+/// Appends what an inspector reads first: the answer, the tenants, and what happened outside the
+/// monthly bills.
+pub(crate) fn add_answer(document: &mut Document, summary: &Summary, verdict: &Verdict<'_>) {
     if !verdict.holds() || verdict.withheld.is_some() {
         return;
     }
+    let names = |id| {
+        summary
+            .participants
+            .get(&id)
+            .map_or_else(|| id.to_string(), |it| it.name.clone())
+    };
     document.heading(tr!("Was anyone overcharged?"));
-    if verdict.reconciliations.is_empty() {
-        return document.text(tr!(
-            "The verified entries contain no whole month that is closed, so no bill was reconciled."
+    match verdict.overcharge() {
+        Some(period) => period.add_to(document, &names),
+        None => document.text(tr!(
+            "Cannot tell, because the verified entries contain no whole month that is closed."
+        )),
+    }
+    if let Some(table) = overcharge::changes(&verdict.reconciliations, &names) {
+        document.heading(tr!("Notes and other changes outside the bills"));
+        document.table(table);
+    }
+    if !verdict.office_readings.is_empty() {
+        document.heading(tr!(
+            "Readings that the office entered for a meter that signs its own"
         ));
+        let mut table = Table::of([tr!("Meter"), tr!("Period"), tr!(">Readings")]);
+        for it in &verdict.office_readings {
+            table.row([
+                it.meter.to_string(),
+                period_text((it.first, it.last), summary.utc_offset_minutes),
+                it.count.to_string(),
+            ]);
+        }
+        document.table(table);
     }
-    for month in verdict.reconciliations.iter().rev() {
-        named(month, summary).add_overview(document);
+    if !verdict.reconciliations.is_empty() {
+        let later = tr!("Refunds and true-ups after the last verified entry are not included.");
+        document.notes([
+            later,
+            tr!(
+                "An unaltered ledger can still hold false inputs. Only paper and a site visit can \
+             prove the utility bill, each payout, and each reading and transformer ratio."
+            ),
+        ]);
     }
-    document.notes([tr!(
-        "An unaltered ledger can still hold false inputs. Only paper can prove that the utility \
-         bill is the one that the utility issued, that each payout reached the tenant's bank, \
-         and that each transformer ratio matches its nameplate."
-    )]);
+}
+
+/// Appends the figures and checks of each month, latest first.
+pub(crate) fn add_overviews(document: &mut Document, summary: &Summary, verdict: &Verdict<'_>) {
+    for month in verdict
+        .reconciliations
+        .iter()
+        .rev()
+        .filter(|_| verdict.holds() && verdict.withheld.is_none())
+    {
+        document.heading(tr!("Figures and checks of {}", month.month));
+        named(month, summary).add_details(document);
+    }
 }
 
 /// Appends the balances, if the report is about one month.
@@ -44,17 +88,4 @@ pub(crate) fn add_balances(document: &mut Document, summary: &Summary, verdict: 
         document.heading(tr!("Reconciliation of {}", month.month));
         named(month, summary).add_balances(document);
     }
-}
-
-/// The result in one sentence, to follow that of the verification.
-pub(crate) fn conclusion(summary: &Summary, verdict: &Verdict<'_>) -> Option<String> {
-    let all = &verdict.reconciliations;
-    let failed = all.iter().filter(|it| it.failures().next().is_some());
-    let failed: Vec<String> = failed.map(|it| it.month.to_string()).collect();
-    Some(match &all[..] {
-        [] => return None,
-        [month] => named(month, summary).verdict(),
-        _ if failed.is_empty() => tr!("No check failed in the {} closed months.", all.len()),
-        _ => tr!("These months do not reconcile: {}.", failed.join(", ")),
-    })
 }

@@ -2,6 +2,7 @@
 
 use std::io::{self, Write};
 
+use wattle_reports::overcharge::PeriodExcess;
 use wattle_verify::claim::Report;
 use wattle_words::document::{Block, Document};
 use wattle_words::message;
@@ -36,6 +37,12 @@ pub fn write(
 /// Lays out the page.
 pub fn document((report, verdict): (&Report, &Verdict<'_>), made: Made<'_>) -> Document {
     let mut document = Document::new(message!("report.title"));
+    let has_answer = verdict.holds() && verdict.withheld.is_none();
+    if has_answer {
+        document.text(report.summary.park.clone());
+        months::add_answer(&mut document, &report.summary, verdict);
+        document.heading(tr::tr!("Is the ledger unaltered?"));
+    }
     document.push(Block::Banner(verdict.reason.clone(), verdict.holds()));
     if !verdict.findings.is_empty() {
         document.heading(message!("report.findings"));
@@ -47,7 +54,7 @@ pub fn document((report, verdict): (&Report, &Verdict<'_>), made: Made<'_>) -> D
             document.push(Block::Command(more.clone()));
         }
     }
-    add_details(&mut document, (report, verdict), made.on);
+    add_evidence(&mut document, (report, verdict), made.on);
     document.heading(message!("report.repeat"));
     document.push(Block::Command(made.command.to_owned()));
     let root = report.root.map(|root| root.to_string()).unwrap_or_default();
@@ -55,8 +62,13 @@ pub fn document((report, verdict): (&Report, &Verdict<'_>), made: Made<'_>) -> D
     document
 }
 
-/// Appends the months' reconciliations, the export's identity, its results and the checks.
+/// Appends the answer, each month's checks, the export's identity and its results.
 pub fn add_details(document: &mut Document, (report, verdict): (&Report, &Verdict<'_>), on: &str) {
+    months::add_answer(document, &report.summary, verdict);
+    add_evidence(document, (report, verdict), on);
+}
+
+fn add_evidence(document: &mut Document, (report, verdict): (&Report, &Verdict<'_>), on: &str) {
     months::add_overviews(document, &report.summary, verdict);
     document.heading(match verdict.holds() {
         true => message!("report.subject"),
@@ -75,14 +87,15 @@ pub fn add_details(document: &mut Document, (report, verdict): (&Report, &Verdic
 /// Lays out the results for a terminal, which prints the checks itself.
 pub fn results((report, verdict): (&Report, &Verdict<'_>)) -> Document {
     let mut document = Document::new(String::new());
+    months::add_answer(&mut document, &report.summary, verdict);
     months::add_overviews(&mut document, &report.summary, verdict);
     add_results(&mut document, (report, verdict));
     document
 }
 
-/// Whether the months reconcile, in one sentence. `None` if no month is closed.
-pub fn conclusion((report, verdict): (&Report, &Verdict<'_>)) -> Option<String> {
-    months::conclusion(&report.summary, verdict)
+/// Whether anyone was overcharged, in one sentence. `None` if no month is closed.
+pub fn conclusion((_, verdict): (&Report, &Verdict<'_>)) -> Option<String> {
+    verdict.overcharge().map(PeriodExcess::sentence)
 }
 
 /// Appends the totals with their coverage and limits, but only if verification passed.

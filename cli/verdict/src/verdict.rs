@@ -19,8 +19,9 @@ pub use crate::period::period_text;
 use crate::told::Told;
 use crate::{figures, recovery};
 use wattle_defaults::published::table_month;
-use wattle_formats::books::Reconciliation;
+use wattle_formats::books::{OfficeReadings, Reconciliation, ResaleLimit};
 use wattle_formats::identifier::Retraction;
+use wattle_reports::overcharge::PeriodExcess;
 use wattle_words::moment;
 use wattle_words::text::printable;
 
@@ -70,6 +71,10 @@ pub struct Verdict<'a> {
     pub dropped: Vec<DroppedEntry>,
     /// The closed months of the period. Present only if verification passed.
     pub reconciliations: Vec<Reconciliation>,
+    /// The excess in those months together.
+    overcharge: Option<PeriodExcess>,
+    /// The values that the office entered for meters which sign their own.
+    pub(crate) office_readings: Vec<OfficeReadings>,
     /// The identifiers that the registrar took back.
     pub retracted_identifiers: Vec<&'a Retraction>,
 }
@@ -100,7 +105,13 @@ impl<'a> Verdict<'a> {
             coverage.double_signing = known.double_signing;
             coverage.corrections = known.corrections;
             coverage.billing = known.billing;
+            coverage.first_entries = known.first_entries;
         }
+        let reconciliations = if holds {
+            summary.reconcile(&table_month)
+        } else {
+            Vec::new()
+        };
         let mut entries = findings.iter().filter_map(|told| told.entry);
         Verdict {
             claim: NAME,
@@ -130,8 +141,10 @@ impl<'a> Verdict<'a> {
             recovery: &summary.recovery,
             discarded: report.discarded,
             dropped: Vec::new(),
-            reconciliations: if holds {
-                summary.reconcile(&table_month)
+            overcharge: PeriodExcess::of(&reconciliations),
+            reconciliations,
+            office_readings: if holds {
+                summary.office_readings()
             } else {
                 Vec::new()
             },
@@ -152,6 +165,21 @@ impl<'a> Verdict<'a> {
             self.reason = message!("verdict.empty-month", month);
         }
         self
+    }
+
+    /// The same under the regulator's own limit on resale prices.
+    #[must_use]
+    pub fn under(mut self, limit: ResaleLimit) -> Verdict<'a> {
+        self.reconciliations
+            .iter_mut()
+            .for_each(|it| it.apply_limit(limit));
+        self.overcharge = PeriodExcess::of(&self.reconciliations);
+        self
+    }
+
+    /// Who was overcharged in the closed months, if there are any.
+    pub fn overcharge(&self) -> Option<&PeriodExcess> {
+        self.overcharge.as_ref()
     }
 
     /// Whether everything holds that was asked for.

@@ -1,6 +1,6 @@
 //! The state that an export starts from: its genesis, or the snapshot of a cut.
 
-use wattle_formats::books::{Books, Restatement};
+use wattle_formats::books::{Booking, Books, Restatement};
 use wattle_formats::derived::Fact;
 use wattle_formats::entry::Entry;
 use wattle_formats::export::{self, Entries, EntriesError, IndexedEntry, Source};
@@ -66,8 +66,9 @@ impl<'a> Opening<'a> {
             } = entry?.entry
             {
                 books.read(participant, &fact);
-                let interval = match fact {
-                    Fact::RunHeld { interval, .. } => Some(interval),
+                let interval = match (&fact, Booking::of(&fact)) {
+                    (Fact::RunHeld { interval, .. }, _) => Some(*interval),
+                    (_, Booking::Meter(row)) => Some(row.last).filter(|_| from <= row.first),
                     _ => fact.place().interval,
                 };
                 if interval.is_some_and(|interval| (from..=to).contains(&interval)) {

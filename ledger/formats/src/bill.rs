@@ -193,6 +193,16 @@ pub struct BilledMeter {
     pub estimated: u32,
 }
 
+impl BilledMeter {
+    /// Whether registers at both ends give its energy, so that at most the timing is estimated.
+    pub fn is_read_at_ends(&self) -> bool {
+        let ends = self.opening.zip(self.closing);
+        ends.is_some_and(|(opening, closing)| {
+            (opening.interval.next(), closing.interval) == (self.first, self.last)
+        })
+    }
+}
+
 /// One line of a debit or credit note.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]

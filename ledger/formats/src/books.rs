@@ -31,9 +31,14 @@ pub use reconciliation::bill_check::BillCheck;
 pub use reconciliation::change::{Change, ChangeKind};
 pub use reconciliation::check::{Check, CheckCode, CheckOutcome, CheckPart, MissingInput};
 pub use reconciliation::inputs::{
-    MainMeterTotals, MonthInputs, ReconciliationInputs, TableMonth, TariffInForce,
+    LeasePrices, MainMeterTotals, MonthInputs, PricedImport, ReconciliationInputs, TableMonth,
+    TariffInForce,
 };
 pub use reconciliation::limits::{LIMITS, Limits, bill_mismatch};
+pub use reconciliation::listed::{ListedChange, OfficeReadings};
+pub use reconciliation::overcharge::{
+    Overcharge, OverchargeAnswer, OverchargeObstacle, ResaleLimit, TenantExcess, UncountedCharges,
+};
 pub use reconciliation::{
     EnergyBalance, GridSource, MoneyBalance, MonthTotals, Payout, Receivable, Reconciliation,
     ResalePrices,

@@ -53,11 +53,13 @@ impl Serialize for BillingRecord {
 }
 
 impl Coverage {
-    /// Correcting events plus notes. An event counts once, however many tenants it affects.
+    /// Correcting events plus notes. An event counts once, however many tenants it affects, and a
+    /// first entry does not count.
     pub fn correction_count(&self) -> usize {
         let metering = self.corrections.iter().flatten().map(|change| change.event);
         let events: Set<u64> = metering
             .chain(self.backdated().map(|change| change.event))
+            .filter(|it| !self.first_entries.contains(it))
             .collect();
         events.len() + self.billing.as_ref().map_or(0, |record| record.notes.len())
     }
@@ -75,9 +77,12 @@ impl Coverage {
             .corrections
             .iter()
             .flatten()
-            .filter(|it| it.point.is_some());
+            .filter(|it| it.point.is_some() && !self.first_entries.contains(&it.event));
         let metering = metering.map(|it| (it.first..=it.last, it.point));
-        metering.chain(self.backdated().map(|it| (it.first..=it.last, it.point)))
+        let backdated = self
+            .backdated()
+            .filter(|it| !self.first_entries.contains(&it.event));
+        metering.chain(backdated.map(|it| (it.first..=it.last, it.point)))
     }
 
     pub(crate) fn note_billing(&mut self, fact: &Fact) {

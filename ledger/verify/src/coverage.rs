@@ -9,6 +9,7 @@ use wattle_formats::books::{Booking, Energy, IntervalRun};
 use wattle_formats::derived::{Fact, Standing};
 use wattle_formats::limits::ORDER_HORIZON_INTERVALS;
 use wattle_formats::metering::{MeteringChange, MeteringCorrection};
+use wattle_formats::registration::MeterKind;
 use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_state::State;
 
@@ -81,6 +82,13 @@ pub struct Coverage {
     pub used: i128,
     /// Consumption in point-intervals with an estimated reading, in Wh.
     pub estimated_used: i128,
+    /// The part of that which registers at both ends of a closed month confirm, so that only its
+    /// timing is estimated.
+    pub confirmed_used: i128,
+    /// The events among the corrections that replace nothing, such as the terms of a park that
+    /// moves in.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub first_entries: BTreeSet<u64>,
     /// Double-signing recorded anywhere in the log, including before a cut.
     pub double_signing: Vec<ConvictionSummary>,
     /// Metering corrections in the verified entries, with their certificates brought up to date.
@@ -96,6 +104,14 @@ impl Coverage {
     pub fn count(&mut self, fact: &Fact) {
         match (Booking::of(fact), fact) {
             (Booking::Point(run), _) => self.add(&run.change()),
+            (Booking::Meter(row), _)
+                if row.is_read_at_ends()
+                    && matches!(row.kind, MeterKind::Load | MeterKind::Import) =>
+            {
+                let intervals = i128::from(row.last.0.saturating_sub(row.first.0)) + 1;
+                let estimated = i128::from(row.energy.0) * i128::from(row.estimated) / intervals;
+                self.confirmed_used = (self.confirmed_used + estimated).min(self.estimated_used);
+            }
             (Booking::Interval(IntervalRun { interval, .. }), _) => {
                 let (first, last) = self.settled.unwrap_or((interval, interval));
                 self.settled = Some((first.min(interval), last.max(interval)));

@@ -153,6 +153,8 @@ pub fn find_month(
                 }
                 Fact::MonthClosed { last: closing, .. } if *closing == last => {
                     closed = Some(indexed.index);
+                    // A month that was entered after its end has only a final settlement.
+                    (settled, over) = (true, over.or(closed));
                 }
                 _ => {}
             },

@@ -355,7 +355,7 @@ impl Summary {
             }
             Entry::Event { signed, outcome } => {
                 self.signatures += 1;
-                if outcome[..] == [0]
+                if outcome.contains(&0)
                     && let Ok(event) = SignedEvent::parse(signed)
                 {
                     let (action, now) =
@@ -372,10 +372,13 @@ impl Summary {
                 } else {
                     self.has_left_out |= self.is_requested(fact);
                 }
-                self.books.read(*participant, fact);
                 if self.is_correction_of_period(fact) {
+                    self.coverage
+                        .first_entries
+                        .extend(self.books.first_entry(fact));
                     self.coverage.note_correction(fact);
                 }
+                self.books.read(*participant, fact);
                 self.convictions.extend(conviction(leaf.index, fact));
             }
             Entry::Genesis(_) | Entry::Seal { .. } | Entry::Voters { .. } | Entry::Recovery(_) => {}

@@ -36,6 +36,8 @@ pub const TERMS: ParkTerms = ParkTerms {
 pub const OPERATOR: ParticipantId = ParticipantId(0);
 /// The name under which [`OPERATOR`] is registered.
 pub const OPERATOR_NAME: &str = "park-operator";
+/// The names that stand for it in users' files, unless a participant has them.
+pub const OPERATOR_NAMES: [&str; 2] = [OPERATOR_NAME, "园区"];
 /// Invoices state 13% VAT. Demand charges and fixed fees depend on the leases, so both are zero.
 pub const MONTH_TERMS: MonthCloseTerms = MonthCloseTerms {
     prices: MonthPrices {

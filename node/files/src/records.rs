@@ -78,7 +78,7 @@ pub(crate) struct Body<'a> {
     pub(crate) how: Vec<String>,
     /// Whether a comma in a number can only separate thousands.
     has_thousands: bool,
-    /// The unit of money in a title above the header.
+    /// The unit of money in a title or a footnote.
     stated_unit: Option<String>,
 }
 
@@ -158,6 +158,7 @@ fn body<'a>(
         has_thousands: false,
         stated_unit: rows[..at]
             .iter()
+            .chain(skipped)
             .flat_map(|row| &row.cells)
             .find_map(|it| amounts::stated_unit(it)),
     })
@@ -337,7 +338,9 @@ fn columns(
                 .clone()
                 .any(|it| it.ends_with(|sign: char| sign.is_ascii_digit()));
             let qualifier = own
-                .or(stated_unit.clone())
+                .or(stated_unit
+                    .clone()
+                    .filter(|_| amounts::holds_money(field.name)))
                 .filter(|it| is_bare && !amounts::is_plain(it));
             if let Some(qualifier) = qualifier {
                 return Err(ask_factor(&qualifier, (headers, at), field));

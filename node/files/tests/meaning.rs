@@ -145,6 +145,59 @@ fn a_list_shares_the_vocabulary_of_readings() {
     assert_eq!(ratio("设备型号", "LMZ 200/5"), None);
 }
 
+/// The debt in a list's one row, or `None` if the list raises a question.
+fn debt(text: &str, words: &[&str]) -> Option<String> {
+    let field = |name, aliases, is_numeric| Field {
+        name,
+        aliases,
+        is_numeric,
+    };
+    let fields = [
+        field("tenant", "租户", false),
+        field("debt", "期初欠费", true),
+    ];
+    let list = records(text.as_bytes(), &fields, &options(words)).ok()?;
+    Some(list.rows[0].cells[1].clone())
+}
+
+#[test]
+fn no_amount_of_a_list_is_dropped_or_guessed() {
+    for text in [
+        "租户,期初欠费金额\n青禾,3500\n",
+        "租户,期初欠费,押金\n青禾,3500,\"¥12,000.00\"\n",
+        "租户,期初欠费,其他\n青禾,3500,3.5万元\n",
+        "租户,期初欠费,其他\n青禾,3500,x40\n",
+        "租户,期初欠费,方向\n青禾,3500,借\n",
+        "租户,期初欠费,金额单位\n青禾,3.5,万元\n",
+        "租户,期初欠费(万元)\n青禾,3.5\n",
+        "租户,期初欠费（不含税）\n青禾,3500\n",
+        "租户,期初欠费(USD)\n青禾,3500\n",
+        "租户,期初欠费\n青禾,3.5\n注：金额单位为万元。,\n",
+        "单位：万元,\n租户,期初欠费\n青禾,3.5\n",
+    ] {
+        assert_eq!(debt(text, &[]), None, "{text}");
+    }
+    let answer = ["column:期初欠费(万元)=debt*10000"];
+    assert_eq!(
+        debt("租户,期初欠费(万元)\n青禾,3.5\n", &answer).as_deref(),
+        Some("35000")
+    );
+}
+
+#[test]
+fn contacts_and_remarks_stop_no_list() {
+    for (header, cell) in [
+        ("联系电话", "13800138000"),
+        ("负责人手机", "138-0013-8000"),
+        ("传真", "021-58881234"),
+        ("备注", "2026年3月续签，押金5000元"),
+        ("签约日", "2026-03-01"),
+    ] {
+        let text = format!("租户,期初欠费(元),{header}\n青禾,3500,{cell}\n");
+        assert_eq!(debt(&text, &[]).as_deref(), Some("3500"), "{text}");
+    }
+}
+
 #[test]
 fn a_layout_keeps_its_key_from_month_to_month() {
     let key = |title: &str, header: &str| {

@@ -168,7 +168,10 @@ impl ComparedTenant {
         let Some(readings) = &self.readings else {
             document.text(match self.participant {
                 Some(_) => tr!("This tenant has no bill. Check the date on which they moved in."),
-                None => tr!("No tenant has this name. Correct it, or add the tenant to the tenant list and import that again."),
+                None => tr!(
+                    "No tenant has this name. Correct it, or add the tenant to the tenant \
+                         list and import that again."
+                ),
             });
             return;
         };

@@ -155,10 +155,25 @@ impl<'a> DraftReport<'a> {
                 reconciliation::bill_remedy()
             ));
         }
+        let has_excess = self
+            .reconciliation
+            .and_then(|it| it.overcharge.as_ref()?.overcharged().next())
+            .is_some();
+        if has_excess {
+            document.text(tr!(
+                "warning: {}",
+                tr!("some tenants are charged above the limit, as listed above")
+            ));
+        }
         for text in &self.remarks {
             document.text(tr!("warning: {}", text));
         }
-        if listed.is_empty() && failed.is_empty() && self.remarks.is_empty() && !has_wrong_bill {
+        if listed.is_empty()
+            && failed.is_empty()
+            && self.remarks.is_empty()
+            && !has_wrong_bill
+            && !has_excess
+        {
             document.text(tr!("No reading or price is missing or doubtful."));
         }
         for code in failed {

@@ -26,6 +26,7 @@ pub mod leases;
 pub mod markup;
 pub mod notes;
 pub mod offline;
+pub mod overcharge;
 pub mod overview;
 pub mod park;
 pub mod payment;

@@ -7,12 +7,16 @@ mod sentences;
 use std::collections::BTreeMap;
 
 use tr::tr;
-use wattle_formats::books::{BillCheck, Change, ChangeKind, Check, CheckOutcome, Reconciliation};
+use wattle_formats::books::{
+    BillCheck, Change, ChangeKind, Check, CheckOutcome, Reconciliation, TenantExcess,
+};
 use wattle_formats::registration::{Participant, ParticipantId};
+use wattle_market::units::Money;
 use wattle_words::document::{Block, Document};
 use wattle_words::table::Table;
 use wattle_words::{moment, shown};
 
+use crate::overcharge::{self, PeriodExcess};
 pub use picture::{Picture, Share};
 pub use sentences::{bill_remedy, remedy, title};
 
@@ -49,7 +53,45 @@ impl<'a> ReconciliationReport<'a> {
 
     /// Whether no check failed.
     pub fn reconciles(&self) -> bool {
-        self.month.failures().next().is_none() && self.month.failed_bills().next().is_none()
+        self.month.failures().next().is_none()
+            && self.month.failed_bills().next().is_none()
+            && self.excesses().is_empty()
+    }
+
+    /// Each tenant who is charged above the limit, with the excess and a sentence about it.
+    pub fn excesses(&self) -> Vec<(ParticipantId, Money, String)> {
+        let all = self.month.overcharge.iter().flat_map(|it| it.overcharged());
+        let text = |it: &TenantExcess, excess| {
+            self.about(Some(it.participant), overcharge::excess_text(it, excess))
+        };
+        all.map(|(it, excess)| (it.participant, excess, text(it, excess)))
+            .collect()
+    }
+
+    /// Appends the month's excess with the office's remedy, and its listed changes.
+    pub fn add_overcharge(&self, document: &mut Document) {
+        let (months, names) = (std::slice::from_ref(self.month), |id| self.name(id));
+        if let Some((period, own)) = PeriodExcess::of(months).zip(self.month.overcharge.as_ref()) {
+            period.add_to(document, &names);
+            if !period.tenants.is_empty() {
+                document.text(overcharge::remedy(self.month.is_draft));
+            }
+            let commands = match self.month.is_draft {
+                true => Vec::from_iter(
+                    period
+                        .tenants
+                        .first()
+                        .map(|_| "wattle registrar import FILE --replace".to_owned()),
+                ),
+                false => overcharge::refund_commands(self.month.month, own),
+            };
+            commands.into_iter().for_each(|it| {
+                document.push(Block::Terminal(Box::new(Block::Command(format!("  {it}")))))
+            });
+        }
+        overcharge::changes(months, &names)
+            .into_iter()
+            .for_each(|it| document.table(it));
     }
 
     /// The result in one or two sentences.
@@ -59,10 +101,11 @@ impl<'a> ReconciliationReport<'a> {
             CheckOutcome::Failed,
             CheckOutcome::NotChecked,
         ];
-        // The bills count as one more check once one of them fails.
+        // The bills and their excess each count as one more check once they fail.
         let bills = self.month.failed_bills().next().map(|it| it.outcome);
         let [passed, failed, unchecked] =
             outcomes.map(|it| self.month.count(it) + usize::from(bills == Some(it)));
+        let failed = failed + usize::from(!self.excesses().is_empty());
         let month = self.month.month;
         let result = match (failed, unchecked) {
             (0, 0) => return tr!("{0} reconciles: all {1} checks passed.", month, passed),
@@ -217,10 +260,30 @@ impl<'a> ReconciliationReport<'a> {
     /// Appends the result, key figures, failures, payouts and disputes.
     pub fn add_overview(&self, document: &mut Document) {
         document.push(Block::Banner(self.verdict(), self.reconciles()));
+        self.add_findings(document, false);
+    }
+
+    /// The same for an inspector, to whom most failed checks are only the office's hints.
+    pub fn add_details(&self, document: &mut Document) {
+        self.add_findings(document, true);
+    }
+
+    fn add_findings(&self, document: &mut Document, has_hints: bool) {
         document.push(Block::Figures(self.key_figures()));
         document.push(Block::Fields(self.evidence()));
         let failures = self.month.failures().map(|check| {
-            let label = tr!("Failed: {0} ({1})", title(check.code), check.code.name());
+            let (title, code) = (title(check.code), check.code.name());
+            if has_hints && check.obstacle().is_none() {
+                let reason = check
+                    .reason
+                    .as_ref()
+                    .map(|it| format!(" {}", tr!("The office's reason: {}", it)));
+                return (
+                    tr!("Hint: {0} ({1})", title, code),
+                    self.failure(check) + &reason.unwrap_or_default(),
+                );
+            }
+            let label = tr!("Failed: {0} ({1})", title, code);
             (
                 label,
                 format!("{} {}", self.failure(check), self.explanation(check)),
@@ -329,6 +392,7 @@ impl<'a> ReconciliationReport<'a> {
     pub fn add_to(&self, document: &mut Document) {
         document.heading(tr!("Reconciliation of {}", self.month.month));
         self.add_overview(document);
+        self.add_overcharge(document);
         self.add_balances(document);
     }
 }

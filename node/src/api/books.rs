@@ -65,7 +65,7 @@ pub(super) type ParkBooks = tokio::sync::Mutex<(Books, u64)>;
 /// Brings the park's books up to date, and works on them and the state at the same entry.
 pub(super) async fn with_park_books<T: Send + 'static>(
     api: &Api,
-    work: impl FnOnce(&Books, &State) -> T + Send + 'static,
+    work: impl FnOnce(&mut Books, &State) -> T + Send + 'static,
 ) -> Result<T, Failure> {
     let mut cached = Arc::clone(&api.books).lock_owned().await;
     let find = |view: &View| {

@@ -1,20 +1,25 @@
 //! The reconciliation of closed and drafted months.
 
+use std::{fs, io};
+
 use axum::Json;
 use axum::extract::{RawQuery, State};
 use wattle_checks::reconciliation::closed;
 use wattle_client::api::ReconciliationResponse;
-use wattle_formats::books::{MonthTotals, Reconciliation};
+use wattle_formats::books::{MonthTotals, Reconciliation, ResaleLimit};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_office::Park;
 use wattle_office::records::reconcile_drafts;
+use wattle_reports::accounting::Settings;
+use wattle_state::billing::Rehearsal;
+use wattle_state::ledger::{Ledger, SignatureCheck};
 
 use super::access::Reader;
 use super::books::with_park_books;
 use super::failure::Failure;
 use super::query::Parameters;
 use super::registry::registry_of;
-use super::{Api, draft};
+use super::{Api, corrections, draft};
 
 /// `GET /v1/reconciliation`.
 pub(super) async fn month(
@@ -46,7 +51,10 @@ pub(super) async fn response(
     });
     let drafts = match is_open.await? {
         true => draft::months(api, entries).await?,
-        false => Some(Vec::new().into()),
+        false => {
+            add_load_curve(api, month).await?;
+            Some(Vec::new().into())
+        }
     };
     let Some(drafts) = drafts else {
         response.pending = true;
@@ -71,7 +79,49 @@ pub(super) async fn response(
         })
     });
     response.reconciliation = reconcile.await?;
+    if let Some(month) = &mut response.reconciliation {
+        // A mistake in the file is reported when the documents are made.
+        let limit = settings(api).map(|it| ResaleLimit::new(it.markup_limit_bp, true));
+        month.apply_limit(limit.unwrap_or_default());
+    }
     Ok(response)
+}
+
+/// The node's books read no settlements, so a closed month's load curve is drafted once from the
+/// state in which it was locked. Without that state, the weighting stays unknown.
+async fn add_load_curve(api: &Api, month: LocalMonth) -> Result<(), Failure> {
+    let is_missing = with_park_books(api, move |books, _| {
+        books
+            .closes()
+            .any(|it| it.month == month && books.net_import(it.period).is_none())
+    });
+    if !is_missing.await? {
+        return Ok(());
+    }
+    let Ok(bytes) = corrections::snapshot(api, Some(month)).await else {
+        return Ok(());
+    };
+    let genesis = api.genesis.clone();
+    with_park_books(api, move |books, _| {
+        let locked = Ledger::restore_of(&genesis, &bytes, SignatureCheck::AlreadyVerified);
+        let drafts = locked
+            .into_iter()
+            .flat_map(|it| Rehearsal::new(it).draft_through(month).months);
+        for draft in drafts.filter(|it| it.month == month) {
+            books.set_net_import(draft.first, &draft.net_import);
+        }
+    })
+    .await
+}
+
+/// The office's accounting settings in the node's data directory, or the default ones.
+pub(super) fn settings(api: &Api) -> Result<Settings, Failure> {
+    let text = match fs::read_to_string(api.data_dir.join("accounting.toml")) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => String::new(),
+        other => other.map_err(|error| Failure::internal("read accounting.toml", &error))?,
+    };
+    wattle_office::documents::settings(&text)
+        .map_err(|error| Failure::internal("read accounting.toml", &error))
 }
 
 /// The restated totals of every closed month.

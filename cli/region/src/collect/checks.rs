@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
-use wattle_formats::books::{CheckCode, CheckOutcome, Reconciliation};
+use wattle_formats::books::{CheckCode, CheckOutcome, Overcharge, Reconciliation};
 use wattle_formats::identifier::Retraction;
 use wattle_formats::registration::Participant;
 use wattle_market::interval::LocalMonth;
@@ -13,6 +13,19 @@ use wattle_market::interval::LocalMonth;
 pub(crate) const CHECKS: &str = "checks";
 /// The name of the part that holds a [`LatestMonth`] as JSON. It is never published.
 pub(crate) const LATEST_MONTH: &str = "reconciliation";
+
+/// The name of the part that holds [`ParkExcess`] as JSON. It is never published, and version 0.3
+/// wrote none.
+pub(crate) const EXCESS: &str = "excess";
+/// The name of the part that lists the months whose energy is given by registers at their ends.
+pub(crate) const READ_MONTHS: &str = "read-months";
+
+/// What each tenant paid in each closed month, to which any limit can be applied.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub(crate) struct ParkExcess {
+    pub(crate) months: Vec<(LocalMonth, Overcharge)>,
+    pub(crate) participants: Vec<Participant>,
+}
 
 /// The checks that concern no single tenant.
 const PUBLIC_CODES: [CheckCode; 7] = [

@@ -11,6 +11,7 @@ use wattle_formats::books::Withheld;
 use wattle_formats::codec;
 use wattle_formats::hash::Hash;
 use wattle_formats::yearly::YearlyInput;
+use wattle_market::green::ParkUse;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_verdict::reports::factors::FactorSet;
 
@@ -25,7 +26,8 @@ pub(crate) const WITHHELD: &str = "withheld";
 /// The months with figures that notes have made unknown.
 pub(crate) type WithheldMonths = BTreeMap<LocalMonth, Withheld>;
 
-/// Change the version with any stored type, including the collector.
+/// Change the version with any stored part. A store whose collector is older lacks a newer part, by
+/// which a sync knows to collect its archives again.
 const FORMAT: &[u8] = b"wattle/region-figures/v0\n";
 
 /// The log that a figure was computed from.
@@ -106,6 +108,13 @@ sums! {
 }
 
 impl Sums {
+    pub(super) fn park_use(&self) -> ParkUse {
+        let mut park = ParkUse::default();
+        (park.generated, park.used) = (self.generated_wh, self.consumed_wh);
+        (park.green, park.exported) = (self.green_wh, self.exported_wh);
+        park
+    }
+
     /// Sets the emissions from the regulator's factors. A park's own factor is never published.
     pub(crate) fn weigh(&mut self, factors: &FactorSet) {
         self.purchased_co2_ug = self.purchased_wh * i128::from(factors.location_mg);

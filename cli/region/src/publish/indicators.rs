@@ -111,14 +111,15 @@ fn by_name<S: serde::Serializer>(inputs: &[Source; 5], serializer: S) -> Result<
 }
 
 impl Indicators {
-    /// `obstacle` is why the year cannot be judged even with all inputs.
+    /// `obstacle` is why the year cannot be judged even with all inputs. Energy that `is_read` at
+    /// the ends of months is metered, although its timing is estimated.
     pub(super) fn new(
-        sums: &Sums,
+        (sums, is_read): (&Sums, bool),
         declared: [Option<i64>; 4],
         obstacle: Option<Outcome>,
     ) -> Indicators {
         let inputs = std::array::from_fn(|at| match at {
-            0 if sums.estimated_lines < sums.lines => Source::Metered,
+            0 if is_read || sums.estimated_lines < sums.lines => Source::Metered,
             1.. if declared[at - 1].is_some() => Source::Declared,
             _ => Source::Missing,
         });
@@ -181,7 +182,7 @@ mod tests {
     }
 
     fn outcomes(sums: Sums, declared: [Option<i64>; 4]) -> [Outcome; 2] {
-        let found = Indicators::new(&sums, declared, None);
+        let found = Indicators::new((&sums, false), declared, None);
         [found.carbon_per_energy, found.clean_share]
     }
 

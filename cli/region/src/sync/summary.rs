@@ -3,6 +3,7 @@
 use crate::Error;
 use crate::collect::checks::{LATEST_MONTH, LatestMonth};
 use crate::manifest::{Choice, Manifest};
+use crate::ranking::Ranking;
 use crate::roster::Park;
 use crate::status::{Condition, SourceReport, Status};
 use crate::store::Store;
@@ -70,6 +71,8 @@ pub struct Summary {
     parks: Vec<ParkReport>,
     /// The number of parks with each status.
     pub counts: BTreeMap<Status, usize>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    ranking: Option<Ranking>,
 }
 
 impl ParkReport {
@@ -138,8 +141,14 @@ impl ParkReport {
     fn write_details(&self, writer: &mut dyn Write) -> io::Result<()> {
         if let Some(latest) = &self.reconciliation {
             let mut document = Document::new(String::new());
-            document.heading(self.id.clone());
-            ReconciliationReport::among(&latest.month, &latest.participants).add_to(&mut document);
+            let report = ReconciliationReport::among(&latest.month, &latest.participants);
+            document.heading(format!(
+                "{}: {}",
+                self.id,
+                tr!("Reconciliation of {}", latest.month.month)
+            ));
+            report.add_details(&mut document);
+            report.add_balances(&mut document);
             document.write_text(writer)?;
         }
         let mut lines: Vec<String> = self.conditions.iter().map(Condition::describe).collect();
@@ -186,7 +195,25 @@ impl Summary {
         for park in &parks {
             *counts.entry(park.status).or_default() += 1;
         }
-        Summary { parks, counts }
+        Summary {
+            parks,
+            counts,
+            ranking: None,
+        }
+    }
+
+    /// Adds the ranking by excess, whose limit also applies to each reconciliation.
+    #[must_use]
+    pub fn ranked(mut self, ranking: Ranking) -> Summary {
+        let months = self
+            .parks
+            .iter_mut()
+            .filter_map(|it| it.reconciliation.as_mut());
+        months.for_each(|it| it.month.apply_limit(ranking.limit));
+        Summary {
+            ranking: Some(ranking),
+            ..self
+        }
     }
 
     /// The number of parks that meet a condition.
@@ -224,6 +251,12 @@ impl Summary {
             ]);
         }
         table.write(writer, &tr!("This shard has no parks."))?;
+        if let Some(ranking) = &self.ranking {
+            ranking.write(
+                writer,
+                self.parks.iter().any(|it| it.reconciliation.is_some()),
+            )?;
+        }
         let mut counts = Table::of([tr!("status"), tr!(">parks")]);
         for (status, count) in self.counts.iter().rev() {
             self.parks

@@ -77,7 +77,7 @@ pub(super) fn remedy(
     };
     Some(match (rejection, action) {
         (Rejection::GateClosed, Action::SetCalendar(_)) => return None,
-        (Rejection::PointEnded, &Action::EndPoint { point, from }) if billing.is_some() => tr!(
+        (Rejection::PointEnded, &Action::EndPoint { point, from }) if is_covered(from) => tr!(
             "to postpone the move-out, run: {}",
             format!(
                 "wattle correct move-out --point {} --at {} --reason TEXT",

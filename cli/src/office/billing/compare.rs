@@ -6,6 +6,7 @@ use std::path::Path;
 use tr::tr;
 use wattle_client::Client;
 use wattle_client::api::{Draft, DraftMonth};
+use wattle_defaults::park::OPERATOR_NAMES;
 use wattle_files::{Field, ListRow};
 use wattle_formats::registration::ParticipantId;
 use wattle_office::Park;
@@ -56,7 +57,7 @@ pub(super) fn run(
         let figures = figures(row).map_err(|failure| failure.on_line(row.line))?;
         match owner(&row.cells[0], &customers, park) {
             Some(id) => rows.entry(id).or_default().add_row(figures),
-            // The main meter's row in a reading sheet has no amount.
+            // A row of a reading sheet need not be a tenant's.
             None if figures.amount.is_none() => {}
             None => unregistered
                 .entry(&row.cells[0])
@@ -75,7 +76,7 @@ pub(super) fn run(
         let row = rows.remove(&customer.id);
         let bill = accounts::bill(client, (customer, month), (Some(draft), false), park)?;
         // A spreadsheet rarely bills the landlord for its own use.
-        if row.is_some() || !customer.is_landlord {
+        if row.is_some_and(|it| it.amount.is_some()) || !customer.is_landlord {
             tenants.push((customer.id, &customer.name[..], row, bill));
         }
     }
@@ -92,9 +93,12 @@ fn owner(name: &str, customers: &[Customer], park: Park<'_>) -> Option<Participa
         .iter()
         .filter(|it| !name.is_empty() && it.party.legal_name == name);
     let only = legal.next().filter(|_| legal.next().is_none());
+    let landlord = customers
+        .iter()
+        .find(|it| it.is_landlord && OPERATOR_NAMES.contains(&name));
     participant::find(park.registry, name)
         .ok()
-        .or(only.map(|it| it.id))
+        .or(only.or(landlord).map(|it| it.id))
 }
 
 fn figures(row: &ListRow) -> Result<ComparedFigures, Failure> {

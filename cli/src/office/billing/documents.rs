@@ -2,7 +2,7 @@
 
 pub(crate) mod args;
 mod bank;
-mod files;
+pub(super) mod files;
 mod payments;
 
 use wattle_client::Client;

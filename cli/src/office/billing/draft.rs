@@ -10,7 +10,7 @@ use wattle_checks::billing::stage;
 use wattle_checks::draft;
 use wattle_client::api::{Draft, DraftMonth, Extent, MonthState};
 use wattle_client::{Client, ClientError};
-use wattle_formats::books::Reconciliation;
+use wattle_formats::books::{Reconciliation, ResaleLimit};
 use wattle_formats::entry::Entry;
 use wattle_formats::event::{Action, SignedEvent};
 use wattle_formats::record::{Audience, Record};
@@ -26,6 +26,7 @@ use wattle_words::document::Report as _;
 use super::Context;
 use super::args::DraftArgs;
 use super::compare;
+use super::documents::files::{read_settings, settings_file};
 use crate::client::billing_rules::reader;
 use crate::client::failure::{Exit, Failure};
 use crate::client::output::{Output, PageFormat, ReportFormat};
@@ -63,7 +64,7 @@ pub(super) fn show(
     let reconciled = match whole.transpose() {
         // A tenant's key shows only its own draft.
         Err(ClientError::Problem(problem)) if problem.status == 403 => None,
-        other => other?.flatten(),
+        other => with_own_limit(other?.flatten(), park.settings)?,
     };
     let mut remarks = Vec::new();
     if reconciled.is_some() {
@@ -86,6 +87,18 @@ pub(super) fn show(
         &report.reconciled(reconciled.as_ref()).with_remarks(remarks),
         args.format,
     )
+}
+
+/// Applies the limit in this computer's accounting settings, if it has any.
+fn with_own_limit(
+    mut month: Option<Reconciliation>,
+    settings: &Settings,
+) -> Result<Option<Reconciliation>, Failure> {
+    if let Some((month, path)) = month.as_mut().zip(settings_file(None, settings)?) {
+        let own = read_settings(Some(path), settings)?;
+        month.apply_limit(ResaleLimit::new(own.markup_limit_bp, true));
+    }
+    Ok(month)
 }
 
 /// What an approval considers, and the problems that it would override.
@@ -192,7 +205,7 @@ pub(super) fn approve(
             "wattle billing status",
         ));
     }
-    let reconciled = client.reconciliation(month)?;
+    let reconciled = with_own_limit(client.reconciliation(month)?, park.settings)?;
     let (considered, mut warnings) = problems(
         (shown, reconciled.as_ref()),
         &derived,

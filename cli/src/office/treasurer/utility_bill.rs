@@ -65,7 +65,8 @@ pub(super) fn enter_again(
             .is_some_and(|it| !it.average_prices.is_empty());
         if old.is_none() && correction.is_some() && has_averages {
             review::warn(&tr!(
-                "the month is closed, so its average prices stay as billed. To settle them, repeat this with --replace"
+                "the month is closed, so its average prices stay as billed. To settle them, \
+                 repeat this with --replace"
             ));
         }
         return Ok(false);

@@ -100,7 +100,8 @@ pub(crate) struct StartArgs {
     #[arg(long)]
     pub(crate) no_billing: bool,
 
-    /// Refund grid charges that exceed the utility's average price by more than this, such as 10%
+    /// Refund what all tenants together pay above the utility's average price plus this, such as
+    /// 10%. One tenant can still pay more
     #[arg(long, value_name = "PERCENT", value_parser = wattle_words::amount::percent)]
     pub(crate) resale_cap: Option<u32>,
 

@@ -85,7 +85,8 @@ pub(super) fn run(
     };
     let mut start = Start::new(default, park.status.next_open());
     start.reason = args.reason.clone().or(past.map(|_| move_in_reason()));
-    (start.stated_reason, start.changes_from) = (args.reason.clone(), args.from.map(|_| default));
+    start.stated_reason = args.reason.clone().or(args.yes.then(String::new));
+    start.changes_from = args.from.map(|_| default);
     if let Some(key) = registry
         .billing
         .as_ref()

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use tr::tr;
-use wattle_defaults::park::OPERATOR_NAME;
+use wattle_defaults::park::{OPERATOR_NAME, OPERATOR_NAMES};
 use wattle_files::{FileDays, FlagKind, MeterFile, Series, Values, Zone};
 use wattle_market::interval::DeliveryInterval;
 use wattle_words::shown;
@@ -19,8 +19,6 @@ use crate::client::meter_file;
 
 /// The landlord's index among the parties.
 pub(super) const LANDLORD: usize = 0;
-/// The landlord's names in a tenant list.
-const LANDLORD_NAMES: [&str; 2] = [OPERATOR_NAME, "园区"];
 /// Three years. A longer file is rejected.
 const DAYS_MAX: usize = 3 * 366;
 
@@ -133,7 +131,7 @@ impl Park {
     /// The index of a party.
     pub(super) fn party(&self, name: &str) -> Option<usize> {
         let named = self.parties.iter().position(|party| party == name);
-        named.or(LANDLORD_NAMES.contains(&name).then_some(LANDLORD))
+        named.or(OPERATOR_NAMES.contains(&name).then_some(LANDLORD))
     }
 
     /// The index of a party other than the landlord.
@@ -149,7 +147,7 @@ impl Park {
             *used.entry(owner).or_default() += point.consumption();
         }
         let mut names: Vec<&str> = used.keys().copied().collect();
-        let usual = LANDLORD_NAMES.into_iter().find(|it| names.contains(it));
+        let usual = OPERATOR_NAMES.into_iter().find(|it| names.contains(it));
         let landlord = match landlord {
             Some(name) if !names.contains(&name) => return Err(unknown(name, &names)),
             _ => landlord.or(usual).unwrap_or(OPERATOR_NAME),

@@ -224,6 +224,9 @@ pub(crate) struct VerifyArgs {
     pub(crate) report: Option<PathBuf>,
 
     #[command(flatten)]
+    pub(crate) limit: crate::client::resale_limit::LimitArgs,
+
+    #[command(flatten)]
     pub(crate) witnesses: WitnessViewArgs,
 }
 

@@ -81,7 +81,9 @@ pub(crate) fn run(args: &VerifyArgs, output: &mut Output<'_>) -> Result<(), Fail
         false => compare(&source, &policy, &args.witnesses.keys, &seen, report),
     };
     let told = told::told(report, &source, &args.folder.display().to_string());
-    let mut found = Verdict::of(report, &policy_text, told, crate::version()).about(report, month);
+    let mut found = Verdict::of(report, &policy_text, told, crate::version())
+        .about(report, month)
+        .under(args.limit.over(Default::default()));
     if let Some((kept, discarded)) = kept.as_ref().zip(discarded) {
         found.dropped = kept.dropped(&source, &policy, discarded.restore.size)?;
     }
@@ -136,6 +138,7 @@ fn write_page(
     if let Some(month) = args.month {
         command.push_str(&format!(" --month {month}"));
     }
+    command += &args.limit.words();
     let mut flag = |name: &str, value: &dyn std::fmt::Display| {
         command += &format!(" --{name} {}", shown::argument(value))
     };

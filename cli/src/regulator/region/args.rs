@@ -6,8 +6,10 @@ use std::path::PathBuf;
 use clap::{Args as ClapArgs, Subcommand, value_parser};
 use tr::tr;
 use wattle_formats::hash::Hash;
-use wattle_market::interval::Timestamp;
+use wattle_market::interval::{LocalMonth, Timestamp};
 use wattle_region::roster::Shard;
+
+use crate::client::resale_limit::LimitArgs;
 
 /// `wattle region …`.
 #[derive(Debug, Subcommand)]
@@ -18,10 +20,11 @@ pub(crate) enum RegionCommand {
     /// concurrently. Exits with 1 if a job failed, 5 if a park needs attention, or 6 if a park's
     /// current state is unknown.
     Sync(SyncArgs),
-    /// Show the result of each park's last sync
+    /// Show the result of each park's last sync, and rank the parks by overcharge
     ///
-    /// With --park, also shows the reconciliation of the latest closed month.
-    Status(SelectionArgs),
+    /// With --park, also shows the tenants concerned and the reconciliation of the latest closed
+    /// month.
+    Status(StatusArgs),
     /// List meters, plants and national certificates that several parks claim
     ///
     /// The report contains private identifiers. Exits with 5 if there is a double claim.
@@ -110,6 +113,24 @@ pub(crate) struct SelectionArgs {
     /// Only part I of N parts of the roster, counting from 0
     #[arg(long, value_name = "I/N", conflicts_with = "parks")]
     pub(crate) shard: Option<Shard>,
+}
+
+/// `wattle region status`.
+#[derive(Debug, ClapArgs)]
+pub(crate) struct StatusArgs {
+    #[command(flatten)]
+    pub(crate) selection: SelectionArgs,
+    /// First month of the ranking [default: each park's latest 12 closed months]
+    #[arg(long, value_name = "MONTH", value_parser = wattle_words::moment::month)]
+    pub(crate) from: Option<LocalMonth>,
+    /// Last month of the ranking
+    #[arg(long, value_name = "MONTH", value_parser = wattle_words::moment::month)]
+    pub(crate) through: Option<LocalMonth>,
+    #[command(flatten)]
+    pub(crate) limit: LimitArgs,
+    /// Also write the ranking to a new XLSX or CSV file
+    #[arg(long, value_name = "FILE")]
+    pub(crate) sheet: Option<PathBuf>,
 }
 
 /// The regulator's clock.

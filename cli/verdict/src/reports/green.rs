@@ -188,6 +188,12 @@ pub struct Green {
     contradictions: Vec<String>,
     #[serde(skip)]
     total: Row,
+    /// The exports that the grid connection measured, if they limit the green energy.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    metered_export: Option<i128>,
+    /// What it was built from, in order to build it again within that limit.
+    #[serde(skip)]
+    inputs: Box<(GenesisBody, GreenTrace, Option<u32>, Option<FactorSet>)>,
 }
 
 impl Green {
@@ -287,13 +293,16 @@ impl Green {
             withheld,
             green_after_notes,
             contradictions: Vec::new(),
+            metered_export: None,
+            inputs: Box::new((park.clone(), trace.clone(), year, factors.clone())),
             view: View::Restated,
             total: row((ParticipantId::default(), total)),
         })
     }
 
-    /// Compares the meters with the grid connection in each month of the report. Unclosed months
-    /// are drafted, which costs as much as their final settlement.
+    /// Compares the meters with the grid connection in each month of the report, and limits the
+    /// green energy to the generation less the metered export. Unclosed months are drafted, which
+    /// costs as much as their final settlement.
     ///
     /// # Errors
     /// If the export cannot be read.
@@ -311,10 +320,37 @@ impl Green {
         // Without a verified state, only main meters that were read at the month's ends count.
         let state = ledger.unwrap_or(&opening.ledger).state();
         let mut months = reconciliation::closed(&books, state, is_wanted);
+        let mut periods = Map::from_iter(books.closes().map(|it| (it.month, it.period)));
         if ledger.is_some() && state.oldest_open_month().is_some_and(|open| open <= last) {
             let draft = state.clone().into_draft();
             months.extend(reconciliation::drafted(&books, state, &draft.months));
+            periods.extend(
+                draft
+                    .months
+                    .iter()
+                    .map(|it| (it.month, (it.first, it.last))),
+            );
         }
+        // Nothing is settled before the first point, so a park's first month may start later.
+        let start = state
+            .registry
+            .points()
+            .iter()
+            .map(|(_, it)| it.from)
+            .min()
+            .unwrap_or_default();
+        let is_covered = |(from, to): &(DeliveryInterval, DeliveryInterval)| {
+            self.first_interval <= start.max(*from) && *to <= self.last_interval
+        };
+        let covered = months
+            .iter()
+            .filter(|it| periods.get(&it.month).is_some_and(is_covered));
+        self.limit_to(
+            covered
+                .filter_map(|it| it.energy.exported)
+                .map(|it| i128::from(it.0))
+                .sum(),
+        );
         for month in months
             .iter()
             .filter(|it| is_wanted(it.month) && it.contradicts_green_energy())
@@ -329,7 +365,37 @@ impl Green {
                     )
                 }));
         }
+        if !self.contradictions.is_empty() {
+            self.figures
+                .iter_mut()
+                .for_each(|it| it.is_met = it.is_met.filter(|is_met| !is_met));
+        }
         Ok(())
+    }
+
+    /// Estimated timing can count solar energy as used in the park although it was exported. Every
+    /// point loses the same share of its green energy.
+    fn limit_to(&mut self, metered_export: i128) {
+        let (park, mut trace, year, factors) = (*self.inputs).clone();
+        let before = trace.park.green;
+        if !trace.park.limit_to_export(metered_export) {
+            return;
+        }
+        let scale = |energy: i128| energy * trace.park.green / before.max(1);
+        for own in trace.points.values_mut() {
+            let measured = own.green - own.green_not_measured;
+            own.green = scale(own.green);
+            own.green_not_measured = (own.green - measured).max(0);
+        }
+        let unused = Origin::Node {
+            verified: false,
+            log: serde_json::Value::Null,
+            extent: String::new(),
+        };
+        let origin = std::mem::replace(&mut self.origin, unused);
+        *self = Green::new(origin, &park, &trace, (year, factors))
+            .expect("the same intervals are settled");
+        self.metered_export = Some(metered_export);
     }
 
     /// Why the park does not pass a compliance check: a contradicting main meter, indicators that

@@ -1,6 +1,7 @@
 //! The books of closed months: their documents, and the true-ups and notes that restate them.
 
 mod account;
+mod history;
 mod notes;
 mod receivables;
 mod reconcile;
@@ -17,6 +18,7 @@ use crate::record::Override;
 use crate::registration::{MeterKind, ParticipantId};
 use account::AccountMonth;
 use bincode::{Decode, Encode};
+use history::History;
 use receivables::{CashPeriod, Receivables};
 use std::collections::BTreeMap;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
@@ -36,12 +38,13 @@ pub struct Books {
     /// The first interval that a bill with meter details covers.
     itemized_from: Option<DeliveryInterval>,
     receivables: Receivables,
-    /// Also holds the moved readings, because the regional store has this encoding on disk.
+    /// Also holds the moved readings.
     overrides: BTreeMap<LocalMonth, Vec<Override>>,
     /// Each with the number of closes that preceded it. An answer or a credit note settles it.
     open_disputes: Vec<(usize, Dispute)>,
     /// Each with the number of closes that preceded it.
     changes: Vec<(usize, Change)>,
+    history: History,
 }
 
 #[derive(Debug, Clone, Encode, Decode)]
@@ -59,10 +62,13 @@ struct Close {
 impl Books {
     /// Books that start in the middle of a log, where the participants have these debts.
     pub fn continued(debts: BTreeMap<ParticipantId, i128>) -> Books {
-        Books {
+        let mut books = Books {
             receivables: Receivables::continued(debts),
             ..Books::default()
-        }
+        };
+        // Participants have accounts only once the park has been set up.
+        books.history.is_running = books.receivables.opening.len() > 1;
+        books
     }
 
     /// Reads the next entry of the log. A reconciliation needs its events as well as its facts.
@@ -71,7 +77,7 @@ impl Books {
             Entry::Derived {
                 participant, fact, ..
             } => self.read(*participant, fact),
-            Entry::Event { signed, outcome } if outcome[..] == [0] => {
+            Entry::Event { signed, outcome } if outcome.contains(&0) => {
                 if let Ok(event) = SignedEvent::parse(signed) {
                     self.read_action(event.body().author, &event.body().action);
                 }
@@ -84,6 +90,7 @@ impl Books {
     pub fn read_action(&mut self, author: PublicKey, action: &Action) {
         let change = Change::of(author, action).map(|it| (self.closes.len(), it));
         self.changes.extend(change);
+        self.keep_action(author, action);
         match action {
             Action::Withdraw {
                 participant,
@@ -110,7 +117,9 @@ impl Books {
     /// Reads the next fact of the log.
     pub fn read(&mut self, participant: Option<ParticipantId>, fact: &Fact) {
         let participant = participant.unwrap_or_default();
-        match Booking::of(fact) {
+        let booking = Booking::of(fact);
+        self.keep_fact(participant, (fact, booking));
+        match booking {
             Booking::Meter(it) => {
                 self.itemized_from = Some(self.itemized_from.unwrap_or(it.first).min(it.first));
                 self.account(participant, it.month).add_meter(it);

@@ -6,6 +6,8 @@ pub(super) mod change;
 pub(super) mod check;
 pub(super) mod inputs;
 pub(super) mod limits;
+pub(super) mod listed;
+pub(super) mod overcharge;
 
 use crate::billing::UtilityBill;
 use crate::derived::Dispute;
@@ -14,6 +16,8 @@ use crate::registration::ParticipantId;
 use bill_check::BillCheck;
 use change::Change;
 use check::{Check, CheckCode, CheckOutcome};
+use listed::ListedChange;
+use overcharge::{Overcharge, ResaleLimit};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use wattle_market::interval::LocalMonth;
@@ -48,6 +52,15 @@ pub struct Reconciliation {
     /// Changes that office browsers signed since the previous close, or that start in the month.
     #[serde(default)]
     pub browser_changes: Vec<Change>,
+    /// What each tenant paid above the limit on resale prices. An older node has none.
+    #[serde(default)]
+    pub overcharge: Option<Overcharge>,
+    /// The notes, reversed utility bills, changed opening balances and meter replacements.
+    #[serde(default)]
+    pub listed_changes: Vec<ListedChange>,
+    /// Whether registers at both ends of the month give the energy of any meter.
+    #[serde(default)]
+    pub is_read_at_ends: bool,
     /// The checks, by code and subject.
     pub checks: Vec<Check>,
     /// Each draft bill against its registers and lease. A closed month has none.
@@ -226,15 +239,23 @@ impl Reconciliation {
             .filter(|it| it.outcome == CheckOutcome::Failed)
     }
 
+    /// Calculates the excess under another limit than the default.
+    pub fn apply_limit(&mut self, limit: ResaleLimit) {
+        self.overcharge.iter_mut().for_each(|it| it.apply(limit));
+    }
+
     /// The failure of a check that has no subject.
     pub fn failure(&self, code: CheckCode) -> Option<&Check> {
         self.failures().find(|it| it.code == code)
     }
 
     /// Whether the month has generation, and the grid connection contradicts the meters on which
-    /// its green share rests.
+    /// its green share rests. Unmetered lighting contradicts nothing, but an invented plant also
+    /// appears as losses, so those above 20% do.
     pub fn contradicts_green_energy(&self) -> bool {
-        self.failure(CheckCode::Losses).is_some() && self.energy.generated != Some(WattHours::ZERO)
+        let losses_bp = self.failure(CheckCode::Losses).and_then(|it| it.value);
+        losses_bp.is_some_and(|it| !(0..=2_000).contains(&it))
+            && self.energy.generated != Some(WattHours::ZERO)
     }
 
     /// The month's row in a list of months.

@@ -4,10 +4,12 @@ use super::{MeterTotal, MonthDraft, Range};
 use crate::State;
 use crate::journal::AccountId;
 use std::collections::{BTreeMap, BTreeSet};
-use wattle_formats::books::{Books, ReconciliationInputs, TariffInForce};
+use wattle_formats::books::{
+    Books, LeasePrices, PricedImport, ReconciliationInputs, TariffInForce,
+};
 use wattle_formats::registration::{MeterKind, ParticipantId, Role, TariffId};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
-use wattle_market::units::Price;
+use wattle_market::units::{Price, WattHours};
 
 impl State {
     /// Updates `inputs` for the closed months of `books` and for some drafts of this state.
@@ -35,6 +37,14 @@ impl State {
                 .or(own.export_credit);
             own.tariffs = self.tariffs_in_force(period);
             own.feed_in = self.registry.terms_at(period.1).feed_in;
+            // Spot prices are forgotten in time, so a closed month keeps what was found first.
+            let draft = drafts.iter().find(|it| it.month == month);
+            if draft.is_some() || own.import.is_none() {
+                let curve = draft
+                    .map(|it| it.net_import.clone())
+                    .or_else(|| books.net_import(period));
+                own.import = curve.map(|it| self.priced_import(period, &it));
+            }
         }
         let (registry, gate) = (&self.registry, self.clock().next_gate);
         let points = || registry.points().iter().map(|(_, point)| point);
@@ -52,6 +62,14 @@ impl State {
             .filter(|(_, it)| it.role == Role::Clerk);
         inputs.office_browsers = clerks.map(|(key, _)| *key).collect();
         inputs.owners = points().map(|it| (it.id, it.participant)).collect();
+        let meter_keys = registry
+            .keys()
+            .iter()
+            .filter_map(|(key, it)| match it.role {
+                Role::Meter(meter) => Some((*key, meter)),
+                _ => None,
+            });
+        inputs.meter_keys = meter_keys.collect();
         inputs.departures = self.departures();
         inputs.debts = self.invoiced_debts();
         inputs.has_uninvoiced_charges = self.months.from().as_ref().is_none_or(has_point_before);
@@ -87,6 +105,69 @@ impl State {
         ends.into_iter()
             .filter_map(|(id, end)| Some((id, end?)))
             .collect()
+    }
+
+    /// Applies each lease to the park's net import. Under average pricing, none applies.
+    fn priced_import(&self, period @ (first, last): Range, curve: &[WattHours]) -> PricedImport {
+        let (registry, mut import) = (&self.registry, PricedImport::default());
+        let imports = || {
+            (0..)
+                .zip(curve)
+                .map(|(offset, it)| (first.plus(offset), i128::from(it.0.max(0))))
+        };
+        import.energy = imports().map(|it| it.1).sum();
+        import.peak = imports().map(|it| it.1).max().unwrap_or(0);
+        import.intervals = curve.len() as i128;
+        let terms = self
+            .months
+            .terms_at(first)
+            .filter(|_| registry.billing_terms_at(first).average.is_none());
+        let (Some(terms), capacity) = (terms, self.months.capacity().prices_at(first)) else {
+            return import;
+        };
+        // A park's first month can be short, and its monthly charges are then prorated.
+        let end_of_month = |at: DeliveryInterval| at.last_of_month(registry.utc_offset_minutes());
+        let end = end_of_month(first);
+        let length = end.0 - end_of_month(end.minus(32 * DeliveryInterval::PER_DAY)).0;
+        let prorated = |charge: i128| charge * curve.len() as i128 / i128::from(length.max(1));
+        let mut by_tariff = BTreeMap::new();
+        let points = registry.points().iter().map(|(_, point)| point);
+        for point in points.filter(|it| self.occupancy(it, period).is_some()) {
+            let lease = registry.lease_of(point, last);
+            let mut prices = *by_tariff.entry(lease.tariff).or_insert_with(|| {
+                let mut prices = LeasePrices::default();
+                let tariff = |at| {
+                    registry
+                        .retail_at(lease.tariff, at)
+                        .or_else(|| registry.retail_at(lease.tariff, last))
+                };
+                for (at, energy) in imports() {
+                    let spot = registry
+                        .spot()
+                        .at(at)
+                        .and_then(|_| registry.point_terms(point, at));
+                    let price = i128::from(
+                        spot.map(|it| it.retail)
+                            .or_else(|| tariff(at))
+                            .unwrap_or_default()
+                            .0,
+                    );
+                    prices.energy_cost += energy * price;
+                    prices.price_sum += price;
+                }
+                prices
+            });
+            match capacity {
+                Some(_) if self.is_inclusive(point.id, last) => {}
+                Some(it) => {
+                    prices.capacity_charge =
+                        prorated(i128::from(it.connected_w) * i128::from(it.rate()))
+                }
+                None => prices.demand_price = prorated(lease.prices(terms.prices).demand.into()),
+            }
+            import.leases.insert(point.id, prices);
+        }
+        import
     }
 
     /// None applies under average pricing.

@@ -2,7 +2,7 @@
 
 use super::Summary;
 use crate::coverage::CompleteFrom;
-use wattle_formats::books::{Books, Reconciliation, TableMonth};
+use wattle_formats::books::{Books, OfficeReadings, Reconciliation, TableMonth};
 use wattle_formats::identifier::Retraction;
 use wattle_market::interval::LocalMonth;
 use wattle_state::State;
@@ -29,6 +29,17 @@ impl Summary {
         self.books.reconcile(&self.inputs, table_month, |month| {
             first.is_some_and(|first| first <= month) && self.month.is_none_or(|it| it == month)
         })
+    }
+
+    /// The values of the period that the office entered for meters which sign their own.
+    pub fn office_readings(&self) -> Vec<OfficeReadings> {
+        let month_of = |at| LocalMonth::of(at, self.utc_offset_minutes);
+        let mut all = self.books.office_readings(&self.inputs);
+        all.retain(|it| {
+            self.month
+                .is_none_or(|month| (month_of(it.first)..=month_of(it.last)).contains(&month))
+        });
+        all
     }
 
     /// The identifiers that were taken back for any part of the period.

@@ -85,11 +85,19 @@ pub(super) fn is_qualifier(cell: &str) -> bool {
 /// The unit of money that a title such as `单位：万元` states for the whole table.
 pub(super) fn stated_unit(title: &str) -> Option<String> {
     let title = folded(title);
-    let (label, unit) = title.rsplit_once(':')?;
-    let unit = unit.trim_matches([')', ' ']);
+    let (label, unit) = title.split_at(title.rfind([':', '为'])?);
+    let unit = &unit[unit.chars().next()?.len_utf8()..];
+    let unit = unit.trim_matches([')', ' ', '。']);
     (label.ends_with("单位") && unit.ends_with('元')
         || label.ends_with("unit") && names_currency(unit))
     .then(|| unit.to_owned())
+}
+
+/// Whether a field's role is one to which such a unit applies.
+pub(super) fn holds_money(role: &str) -> bool {
+    ["balance", "debt", "price", "fee", "amount", "charge"]
+        .iter()
+        .any(|it| role.ends_with(it))
 }
 
 /// Multiplies the number in a cell. A cell with a word of its own is left for its parser to judge.

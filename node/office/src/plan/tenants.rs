@@ -56,7 +56,8 @@ pub struct Start {
     pub reason: Option<String>,
     /// From when a differing ratio or lease applies, unless from the oldest open month.
     pub changes_from: Option<DeliveryInterval>,
-    /// The reason that the user gave, which a late change of an opening balance needs.
+    /// The reason that the user gave, which a late change of an opening balance needs. With an
+    /// empty one, the change is listed as unexplained.
     pub stated_reason: Option<String>,
     /// Whether details and balances return to values that were corrected before.
     pub replace: Replace,

@@ -139,14 +139,24 @@ pub fn by_month(
     meter: MeterId,
     park: Park<'_>,
 ) -> Vec<Demand> {
+    let has_point = |at| park.installed(meter).and_then(|it| it.point(at)).is_some();
+    let registers = registers.into_iter().filter(|it| has_point(it.0));
+    with_earlier(registers, meter, park)
+}
+
+/// Includes the months before the meter was registered, for which notes bill a forgotten tenant.
+pub(crate) fn with_earlier(
+    registers: impl IntoIterator<Item = (DeliveryInterval, i64)>,
+    meter: MeterId,
+    park: Park<'_>,
+) -> Vec<Demand> {
     let Some(meter) = park.installed(meter) else {
         return Vec::new();
     };
     let mut months = BTreeMap::new();
     for (at, shown) in registers {
-        let Some(row) =
-            point(park.registry, meter.point(at)).filter(|_| shown > 0 && at < park.now)
-        else {
+        let id = meter.point(at).or(meter.points.first().map(|it| it.1));
+        let Some(row) = point(park.registry, id).filter(|_| shown > 0 && at < park.now) else {
             continue;
         };
         let within = match row
@@ -154,6 +164,7 @@ pub fn by_month(
             .filter(|until| *until <= at.plus(DeliveryInterval::PER_DAY))
         {
             Some(move_out) => move_out.minus(1),
+            None if meter.point(at).is_none() => at.minus(LATE_READ),
             None => at.minus(LATE_READ).max(row.point.from),
         };
         let watts = meter

@@ -149,14 +149,16 @@ impl Import<'_> {
         (known, start): (&MeterRegisters, DeliveryInterval),
         records: &dyn Records,
     ) -> Option<Difference> {
-        let demand = demand::by_month([(at, displayed)], self.meter, self.park).pop()?;
+        let demand = demand::with_earlier([(at, displayed)], self.meter, self.park).pop()?;
         let ((first, last), month) = (demand.period, demand.month);
         // A month takes the highest of its registers.
-        let highest = demand::by_month(demand::registers(self.series), self.meter, self.park);
+        let highest = demand::with_earlier(demand::registers(self.series), self.meter, self.park);
         highest
             .iter()
             .find(|it| (it.month, it.watts) == (month, demand.watts) && start <= last)?;
-        let point = self.billing?.1.point(last.min(at))?;
+        let point = directory::point_at(self.meter, last.min(at), self.park)?
+            .point
+            .id;
         let entered = self
             .corrections(at, records)
             .into_iter()

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use wattle_checks::{draft, reconciliation};
 use wattle_client::api::{Extent, Registry};
-use wattle_formats::books::{Books, Check, Reconciliation};
+use wattle_formats::books::{Books, Check, CheckCode, Reconciliation};
 use wattle_formats::event::Action;
 use wattle_formats::registration::{Participant, Role};
 use wattle_market::interval::Timestamp;
@@ -148,8 +148,17 @@ fn failures_only_in(
     let subject = |it: &Check| (it.code, it.participant, it.meter);
     let shared: BTreeSet<_> = other.failures().map(subject).collect();
     let report = ReconciliationReport::among(own, participants);
-    let failures = own.failures().filter(|it| !shared.contains(&subject(it)));
-    failures
-        .map(|it| format!("{}: {}", own.month, report.failure(it)))
-        .collect()
+    // These books have read no payments, so they cannot be expected to balance.
+    let failures = own
+        .failures()
+        .filter(|it| it.code != CheckCode::Identity && !shared.contains(&subject(it)));
+    let others = ReconciliationReport::among(other, participants).excesses();
+    let excesses = report
+        .excesses()
+        .into_iter()
+        .filter(|it| others.iter().all(|other| other.0 != it.0));
+    let texts = failures
+        .map(|it| report.failure(it))
+        .chain(excesses.map(|it| it.2));
+    texts.map(|text| format!("{}: {text}", own.month)).collect()
 }

@@ -80,7 +80,7 @@ pub struct ResultChange {
     pub old: Option<Money>,
     /// The result afterwards.
     pub new: Option<Money>,
-    /// The change of all bills and notes.
+    /// The change of all bills and notes, less that of a closed month's utility bill.
     pub billed: Money,
 }
 
@@ -175,17 +175,22 @@ impl Effect {
                 self.bills.len() - 1
             });
             self.bills[index].new.0 = self.bills[index].new.0.saturating_add(amount);
-            match self.landlord.iter_mut().find(|it| it.month == month) {
-                Some(result) => result.billed.0 = result.billed.0.saturating_add(amount),
-                None => self.landlord.push(ResultChange {
-                    month,
-                    old: None,
-                    new: None,
-                    billed: Money(amount),
-                }),
-            }
+            self.add_result(month, amount);
         }
         self.bills.sort_by_key(|it| (it.month, it.participant));
+    }
+
+    /// Adds to the landlord's result for a closed month.
+    pub(super) fn add_result(&mut self, month: LocalMonth, amount: i64) {
+        match self.landlord.iter_mut().find(|it| it.month == month) {
+            Some(result) => result.billed.0 = result.billed.0.saturating_add(amount),
+            None => self.landlord.push(ResultChange {
+                month,
+                old: None,
+                new: None,
+                billed: Money(amount),
+            }),
+        }
         self.landlord.sort_by_key(|it| it.month);
     }
 

@@ -138,6 +138,18 @@ impl Examiner<'_> {
 
     pub(super) fn utility_bill(&mut self, month: LocalMonth, bill: &UtilityBill) {
         self.affects(self.start_of(month), Impact::Addition);
+        let closed = self
+            .records
+            .closed_months()
+            .into_iter()
+            .find(|it| it.month == month);
+        if let Some(old) = closed
+            .and_then(|it| it.bill)
+            .filter(|it| it.amount != bill.amount)
+        {
+            let saved = old.amount.0.saturating_sub(bill.amount.0);
+            self.result.effect.add_result(month, saved);
+        }
         let mut request = UtilityBillRequest::new(month, bill.clone());
         for statement in self.statements {
             match statement {

@@ -2,6 +2,7 @@
 
 use tr::tr;
 use wattle_formats::billing::Party;
+use wattle_formats::lease::NO_END;
 use wattle_formats::registration::{MeterId, ParticipantId};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
@@ -51,7 +52,12 @@ impl Examiner<'_> {
             directory::point_label(&row.point, self.park)
         );
         let old = row.until.map_or(ABSENT.to_owned(), |it| self.park.time(it));
-        self.change(label, old, self.park.time(from));
+        let new = Some(from).filter(|it| *it < NO_END);
+        self.change(
+            label,
+            old,
+            new.map_or(ABSENT.to_owned(), |it| self.park.time(it)),
+        );
     }
 
     pub(super) fn handover(&mut self, meter: MeterId, point: PointId, from: DeliveryInterval) {

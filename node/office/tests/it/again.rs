@@ -54,7 +54,8 @@ fn an_outdated_list_undoes_no_correction() {
     let mut office = Office::new();
     let list = |ratio, fee, debt, account| {
         format!(
-            "participant,building,meter,asset,ratio,fee,opening debt,bank account\nmill,1,load,MILL,{ratio},{fee},{debt},{account}\n"
+            "participant,building,meter,asset,ratio,fee,opening debt,bank account\nmill,1,load,\
+             MILL,{ratio},{fee},{debt},{account}\n"
         )
     };
     office.import_list(&list(10, 100, 3_000, 1_001), "reason=audit");
@@ -161,7 +162,8 @@ fn a_corrected_move_in_date_moves_the_fee_and_the_opening_register() {
     let mut office = Office::before_readings();
     let list = |day| {
         format!(
-            "participant,building,connection,meter,asset,register,mode,profile,from,fee\ncafe,A栋,50kW,load,CAFE,100kWh,periodic,flat,{day},300\n"
+            "participant,building,connection,meter,asset,register,mode,profile,from,fee\ncafe,A栋,\
+             50kW,load,CAFE,100kWh,periodic,flat,{day},300\n"
         )
     };
     office.import_list(&list("2026-11-11"), "");
@@ -191,7 +193,8 @@ fn a_tenant_who_was_forgotten_for_two_months_pays_each_of_them_once() {
     let mut office = Office::new();
     office.enter_utility_bill("2026-11", "imported=33000&amount=25000");
     office.close("2026-11");
-    let list = "participant,building,connection,meter,asset,register,mode,profile,from\nmast,3-201,20kW,load,MAST,500kWh,periodic,flat,2026-10-01\n";
+    let list = "participant,building,connection,meter,asset,register,mode,profile,from\nmast,3-201,\
+             20kW,load,MAST,500kWh,periodic,flat,2026-10-01\n";
     office.import_list(list, "");
     office.replace_readings(&sheet("MAST", "2026-11-01", 1_500));
     office.replace_readings(&sheet("MAST", "2026-12-01", 3_500));
@@ -229,7 +232,9 @@ fn a_sheet_may_name_tenants_and_a_list_may_mark_debits() {
         "租户,抄表日期,本期示数(kWh)\nmill,2026-12-01 00:00,7100\nshop,2026-12-01 00:00,6100\n",
     );
     assert_eq!(billed(&office, "mill")[1], "24,000.00");
-    let list = "租户,借贷方向,期初余额(元),固定电价(元/度),楼号,联系电话,备注\nmill,借,30000,1.10,1,13800138000,2026年续租\nshop,贷,500,,2,021-58881234,500\n";
+    let list = "租户,借贷方向,期初余额(元),固定电价(元/度),楼号,联系电话,备注\n\
+        mill,借,30000,1.10,1,13800138000,2026年续租\nshop,\
+             贷,500,,2,021-58881234,500\n";
     let reviewed = office.import_list(list, "reason=audit");
     let totals = "debts of 30,000.00 CNY, credits of 500.00 CNY";
     assert!(
@@ -238,4 +243,18 @@ fn a_sheet_may_name_tenants_and_a_list_may_mark_debits() {
         reviewed.preview()
     );
     assert_eq!(billed(&office, "mill")[1], "33,000.00");
+}
+
+#[test]
+fn an_outdated_list_restores_no_cancelled_move_out() {
+    let mut office = Office::new();
+    let list = |until: &str| format!("{SHOP_ROW}shop,2,100kW,load,SHOP,,,{until},,\n");
+    office.import_list(&list("2026-11-10"), "");
+    office.import_list(&list("none"), "");
+    let warnings = office.desk().assert_unchanged_by(&list("2026-11-10"), "");
+    assert!(
+        warnings.iter().any(|it| it.contains("outdated")),
+        "{warnings:?}"
+    );
+    assert_eq!(billed(&office, "shop"), ["2,480.00", "2,400.00"]);
 }

@@ -4,6 +4,7 @@
 
 mod clerk;
 mod model;
+mod resale;
 mod twin;
 
 pub(crate) use clerk::time_of_use;
@@ -114,6 +115,14 @@ fn run(park: &Park) {
                 id - 1,
                 expected.total(),
                 bill.map(describe).unwrap_or_default()
+            );
+        }
+        for own in &reconciled.overcharge.as_ref().unwrap().tenants {
+            let found = own.excess.unwrap().0 as f64 / 1e9;
+            let planted = park.excess(own.participant.0 as usize - 1, index);
+            assert!(
+                planted.is_none_or(|it| (it - found).abs() <= TOLERANCE),
+                "{name}: {own:?}, but the lease exceeds the limit by {planted:?}"
             );
         }
         let landlord = draft

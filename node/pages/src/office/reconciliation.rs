@@ -2,8 +2,9 @@
 
 use maud::{Markup, html};
 use tr::tr;
-use wattle_formats::books::{BillCheck, Reconciliation};
+use wattle_formats::books::{BillCheck, Overcharge, Reconciliation};
 use wattle_office::Park;
+use wattle_reports::overcharge::{self, PeriodExcess};
 use wattle_reports::reconciliation::{Picture, ReconciliationReport, Share, bill_remedy, remedy};
 use wattle_words::document::Document;
 
@@ -38,7 +39,20 @@ pub(super) fn card(month: &Reconciliation, park: Park<'_>) -> Markup {
             }
         }
     });
-    let items: Vec<Markup> = bills.chain(failures).chain(disputes).collect();
+    let excesses = report.excesses().into_iter().map(|(_, _, text)| {
+        html! { li.flag data-check=(Overcharge::CODE) {
+            span.text-warn { (ui::icon(Icon::Alert)) }
+            div { p { (name(&text)) } p.soft { (overcharge::remedy(month.is_draft)) } }
+        } }
+    });
+    let items: Vec<Markup> = excesses
+        .chain(bills)
+        .chain(failures)
+        .chain(disputes)
+        .collect();
+    let period = PeriodExcess::of(std::slice::from_ref(month));
+    let names = |id| park.name(id).unwrap_or_default().to_owned();
+    let listed = overcharge::changes(std::slice::from_ref(month), &names);
     let changes = report.browser_changes();
     let mut balances = Document::new(String::new());
     report.add_balances(&mut balances);
@@ -54,6 +68,14 @@ pub(super) fn card(month: &Reconciliation, park: Park<'_>) -> Markup {
         div.balances { @for balance in report.pictures() { (picture(&balance)) } }
         div.figures { @for (label, value) in report.key_figures() {
             div { b { (value) } span { (label) } }
+        } }
+        @if let Some(period) = &period { p.soft data-overcharge {
+            (period.sentence())
+            @for text in period.doubts().into_iter().chain(period.statement()) { " " (text) }
+        } }
+        @if let Some(table) = listed { details data-listed {
+            summary { (tr!("Notes and other changes outside the bills")) }
+            (table.html())
         } }
         @if !changes.is_empty() { details data-changes {
             summary { (tr!("Changes made in a browser: {}", changes.len())) }

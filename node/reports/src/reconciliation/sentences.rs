@@ -1,7 +1,9 @@
 //! The checks of a reconciliation in words.
 
 use tr::tr;
-use wattle_formats::books::{BillCheck, Check, CheckCode, CheckPart, MissingInput, Reconciliation};
+use wattle_formats::books::{
+    BillCheck, Check, CheckCode, CheckPart, MissingInput, Overcharge, Reconciliation,
+};
 use wattle_formats::record::Override;
 use wattle_market::interval::LocalMonth;
 use wattle_market::units::{Price, WattHours};
@@ -65,7 +67,10 @@ pub(super) fn cause(input: Option<MissingInput>) -> String {
         MissingInput::Rating => tr!("The meter's rating is far above the plant's output."),
         MissingInput::Restatement => tr!("A note does not say which meter it corrects."),
         MissingInput::Pool => {
-            tr!("Solar energy outside the pool counts as exported even if a neighbor uses it.")
+            tr!(
+                "Solar energy that a neighbor uses can count as exported, if it is sold outside \
+                 the pool or its timing is estimated."
+            )
         }
     }
 }
@@ -237,6 +242,7 @@ pub(super) fn overridden(warning: &Override) -> String {
         "draft.average_not_priced" => tr!("An average price was provisional."),
         "draft.old_prices" => tr!("The prices of an earlier month applied."),
         BillCheck::CODE => tr!("The bill did not follow from its registers and lease."),
+        Overcharge::CODE => tr!("The charges were above the limit on resale prices."),
         other => format!("{other}."),
     };
     warning

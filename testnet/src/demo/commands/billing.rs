@@ -24,6 +24,7 @@ const SCRIPTS: &[(&str, &str)] = scripts!(
     "combined.py",
     "driver.py",
     "estimates.py",
+    "guide.py",
     "leases.py",
     "move_in.py",
     "node.py",

@@ -5,16 +5,17 @@ use std::{fs, io};
 
 use serde::Serialize;
 use tr::tr;
+use wattle_formats::books::{Overcharge, ResaleLimit};
 use wattle_market::interval::LocalMonth;
 use wattle_office::{documents, plan, xlsx};
 use wattle_reports::accounting::{self, Journal};
 use wattle_reports::invoice::{self, Bill};
 use wattle_reports::labels::extent_text;
 use wattle_reports::markup::Markup;
+use wattle_reports::overcharge::{PeriodExcess, markup_sheet, refund_commands, remedy};
 use wattle_reports::receivables::Receivables;
 use wattle_reports::sheet::Sheet;
 use wattle_words::document::Report as _;
-use wattle_words::shown;
 use wattle_words::text::printable;
 
 use super::Books;
@@ -22,6 +23,7 @@ use super::args::FilesArgs;
 use crate::client::failure::{Exit, Failure};
 use crate::client::folder;
 use crate::client::output::Output;
+use crate::client::records::if_available;
 use crate::client::restore;
 use crate::client::settings::Settings;
 
@@ -35,6 +37,8 @@ struct Written<'a> {
     #[serde(flatten)]
     journal: Option<Journal>,
     markup: Option<Markup>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    overcharge: Option<Overcharge>,
 }
 
 pub(super) fn drafts(
@@ -66,8 +70,8 @@ pub(super) fn write(
     settings: &Settings,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let (park, customers, settings) =
-        (books.park, &books.customers, read_settings(args, settings)?);
+    let (park, customers) = (books.park, &books.customers);
+    let settings = read_settings(args.accounts.clone(), settings)?;
     let months = books.client.months()?.months;
     let month = args
         .month
@@ -120,12 +124,22 @@ pub(super) fn write(
         }
         let markup = plan::documents::markup(closed, (customers, &bills), &settings);
         written.add_bills("", &bills)?;
-        written.sheet("markup", &markup.sheet())?;
+        let mut overcharge = if_available(books.client.reconciliation(month))?
+            .flatten()
+            .and_then(|it| it.overcharge);
+        overcharge
+            .iter_mut()
+            .for_each(|it| it.apply(ResaleLimit::new(settings.markup_limit_bp, true)));
+        written.sheet("markup", &markup_sheet(&markup, overcharge.as_ref()))?;
         written.sheet(
             "receivables",
             &Receivables::of(customers, park.today()).sheet(),
         )?;
         warn(books, &markup);
+        if let Some(own) = &overcharge {
+            warn_of_excess(month, own);
+        }
+        written.overcharge = overcharge;
         written.markup = Some(markup);
         written.print(books, output)?;
         return restore::bills::keep_issued(month, &bills, park);
@@ -134,24 +148,28 @@ pub(super) fn write(
 }
 
 /// The defaults, overridden by the user's file.
-fn read_settings(args: &FilesArgs, settings: &Settings) -> Result<accounting::Settings, Failure> {
-    let usual = Some(settings.data_dir()?.join("accounting.toml")).filter(|path| path.exists());
-    let path = args.accounts.clone().or(usual);
-    let text = path
-        .as_deref()
-        .map(folder::read_text)
-        .transpose()?
-        .unwrap_or_default();
-    documents::settings(&text).map_err(|error| {
+pub(in super::super) fn read_settings(
+    named: Option<PathBuf>,
+    settings: &Settings,
+) -> Result<accounting::Settings, Failure> {
+    let path = settings_file(named, settings)?;
+    let text = path.as_deref().map(folder::read_text).transpose()?;
+    documents::settings(&text.unwrap_or_default()).map_err(|error| {
+        let path = path.unwrap_or_default();
         Failure::usage(
-            tr!(
-                "invalid settings file {0}: {1}",
-                path.clone().unwrap_or_default().display(),
-                error
-            ),
+            tr!("invalid settings file {0}: {1}", path.display(), error),
             tr!("see docs/guides/operator/accounting.md"),
         )
     })
+}
+
+/// The user's file of accounting settings, if there is one.
+pub(in super::super) fn settings_file(
+    named: Option<PathBuf>,
+    settings: &Settings,
+) -> Result<Option<PathBuf>, Failure> {
+    let usual = settings.data_dir()?.join("accounting.toml");
+    Ok(named.or(usual.exists().then_some(usual)))
 }
 
 fn warn(books: &Books<'_>, markup: &Markup) {
@@ -175,16 +193,22 @@ fn warn(books: &Books<'_>, markup: &Markup) {
             tr!("warning: the markup is unknown until the utility bill is recorded")
         );
     }
-    let above = markup.tenants.iter().filter(|it| it.above_limit).count();
-    if above > 0 {
+}
+
+fn warn_of_excess(month: LocalMonth, overcharge: &Overcharge) {
+    if let Some(period) =
+        PeriodExcess::new([(month, overcharge)]).filter(|it| !it.tenants.is_empty())
+    {
         eprintln!(
             "{}",
             tr!(
-                "warning: tenants with a markup above {0}: {1}; see markup.xlsx",
-                shown::percent(i128::from(markup.limit_bp)),
-                above
+                "warning: {}",
+                format!("{} {}", period.sentence(), remedy(false))
             )
         );
+        refund_commands(month, overcharge)
+            .iter()
+            .for_each(|it| eprintln!("  {it}"));
     }
 }
 
@@ -202,6 +226,7 @@ impl<'a> Written<'a> {
             bills: &[],
             journal: None,
             markup: None,
+            overcharge: None,
         })
     }
 

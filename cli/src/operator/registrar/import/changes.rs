@@ -68,7 +68,8 @@ impl Changes {
         plan.notes.extend(since.map(|it| {
             let time = wattle_checks::billing::time_argument(it, park.offset());
             tr!(
-                "closed months keep the old ratios and terms. To correct them too, add --from {}",
+                "closed months keep the old ratios and terms. To correct them too, import the \
+                 changed rows with --from {} --replace=all",
                 time
             )
         }));

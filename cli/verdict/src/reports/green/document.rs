@@ -130,6 +130,14 @@ impl Green {
             table.row([figure.title(), figure.text(), figure.requirement(), result]);
         }
         document.table(table);
+        document.notes(self.metered_export.map(|it| {
+            tr!(
+                "The grid connection measured exports of {} kWh, which is more than the \
+                     allocation gives. The green energy is limited to the generation less those \
+                     exports.",
+                shown::kwh(it)
+            )
+        }));
         document.heading(tr!("Physically allocated green share"));
         let energies = [tr!("used, kWh"), tr!("green, kWh"), tr!("estimated, kWh")];
         let heads = energies.map(|head| format!(">{head}"));
@@ -137,7 +145,7 @@ impl Green {
             [tr!("participant")]
                 .into_iter()
                 .chain(heads)
-                .chain([tr!(">share")]),
+                .chain([tr!(">measured share")]),
         );
         table.limit(0, 20);
         for row in &self.participants {
@@ -145,7 +153,11 @@ impl Green {
         }
         if matches!(self.origin, Origin::Export(_)) {
             table.rule();
-            table.labeled(tr!("park"), self.total.cells());
+            // The park's one green share is among its indicators.
+            table.labeled(
+                tr!("park"),
+                self.total.cells().take(3).chain([String::new()]),
+            );
         }
         document.table(table);
         document.notes([view::meaning(self.view)]);

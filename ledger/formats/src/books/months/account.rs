@@ -29,6 +29,14 @@ pub(super) struct AccountMonth {
     pub(super) refunded: i128,
     /// Of the bill and its notes.
     pub(super) grid: GridPurchases,
+    /// The bill's grid energy and its cost.
+    pub(super) grid_energy: (i128, i128),
+    /// The bill's demand and capacity charges.
+    pub(super) demand: i128,
+    /// The bill's true-ups of purchases, which belong to earlier months.
+    pub(super) carried: (i128, i128),
+    /// Purchases in the park, their wheeling, and late fees.
+    pub(super) uncounted: [i128; 3],
 }
 
 /// A meter's part of a bill.
@@ -41,6 +49,8 @@ pub(super) struct BilledPeriod {
     pub(super) period: Period,
     pub(super) ratio: Ratio,
     pub(super) energy: WattHours,
+    /// Whether registers at both ends give the energy, so that at most its timing is estimated.
+    pub(super) is_read: bool,
 }
 
 impl AccountMonth {
@@ -53,6 +63,7 @@ impl AccountMonth {
             period: (meter.first, meter.last),
             ratio: meter.ratio,
             energy: meter.energy,
+            is_read: meter.is_read_at_ends(),
         });
     }
 
@@ -61,6 +72,16 @@ impl AccountMonth {
         for line in &bill.lines {
             let energy = i128::from(line.energy.0);
             self.add_line(line.kind, energy, line.amount);
+            let (amount, add) = (
+                i128::from(line.amount.0),
+                |sum: &mut (i128, i128), amount| *sum = (sum.0 + energy, sum.1 + amount),
+            );
+            match line.kind {
+                LineKind::GridEnergy => add(&mut self.grid_energy, amount),
+                LineKind::TrueUp => add(&mut self.carried, amount),
+                LineKind::Demand | LineKind::Capacity => self.demand += amount,
+                _ => {}
+            }
             self.has_sales |= line.kind.section() == Section::Sales;
             match line.kind {
                 LineKind::Wheeling | LineKind::TrueUp | LineKind::SalesTrueUp => {}
@@ -90,8 +111,16 @@ impl AccountMonth {
 
     fn add_line(&mut self, kind: LineKind, energy: i128, amount: Money) {
         self.grid.add_line(kind, energy, amount.0.into());
-        if kind == LineKind::CapRefund {
-            self.refunded -= i128::from(amount.0);
+        let amount = i128::from(amount.0);
+        match kind {
+            LineKind::CapRefund => self.refunded -= amount,
+            LineKind::SupplyBought
+            | LineKind::ForwardBought
+            | LineKind::PoolBought
+            | LineKind::Shortfall => self.uncounted[0] += amount,
+            LineKind::Wheeling => self.uncounted[1] += amount,
+            LineKind::LateFee => self.uncounted[2] += amount,
+            _ => {}
         }
     }
 
@@ -111,13 +140,18 @@ impl AccountMonth {
 
     /// What the participant's points took, less what they supplied.
     pub(super) fn net_use(&self) -> i128 {
+        self.signed_meters().map(|it| it.1).sum()
+    }
+
+    /// What each meter adds to the net use of its point.
+    pub(super) fn signed_meters(&self) -> impl Iterator<Item = (PointId, i128)> {
         let is_connection = |kind| matches!(kind, MeterKind::Import | MeterKind::Export);
         let connections = self
             .meters
             .iter()
             .filter(|it| is_connection(it.kind) && !it.is_deducted);
         let connected: BTreeSet<PointId> = connections.map(|it| it.point).collect();
-        let signed = |it: &BilledPeriod| {
+        let signed = move |it: &BilledPeriod| {
             let energy = i128::from(it.energy.0) * if it.kind.is_credit() { -1 } else { 1 };
             match it.is_deducted {
                 true => -energy,
@@ -126,7 +160,7 @@ impl AccountMonth {
                 false => energy,
             }
         };
-        self.meters.iter().map(signed).sum()
+        self.meters.iter().map(move |it| (it.point, signed(it)))
     }
 
     /// Consumption, excluding battery charging.

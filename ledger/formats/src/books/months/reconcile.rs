@@ -4,13 +4,15 @@ mod cash;
 mod energy;
 mod history;
 mod money;
+mod overcharge;
 mod periods;
 
 use super::account::AccountMonth;
 use super::{Books, Close};
 use crate::books::{
-    BillCheck, Cause, Change, Check, CheckCode, CheckOutcome, CheckPart, LIMITS, MissingInput,
-    MonthInputs, Reconciliation, ReconciliationInputs, Restatement, TableMonth, Withheld,
+    BillCheck, Cause, Change, Check, CheckCode, CheckOutcome, CheckPart, GridSource, LIMITS,
+    ListedChange, MissingInput, MonthInputs, Overcharge, Reconciliation, ReconciliationInputs,
+    Restatement, TableMonth, Withheld,
 };
 use crate::derived::Fact;
 use crate::record::Override;
@@ -29,6 +31,9 @@ struct Restated {
     generated: i128,
     exported: i128,
     true_up_cost: i128,
+    /// The energy and cost of the true-ups of purchases.
+    true_up_purchases: (i128, i128),
+    has_true_ups: bool,
     has_energy_notes: bool,
     /// Whether `used` and `generated` are unknown.
     is_withheld: bool,
@@ -121,7 +126,14 @@ impl Restated {
         self.exported += energy.exported;
         self.is_withheld |= change.withheld == Some(Withheld::Consumption);
         match change.cause {
-            Cause::TrueUp => self.true_up_cost += i128::from(change.cost.0),
+            Cause::TrueUp => {
+                let cost = i128::from(change.cost.0);
+                (self.true_up_cost, self.has_true_ups) = (self.true_up_cost + cost, true);
+                if change.imported.0 != 0 {
+                    self.true_up_purchases.0 += i128::from(change.imported.0);
+                    self.true_up_purchases.1 += cost;
+                }
+            }
             Cause::Notes => self.has_energy_notes |= change.withheld.is_some(),
         }
     }
@@ -195,11 +207,24 @@ impl<'a> Reconciler<'a> {
             .overrides
             .get(&month)
             .map_or(&[][..], Vec::as_slice);
+        let listed_changes = own.listed_changes();
+        let is_corrected = listed_changes.iter().any(|it| {
+            matches!(
+                it,
+                ListedChange::Note { .. } | ListedChange::UtilityBill { .. }
+            )
+        });
+        let has_later_readings = own.restated_sum(|it| it.has_true_ups.into()) > 0
+            || energy.source == Some(GridSource::MainMeterProrated);
         for check in checks
             .iter_mut()
             .filter(|it| it.outcome == CheckOutcome::Failed)
         {
-            check.explain(month, overrides);
+            check.explain(
+                month,
+                overrides,
+                has_later_readings && !is_corrected && !is_draft,
+            );
         }
         Some(Reconciliation {
             month,
@@ -213,6 +238,13 @@ impl<'a> Reconciler<'a> {
             payouts,
             open_disputes: own.open_disputes(),
             browser_changes: own.browser_changes(),
+            overcharge: Some(own.overcharge(&checks)),
+            listed_changes,
+            is_read_at_ends: own
+                .accounts
+                .iter()
+                .flat_map(|it| &it.1.meters)
+                .any(|it| it.is_read),
             checks,
             bills: Vec::new(),
             overridden_warnings: draft_overrides(overrides),
@@ -223,9 +255,10 @@ impl<'a> Reconciler<'a> {
 
 /// The latest override of each flag. A month can be approved more than once.
 fn draft_overrides(all: &[Override]) -> Vec<Override> {
-    let flags = all
-        .iter()
-        .filter(|it| it.code.starts_with(DRAFT_PREFIX) || it.code == BillCheck::CODE);
+    let flags = all.iter().filter(|it| {
+        it.code.starts_with(DRAFT_PREFIX)
+            || [BillCheck::CODE, Overcharge::CODE].contains(&it.code.as_str())
+    });
     let latest: BTreeMap<_, _> = flags
         .map(|it| ((&it.code, it.participant, it.meter), it))
         .collect();

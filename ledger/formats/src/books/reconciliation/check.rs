@@ -1,6 +1,6 @@
 //! One check of a reconciliation, and the office's explanation of its failure.
 
-use crate::books::narrow;
+use crate::books::{OverchargeObstacle, narrow};
 use crate::record::Override;
 use crate::registration::{MeterId, ParticipantId};
 use serde::{Deserialize, Serialize};
@@ -130,7 +130,8 @@ pub enum MissingInput {
     Rating,
     /// Notes have made the consumption and generation unknown.
     Restatement,
-    /// Solar energy that is sold outside the pool counts as exported even if a neighbor uses it.
+    /// Solar energy can count as exported although a neighbor uses it, because it is sold outside
+    /// the pool or because its timing is estimated.
     Pool,
 }
 
@@ -223,6 +224,20 @@ impl Check {
         self.outcome == CheckOutcome::NotChecked && self.missing.is_none()
     }
 
+    /// Why this failure keeps a month from being cleared. Other failures are hints for the office.
+    pub fn obstacle(&self) -> Option<OverchargeObstacle> {
+        match self.code {
+            _ if self.outcome != CheckOutcome::Failed => None,
+            CheckCode::Identity => Some(OverchargeObstacle::Identity),
+            CheckCode::UtilityEnergy => Some(OverchargeObstacle::UtilityEnergy),
+            CheckCode::Losses if self.value < Some(0) => Some(OverchargeObstacle::NegativeLosses),
+            CheckCode::UtilityPrice if self.part != Some(CheckPart::Change) => {
+                Some(OverchargeObstacle::UtilityPrice)
+            }
+            _ => None,
+        }
+    }
+
     /// What an approval records for this failure, still without a reason.
     pub fn to_override(&self, month: LocalMonth) -> Override {
         Override::new(
@@ -233,13 +248,18 @@ impl Check {
         )
     }
 
-    /// Finds the latest reason for a failure among a month's overrides.
-    pub(crate) fn explain(&mut self, month: LocalMonth, overrides: &[Override]) {
+    /// Finds the latest reason for a failure among a month's overrides. If only later readings can
+    /// have moved the value, the approval's reason still applies.
+    pub(crate) fn explain(&mut self, month: LocalMonth, overrides: &[Override], is_trued_up: bool) {
         let own = self.to_override(month);
         let mut given = overrides
             .iter()
             .filter(|it| it.has_subject_of(&own) && !it.reason.is_empty());
-        let current = given.clone().rfind(|it| it.value == own.value);
+        let approved = overrides
+            .iter()
+            .rfind(|it| it.has_subject_of(&own))
+            .filter(|it| is_trued_up && !it.reason.is_empty());
+        let current = given.clone().rfind(|it| it.value == own.value).or(approved);
         self.reason = current.map(|it| it.reason.clone());
         self.lapsed = given.next_back().filter(|_| current.is_none()).cloned();
     }

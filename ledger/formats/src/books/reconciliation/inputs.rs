@@ -32,6 +32,8 @@ pub struct ReconciliationInputs {
     pub office_browsers: BTreeSet<PublicKey>,
     /// The owner of each metering point.
     pub owners: BTreeMap<PointId, ParticipantId>,
+    /// The meter of every key that a meter has had.
+    pub meter_keys: BTreeMap<PublicKey, MeterId>,
 }
 
 /// What the state holds about one month.
@@ -46,6 +48,36 @@ pub struct MonthInputs {
     pub tariffs: Vec<TariffInForce>,
     /// The feed-in price at its last interval.
     pub feed_in: Price,
+    /// The park's import under its tenants' leases, if its load curve is known.
+    pub import: Option<PricedImport>,
+}
+
+/// The points' net import in a month, and what it would cost under each of their leases.
+#[derive(Debug, Clone, Default)]
+#[non_exhaustive]
+pub struct PricedImport {
+    /// The sum over the intervals in which the park imported, in Wh.
+    pub energy: i128,
+    /// The largest of them.
+    pub peak: i128,
+    /// The number of intervals in the month.
+    pub intervals: i128,
+    /// The prices of each point that was occupied.
+    pub leases: BTreeMap<PointId, LeasePrices>,
+}
+
+/// A lease applied to the whole park. Amounts are nano-yuan, and prices micro-yuan.
+#[derive(Debug, Clone, Copy, Default)]
+#[non_exhaustive]
+pub struct LeasePrices {
+    /// The import at its tariff.
+    pub energy_cost: i128,
+    /// The sum of its tariff's prices over all intervals.
+    pub price_sum: i128,
+    /// Its price per kW of demand.
+    pub demand_price: i128,
+    /// The park's whole capacity charge, if it shares that.
+    pub capacity_charge: i128,
 }
 
 /// The main meters' import and export in a month.

@@ -299,9 +299,14 @@ impl Task<'_> {
             .unwrap_or_else(tenants::correction_reason);
         let replaced =
             replacement::calculate(applied, (&pending, &why), self.records).map_err(what)?;
-        plan.notes.extend(kept_since.filter(|_| replaced.is_some()).map(|it| {
-            tr!("Closed months keep the old ratios and terms. To correct them too, apply the changes from {}.", self.park.time(it))
-        }));
+        plan.notes
+            .extend(kept_since.filter(|_| replaced.is_some()).map(|it| {
+                tr!(
+                    "Closed months keep the old ratios and terms. To correct them too, import \
+                     the changed rows from {}, and replace all values.",
+                    self.park.time(it)
+                )
+            }));
         // No browser can sign details, so they come after everything that one may sign.
         let (details, first): (Vec<_>, Vec<_>) = planned.into_iter().partition(|it| {
             matches!(

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use tr::tr;
 use wattle_checks::billing::describe;
 use wattle_client::api::{DraftMonth, Flag, FlagKind, WaitingRequest};
-use wattle_formats::books::{Check, CheckCode, LIMITS, Reconciliation};
+use wattle_formats::books::{Check, CheckCode, LIMITS, Overcharge, Reconciliation};
 use wattle_formats::record::Override;
 use wattle_formats::registration::TariffId;
 use wattle_market::interval::LocalMonth;
@@ -188,7 +188,16 @@ fn failures(own: &Reconciliation, draft: &DraftMonth, park: Park<'_>) -> Vec<War
             )
         }
     });
-    bills.chain(checks).collect()
+    let excesses = report.excesses().into_iter().map(|(tenant, excess, text)| {
+        let one = Override::new(
+            own.month,
+            Overcharge::CODE,
+            (Some(tenant), None),
+            Some(excess.0),
+        );
+        warning(one, text, (DoubtCode::FailedChecks, false))
+    });
+    bills.chain(checks).chain(excesses).collect()
 }
 
 /// An honest park fails a few checks each month, so most failures stop no script.

@@ -21,6 +21,14 @@ use crate::plan::{Plan, Refusal, demand};
 use crate::readings::Converted;
 
 impl Correction {
+    /// Before the billing rules, only a ratio can be corrected.
+    pub(super) fn check_rules(&self, state: &State, from: DeliveryInterval) -> Result<(), Refusal> {
+        match state.rules_at(from).is_billing() || matches!(self.input, Input::Ratio { .. }) {
+            true => Ok(()),
+            false => Err(under_old_rules()),
+        }
+    }
+
     /// Plans the month that starts with `first`. It has no actions if the value is already right.
     pub(super) fn plan(
         &self,
@@ -32,6 +40,7 @@ impl Correction {
         if self.input.current(state, from).as_ref() == Some(&self.input) {
             return Ok(plan);
         }
+        self.check_rules(state, from)?;
         let actions = match &self.input {
             &Input::Ratio { meter, ratio } => {
                 plan.actions = new_ratio(state, (meter, ratio), from, reason)?;
@@ -40,7 +49,6 @@ impl Correction {
                 }
                 return Ok(plan);
             }
-            _ if !state.rules_at(from).is_billing() => return Err(under_old_rules()),
             Input::Readings(meter, values) => {
                 Vec::from_iter(revision(state, (*meter, values), first, reason))
             }
@@ -77,7 +85,8 @@ impl Correction {
                     return Err(Refusal::new(
                         tr!("the recorded move-out is earlier than that"),
                         tr!(
-                            "enter the right date in the tenant list's until column, and import it again"
+                            "enter the right date in the tenant list's until column, and import \
+                             it again"
                         ),
                     ));
                 }

@@ -18,7 +18,7 @@ use crate::plan::lease::{LeaseChange, LeasePlanner};
 use crate::plan::prices::Prices;
 use crate::plan::{DoubtCode, Plan, Refusal};
 use crate::readings::Converted;
-use crate::readings::demand::by_month;
+use crate::readings::demand::with_earlier;
 
 /// A corrected input. Its JSON is recorded in the ledger, and its notes cite the hash of that.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -180,7 +180,7 @@ impl Correction {
             return self;
         };
         let demands = registers.filter_map(|(at, shown)| {
-            let demand = by_month([(at, shown)], meter, park).pop()?;
+            let demand = with_earlier([(at, shown)], meter, park).pop()?;
             let from = demand.period.0.max(park.registry.billing.as_ref()?.from);
             Some(Correction::new(
                 from,

@@ -268,7 +268,8 @@ impl Pricing {
     }
 
     /// Replaces the utility bill that the month was locked with by the one recorded now. The ledger
-    /// keeps a closed month's adjustment and excess demand charge, so only a correction changes them.
+    /// keeps a closed month's adjustment and excess demand charge, so only a correction changes
+    /// them.
     fn utility_bill(&self, closed: &ClosedMonth, locked: &State) -> Vec<Action> {
         let (month, text) = (closed.month, || REHEARSAL.to_owned());
         let lines = self.bill_lines.iter().find(|(own, _)| *own == month);

@@ -103,11 +103,18 @@ impl Request {
             }
         }
         self.describe(&copy.plan.actions, &before)?;
-        if locked.rules_at(last).is_billing() {
-            copy.derive(&before.registry)?;
-        }
+        copy.derive(&before.registry)?;
         let mut plan = std::mem::take(&mut copy.plan);
         liable.extend(plan.actions.iter().flat_map(|it| billed_by(it, copy, last)));
+        // The ledger refunds under a cap from the bills as issued, so a refund can be too high.
+        let cap = locked
+            .months
+            .grid()
+            .terms_at(last)
+            .and_then(|it| it.resale_cap_bp);
+        if cap.is_some() && matches!(self.whole.input, Input::Bill(_)) {
+            liable.extend(copy.registry.participants.iter().map(|it| it.id));
+        }
         let mut record = MonthActions {
             month: closed.month,
             actions: Vec::new(),

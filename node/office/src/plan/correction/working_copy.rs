@@ -15,7 +15,7 @@ use wattle_state::State;
 use wattle_state::billing::Rehearsal;
 use wattle_state::ledger::Ledger;
 
-use super::actions::{amendments, dated, rejected, revision, under_old_rules};
+use super::actions::{amendments, dated, rejected, revision};
 use super::input::{Correction, Input, LateBill, SetupChange, Tenancy};
 use crate::plan::lease::{self, LeasePlanner, LeasePricing};
 use crate::plan::{Plan, Refusal, demand, derive, reading};
@@ -216,9 +216,7 @@ impl WorkingCopy {
         context: &Context,
     ) -> Result<(), Refusal> {
         let (from, state, mut plan) = (first.max(correction.from), self.state(), Plan::default());
-        if !state.rules_at(from).is_billing() && !matches!(correction.input, Input::Ratio { .. }) {
-            return Err(under_old_rules());
-        }
+        correction.check_rules(state, from)?;
         match &correction.input {
             Input::Lease(id, change) => {
                 if let Some(point) = self.point(*id, from, context) {
@@ -409,7 +407,8 @@ impl WorkingCopy {
             .is_some()
         {
             self.plan.notes.push(tr!(
-                "An average price of {} stays provisional. Enter that utility bill again, with its charges for energy.",
+                "An average price of {} stays provisional. Enter that utility bill again, with \
+                 its charges for energy.",
                 self.month
             ));
         }
@@ -440,7 +439,8 @@ impl WorkingCopy {
                         self.park().time(at)
                     ),
                     tr!(
-                        "import that reading with wattle reading import --replace, and then repeat this"
+                        "import that reading with wattle reading import --replace, and then \
+                         repeat this"
                     ),
                 ));
             }

@@ -44,7 +44,8 @@ pub(super) fn changed(
     )
 }
 
-/// Adds the differences: tenancies and leases, then who has which meter, then the meters' own values.
+/// Adds the differences: tenancies and leases, then who has which meter, then the meters' own
+/// values.
 pub(super) fn find(
     work: &mut Work,
     lines: &[Line],
@@ -213,11 +214,25 @@ impl<'a> Finder<'a> {
                     name
                 ),
                 tr!(
-                    "keep that name, and put the right one in the legal name column, which bills print. For a successor, fill in from"
+                    "keep that name, and put the right one in the legal name column, which bills \
+                     print. For a successor, fill in from"
                 ),
             )),
             None => Ok(()),
         }
+    }
+
+    /// Whether a tenancy had this end before that was postponed or cancelled.
+    fn has_ended_at(&mut self, point: &Point, end: DeliveryInterval) -> bool {
+        let is_earlier_part = |it: &RegisteredPoint| {
+            (it.point.participant, it.point.building, it.until)
+                == (point.participant, point.building, Some(end))
+        };
+        let account = self.sources.account(point.participant);
+        let mut changes = account.into_iter().flat_map(|it| it.invoices.backdated);
+        self.park.registry.points.iter().any(is_earlier_part)
+            || changes
+                .any(|it| it.action == "end_point" && (it.point, it.first) == (Some(point.id), end))
     }
 
     fn compare_tenancy(&mut self, wanted: Tenancy, point: &Point, rows: &[&Row]) {
@@ -247,6 +262,7 @@ impl<'a> Finder<'a> {
             if old.until != wanted.until {
                 cell("until", old.until, wanted.until);
                 overwrites = true;
+                is_outdated |= wanted.until.is_some_and(|it| self.has_ended_at(point, it));
             }
         }
         for &(meter, since) in &wanted.meters {
@@ -288,8 +304,8 @@ impl<'a> Finder<'a> {
     }
 }
 
-/// Whether a stated value differs and, if so, whether the file may be outdated. `start` is the value
-/// at the start of the change, and `history` has those that were recorded at some time.
+/// Whether a stated value differs and, if so, whether the file may be outdated. `start` is the
+/// value at the start of the change, and `history` has those that were recorded at some time.
 fn judge<T: PartialEq>(
     stated: &T,
     (start, current): (&T, &T),

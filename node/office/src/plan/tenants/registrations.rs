@@ -24,9 +24,6 @@ use super::{ListPlan, Planned, Sources, Start, check_new, next_id, normalized};
 use crate::plan::Refusal;
 use crate::plan::lease::LeaseChange;
 
-/// Names that stand for the landlord, unless a participant has them.
-const LANDLORD: [&str; 2] = [wattle_defaults::park::OPERATOR_NAME, "园区"];
-
 /// What an import has to do.
 #[derive(Default)]
 pub(super) struct Work {
@@ -289,7 +286,13 @@ impl<'a> Plan<'a> {
         let former = former
             .filter(|it| line.from < it.until && !is_new_meter && !self.points.iter().any(is_here));
         if former.is_some() && line.until.is_none() {
-            self.warn(line, tr!("the tenant's move-out is kept. To cancel it, enter none in the until column. For a new lease, enter its date in the from column"));
+            self.warn(
+                line,
+                tr!(
+                    "the tenant's move-out is kept. To cancel it, enter none in the until \
+                     column. For a new lease, enter its date in the from column"
+                ),
+            );
         }
         Ok(former.map(|it| it.point.clone()))
     }
@@ -343,7 +346,7 @@ impl<'a> Plan<'a> {
             }
             return Ok(self.participants[place].id);
         }
-        if LANDLORD.contains(&&name[..])
+        if wattle_defaults::park::OPERATOR_NAMES.contains(&&name[..])
             && let Some(row) = self.registry.month_terms.last()
         {
             return Ok(row.terms.residue_owner);
@@ -421,7 +424,8 @@ impl<'a> Plan<'a> {
                                 registered
                             ),
                             tr!(
-                                "clear the cell. For another rating, end the point in the until column, and add a row with a later date"
+                                "clear the cell. For another rating, end the point in the until \
+                                 column, and add a row with a later date"
                             ),
                         ));
                     }

@@ -194,10 +194,19 @@ pub(super) fn plan_balances(
             continue;
         }
         if has_closed {
-            let reason = start.stated_reason.clone().ok_or_else(|| {
-                let what = tr!("the opening balance of {} changes after a month has closed, which needs a reason", name);
-                Refusal::new(what, tr!("add --reason TEXT, or clear the cell")).on_line(line)
-            })?;
+            let what = tr!(
+                "the opening balance of {} changes after a month has closed, which needs a reason",
+                name
+            );
+            let Some(reason) = start.stated_reason.clone() else {
+                let next = tr!("add --reason TEXT, or clear the cell");
+                return Err(Refusal::new(what, next).on_line(line));
+            };
+            if reason.is_empty() {
+                work.plan
+                    .warnings
+                    .push(tr!("{}; the regulator will see it as unexplained", what));
+            }
             let (month, debt) = (
                 LocalMonth::of(start.unclosed, park.offset()),
                 old.0.saturating_sub(balance.0),
@@ -209,11 +218,12 @@ pub(super) fn plan_balances(
                 Some(debt),
             );
             let what = tr!("reason for the balance of {0}: {1}", name, reason);
-            record.reason = reason;
             // Records came with the lease rules.
+            let is_recorded = !reason.is_empty() && park.registry.leases().is_some();
+            record.reason = reason;
             let records = Record::of_overrides(vec![record])
                 .into_iter()
-                .filter(|_| park.registry.leases().is_some());
+                .filter(|_| is_recorded);
             work.plan.balances.extend(records.map(|action| Planned {
                 line,
                 what: what.clone(),

@@ -143,7 +143,8 @@ pub(super) fn run(park: &Park, seed: u64) {
         assert!(
             paid <= expected.total() + TOLERANCE
                 && (may_pay_less || paid >= expected.total() - TOLERANCE),
-            "t{index} pays {paid:.2} for November, but the lease gives {:.2}\n{expected:?}\n{}{lines:?}",
+            "t{index} pays {paid:.2} for November, but the lease gives {:.2}\n{expected:?}\n\
+             {}{lines:?}",
             expected.total(),
             bill.map(describe).unwrap_or_default()
         );

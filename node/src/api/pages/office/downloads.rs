@@ -1,17 +1,16 @@
 //! A month's documents: the same files as `wattle billing bills` writes.
 
-use std::{fs, io};
-
 use axum::http::header;
 use axum::response::{IntoResponse as _, Redirect};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
+use tokio::runtime::Handle;
 use wattle_formats::hash::sha256;
 use wattle_office::plan::documents::{BillSource, journal, markup};
-use wattle_office::{documents, readings, xlsx};
+use wattle_office::{readings, xlsx};
 use wattle_pages::office::draft::Drafted;
 use wattle_reports::account::Customer;
-use wattle_reports::accounting::Settings;
 use wattle_reports::invoice::{self, Bill};
+use wattle_reports::overcharge::markup_sheet;
 use wattle_reports::receivables::Receivables;
 use wattle_reports::sheet::Sheet;
 use wattle_words::{html, moment};
@@ -19,6 +18,7 @@ use wattle_words::{html, moment};
 use super::desk::not_found;
 use super::{Desk, Page};
 use crate::api::failure::Failure;
+use crate::api::reconciliation::{self, settings};
 use crate::api::statement::with_statement;
 
 const XLSX: &str = "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet";
@@ -124,7 +124,8 @@ fn sheet(
 ) -> Result<Sheet, Failure> {
     let (park, month) = (desk.park(), desk.month());
     let journal = || {
-        settings(desk).map(|it| journal(month.month, (customers, bills), &desk.closed, &it, park))
+        settings(&desk.api)
+            .map(|it| journal(month.month, (customers, bills), &desk.closed, &it, park))
     };
     Ok(match (name, month.closed) {
         ("receivables", _) => Receivables::of(customers, park.today()).sheet(),
@@ -133,16 +134,13 @@ fn sheet(
         ("summary", Some(_)) => invoice::summary(bills),
         ("vouchers", Some(_)) => journal()?.voucher_sheet(),
         ("vat-invoices", Some(_)) => journal()?.vat_sheet(),
-        ("markup", Some(closed)) => markup(closed, (customers, bills), &settings(desk)?).sheet(),
+        ("markup", Some(closed)) => {
+            let reconciled = Handle::current()
+                .block_on(reconciliation::response(&desk.api, month.month, None))?
+                .reconciliation;
+            let markup = markup(closed, (customers, bills), &settings(&desk.api)?);
+            markup_sheet(&markup, reconciled.and_then(|it| it.overcharge).as_ref())
+        }
         _ => return Err(not_found()),
     })
-}
-
-/// The chart of accounts in the node's data directory, or the default one.
-fn settings(desk: &Desk) -> Result<Settings, Failure> {
-    let text = match fs::read_to_string(desk.api.data_dir.join("accounting.toml")) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => String::new(),
-        other => other.map_err(|error| Failure::internal("read accounting.toml", &error))?,
-    };
-    documents::settings(&text).map_err(|error| Failure::internal("read accounting.toml", &error))
 }

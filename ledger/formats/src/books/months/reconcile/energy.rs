@@ -94,10 +94,14 @@ impl ClosedMonth<'_> {
             credited,
             (metered - tolerance).max(0)..=metered + tolerance,
         );
-        // Pool settings change at any time, so an excess counts only where estimates can cause it.
-        let is_comparable = self.all.inputs.is_pooled && self.close.sums.has_estimates;
+        // Pool settings and estimated timing both move energy between neighbors and the grid.
+        // Neither lets a park export more than it generates.
+        let supplied =
+            self.sum(|it| it.metered(MeterKind::Discharge) + it.metered(MeterKind::Export));
+        let generated = energy.generated.map_or(0, |it| i128::from(it.0)) + supplied;
+        let is_timing = self.close.sums.has_estimates && metered <= generated + tolerance;
         Some(match check.outcome {
-            CheckOutcome::Failed if credited > metered && !is_comparable => {
+            CheckOutcome::Failed if credited > metered || is_timing => {
                 check.without(MissingInput::Pool)
             }
             _ => check,

@@ -34,9 +34,16 @@ impl ClosedMonth<'_> {
         }
     }
 
-    fn export_credit(&self) -> Money {
+    pub(super) fn export_credit(&self) -> Money {
         self.inputs
             .and_then(|it| it.export_credit)
+            .or(self
+                .all
+                .books
+                .history
+                .export_credits
+                .get(&self.month)
+                .copied())
             .unwrap_or_default()
     }
 
@@ -46,7 +53,7 @@ impl ClosedMonth<'_> {
         Some(i128::from(bill.amount.0) + i128::from(self.export_credit().0))
     }
 
-    fn utility_price(&self) -> Option<i128> {
+    pub(super) fn utility_price(&self) -> Option<i128> {
         let imported = self.close.utility_bill.as_ref()?.imported;
         average_price(self.utility_charges()?, imported.0.into())
     }

@@ -36,10 +36,11 @@ impl Finder<'_> {
             }
             return;
         };
-        if let Some((tenancy, point)) = tenancy.zip(row.point.as_ref()).filter(|_| since.is_none())
-        {
+        let moves = tenancy.zip(row.point.as_ref()).filter(|_| since.is_none());
+        if let Some((tenancy, point)) = moves {
             self.handover(line, meter, (point, tenancy.point.from));
         }
+        let count = self.plan.differences.len();
         let since = since.unwrap_or_else(|| held_since(id, LATEST, self.park));
         // A correction after a close gives a tenant a meter later than they really had it.
         let moved_in = tenancy.map(|it| line.from.unwrap_or_else(|| self.moved_in(&it.point)));
@@ -53,6 +54,17 @@ impl Finder<'_> {
             .is_none_or(|end| meter.points.iter().all(|it| it.0 < end))
         {
             self.ratio(line, meter);
+            if moves.is_some()
+                && self.plan.differences[count..]
+                    .iter()
+                    .any(|it| it.overwrites && !it.is_outdated)
+            {
+                self.plan.warnings.push(tr!(
+                    "meter {} changes its tenant and also its opening register or ratio. If those \
+                     belong to the meter, move them with its asset number",
+                    id
+                ));
+            }
             self.setup(line, row, meter);
         }
     }

@@ -227,7 +227,8 @@ impl<'a> Plan<'a> {
             return Err(Refusal::new(
                 tr!("line {} has the same asset number", first.line),
                 tr!(
-                    "correct the cell. For a successor, fill in until in the earlier tenant's row and from in the later one's"
+                    "correct the cell. For a successor, fill in until in the earlier tenant's \
+                     row and from in the later one's"
                 ),
             ));
         }
@@ -272,7 +273,8 @@ impl<'a> Plan<'a> {
                     it.id
                 ),
                 tr!(
-                    "restore the kind. For another kind, list a new meter with another asset number, and enter no more readings for this one"
+                    "restore the kind. For another kind, list a new meter with another asset \
+                     number, and enter no more readings for this one"
                 ),
             )),
             None => Ok(()),

@@ -1,0 +1,271 @@
+//! What the books keep besides the bills: the park's load curve, the listed changes, and what tells
+//! a first entry from a correction.
+
+use super::{Books, Period};
+use crate::bill::LineKind;
+use crate::books::{Booking, ListedChange, OfficeReadings, ReconciliationInputs};
+use crate::derived::{BillingFact, Fact};
+use crate::event::Action;
+use crate::keys::PublicKey;
+use crate::metering::{MeterValues, MeteringChange};
+use crate::record::Override;
+use crate::registration::{MeterId, ParticipantId};
+use bincode::{Decode, Encode};
+use std::collections::{BTreeMap, BTreeSet};
+use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_market::point::PointId;
+use wattle_market::units::{Money, WattHours};
+
+const DAY: u64 = DeliveryInterval::PER_DAY;
+
+#[derive(Debug, Clone, Default, Encode, Decode)]
+pub(super) struct History {
+    /// The net import of all points in each interval, by day.
+    net_import: BTreeMap<u64, Vec<i64>>,
+    pub(super) listed: Vec<ListedChange>,
+    /// The reason for the next change of each opening balance.
+    reasons: BTreeMap<ParticipantId, String>,
+    /// The ledger's state keeps these for a year only.
+    pub(super) export_credits: BTreeMap<LocalMonth, Money>,
+    /// The keys that have signed interval values.
+    signing_meters: BTreeSet<PublicKey>,
+    /// The office's values, by meter and by the number of closes before them.
+    entered: BTreeMap<(MeterId, usize), OfficeReadings>,
+    pub(super) is_running: bool,
+    demands: BTreeSet<(Option<PointId>, DeliveryInterval)>,
+}
+
+impl History {
+    fn slot(&mut self, at: DeliveryInterval) -> &mut i64 {
+        let day = self
+            .net_import
+            .entry(at.0 / DAY)
+            .or_insert_with(|| vec![0; DAY as usize]);
+        &mut day[(at.0 % DAY) as usize]
+    }
+
+    fn enter(
+        &mut self,
+        key @ (meter, _): (MeterId, usize),
+        intervals: impl Iterator<Item = DeliveryInterval>,
+    ) {
+        self.is_running = true;
+        for at in intervals {
+            let own = self.entered.entry(key).or_insert(OfficeReadings {
+                meter,
+                first: at,
+                last: at,
+                count: 0,
+            });
+            (own.first, own.last, own.count) = (own.first.min(at), own.last.max(at), own.count + 1);
+        }
+    }
+}
+
+impl Books {
+    pub(super) fn keep_action(&mut self, author: PublicKey, action: &Action) {
+        let (history, closes) = (&mut self.history, self.closes.len());
+        match action {
+            Action::SubmitReadings(_) | Action::SubmitEnergy(_) => {
+                history.signing_meters.insert(author);
+                history.is_running = true;
+            }
+            // The time-of-use registers of an opening reading are part of the setup.
+            Action::SubmitBillingReads(reads) => {
+                history.is_running |= reads.iter().any(|it| it.bands.is_none())
+            }
+            Action::EnterReadings { meter, values } => {
+                let was_running = history.is_running;
+                match values {
+                    MeterValues::Registers(all) => {
+                        history.enter((*meter, closes), all.iter().map(|it| it.interval))
+                    }
+                    MeterValues::Energy(all) => {
+                        history.enter((*meter, closes), all.iter().map(|it| it.interval))
+                    }
+                    MeterValues::Reads(all) => {
+                        history.enter((*meter, closes), all.iter().map(|it| it.interval));
+                        history.is_running = was_running || all.iter().any(|it| it.bands.is_none());
+                    }
+                }
+            }
+            Action::ReviseReadings(it) => history.enter((it.meter, closes), it.intervals()),
+            Action::CorrectReading {
+                meter, interval, ..
+            } => history.enter((*meter, closes), [*interval].into_iter()),
+            &Action::ReplaceMeter {
+                meter,
+                interval,
+                last,
+                start,
+                ..
+            } => {
+                history.listed.push(ListedChange::MeterReplacement {
+                    meter,
+                    interval,
+                    last,
+                    start,
+                });
+            }
+            Action::RecordUtilityBill { .. }
+            | Action::ApproveMonth { .. }
+            | Action::PlaceOrders(_)
+            | Action::PlaceOrdersWith(_) => history.is_running = true,
+            Action::SetGridLines { month, lines, .. } => {
+                _ = history.export_credits.insert(*month, lines.exports)
+            }
+            Action::Record(record) => {
+                let reasons = record
+                    .overrides()
+                    .into_iter()
+                    .filter(|it| it.code == Override::OPENING_BALANCE);
+                history
+                    .reasons
+                    .extend(reasons.filter_map(|it| Some((it.participant?, it.reason))));
+            }
+            _ => {}
+        }
+    }
+
+    /// Must see a fact before the rest of the books do.
+    pub(super) fn keep_fact(
+        &mut self,
+        participant: ParticipantId,
+        (fact, booking): (&Fact, Booking<'_>),
+    ) {
+        let history = &mut self.history;
+        match (booking, fact) {
+            (Booking::Point(run), _) => {
+                let slot = history.slot(run.interval);
+                *slot = slot.saturating_add(crate::books::narrow(run.change().net_import()));
+            }
+            (Booking::Close(_), _) => history.is_running = true,
+            (Booking::Note(issued), _) => history.listed.push(ListedChange::Note {
+                month: issued.note.month,
+                number: issued.number,
+                participant: issued.note.participant,
+                amount: issued.note.total(),
+                energy: {
+                    let lines = issued
+                        .note
+                        .lines
+                        .iter()
+                        .filter(|it| it.kind == LineKind::GridEnergy);
+                    WattHours(lines.fold(0, |sum, it| sum.saturating_add(it.energy.0)))
+                },
+                reason: issued.note.reason.clone(),
+            }),
+            (Booking::UtilityBill(month, None), _) => {
+                let old = self
+                    .closes
+                    .get(&month)
+                    .and_then(|it| it.utility_bill.clone());
+                history
+                    .listed
+                    .extend(old.map(|old| ListedChange::UtilityBill {
+                        month,
+                        old,
+                        new: None,
+                    }));
+            }
+            (Booking::UtilityBill(billed, Some(bill)), _) => {
+                for change in &mut history.listed {
+                    if let ListedChange::UtilityBill {
+                        month,
+                        new: new @ None,
+                        ..
+                    } = change
+                        && *month == billed
+                    {
+                        *new = Some(bill.clone());
+                    }
+                }
+            }
+            (Booking::Payment(amount), _) if self.receivables.is_opening_next => {
+                let (reason, sequence) = (
+                    history.reasons.remove(&participant),
+                    history.listed.len() as u64,
+                );
+                let amount = Money(amount.0.saturating_neg());
+                let change = |month: &LocalMonth| ListedChange::OpeningBalance {
+                    month: *month,
+                    sequence,
+                    participant,
+                    amount,
+                    reason,
+                };
+                history
+                    .listed
+                    .extend(self.closes.keys().next_back().map(change));
+            }
+            (_, Fact::MeteringCorrected(it))
+                if matches!(it.change, MeteringChange::Demand { .. }) =>
+            {
+                history.demands.insert((it.point, it.first));
+            }
+            _ => {}
+        }
+    }
+
+    /// The event of a fact that the ledger records as a correction, although it replaces nothing: a
+    /// registration, a month's first demand, or the terms of a park that has no readings or orders
+    /// yet. Ask before the books read the fact.
+    pub fn first_entry(&self, fact: &Fact) -> Option<u64> {
+        let is_setup = !self.history.is_running;
+        match fact {
+            Fact::Billing(BillingFact::Backdated(it)) => {
+                let registers = it.action.starts_with("register_") || it.action == "install_meter";
+                (is_setup || registers).then_some(it.event)
+            }
+            Fact::MeteringCorrected(it) => match it.change {
+                MeteringChange::Demand { .. } => {
+                    !self.history.demands.contains(&(it.point, it.first))
+                }
+                MeteringChange::Meter { .. } => is_setup,
+                _ => false,
+            }
+            .then_some(it.event),
+            _ => None,
+        }
+    }
+
+    /// The net import of all points in each interval of a period, if its settlements were read.
+    pub fn net_import(&self, (first, last): Period) -> Option<Vec<WattHours>> {
+        let days = &self.history.net_import;
+        days.range(first.0 / DAY..=last.0.max(first.0) / DAY)
+            .next()?;
+        let at = |at: u64| {
+            days.get(&(at / DAY))
+                .map_or(0, |day| day[(at % DAY) as usize])
+        };
+        Some(
+            (first.0..=last.0.min(first.0.saturating_add(32 * DAY)))
+                .map(at)
+                .map(WattHours)
+                .collect(),
+        )
+    }
+
+    /// Supplies a closed month's net import, for a caller who does not pass its settlements.
+    pub fn set_net_import(&mut self, first: DeliveryInterval, curve: &[WattHours]) {
+        for (offset, energy) in (0..).zip(curve) {
+            *self.history.slot(first.plus(offset)) = energy.0;
+        }
+    }
+
+    /// The values that the office entered for meters which sign their own.
+    pub fn office_readings(&self, inputs: &ReconciliationInputs) -> Vec<OfficeReadings> {
+        let signing = self
+            .history
+            .signing_meters
+            .iter()
+            .filter_map(|key| inputs.meter_keys.get(key));
+        let signing = BTreeSet::from_iter(signing);
+        self.history
+            .entered
+            .values()
+            .filter(|it| signing.contains(&it.meter))
+            .copied()
+            .collect()
+    }
+}

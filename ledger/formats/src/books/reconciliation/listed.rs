@@ -1,0 +1,79 @@
+//! What an inspector should know of, because it moves money outside the monthly bills or rests on
+//! the office's word alone.
+
+use crate::billing::UtilityBill;
+use crate::registration::{MeterId, ParticipantId};
+use bincode::{Decode, Encode};
+use serde::{Deserialize, Serialize};
+use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_market::units::{Money, WattHours};
+
+/// One such change.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[serde(tag = "kind", rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum ListedChange {
+    /// A debit or credit note.
+    Note {
+        /// The month that it corrects.
+        month: LocalMonth,
+        /// Its number.
+        number: u64,
+        /// Whose account it is.
+        participant: ParticipantId,
+        /// The additional debt.
+        amount: Money,
+        /// The additional grid energy, which also raises what the tenant may be charged.
+        energy: WattHours,
+        /// The office's reason.
+        reason: String,
+    },
+    /// A closed month's utility bill was reversed.
+    UtilityBill {
+        /// The month.
+        month: LocalMonth,
+        /// The reversed bill.
+        old: UtilityBill,
+        /// The next one that was recorded, if any.
+        new: Option<UtilityBill>,
+    },
+    /// An opening balance changed after a close.
+    OpeningBalance {
+        /// The latest closed month at that time. The next month lists the change too.
+        month: LocalMonth,
+        /// Its place among the log's changes, which tells equal ones apart.
+        sequence: u64,
+        /// Whose account it is.
+        participant: ParticipantId,
+        /// The additional debt.
+        amount: Money,
+        /// The office's reason, if it gave one.
+        reason: Option<String>,
+    },
+    /// A meter's device was replaced, at registers that nobody can read again.
+    MeterReplacement {
+        /// The meter.
+        meter: MeterId,
+        /// When.
+        interval: DeliveryInterval,
+        /// The old device's last register.
+        last: WattHours,
+        /// The new device's first register.
+        start: WattHours,
+    },
+}
+
+/// Values that the office entered for a meter which also signs its own.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize)]
+#[non_exhaustive]
+pub struct OfficeReadings {
+    /// The meter.
+    pub meter: MeterId,
+    /// The interval of the first value.
+    pub first: DeliveryInterval,
+    /// The interval of the last value.
+    pub last: DeliveryInterval,
+    /// The number of values.
+    pub count: u64,
+}

@@ -1,0 +1,251 @@
+//! What each tenant paid above the limit on resale prices (docs/reference/overcharge.md).
+
+use crate::books::narrow;
+use crate::registration::ParticipantId;
+use serde::{Deserialize, Serialize};
+use wattle_market::units::{Money, Price, WattHours};
+
+/// An excess counts only above this percentage of the allowed amount, and above one yuan.
+const TOLERANCE_PERCENT: i128 = 1;
+
+/// The limit that the regulator sets.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ResaleLimit {
+    /// The allowed markup on the utility's average price, in basis points.
+    pub markup_bp: u32,
+    /// Whether a tenant may pay more for using energy at peak prices, or for a high demand.
+    pub is_weighted: bool,
+}
+
+impl Default for ResaleLimit {
+    fn default() -> Self {
+        ResaleLimit::new(1_000, true)
+    }
+}
+
+impl ResaleLimit {
+    /// A markup in basis points, with or without the weighting.
+    pub fn new(markup_bp: u32, is_weighted: bool) -> Self {
+        ResaleLimit {
+            markup_bp,
+            is_weighted,
+        }
+    }
+}
+
+/// The answer for a month or a period, from the best to the worst.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum OverchargeAnswer {
+    /// Nobody paid more than the limit allows.
+    NoneFound,
+    /// An input is missing or contradicted.
+    CannotTell,
+    /// Somebody did.
+    Excess,
+}
+
+/// Why a month cannot be cleared.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum OverchargeObstacle {
+    /// No utility bill with imports is recorded.
+    UtilityBill,
+    /// The utility bill is net of a payment for exports that is unknown.
+    ExportCredit,
+    /// The month predates itemized bills.
+    ItemizedBills,
+    /// Part of the month is not finally settled.
+    WholeMonth,
+    /// The weighting needs the park's use in each interval.
+    LoadCurve,
+    /// The books do not balance.
+    Identity,
+    /// The utility bill's energy differs from the main meter.
+    UtilityEnergy,
+    /// The meters show more than the grid supplied.
+    NegativeLosses,
+    /// The utility's average price is implausible.
+    UtilityPrice,
+    /// The payment for exports, which raises that price, is too high for the exported energy.
+    ExportPrice,
+    /// A utility bill that was replaced after the close would show an excess.
+    ReplacedUtilityBill,
+}
+
+/// One tenant's month. Amounts include VAT.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct TenantExcess {
+    /// The tenant.
+    pub participant: ParticipantId,
+    /// The grid energy that was sold to the tenant.
+    pub energy: WattHours,
+    /// The energy of the park's own mix that would cost as much under the tenant's lease; null if
+    /// the park's load curve is unknown.
+    pub weighted_energy: Option<WattHours>,
+    /// The grid charges and fees, after notes, refunds and true-ups.
+    pub paid: Money,
+    /// What the limit allows; null if the month has no figure.
+    pub allowed: Option<Money>,
+    /// What was paid above that, in whole fen; null if the month has no figure.
+    pub excess: Option<Money>,
+    /// How much higher the excess would be without the weighting.
+    pub excused: Money,
+}
+
+/// Charges that the limit does not cover.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct UncountedCharges {
+    /// Purchases from other participants.
+    pub trades: Money,
+    /// Wheeling charges on those.
+    pub wheeling: Money,
+    /// Late fees.
+    pub late_fees: Money,
+}
+
+/// A month's bills against a limit. It is a calculation, and no legal finding.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Overcharge {
+    /// The limit that was applied.
+    pub limit: ResaleLimit,
+    /// The answer.
+    pub answer: OverchargeAnswer,
+    /// The sum of the tenants' excesses; null if the answer is that it cannot tell.
+    pub excess: Option<Money>,
+    /// The sum of what the weighting excused.
+    pub excused: Money,
+    /// The utility's average price; null if the month has no figure.
+    pub utility_price: Option<Price>,
+    /// The lowest average price of the utility bills that were replaced after the close.
+    pub replaced_price: Option<Price>,
+    /// What is missing or contradicted. That never hides an excess.
+    pub obstacles: Vec<OverchargeObstacle>,
+    /// Everyone but the landlord and pure producers.
+    pub tenants: Vec<TenantExcess>,
+    /// What is left out.
+    pub uncounted: UncountedCharges,
+}
+
+impl TenantExcess {
+    pub(crate) fn new(
+        participant: ParticipantId,
+        (energy, paid): (i128, i128),
+        weighted: Option<i128>,
+    ) -> Self {
+        TenantExcess {
+            participant,
+            energy: WattHours(narrow(energy)),
+            weighted_energy: weighted.map(|it| WattHours(narrow(it))),
+            paid: Money(narrow(paid)),
+            allowed: None,
+            excess: None,
+            excused: Money::ZERO,
+        }
+    }
+
+    /// The allowed amount and the excess at a price.
+    fn against(&self, price: Price, limit: ResaleLimit) -> (Money, Money) {
+        let weighted = self
+            .weighted_energy
+            .filter(|_| limit.is_weighted)
+            .unwrap_or_default();
+        let cost = i128::from(self.energy.max(weighted).0.max(0)) * i128::from(price.0.max(0));
+        let (allowed, fen) = (
+            cost.saturating_mul(10_000 + i128::from(limit.markup_bp)) / 10_000,
+            i128::from(Money::FEN.0),
+        );
+        let allowed = allowed.saturating_add(fen / 2) / fen * fen;
+        let excess = (i128::from(self.paid.0) - allowed + fen / 2).div_euclid(fen) * fen;
+        let counts = excess > (allowed * TOLERANCE_PERCENT / 100).max(Money::YUAN.0.into());
+        (
+            Money(narrow(allowed)),
+            Money(narrow(if counts { excess } else { 0 })),
+        )
+    }
+}
+
+impl Overcharge {
+    /// The code under which an approval records the office's reason. No reason reduces an excess.
+    pub const CODE: &str = "price.excess";
+
+    pub(crate) fn new(
+        (utility_price, replaced_price): (Option<Price>, Option<Price>),
+        (tenants, uncounted): (Vec<TenantExcess>, UncountedCharges),
+        obstacles: Vec<OverchargeObstacle>,
+    ) -> Overcharge {
+        let mut month = Overcharge {
+            limit: ResaleLimit::default(),
+            answer: OverchargeAnswer::CannotTell,
+            excess: None,
+            excused: Money::ZERO,
+            utility_price,
+            replaced_price,
+            obstacles,
+            tenants,
+            uncounted,
+        };
+        month.apply(month.limit);
+        month
+    }
+
+    /// Calculates the month again under another limit. No tenant offsets another.
+    pub fn apply(&mut self, limit: ResaleLimit) {
+        use OverchargeObstacle::{LoadCurve, ReplacedUtilityBill};
+        self.obstacles
+            .retain(|it| !matches!(it, LoadCurve | ReplacedUtilityBill));
+        let plain = ResaleLimit::new(limit.markup_bp, false);
+        let (mut excess, mut excused) = (0, 0);
+        for (tenant, price) in self
+            .tenants
+            .iter_mut()
+            .zip(self.utility_price.into_iter().cycle())
+        {
+            let ((allowed, own), (_, unweighted)) =
+                (tenant.against(price, limit), tenant.against(price, plain));
+            if limit.is_weighted && tenant.weighted_energy.is_none() && own > Money::ZERO {
+                (tenant.allowed, tenant.excess, tenant.excused) = (None, None, Money::ZERO);
+                self.obstacles.push(LoadCurve);
+                continue;
+            }
+            (tenant.allowed, tenant.excess) = (Some(allowed), Some(own));
+            tenant.excused = Money(unweighted.0.saturating_sub(own.0));
+            excess += i128::from(own.0);
+            excused += i128::from(tenant.excused.0);
+            if self
+                .replaced_price
+                .is_some_and(|earlier| tenant.against(earlier, limit).1 > own)
+            {
+                self.obstacles.push(ReplacedUtilityBill);
+            }
+        }
+        self.obstacles.sort();
+        self.obstacles.dedup();
+        self.answer = match (excess, self.obstacles.is_empty()) {
+            (1.., _) => OverchargeAnswer::Excess,
+            (_, true) => OverchargeAnswer::NoneFound,
+            (_, false) => OverchargeAnswer::CannotTell,
+        };
+        self.excess = (self.answer != OverchargeAnswer::CannotTell).then(|| Money(narrow(excess)));
+        (self.limit, self.excused) = (limit, Money(narrow(excused)));
+    }
+
+    /// The tenants who paid too much, each with the excess.
+    pub fn overcharged(&self) -> impl Iterator<Item = (&TenantExcess, Money)> {
+        self.tenants
+            .iter()
+            .filter_map(|it| Some((it, it.excess.filter(|it| *it > Money::ZERO)?)))
+    }
+}

@@ -1,0 +1,337 @@
+//! Parks that resell the utility's prices. A spreadsheet of their load curves gives the utility
+//! bill and what each tenant may be charged.
+
+use wattle_defaults::park::{MONTH_TERMS, TARIFF};
+use wattle_formats::books::{Overcharge, OverchargeAnswer, OverchargeObstacle, ResaleLimit};
+use wattle_formats::edition::EDITIONS;
+use wattle_formats::event::Action;
+use wattle_formats::metering::{IntervalEnergy, MeterValues};
+use wattle_formats::registration::MeterId;
+use wattle_market::point::PointId;
+use wattle_market::tariff::{Band, BandPrice, BandRange, Tariff};
+use wattle_market::units::{Money, WattHours};
+use wattle_office::plan::prices::Prices;
+
+use super::super::office::{Office, at, month, price, uploaded, yuan};
+use super::model::Random;
+use super::{TOLERANCE, seeds};
+
+/// The intervals of November.
+const INTERVALS: usize = 30 * 96;
+const PEAK_PRICE: f64 = 1.00;
+const VALLEY_PRICE: f64 = 0.40;
+const DEMAND_PRICE: f64 = 40.0;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Metering {
+    Interval,
+    /// Read by hand, with time-of-use and demand registers.
+    Bands,
+    /// Read by hand, with a demand register and a load profile.
+    Total,
+}
+
+#[derive(Clone)]
+struct Tenant {
+    /// The kWh of each interval.
+    load: Vec<f64>,
+    metering: Metering,
+    profile: &'static str,
+    /// The list's cells for a fixed price, an average uplift and a fee.
+    lease: String,
+}
+
+fn is_peak(interval: usize) -> bool {
+    (32..80).contains(&(interval % 96))
+}
+
+fn energy(load: &[f64], is_wanted: impl Fn(usize) -> bool) -> f64 {
+    let wanted = load.iter().enumerate().filter(|it| is_wanted(it.0));
+    wanted.map(|it| it.1).sum()
+}
+
+fn peak_kw(load: &[f64]) -> f64 {
+    4.0 * load.iter().copied().fold(0.0, f64::max)
+}
+
+/// What the utility would charge for a load.
+fn cost(load: &[f64]) -> f64 {
+    energy(load, is_peak) * PEAK_PRICE
+        + energy(load, |it| !is_peak(it)) * VALLEY_PRICE
+        + peak_kw(load) * DEMAND_PRICE
+}
+
+fn main_meter(tenants: &[Tenant], losses: f64) -> Vec<f64> {
+    let sum = |at: usize| tenants.iter().map(|it| it.load[at]).sum::<f64>();
+    Vec::from_iter((0..INTERVALS).map(|at| sum(at) * (1.0 + losses)))
+}
+
+/// The utility's prices, times a factor.
+fn tariff(factor: f64) -> [Prices; 2] {
+    let mut tariff = Tariff::uniform(price("1"));
+    let ranges = [
+        (0, 32, Band::Valley),
+        (32, 80, Band::Peak),
+        (80, 96, Band::Valley),
+    ];
+    let range = |(from_quarter, until_quarter, band)| BandRange {
+        from_quarter,
+        until_quarter,
+        band,
+    };
+    let of = |(band, it): (Band, f64)| BandPrice {
+        band,
+        price: price(&(it * factor).to_string()),
+    };
+    let season = &mut tariff.seasons[0];
+    season.ranges = ranges.map(range).to_vec();
+    season.prices = [(Band::Peak, PEAK_PRICE), (Band::Valley, VALLEY_PRICE)]
+        .map(of)
+        .to_vec();
+    season.prices.sort_by_key(|it| it.band);
+    let mut monthly = MONTH_TERMS;
+    monthly.prices.demand = (DEMAND_PRICE * factor * 1e6) as i64;
+    [Prices::Tariff(TARIFF, tariff), Prices::Monthly(monthly)]
+}
+
+/// The park after November, with its readings but without its utility bill.
+fn metered(tenants: &[Tenant], factor: f64) -> Office {
+    let first = at("2026-11-01");
+    let mut office = Office::empty(first, EDITIONS.newest());
+    for prices in tariff(factor) {
+        office.submit(prices.action(first));
+    }
+    let mut list = "participant,building,connection,meter,asset,mode,profile,fixed price,\
+                    average uplift,fee,windows,peak (kWh),valley (kWh)\n"
+        .to_owned();
+    let mut sheet = "资产编号,抄表时间,总示数(kWh),峰(kWh),谷(kWh)\n".to_owned();
+    for (index, it) in tenants.iter().enumerate() {
+        let [peak, valley] = [true, false].map(|own| energy(&it.load, |at| is_peak(at) == own));
+        let read = format!("T{index},2026-12-01 00:00,{:.3}", peak + valley);
+        let (mode, windows) = match it.metering {
+            Metering::Interval => ("interval,".to_owned(), ""),
+            Metering::Bands => {
+                sheet += &format!("{read},{peak:.3},{valley:.3}\n");
+                (format!("periodic,{}", it.profile), "tariff,0,0")
+            }
+            Metering::Total => {
+                sheet += &format!("{read},,\n");
+                (format!("periodic,{}", it.profile), "")
+            }
+        };
+        list += &format!(
+            "t{index},1,900kW,load,T{index},{mode},{},{windows}\n",
+            it.lease
+        );
+    }
+    office.import_list(&list, "from=2026-11-01");
+    office.advance("2026-12-02");
+    for (id, it) in (1..).zip(tenants) {
+        if it.metering != Metering::Interval {
+            let (point, watts) = (PointId(id), (peak_kw(&it.load) * 1e3) as u32);
+            let (month, reason) = (month("2026-11"), "register".to_owned());
+            office.submit(Action::SetDemand {
+                point,
+                month,
+                watts,
+                reason,
+            });
+            continue;
+        }
+        let value = |(offset, kwh): (u64, &f64)| IntervalEnergy {
+            interval: first.plus(offset),
+            energy: WattHours((kwh * 1e3).round() as i64),
+        };
+        for day in Vec::from_iter((0..).zip(&it.load).map(value)).chunks(96) {
+            let (meter, values) = (MeterId(id), MeterValues::Energy(day.to_vec()));
+            office.submit(Action::EnterReadings { meter, values });
+        }
+    }
+    if sheet.lines().count() > 1 {
+        let plan = office.at_counter(|park, records| uploaded(&sheet, park, records));
+        plan.actions
+            .into_iter()
+            .for_each(|it| _ = office.submit(it));
+    }
+    office
+}
+
+fn with_utility_bill(mut office: Office, import: &[f64]) -> Office {
+    let bill = format!(
+        "imported={:.3}&amount={:.2}",
+        energy(import, |_| true),
+        cost(import)
+    );
+    office.enter_utility_bill("2026-11", &bill);
+    office
+}
+
+fn overcharge(office: &mut Office) -> Overcharge {
+    office.oldest_draft().1.overcharge.unwrap()
+}
+
+fn excesses(month: &Overcharge) -> Vec<Money> {
+    Vec::from_iter(month.tenants.iter().map(|it| it.excess.unwrap()))
+}
+
+/// The shop, the workshop and the rest of the park in docs/reference/overcharge.md.
+fn example() -> [Tenant; 3] {
+    // A load has one level in the first so many intervals of each band.
+    let load = |kwh: f64, [peak, valley]: [usize; 2]| {
+        let is_on = |at: usize| {
+            let earlier = (0..at).filter(|it| is_peak(*it) == is_peak(at)).count();
+            earlier < if is_peak(at) { peak } else { valley }
+        };
+        Vec::from_iter((0..INTERVALS).map(|at| kwh * f64::from(is_on(at))))
+    };
+    let (shop, workshop) = (load(7.5, [200, 200]), load(10.0, [400, 100]));
+    let rest = load(62.5, [800, 800]).into_iter().enumerate();
+    let rest = rest.map(|(at, it)| it - shop[at] - workshop[at]).collect();
+    [(shop, "1.20,,480"), (workshop, ",,"), (rest, "0.80,,")].map(|(load, lease)| Tenant {
+        load,
+        metering: Metering::Interval,
+        profile: "",
+        lease: lease.to_owned(),
+    })
+}
+
+#[test]
+fn the_documented_examples_have_their_amounts() {
+    let tenants = example();
+    let import = main_meter(&tenants, 0.0);
+    assert_eq!(
+        (energy(&import, |_| true), cost(&import)),
+        (100_000.0, 80_000.0)
+    );
+    let mut office = metered(&tenants, 1.0);
+    let unknown = overcharge(&mut office);
+    assert_eq!(
+        (unknown.answer, unknown.excess),
+        (OverchargeAnswer::CannotTell, None)
+    );
+    assert_eq!(unknown.obstacles, [OverchargeObstacle::UtilityBill]);
+
+    let mut month = overcharge(&mut with_utility_bill(office, &import));
+    assert_eq!(excesses(&month), ["1440", "0", "0"].map(yuan));
+    assert_eq!(
+        (month.tenants[1].allowed, month.excused),
+        (Some(yuan("6600")), yuan("1600"))
+    );
+    month.apply(ResaleLimit::new(1_000, false));
+    assert_eq!(excesses(&month), ["1440", "1600", "0"].map(yuan));
+    month.apply(ResaleLimit::new(0, true));
+    assert_eq!(excesses(&month), ["1680", "0", "0"].map(yuan));
+
+    let dearer = overcharge(&mut with_utility_bill(metered(&tenants, 1.25), &import));
+    assert_eq!(excesses(&dearer), ["1440", "900", "0"].map(yuan));
+}
+
+/// Three to six tenants with a base load, a shift and noise, and the park's losses.
+fn random(seed: u64) -> (Vec<Tenant>, f64) {
+    let random = &mut Random(seed);
+    let count = random.between(3, 6) as usize;
+    let mut tenant = || {
+        let shifts = [
+            ("flat", 0, 96),
+            ("day-shift", 32, 40),
+            ("night-shift", 88, 32),
+        ];
+        let (profile, start, length) = shifts[random.between(0, 2) as usize];
+        let (start, days) = (
+            start + random.between(0, 8) as usize,
+            random.between(5, 7) as usize,
+        );
+        let (size, base) = (random.between(1, 30), random.between(5, 40) / 100.0);
+        let load = (0..INTERVALS).map(|at| {
+            let is_working = (at + 96 - start) % 96 < length && at / 96 % 7 < days;
+            let level = if is_working { 1.0 } else { base };
+            (size * level * random.between(700, 1_300)).round() / 1e3
+        });
+        Tenant {
+            load: load.collect(),
+            metering: Metering::Interval,
+            profile,
+            lease: ",,".to_owned(),
+        }
+    };
+    (
+        Vec::from_iter((0..count).map(|_| tenant())),
+        random.between(0, 4) / 100.0,
+    )
+}
+
+#[test]
+fn random_resellers_have_only_the_excess_that_was_planted() {
+    for seed in seeds() {
+        let (mut tenants, losses) = random(seed);
+        let (import, own) = (main_meter(&tenants, losses), tenants[0].load.clone());
+        let (kwh, average) = (
+            energy(&own, |_| true),
+            cost(&import) / energy(&import, |_| true),
+        );
+        // The first tenant pays a fixed price, a fee, or the utility's prices like all others.
+        let (fixed, fee) = (
+            (130.0 * average).round() / 100.0,
+            cost(&own).max(kwh * average).round(),
+        );
+        let planted = match seed % 3 {
+            0 => {
+                tenants[0].lease = format!("{fixed},,");
+                kwh * (fixed - 1.1 * average)
+            }
+            1 => {
+                tenants[0].lease = format!(",,{fee}");
+                cost(&own) + fee - 1.1 * cost(&own).max(kwh * average)
+            }
+            _ => 0.0,
+        };
+        let month = overcharge(&mut with_utility_bill(metered(&tenants, 1.0), &import));
+        let found = excesses(&month);
+        assert_eq!(month.obstacles, [], "seed {seed}");
+        assert!(
+            found[1..].iter().all(|it| *it == Money::ZERO),
+            "seed {seed}: {month:?}"
+        );
+        // Wattle spreads the losses evenly, but these follow the load.
+        let slack = TOLERANCE + f64::from(seed % 3 == 1) * losses * cost(&own) / 2.0;
+        let found = found[0].0 as f64 / 1e9;
+        assert!(
+            (found - planted).abs() <= slack,
+            "seed {seed}: {found}, not {planted}"
+        );
+    }
+}
+
+/// Prints the rates in docs/reference/benchmarks.md.
+#[test]
+fn other_honest_resellers_have_at_most_a_small_excess() {
+    let kinds = [
+        ("time-of-use registers", Metering::Bands, false),
+        ("totals and profiles", Metering::Total, false),
+        ("mixed leases and meters", Metering::Bands, true),
+    ];
+    let mut accused = [(0, 0, 0.0_f64); 3];
+    for seed in seeds() {
+        let ((mut tenants, losses), kind) = (random(seed), (seed % 3) as usize);
+        let (_, metering, is_mixed) = kinds[kind];
+        for (index, tenant) in tenants.iter_mut().enumerate() {
+            let all = [Metering::Interval, Metering::Total, Metering::Bands];
+            tenant.metering = if is_mixed { all[index % 3] } else { metering };
+            if is_mixed && index % 2 == 1 {
+                tenant.lease = format!(",{}%,", 2 * index);
+            }
+        }
+        let import = main_meter(&tenants, losses);
+        let month = overcharge(&mut with_utility_bill(metered(&tenants, 1.0), &import));
+        let share = month.excess.unwrap().0 as f64 / 1e9 / cost(&import);
+        assert!(share < 0.10, "seed {seed}: {month:?}");
+        let (count, all, worst) = &mut accused[kind];
+        (*count, *all, *worst) = (*count + u32::from(share > 0.0), *all + 1, worst.max(share));
+    }
+    for ((name, ..), (count, all, worst)) in kinds.into_iter().zip(accused) {
+        println!(
+            "{name}: {count} of {all} months, at worst {:.1}% of the bill",
+            100.0 * worst
+        );
+    }
+}
