@@ -186,10 +186,11 @@ fn a_late_move_out_splits_the_energy_and_leaves_trades_with_the_old_point() {
         ]
     );
     assert_eq!(bob.last(), Some(&(Excess, 10_000, -300)));
+    // The successor's registration is a first entry, and only the other two actions correct.
     assert_eq!(
         park.audit(&[(2, 30), (3, 30), (2, 80), (3, 58)])
             .correction_count(),
-        3
+        2
     );
 }
 
