@@ -184,6 +184,11 @@ test("a list is signed as far as the browser may, and the rest waits", async () 
     "屋顶电站,2,50kW,50kW,发电,SH-12,",
   ].join("\n");
   await upload("/tenants/import?lang=zh-CN", list);
+  // A month has closed, so the opening debt needs a reason.
+  assert.equal(await count(IMPORT), 0);
+  await page.fill("[name=reason]", "迁入前欠费");
+  await page.keyboard.press("Enter");
+  await page.waitForSelector(IMPORT);
   await check(page, "office-tenant-list-zh");
   await submit(page, IMPORT);
   const registered = async () => JSON.stringify(await api(page, "/v1/registry")).match(/SH-1\d/g);
