@@ -19,7 +19,7 @@ pub(super) enum Slip {
     Price,
     Fee,
     Rating,
-    /// The tenant has the meter of the one before, who has this one's.
+    /// The meters of this tenant and the previous one are swapped.
     Swapped,
     Forgotten,
     /// The tenant is moved out in the middle of the month, but stays.
