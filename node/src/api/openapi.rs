@@ -90,10 +90,40 @@ fn finish(value: &mut Value) {
                 map.entry("maximum").or_insert(most.into());
             }
             map.values_mut().for_each(finish);
+            use_enum(map);
         }
         Value::Array(all) => all.iter_mut().for_each(finish),
         _ => {}
     }
+}
+
+/// Writes constants as `enum`, because client generators mishandle `const` within `oneOf`. A choice
+/// between names becomes one `enum`, with their meanings in `x-enum-descriptions`.
+fn use_enum(schema: &mut Map<String, Value>) {
+    if let Some(value) = schema.remove("const") {
+        schema.insert("enum".to_owned(), json!([value]));
+    }
+    let Some(Value::Array(choices)) = schema.get("oneOf") else {
+        return;
+    };
+    let (mut names, mut meanings) = (Vec::new(), Vec::new());
+    for choice in choices {
+        let Some(own) = choice["enum"]
+            .as_array()
+            .filter(|_| choice["type"] == "string")
+        else {
+            return;
+        };
+        names.extend(own.iter().cloned());
+        meanings.resize(
+            names.len(),
+            json!(choice["description"].as_str().unwrap_or_default()),
+        );
+    }
+    schema.remove("oneOf");
+    schema.insert("type".to_owned(), json!("string"));
+    schema.insert("enum".to_owned(), names.into());
+    schema.insert("x-enum-descriptions".to_owned(), meanings.into());
 }
 
 /// The first paragraph, without links between items of the code: what follows is for who reads

@@ -170,7 +170,7 @@ fn kind(schema: &Value) -> String {
         let tag = tag.map(|(key, of)| format!(" with `{key}`: {}", kind(of)));
         return link + &tag.collect::<String>();
     }
-    if let Some(value) = schema.get("const") {
+    if let Some([value]) = schema["enum"].as_array().map(Vec::as_slice) {
         return format!("`{value}`");
     }
     for choice in ["anyOf", "oneOf"] {
@@ -203,7 +203,9 @@ fn kind(schema: &Value) -> String {
 
 /// Whether a type is one number or text, and so needs no table of its own.
 fn is_value(schema: &Value) -> bool {
-    schema.get("properties").is_none() && schema.get("oneOf").is_none()
+    ["properties", "oneOf", "x-enum-descriptions"]
+        .iter()
+        .all(|key| schema.get(key).is_none())
 }
 
 /// Values in one table, then each other type with its own.
@@ -224,6 +226,12 @@ fn types(all: &Map<String, Value>) -> String {
             let may = if is_there { "" } else { "?" };
             let meaning = linked(text(&of["description"]));
             writeln!(page, "| `{key}`{may} | {} | {meaning} |", kind(of)).unwrap();
+        }
+        if let Some(meanings) = schema["x-enum-descriptions"].as_array() {
+            page += "\n| one of | meaning |\n|---|---|\n";
+            for (name, meaning) in schema["enum"].as_array().unwrap().iter().zip(meanings) {
+                writeln!(page, "| `{name}` | {} |", linked(text(meaning))).unwrap();
+            }
         }
         if let Some(choices) = schema["oneOf"].as_array() {
             page += "\n| one of | meaning |\n|---|---|\n";
