@@ -410,7 +410,7 @@ fn month_rules(fixture: &Fixture) {
     wording::check(&stderr);
 }
 
-/// As people read it; the JSON of each has `log`.
+/// The JSON of each has `log`. Only the office and the regulator also get it as text.
 fn every_answer_says_what_holds(fixture: &Fixture) {
     let (of, later) = ("--participant offices", fixture.later.0);
     let period = format!("--from #{} --to #{later}", later - 96);
@@ -433,13 +433,20 @@ fn every_answer_says_what_holds(fixture: &Fixture) {
         let stderr = String::from_utf8_lossy(&output.stderr);
         assert!(output.status.success(), "{line}: {stderr}");
         let words = text.split_whitespace().collect::<Vec<_>>().join(" ");
-        let is_said = words.contains("signed by the nodes");
-        assert!(is_said, "{line}: {text}");
+        let is_said = words.contains("as of entry") && words.contains("signed by the nodes");
+        let is_for_tenants = !["months", "checkpoint list"].contains(&line.as_str());
+        assert_eq!(is_said, !is_for_tenants, "{line}: {text}");
+        if is_for_tenants && !line.ends_with("html") {
+            assert!(
+                fixture.done("treasurer.pem", &line)["log"]["sealed"].is_u64(),
+                "{line}"
+            );
+        }
     }
     let statement = format!("statement {of} {period} --format csv");
     let output = fixture.wattle("treasurer.pem", &statement);
     let csv = String::from_utf8(output.stdout).unwrap();
-    assert!(csv.lines().next().unwrap().ends_with(",stage"), "{csv}");
+    assert_eq!(csv.split(',').nth(41), Some("stage"), "{csv}");
 }
 
 fn a_node_key_is_added_and_the_own_log_is_not_followed(fixture: &Fixture) {

@@ -51,6 +51,16 @@ impl Order {
         })
     }
 
+    /// The same order at the expected pool price, unless the grid's price is better.
+    #[must_use]
+    pub fn at_pool_price(self, expected: Option<Price>) -> Order {
+        let limit = expected.map_or(self.limit, |price| match self.side {
+            Side::Buy => price.max(Price::ZERO).min(self.limit),
+            Side::Sell => price.max(self.limit),
+        });
+        Order { limit, ..self }
+    }
+
     /// An offer without the output that solar contracts may take. `None` if too little is left.
     pub fn uncontracted(self, plant: PointId, supplies: &[Supply]) -> Option<Order> {
         let share = |supply: &Supply| {
@@ -150,6 +160,14 @@ mod tests {
             [0, 5_000, 8_500].map(beside),
             [Some(9_000), Some(4_000), None]
         );
+        let bid = Order::of(
+            DeliveryInterval(7),
+            (of(9e3, 12e3), night),
+            rate,
+            Price(50_000),
+        );
+        let limit = |pool| bid.unwrap().at_pool_price(Some(Price(pool))).limit.0;
+        assert_eq!([575_000, 900_000].map(limit), [575_000, 750_000]);
         // Nobody knows which way it will go.
         assert_eq!(order(of(9_000.0, 12_000.0), of(8_000.0, 30_000.0)), None);
     }

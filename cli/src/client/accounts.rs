@@ -1,6 +1,7 @@
 //! Fetches participants' accounts and bills.
 
 use tr::tr;
+use wattle_client::api::{Balance, Position};
 use wattle_client::api::{Draft, SettledLine, Statement};
 use wattle_client::{Client, ClientError};
 use wattle_formats::browser::UnconfirmedDeposit;
@@ -11,6 +12,7 @@ use wattle_office::plan::documents::BillSource;
 use wattle_office::plan::payout;
 use wattle_office::{Park, Period};
 use wattle_reports::account::Customer;
+use wattle_reports::balance::AccountSummary;
 use wattle_reports::invoice::Bill;
 use wattle_words::moment::of_month;
 
@@ -96,6 +98,49 @@ pub(crate) fn lines(
     Ok(lines)
 }
 
+/// Waits until the node's draft is current, if an open month starts by `last`. Returns whether one
+/// does.
+pub(crate) fn await_draft(
+    client: &Client,
+    participant: Option<ParticipantId>,
+    last: DeliveryInterval,
+) -> Result<bool, ClientError> {
+    let months = client.billing(participant)?.unwrap_or_default().months;
+    Ok(months.iter().any(|open| open.first <= last) && client.draft(participant)?.is_some())
+}
+
+/// A participant's settled lines with all readings so far, as the draft bill has them.
+pub(crate) fn current_lines(
+    client: &Client,
+    participant: ParticipantId,
+    (from, to): Period,
+) -> Result<Vec<SettledLine>, Failure> {
+    if !await_draft(client, Some(participant), to)? {
+        return lines(client, participant, (from, to));
+    }
+    let mut lines = Vec::new();
+    for (first, last) in days((from, to)) {
+        lines.extend(client.current_statement(participant, first, last)?.lines);
+    }
+    Ok(lines)
+}
+
+/// An account after the draft, with the position and the posted balance behind it.
+pub(crate) fn summary(
+    client: &Client,
+    id: ParticipantId,
+    park: Park<'_>,
+) -> Result<(AccountSummary, Option<Position>, Balance), ClientError> {
+    let position = client.position(id)?;
+    let (customer, posted) = (customer(client, id, park)?, client.balance(id)?);
+    let unbilled = position.map(|it| it.unbilled).unwrap_or_default();
+    Ok((
+        AccountSummary::new(&customer, &posted, unbilled, park.today()),
+        position,
+        posted,
+    ))
+}
+
 /// The unconfirmed deposits that a client may see. An older node has none.
 pub(crate) fn unconfirmed(client: &Client) -> Result<Vec<UnconfirmedDeposit>, Failure> {
     match client.unconfirmed_deposits() {
@@ -116,11 +161,15 @@ pub(crate) fn statements(
     (from, to): (DeliveryInterval, DeliveryInterval),
     mut take: impl FnMut(Statement),
 ) -> Result<(), Failure> {
-    let mut first = from;
-    while first <= to {
-        let last = to.min(first.plus(INTERVALS_AT_ONCE - 1));
+    for (first, last) in days((from, to)) {
         take(client.statement(participant, first, last)?);
-        first = last.next();
     }
     Ok(())
+}
+
+fn days((from, to): Period) -> impl Iterator<Item = Period> {
+    let starts = (from.0..=to.0)
+        .step_by(INTERVALS_AT_ONCE as usize)
+        .map(DeliveryInterval);
+    starts.map(move |first| (first, to.min(first.plus(INTERVALS_AT_ONCE - 1))))
 }

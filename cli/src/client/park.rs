@@ -27,7 +27,7 @@ use crate::client::failure::{Exit, Failure};
 use crate::client::output::Output;
 use crate::client::settings::Settings;
 use crate::client::stage::outcome_stage;
-use crate::client::time_argument::{Moment, ParkClock};
+use crate::client::time_argument::{Moment, Month, ParkClock};
 use crate::client::trust::{self, GENESIS_FILE, read_genesis};
 use crate::client::{folder, participant, receipts, secret};
 
@@ -49,6 +49,10 @@ pub(crate) struct PeriodArgs {
     /// Last delivery interval [default: the next interval to close]
     #[arg(long, value_name = "TIME")]
     pub(crate) to: Option<Moment>,
+
+    /// Calendar month in park time, instead of --from and --to
+    #[arg(long, value_name = "YYYY-MM", conflicts_with_all = ["from", "to"])]
+    pub(crate) month: Option<Month>,
 }
 
 /// Whose data, from when to when.
@@ -195,6 +199,9 @@ impl<'a> Park<'a> {
         &self,
         args: &PeriodArgs,
     ) -> Result<(DeliveryInterval, DeliveryInterval), Failure> {
+        if let Some(month) = args.month {
+            return month.intervals(self.offset());
+        }
         let clock = self.clock();
         let next = self.status.next_gate;
         let day = next.minus(DeliveryInterval::PER_DAY);
@@ -457,6 +464,14 @@ impl Recorded {
         let outcome = &self.outcome;
         output.print(outcome, |writer| writeln!(writer, "{}", self.staged_text()))?;
         self.check()
+    }
+
+    /// Like [`Recorded::print`], but the text says what an accepted event changed.
+    pub(crate) fn say(&self, done: &str, output: &mut Output<'_>) -> Result<(), Failure> {
+        if self.check().is_err() {
+            return self.print(output);
+        }
+        output.print(&self.outcome, |writer| writeln!(writer, "{done}"))
     }
 
     /// The outcome in one line, with what holds of its entry.

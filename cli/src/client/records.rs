@@ -25,6 +25,7 @@ use wattle_office::records::trial;
 use wattle_office::review::{Impact, Trial};
 use wattle_office::{Period, Records};
 use wattle_reports::account::Customer;
+use wattle_reports::balance::AccountSummary;
 use wattle_state::ledger::{Ledger, SignatureCheck};
 
 use crate::client::failure::{Exit, Failure};
@@ -278,6 +279,13 @@ impl Records for NodeRecords<'_> {
             .and_then(|(_, key)| self.park.holder(key).ok());
         let open = holder.and_then(|id| self.fetch(|client| client.orders(id)));
         open.map(|it| it.orders).unwrap_or_default()
+    }
+
+    fn own_account(&self) -> Option<AccountSummary> {
+        let id = self.park.holder(&self.signer.as_ref()?.1).ok()?;
+        let (account, ..) =
+            self.fetch(|client| accounts::summary(client, id, self.park.office(self.registry)))?;
+        Some(account)
     }
 
     fn correction(

@@ -11,10 +11,10 @@ use crate::client::failure::Failure;
 use crate::client::output::Output;
 
 const TENANT: &str = "\
-    login, status, balance, usage, bill, statement, statement explain, open, buy, sell, \
-    orders, cancel, order change, order cancel-all, pool show, pool set, pool schedule, \
-    billing contract offer, billing contract accept, billing contract end, \
-    billing contract list, billing corrections, billing dispute, certificate list, \
+    login, status, balance, usage, bill, statement, statement explain, open, \
+    pool show, pool set, billing contract offer, billing contract accept, billing contract end, \
+    billing contract list, buy, sell, orders, trades, prices, cancel, order change, \
+    billing corrections, billing dispute, certificate list, \
     certificate transfer, certificate cancel, carbon own, efficiency report, \
     efficiency record, agent plan, agent run, key new, key rotate, \
     delegate add, outbox resend";
@@ -23,7 +23,7 @@ const OFFICE: &str = "\
     treasurer bill record, treasurer bill reverse, registrar lease price, billing status, \
     billing draft, billing approve, billing withdraw, billing bills, billing vouchers, \
     months, billing bank, treasurer deposit, treasurer withdraw, \
-    sign, treasurer deposits list, billing payment list, \
+    treasurer credit, sign, treasurer deposits list, billing payment list, \
     billing payment correct, billing payment reverse, billing receivables, \
     billing closing, correct, billing note issue, billing note countersign, invite, \
     browser-key revoke";

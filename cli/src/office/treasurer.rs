@@ -13,14 +13,17 @@ use wattle_client::api::EventOutcome;
 use wattle_formats::event::Action;
 use wattle_formats::registration::ParticipantId;
 use wattle_formats::rejection::Rejection;
-use wattle_office::plan::{Plan, payment, payout};
+use wattle_market::units::Money;
+use wattle_office::plan::{Plan, credit, payment, payout};
 use wattle_words::shown;
 use wattle_words::text::printable;
 
+use crate::client::accounts;
 use crate::client::failure::Failure;
 use crate::client::output::Output;
 use crate::client::park::{Park, TREASURER_KEY};
 use crate::client::participant;
+use crate::client::records::with_records;
 use crate::client::review::{self, Consent, Gate};
 use crate::client::settings::Settings;
 use args::{BillCommand, DefaultCommand, TreasurerCommand, TreasurerMonthCommand};
@@ -66,6 +69,15 @@ pub(crate) fn run(
         && utility_bill::enter_again(args, &treasury, output)?
     {
         return Ok(());
+    }
+    if let TreasurerCommand::Credit {
+        all: true,
+        limit,
+        consent,
+        ..
+    } = command
+    {
+        return grant_credit_to_all(*limit, *consent, &treasury, output);
     }
     let Posting {
         plan,
@@ -132,6 +144,22 @@ pub(crate) fn run(
         })
 }
 
+fn grant_credit_to_all(
+    limit: Option<Money>,
+    consent: Consent,
+    treasury: &Treasury<'_>,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let context @ (park, registry) = (treasury.park, treasury.registry);
+    let plan = with_records(context, &treasury.key, |records| {
+        credit::grant_all(limit, park.office(registry), records)
+    })?;
+    let done = tr!("Credit limits changed: {}", plan.actions.len());
+    Gate::with_key(context, consent, treasury.key.clone())
+        .asking(tr!("Sign this change?"))
+        .run_saying(plan, &done, output)
+}
+
 fn posting(command: &TreasurerCommand, treasury: &Treasury<'_>) -> Result<Posting, Failure> {
     let find = |name: &str| participant::find(treasury.registry, name);
     let office = treasury.park.office(treasury.registry);
@@ -149,20 +177,30 @@ fn posting(command: &TreasurerCommand, treasury: &Treasury<'_>) -> Result<Postin
             &args.participant,
         ),
         TreasurerCommand::Credit {
-            participant,
+            participant: Some(name),
             limit,
             consent,
-        } => (
-            Plan::of([Action::SetCreditLimit {
-                participant: find(participant)?,
-                limit: *limit,
-            }]),
-            *consent,
-            tr!("credit limit of {}", shown::amount(*limit)),
-            participant,
-        ),
+            ..
+        } => {
+            let participant = find(name)?;
+            let limit = match *limit {
+                Some(limit) => limit,
+                None => credit::cycle_limit(
+                    &accounts::customer(&treasury.client, participant, office)?,
+                    office,
+                ),
+            };
+            (
+                Plan::of([Action::SetCreditLimit { participant, limit }]),
+                *consent,
+                tr!("credit limit of {}", shown::amount(limit)),
+                name,
+            )
+        }
         TreasurerCommand::Month(command) => return month::posting(command, treasury),
-        TreasurerCommand::Deposits(_) => unreachable!("these commands sign their own actions"),
+        TreasurerCommand::Deposits(_) | TreasurerCommand::Credit { .. } => {
+            unreachable!("these commands sign their own actions")
+        }
     };
     Ok(Posting {
         plan,

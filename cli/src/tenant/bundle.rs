@@ -14,7 +14,6 @@ use wattle_market::joint::Leg;
 use wattle_market::order::Side;
 use wattle_market::units::{Money, WattHours};
 use wattle_office::plan::order::submit_block;
-use wattle_reports::labels::extent_text;
 use wattle_state::joint::joint_auction_due;
 use wattle_words::shown;
 use wattle_words::table::Table;
@@ -45,7 +44,7 @@ pub(crate) fn run(
             // Bundles are not among the open orders; one of another key is named whole.
             let bundle = bundle.resolve(&key.public(), || Ok(Vec::new()))?;
             park.submit_plain(&key, Action::CancelBundle { bundle })?
-                .print(output)
+                .say(&tr!("The block order is cancelled."), output)
         }
     }
 }
@@ -102,22 +101,19 @@ fn place(
         outcome: &recorded.outcome,
         bundle: is_accepted.then(|| id.to_string()),
     };
-    output.print(&placed, |writer| {
-        writeln!(writer, "{}", recorded.staged_text())?;
-        match (&placed.bundle, day) {
-            (Some(bundle), Some(day)) => {
-                let due = wattle_words::moment::time_text(joint_auction_due(day), park.offset());
-                line(
-                    writer,
-                    &tr!(
-                        "block order {bundle}\nthe day-ahead auction runs at {due}",
-                        bundle,
-                        due
-                    ),
-                )
-            }
-            _ => Ok(()),
+    output.print(&placed, |writer| match (&placed.bundle, day) {
+        (Some(bundle), Some(day)) => {
+            let due = wattle_words::moment::time_text(joint_auction_due(day), park.offset());
+            line(
+                writer,
+                &tr!(
+                    "block order {bundle}\nthe day-ahead auction runs at {due}",
+                    bundle,
+                    due
+                ),
+            )
         }
+        _ => Ok(()),
     })?;
     recorded.check()
 }
@@ -247,8 +243,7 @@ fn list(args: &RangeArgs, park: &Park<'_>, output: &mut Output<'_>) -> Result<()
                 "no block orders are open or fall in this period; choose another with --from and \
                  --to"
             ),
-        )?;
-        writeln!(writer, "{}", extent_text(&bundles.log))
+        )
     })
 }
 

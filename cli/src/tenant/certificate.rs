@@ -10,7 +10,6 @@ use wattle_client::api::{CertificateRecord, Certificates, RolledUpMonth};
 use wattle_formats::certificate::{CancelItem, CancelPurpose, TransferItem};
 use wattle_formats::event::Action;
 use wattle_market::interval::DeliveryInterval;
-use wattle_reports::labels::extent_text;
 use wattle_words::table::Table;
 use wattle_words::terminal::paragraph;
 
@@ -68,8 +67,12 @@ pub(crate) fn run(
         }
     };
     let park = Park::open(settings)?;
+    let done = match action {
+        Action::TransferCertificates(_) => tr!("The park certificates are transferred."),
+        _ => tr!("The park certificates are cancelled."),
+    };
     park.submit_plain(&park.key(TENANT_KEY)?, action)?
-        .print(output)
+        .say(&done, output)
 }
 
 fn list(
@@ -79,10 +82,7 @@ fn list(
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
     let who: &WhoArgs = &args.who;
-    let (from, to) = match args.month {
-        Some(month) => month.intervals(park.offset())?,
-        None => park.period(&args.period)?,
-    };
+    let (from, to) = park.period(&args.period)?;
     let (client, participant) = park.private_of(who)?;
     let held = client.certificates(participant, from, to)?;
     output.print(&held, |writer| write_list(writer, &park, &held))
@@ -114,7 +114,6 @@ fn write_list(writer: &mut dyn Write, park: &Park<'_>, held: &Certificates) -> i
         writer,
         &tr!("no park certificates in this period; choose another period"),
     )?;
-    writeln!(writer, "{}", extent_text(&held.log))?;
     if held.is_cut {
         paragraph(
             writer,
@@ -214,7 +213,6 @@ fn write_record(
         table.row(vec![name, value]);
     }
     table.write(writer, "")?;
-    writeln!(writer, "{}", extent_text(&record.log))?;
     paragraph(
         writer,
         &tr!(

@@ -11,7 +11,6 @@ use wattle_formats::keys::{PublicKey, Signature};
 use wattle_formats::registration::{DelegationLimits, Role};
 use wattle_market::point::PointId;
 use wattle_market::units::{Money, WattHours};
-use wattle_reports::labels::extent_text;
 use wattle_words::amount;
 use wattle_words::table::Table;
 use wattle_words::terminal::line;
@@ -107,7 +106,7 @@ pub(crate) fn run(
         DelegateCommand::Revoke { public } => {
             let action = Action::RevokeDelegate { key: *public };
             park.submit_plain(&park.key(TENANT_KEY)?, action)?
-                .print(output)
+                .say(&tr!("Key {} can no longer trade for you.", public), output)
         }
     }
 }
@@ -139,8 +138,7 @@ fn list(park: &Park<'_>, output: &mut Output<'_>) -> Result<(), Failure> {
         table.row(vec![key.key.to_string(), state]);
     }
     output.print(&keys, |writer| {
-        table.write(writer, &tr!("you have no delegate keys"))?;
-        writeln!(writer, "{}", extent_text(&keys.log))
+        table.write(writer, &tr!("you have no delegate keys"))
     })
 }
 
@@ -204,7 +202,10 @@ fn add(
         );
     }
     output.print(&Delegated { outcome, key }, |writer| {
-        line(writer, &tr!("{0}, key {key}", recorded.staged_text(), key))
+        match recorded.check() {
+            Ok(()) => line(writer, &tr!("Key {} can now trade for you.", key)),
+            Err(_) => Ok(()),
+        }
     })?;
     recorded.check()
 }

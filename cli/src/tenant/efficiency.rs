@@ -10,7 +10,6 @@ use serde_json::json;
 use tr::tr;
 use wattle_efficiency::inputs::Inputs;
 use wattle_efficiency::report::EfficiencyReport;
-use wattle_reports::labels::extent_text;
 use wattle_words::terminal::paragraph;
 
 use crate::client::failure::{Exit, Failure};
@@ -62,8 +61,7 @@ fn report(
                 ),
             )
         })?;
-        let mut document = response.report.document();
-        document.notes([extent_text(&response.log)]);
+        let document = response.report.document();
         output.document(&response, &document, args.format)?;
         response.report
     };

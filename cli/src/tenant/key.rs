@@ -122,7 +122,7 @@ fn rotate(
         };
         let recorded = park.submit_plain(&old, action)?;
         recorded.check()?;
-        eprintln!("{}", tr!("key rotation: {}", recorded.staged_text()));
+        eprintln!("{}", tr!("The park now accepts only the new key."));
     }
     let kept = with_suffix(path, &format!("old-{}", &old.public().to_string()[..8]));
     fs::rename(path, &kept).map_err(|error| Failure::file("rename", path, &error))?;

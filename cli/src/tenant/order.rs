@@ -16,7 +16,6 @@ use wattle_market::order::Side;
 use wattle_market::units::Money;
 use wattle_office::plan::order as planner;
 use wattle_office::plan::order::{Execution, Trader};
-use wattle_reports::labels::extent_text;
 use wattle_words::shown;
 use wattle_words::table::Table;
 
@@ -209,9 +208,19 @@ fn report(
     };
     output.print(&placed, |writer| {
         table.write(writer, "")?;
-        writeln!(writer, "{}", recorded.staged_text())?;
         let Some(trades) = &placed.trades else {
-            return Ok(());
+            let count = placed.orders.iter().flatten().count();
+            return match count {
+                0 => Ok(()),
+                _ => writeln!(
+                    writer,
+                    "{}",
+                    tr!(
+                        "Orders placed: {}. To see what fills, run: wattle trades",
+                        count
+                    )
+                ),
+            };
         };
         let nothing = tr!("No matching orders were available, so the order was cancelled.");
         trade_table::table(park, trades).write(writer, &nothing)
@@ -285,6 +294,9 @@ pub(crate) fn cancel(
     park: &Park<'_>,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
+    if args.all {
+        return change::cancel_all(&args.filter, park, output);
+    }
     let key = park.key(TENANT_KEY)?;
     let own = key.public();
     let orders = args.orders.iter();
@@ -299,8 +311,9 @@ pub(crate) fn cancel(
             }
         }
     }
-    let action = planner::cancel(orders);
-    park.submit_plain(&key, action)?.print(output)
+    let done = tr!("1 order cancelled" | "{n} orders cancelled" % orders.len());
+    park.submit_plain(&key, planner::cancel(orders))?
+        .say(&done, output)
 }
 
 /// The failure of somebody who means an order that is not there.
@@ -330,10 +343,7 @@ pub(crate) fn list(
     let (client, participant) = park.private_with(key, args)?;
     let open = client.orders(participant)?;
     let table = table(&open.orders, &own, park);
-    output.print(&open, |writer| {
-        table.write(writer, &tr!("no open orders"))?;
-        writeln!(writer, "{}", extent_text(&open.log))
-    })
+    output.print(&open, |writer| table.write(writer, &tr!("no open orders")))
 }
 
 fn table(orders: &[OpenOrder], own: &PublicKey, park: &Park<'_>) -> Table {

@@ -1,8 +1,7 @@
 //! `wattle pool`: automatic trading in the surplus pool.
 
 pub(crate) mod args;
-mod schedule;
-mod set;
+mod change;
 mod show;
 
 use crate::client::failure::Failure;
@@ -17,7 +16,7 @@ pub(crate) fn run(
 ) -> Result<(), Failure> {
     match command {
         PoolCommand::Show(args) => show::run(args, settings, output),
-        PoolCommand::Set(args) => set::run(args, settings, output),
-        PoolCommand::Schedule(args) => schedule::run(args, settings, output),
+        PoolCommand::Set(args) => change::set(args, settings, output),
+        PoolCommand::Schedule(args) => change::schedule(args, settings, output),
     }
 }

@@ -5,14 +5,14 @@ mod explain;
 
 use tr::tr;
 use wattle_client::Client;
-use wattle_client::api::{SettledLine, Statement};
+use wattle_client::api::Statement;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::DeliveryInterval;
 use wattle_office::Period;
 use wattle_reports::estimates::Estimates;
 use wattle_reports::statement::{Account, moved};
 
-use crate::client::accounts::statements;
+use crate::client::accounts::{await_draft, current_lines, statements};
 use crate::client::failure::{Exit, Failure};
 use crate::client::output::{Output, ReportFormat};
 use crate::client::park::{Park, parts};
@@ -32,10 +32,7 @@ pub(crate) fn run(
     }
     output.check_format(args.format != ReportFormat::Text)?;
     let park = Park::open(settings)?;
-    let period = match args.month {
-        Some(month) => month.intervals(park.offset())?,
-        None => park.period(&args.range.period)?,
-    };
+    let period = park.period(&args.range.period)?;
     let (client, participant) = park.reader_of(&args.range.who)?;
     let registry = park.registry()?;
     let known = registry
@@ -54,15 +51,21 @@ pub(crate) fn run(
     })?;
     account.estimates = Estimates::of(&account.statement.lines, &registry.meters, park.offset());
     account.park_display_name = registry.display_name;
+    if await_draft(&client, Some(participant), period.1)? {
+        let life = (
+            period.0.max(park.genesis.body().first_interval),
+            period.1.min(park.status.next_gate),
+        );
+        account.add_draft(current_lines(&client, participant, life)?, &registry.meters);
+    }
     if registry.billing.is_some() && args.format != ReportFormat::Csv {
         account.position = client.position(participant)?;
         account.add_true_ups(&client.invoices(participant)?.invoices);
     }
-    let traded = |line: &SettledLine| line.last().is_some_and(|run| run.line.contracted.0 != 0);
-    if args.format != ReportFormat::Csv && account.statement.lines.iter().any(traded) {
+    if args.format != ReportFormat::Csv {
         let ask = |from, to| client.days(participant, from, to);
         let days = parts(period, ask, |all, more| all.days.extend(more.days))?.days;
-        account.add_order_gain(&days);
+        account.add_trading_effects(&days);
     }
     output.report(&account, args.format)
 }

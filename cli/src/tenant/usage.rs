@@ -1,9 +1,10 @@
 //! `wattle days`: what one's days came to.
 
 use clap::Args as ClapArgs;
-use wattle_market::interval::{DeliveryInterval, LocalMonth, LocalQuarter};
+use wattle_market::interval::{DeliveryInterval, LocalQuarter};
 use wattle_reports::daily::Daily;
 
+use crate::client::accounts;
 use crate::client::failure::Failure;
 use crate::client::output::{Output, ReportFormat};
 use crate::client::park::{Park, PeriodArgs, WhoArgs, parts};
@@ -45,12 +46,7 @@ pub(crate) fn run(
         None => week(args, &park)?,
     };
     let (client, participant) = park.reader_of(&args.who)?;
-    // The node answers with its latest draft, so wait until that is current.
-    let billing = client.billing(Some(participant))?.unwrap_or_default();
-    let last = LocalMonth::of(period.1, park.offset());
-    if billing.months.iter().any(|open| open.month <= last) {
-        client.draft(Some(participant))?;
-    }
+    accounts::await_draft(&client, Some(participant), period.1)?;
     let days = parts(
         period,
         |from, to| client.days(participant, from, to),
@@ -77,7 +73,11 @@ fn week(args: &DaysArgs, park: &Park<'_>) -> Result<(DeliveryInterval, DeliveryI
     let (from, to) = match (args.from, args.to) {
         (None, Some(to)) => (None, to.last(park.clock())?),
         (from, to) => {
-            let (first, last) = park.period(&PeriodArgs { from, to })?;
+            let (first, last) = park.period(&PeriodArgs {
+                from,
+                to,
+                month: None,
+            })?;
             (from.map(|_| first), last)
         }
     };

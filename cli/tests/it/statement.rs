@@ -262,13 +262,16 @@ fn every_format_says_which_lines_are_sealed() {
     };
     for write in [write_text, write_html] {
         let [all, some] = [last + 1, last].map(|sealed| elements(&written(sealed, write)));
-        wording::check(&wording::added(&all, &some));
+        assert!(!all.contains("signed by"), "{all}");
         wording::check_with(&wording::added(&some, &all), "1 96");
     }
     let csv = written(last, write_csv);
-    assert!(csv.lines().next().unwrap().ends_with(",stage"), "{csv}");
-    assert_eq!(csv.matches(",sealed\n").count(), 95);
-    assert_eq!(csv.matches(",committed\n").count(), 1);
+    assert!(
+        csv.lines().next().unwrap().contains(",stage,date,"),
+        "{csv}"
+    );
+    assert_eq!(csv.matches(",sealed,").count(), 95);
+    assert_eq!(csv.matches(",committed,").count(), 1);
 }
 
 #[test]

@@ -1,18 +1,21 @@
 //! Compares a limit with the grid. Buyers pay wheeling on top of the trade price, so what counts
 //! for them is the delivered price.
 
+mod compat;
+
 use tr::tr;
 use wattle_client::api::Registry;
 use wattle_formats::event::OrderItem;
 use wattle_formats::genesis::Genesis;
-use wattle_market::interval::DeliveryInterval;
 use wattle_market::order::Side;
-use wattle_market::point::PointId;
 use wattle_market::settlement::supply::SupplyPrice;
 use wattle_market::units::Price;
 use wattle_words::shown::unit_price;
 
 use crate::price::grid_price;
+
+#[allow(deprecated)]
+pub use compat::suggested_limit;
 
 /// A limit that compares badly with the grid: the order's price, then the grid's.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -82,22 +85,6 @@ impl Warning {
             ),
         }
     }
-}
-
-/// A buy limit whose delivered price is at least 10% below the retail price, if the park's price
-/// bounds allow one.
-pub fn suggested_limit(
-    point: PointId,
-    at: DeliveryInterval,
-    registry: &Registry,
-    genesis: &Genesis,
-) -> Option<Price> {
-    let retail = grid_price(point, at, (registry, genesis))?;
-    let wheeling = registry.price_schedule(genesis).terms(at).wheeling;
-    let limit = Price((retail.0 / 10 * 9 - wheeling.0).div_euclid(100) * 100);
-    let bounds = registry.bounds.map(|bounds| (bounds.floor, bounds.cap));
-    let (floor, cap) = bounds.unwrap_or((Price::ZERO, limit));
-    (limit >= floor).then_some(limit.min(cap))
 }
 
 /// Whether a solar contract's price is plausible. Any other is probably a typing error.

@@ -2,6 +2,8 @@
 
 mod compat;
 
+use std::collections::BTreeMap;
+
 use wattle_client::api::Registry;
 use wattle_formats::event::OrderItem;
 use wattle_formats::genesis::Genesis;
@@ -12,7 +14,7 @@ use wattle_market::point::PointId;
 use wattle_market::units::{Money, Price};
 
 #[allow(deprecated)]
-pub use compat::cover_prices;
+pub use compat::{cover_prices, expected_pool_price};
 
 /// What the grid asks at a point for a kilowatt-hour.
 pub fn grid_price(
@@ -24,15 +26,42 @@ pub fn grid_price(
     registry.price_schedule(genesis).retail(tariff, interval)
 }
 
-/// The price at which the pool is expected to trade solar energy with a point, unless the grid's
-/// prices leave no room for a trade.
-pub fn expected_pool_price(
-    point: PointId,
+/// The expected pool price of an interval, which is the same for every tenant. There is none if no
+/// retail price leaves room for a trade.
+///
+/// The pool serves the highest retail prices first, and the last buyer served sets the price. This
+/// repeats that auction with the registered ratings in place of the energy, so it needs no private
+/// data.
+pub fn pool_forecast(
     interval: DeliveryInterval,
-    park @ (registry, genesis): (&Registry, &Genesis),
+    registry: &Registry,
+    genesis: &Genesis,
 ) -> Option<Price> {
-    let terms = registry.price_schedule(genesis).terms(interval);
-    terms.pool_price(grid_price(point, interval, park)?)
+    let (mut supply_w, mut demand_w) = (0, BTreeMap::<TariffId, u64>::new());
+    for row in &registry.points {
+        if row.point.from <= interval && row.until.is_none_or(|end| interval < end) {
+            let lease = registry.lease(&row.point, interval);
+            supply_w += u64::from(row.point.generation_w);
+            *demand_w.entry(lease.tariff).or_default() +=
+                u64::from(lease.connection_w.saturating_sub(row.point.generation_w));
+        }
+    }
+    // A tariff that only producers have sets no price, unless the park has no other.
+    if demand_w.values().any(|watts| *watts > 0) {
+        demand_w.retain(|_, watts| *watts > 0);
+    }
+    let schedule = registry.price_schedule(genesis);
+    let terms = schedule.terms(interval);
+    let level =
+        |(tariff, watts)| Some((terms.pool_price(schedule.retail(tariff, interval)?)?, watts));
+    let mut levels: Vec<(Price, u64)> = demand_w.into_iter().filter_map(level).collect();
+    levels.sort_unstable();
+    let mut served_w = 0;
+    let marginal = levels.iter().rfind(|(_, watts)| {
+        served_w += watts;
+        served_w >= supply_w
+    });
+    marginal.or(levels.first()).map(|(price, _)| *price)
 }
 
 /// The highest retail price that can apply under spot pricing.

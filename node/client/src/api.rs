@@ -45,7 +45,7 @@ pub use bundle::{Bundles, ClosedBundle, OpenBundle};
 pub use certificate::{
     CertificateRecord, Certificates, HeldCertificate, Link, RolledUpMonth, UncoveredUse,
 };
-pub use days::{Day, Days, StorageGain};
+pub use days::{Day, Days, StorageGain, TradingEffects};
 pub use draft::{Draft, DraftBill, DraftMonth, DraftResponse, Flag, FlagKind, Position, PriceName};
 pub use event::{EventOutcome, EventPending, EventReceipts, EventState, ItemOutcome, KeyStatus};
 pub use evidence::{

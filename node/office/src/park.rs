@@ -12,6 +12,7 @@ use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::point::PointId;
 use wattle_market::units::Money;
 use wattle_reports::account::Customer;
+use wattle_reports::balance::AccountSummary;
 use wattle_reports::payment::Date;
 use wattle_words::moment;
 
@@ -144,6 +145,11 @@ pub trait Records {
     fn open_orders(&self) -> Vec<OpenOrder> {
         Vec::new()
     }
+
+    /// The account of the tenant who signs.
+    fn own_account(&self) -> Option<AccountSummary> {
+        None
+    }
     /// Calculates a correction, if the states of its closed months are available.
     fn correction(
         &self,
@@ -165,6 +171,7 @@ pub trait Records {
 pub struct FetchedRecords<'a> {
     customers: &'a [Customer],
     orders: &'a [OpenOrder],
+    account: Option<&'a AccountSummary>,
 }
 
 impl<'a> FetchedRecords<'a> {
@@ -173,6 +180,7 @@ impl<'a> FetchedRecords<'a> {
         FetchedRecords {
             customers,
             orders: &[],
+            account: None,
         }
     }
 
@@ -181,7 +189,14 @@ impl<'a> FetchedRecords<'a> {
         FetchedRecords {
             customers: &[],
             orders,
+            account: None,
         }
+    }
+
+    /// Adds the account of the tenant who signs.
+    #[must_use]
+    pub fn with_account(self, account: Option<&'a AccountSummary>) -> Self {
+        FetchedRecords { account, ..self }
     }
 }
 
@@ -204,6 +219,10 @@ impl Records for FetchedRecords<'_> {
 
     fn open_orders(&self) -> Vec<OpenOrder> {
         self.orders.to_vec()
+    }
+
+    fn own_account(&self) -> Option<AccountSummary> {
+        self.account.cloned()
     }
 
     fn rehearse(&mut self, _: Role, _: &Action) -> Result<(), Rejection> {

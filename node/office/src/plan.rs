@@ -8,6 +8,7 @@ pub mod approval;
 mod compat;
 pub mod contract;
 pub mod correction;
+pub mod credit;
 pub mod demand;
 pub mod derive;
 pub mod dispute;
@@ -20,6 +21,7 @@ pub mod note;
 pub mod order;
 pub mod payment;
 pub mod payout;
+pub mod pool;
 pub mod prices;
 pub mod reading;
 pub mod replacement;
@@ -33,6 +35,7 @@ use serde::Serialize;
 use wattle_formats::event::Action;
 use wattle_formats::registration::MeterId;
 use wattle_formats::rejection::Rejection;
+use wattle_market::units::Money;
 use wattle_words::language::translated;
 
 /// What a request would do.
@@ -56,6 +59,8 @@ pub struct Plan {
     pub uplift_limit_bp: Option<u32>,
     /// The inputs from which a correction's notes follow. They are reviewed, but never signed.
     pub(crate) corrected_inputs: Vec<Action>,
+    /// The collateral that orders would add.
+    pub(crate) collateral: Option<Money>,
 }
 
 /// A possible mistake. It is a question on a terminal or a page.

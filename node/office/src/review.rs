@@ -203,6 +203,7 @@ pub(crate) fn examine(
         examiner.statement(statement)?;
     }
     examiner.notes();
+    examiner.collateral();
     for reason in reasons {
         examiner.show(tr!("Reason"), reason);
     }

@@ -168,7 +168,7 @@ impl Account {
     }
 
     fn review(&self, plan: Plan) -> Reviewed {
-        let records = FetchedRecords::of_orders(&self.orders);
+        let records = FetchedRecords::of_orders(&self.orders).with_account(self.summary.as_ref());
         wattle_office::review::review(plan, self.park(), &records)
             .expect("tenants sign no payments")
     }

@@ -10,6 +10,8 @@ use crate::account::{Customer, fen};
 use crate::overview::Dues;
 use crate::payment::Date;
 
+const YUAN: i128 = 1_000_000_000;
+
 /// One account after all usage so far. Amounts are nano-yuan in whole fen.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
@@ -34,6 +36,8 @@ pub struct AccountSummary {
     pub collateral: i128,
     /// What new orders may use as collateral.
     pub available: i128,
+    /// The part of the balance that the draft credits, but the ledger has not posted.
+    pub unposted_credit: i128,
     #[serde(skip)]
     is_landlord: bool,
 }
@@ -48,6 +52,9 @@ impl AccountSummary {
     ) -> AccountSummary {
         let (dues, unbilled) = (Dues::of(customer, today), i128::from(unbilled.0));
         let balance = fen(i128::from(posted.balance.0) - unbilled);
+        let unposted_credit = (balance - fen(posted.balance.0.into())).max(0);
+        let [credit_limit, collateral] =
+            [posted.credit_limit, posted.reserved].map(|it| fen(it.0.into()));
         AccountSummary {
             is_prepaid: customer.is_prepaid,
             balance,
@@ -56,10 +63,11 @@ impl AccountSummary {
             overdue: dues.overdue,
             paid_in_advance: dues.prepaid,
             not_billed: dues.prepaid - dues.outstanding - balance,
-            credit_limit: fen(posted.credit_limit.0.into()),
-            collateral: fen(posted.reserved.0.into()),
+            credit_limit,
+            collateral,
             // The ledger does not know the draft, so it cannot accept orders on a drafted credit.
-            available: fen(i128::from(posted.available.0) - unbilled.max(0)).max(0),
+            available: (balance + credit_limit - collateral - unposted_credit).max(0),
+            unposted_credit,
             is_landlord: customer.is_landlord,
         }
     }
@@ -132,30 +140,54 @@ impl AccountSummary {
 
     /// What is available for orders, and why.
     pub fn order_funds(&self) -> String {
-        let [available, balance, limit, collateral] = [
-            self.available,
-            self.balance,
-            self.credit_limit,
-            self.collateral,
-        ]
-        .map(shown::money);
-        if self.available == 0 && self.is_postpaid() {
+        if self.available > 0 || self.credit_limit > 0 || self.balance > 0 {
+            self.funds_calculation()
+        } else if self.is_postpaid() {
             tr!(
                 "Orders need an advance payment or a credit limit. Automatic trading needs neither."
             )
-        } else if self.available == 0 {
-            tr!("Top up your account to place orders.")
-        } else if (self.credit_limit, self.collateral) == (0, 0) && self.available == self.balance {
-            tr!("Available for orders: {}", available)
         } else {
-            tr!(
-                "Available for orders: {0}, from an account balance of {1} and a credit limit of \
-                 {2}, less {3} of collateral.",
-                available,
-                balance,
-                limit,
-                collateral
-            )
+            tr!("Top up your account to place orders.")
+        }
+    }
+
+    /// The funds for orders, which are negative if the account is overdrawn.
+    fn headroom(&self) -> i128 {
+        self.balance + self.credit_limit - self.collateral - self.unposted_credit
+    }
+
+    /// The funds for orders as a sum of their parts.
+    pub fn funds_calculation(&self) -> String {
+        let mut sum = tr!("account balance {}", shown::yuan(self.balance));
+        sum += &tr!(" + credit limit {}", shown::yuan(self.credit_limit));
+        if self.collateral != 0 {
+            sum += &tr!(" − collateral {}", shown::yuan(self.collateral));
+        }
+        if self.unposted_credit != 0 {
+            sum += &tr!(
+                " − credits not posted yet {}",
+                shown::yuan(self.unposted_credit)
+            );
+        }
+        tr!(
+            "Available for orders: {}",
+            format!("{} = {sum}", shown::money(self.headroom()))
+        )
+    }
+
+    /// How to get enough funds for an order that needs this much collateral.
+    pub fn funds_remedy(&self, needed: Money) -> String {
+        // The next whole yuan also covers the rounding of the balance and the collateral.
+        let missing =
+            (i128::from(needed.0) - self.headroom() + YUAN / 100).max(0) / YUAN * YUAN + YUAN;
+        let remedy = tr!(
+            "ask the park office for a credit limit of at least {0}, or pay in {1}",
+            shown::money(self.credit_limit + missing),
+            shown::money(missing)
+        );
+        match self.available > 0 {
+            true => tr!("reduce the quantity, {}", remedy),
+            false => remedy,
         }
     }
 }

@@ -4,6 +4,7 @@ use tr::tr;
 use wattle_checks::participant::Whose;
 use wattle_client::api::Registry;
 use wattle_formats::supply::{SupplyContract, SupplyOffer};
+use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::settlement::supply::{Sharing, SupplyPrice};
 use wattle_words::document::{Block, Document};
@@ -58,6 +59,18 @@ pub fn fields(
         fields.push((tr!("Supply to point {}", point.0), status));
     }
     fields
+}
+
+/// The buyers' points that have not accepted an offer, and still can.
+pub fn awaited_buyers(
+    contract: &SupplyContract,
+    next_open: DeliveryInterval,
+) -> impl Iterator<Item = PointId> {
+    let start = next_open.max(contract.offer.from);
+    let buyers = contract.offer.buyers.iter().zip(&contract.shares);
+    buyers.filter_map(move |((point, _), share)| {
+        (share.from.is_none() && start < share.until).then_some(*point)
+    })
 }
 
 fn terms(offer: &SupplyOffer, registry: &Registry, offset: i16) -> Vec<(String, String)> {

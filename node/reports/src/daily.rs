@@ -12,7 +12,7 @@ use wattle_words::message;
 use wattle_words::table::Table;
 use wattle_words::{csv, moment, shown, view};
 
-use crate::labels::extent_text;
+use crate::trading;
 
 /// A figure of any number of settled intervals. `Own`, `Park` and `Grid` add up to `Used`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -33,7 +33,7 @@ pub enum Measure {
     Charges,
     /// The same energy at grid prices.
     GridOnly,
-    /// `GridOnly` minus `Charges`.
+    /// `GridOnly` minus `Charges`, plus the avoided loss uplift. See [`trading::label`].
     Savings,
 }
 
@@ -49,7 +49,9 @@ impl Measure {
             Measure::Sold => day.given.0.into(),
             Measure::Charges => -i128::from(day.credit.0),
             Measure::GridOnly => -i128::from(day.grid_alone.0),
-            Measure::Savings => Measure::GridOnly.value(day) - Measure::Charges.value(day),
+            Measure::Savings => {
+                Measure::GridOnly.value(day) - Measure::Charges.value(day) + avoided_uplift(day)
+            }
         }
     }
 
@@ -70,7 +72,7 @@ impl Measure {
             Measure::Sold => tr!("Sold"),
             Measure::Charges => message!("label.energy-cost"),
             Measure::GridOnly => message!("label.grid-only-cost"),
-            Measure::Savings => tr!("Trading savings"),
+            Measure::Savings => tr!("Gain over grid prices"),
         }
     }
 
@@ -93,14 +95,44 @@ impl Measure {
     }
 }
 
-/// The energy cost, its grid-only baseline and the savings, as labeled amounts.
+fn avoided_uplift(day: &Day) -> i128 {
+    day.trading.map_or(0, |it| it.avoided_uplift.0.into())
+}
+
+/// The energy cost, its grid-only baseline and the gain, as labeled amounts. [`trading::remark`]
+/// belongs beside them.
 pub fn costs(total: &Day) -> Vec<(String, String)> {
-    let measures = [Measure::Charges, Measure::GridOnly, Measure::Savings];
-    let orders = total
-        .order_gain
-        .map(|gain| (tr!("Of which from orders"), shown::amount(gain)));
-    let costs = measures.map(|measure| (measure.label(), shown::money(measure.value(total))));
-    costs.into_iter().chain(orders).collect()
+    let mut rows =
+        Vec::from([Measure::Charges, Measure::GridOnly].map(|it| (it.label(), it.value(total))));
+    let uplift = avoided_uplift(total);
+    rows.extend((uplift != 0).then(|| (tr!("Loss uplift avoided"), uplift)));
+    rows.push((trading::label(total), Measure::Savings.value(total)));
+    rows.into_iter()
+        .map(|(label, amount)| (label, shown::money(amount)))
+        .collect()
+}
+
+/// The names of the [`spreadsheet_cells`].
+pub(crate) const SPREADSHEET_COLUMNS: [&str; 8] = [
+    "used_kwh",
+    "on_site_kwh",
+    "from_park_kwh",
+    "from_grid_kwh",
+    "to_battery_kwh",
+    "sold_kwh",
+    "energy_cost_cny",
+    "grid_only_cost_cny",
+];
+
+/// The figures on the screen as exact decimals in kWh and CNY.
+pub(crate) fn spreadsheet_cells(day: &Day) -> impl Iterator<Item = String> + use<> {
+    use Measure::{Charges, Grid, GridOnly, Own, Park, Sold, Stored, Used};
+    let kwh = |it: Measure| csv::optional(it.known(day).map(|energy| shown::fixed(energy, 3)));
+    let costs = [Charges, GridOnly].map(|it| shown::fixed(it.value(day), 9));
+    [Used, Own, Park, Grid, Stored, Sold]
+        .map(kwh)
+        .into_iter()
+        .chain(costs)
 }
 
 /// The share of consumption matched by on-site solar or delivered certificates, with its label.
@@ -187,31 +219,35 @@ pub(crate) fn add_table(
     }
     document.table(table(rows, total));
     document.notes([legend_of(view), view_remark(view, total)]);
+    document.notes(trading::remark(total));
     document.notes((total.estimated > 0).then(|| tr!("~ includes estimated readings.")));
 }
 
 /// A participant's totals for each day of a period.
-#[derive(Debug, Serialize)]
+#[derive(Debug)]
 pub struct Daily {
     /// The node's response.
-    #[serde(flatten, serialize_with = "without_withheld")]
     pub days: Days,
     /// The park's offset from UTC.
     pub utc_offset_minutes: i16,
 }
 
 /// Released clients need numbers in the response, but a report gives null for what is withheld.
-fn without_withheld<S: Serializer>(days: &Days, serializer: S) -> Result<S::Ok, S::Error> {
-    let mut value = serde_json::to_value(days).map_err(S::Error::custom)?;
-    for (index, day) in days.days.iter().enumerate() {
-        for key in ["used", "own"]
-            .into_iter()
-            .filter(|_| Measure::Used.known(day).is_none())
-        {
-            value["days"][index][key] = serde_json::Value::Null;
+impl Serialize for Daily {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let mut value = serde_json::to_value(&self.days).map_err(S::Error::custom)?;
+        value["utc_offset_minutes"] = self.utc_offset_minutes.into();
+        for (index, (date, day)) in self.rows().enumerate() {
+            value["days"][index]["date"] = date.into();
+            for key in ["used", "own"]
+                .into_iter()
+                .filter(|_| Measure::Used.known(&day).is_none())
+            {
+                value["days"][index][key] = serde_json::Value::Null;
+            }
         }
+        value.serialize(serializer)
     }
-    value.serialize(serializer)
 }
 
 impl Daily {
@@ -235,7 +271,6 @@ impl Report for Daily {
         document.notes(self.days.is_drafted.then(|| {
             tr!("Provisional: calculated from the readings so far, like your draft bill.")
         }));
-        document.notes([extent_text(&self.days.log)]);
         document
     }
 
@@ -243,7 +278,12 @@ impl Report for Daily {
         let mut csv = csv::Writer::crlf(writer);
         let header = "day,used_wh,own_wh,park_wh,grid_wh,stored_wh,given_wh,\
                       credit_ncny,grid_alone_ncny,estimated,restated_wh";
-        csv.row(header.split(',').chain(view::COLUMNS))?;
+        csv.row(
+            header
+                .split(',')
+                .chain(view::COLUMNS)
+                .chain(SPREADSHEET_COLUMNS),
+        )?;
         for (date, day) in self.rows() {
             use Measure::{Grid, Own, Park, Sold, Stored, Used};
             let mut row = vec![date];
@@ -259,7 +299,8 @@ impl Report for Daily {
             row.extend(rest.map(|value| value.to_string()));
             csv.row(
                 row.into_iter()
-                    .chain(view::codes(self.days.view, day.withheld)),
+                    .chain(view::codes(self.days.view, day.withheld))
+                    .chain(spreadsheet_cells(&day)),
             )?;
         }
         csv.finish().map(drop)

@@ -16,6 +16,7 @@ use std::io::{self, Write};
 
 use serde::Serialize;
 use tr::tr;
+use wattle_client::api::TradingEffects;
 use wattle_client::api::{
     Day, Draft, DraftBill, Extent, Invoice, PointCharge, Registry, SettledLine,
 };
@@ -41,6 +42,7 @@ use crate::energy::{self, BothWays};
 use crate::estimates::Estimates;
 use crate::payment::Date;
 use crate::sheet::{Cell, Sheet};
+use crate::trading::MonthTerms;
 pub(crate) use changes::is_derived;
 pub(crate) use document::charges;
 pub use document::{bundle, note_document};
@@ -99,6 +101,8 @@ pub struct Bill {
     billed_from: Option<String>,
     #[serde(flatten)]
     settled: Option<Settled>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    trading: Option<TradingEffects>,
     log: Extent,
     #[serde(skip)]
     form: Form,
@@ -183,6 +187,11 @@ impl Bill {
         let last = draft.map_or(last, |draft| draft.last);
         let is_partial = lines.iter().flatten().any(|line| line.interval < first);
         let settled = lines.map(|lines| Settled::of(lines, &invoice, registry, (first, offset)));
+        let terms = MonthTerms::new(customer.id, last, Some(&invoice), registry);
+        let trading = match &settled {
+            Some(settled) => Some(terms.effects(&settled.usage)),
+            None => terms.billed_effects(&invoice),
+        };
         let lines = |monthly: Vec<Item>| match &invoice.billing {
             Some(details) => Some(items::billed(details, &monthly)),
             None => Some(items::rounded(
@@ -253,6 +262,7 @@ impl Bill {
                 it.read_at.is_some() && (first.minus(1)..=last).contains(&it.interval)
             });
         let mut bill = Bill {
+            trading,
             calculations: Vec::new(),
             changes,
             moved: moved.collect(),

@@ -67,6 +67,11 @@ pub fn extent_text(log: &Extent) -> String {
     )
 }
 
+/// The footnote for figures that come from the draft.
+pub fn unposted_text() -> String {
+    tr!("* includes late readings or corrected prices, which are posted when the month closes.")
+}
+
 /// What money of a closed month is for, in words.
 pub(crate) fn charge_name(kind: ChargeKind) -> String {
     match kind {

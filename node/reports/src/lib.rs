@@ -37,6 +37,7 @@ pub mod savings;
 pub mod schedule;
 pub mod sheet;
 pub mod statement;
+pub mod trading;
 pub mod usage;
 
 /// Enables translation of this package's messages.

@@ -1,5 +1,6 @@
 //! A statement with its sums: by day, by kind of posting, and from balance to balance.
 
+mod compat;
 mod csv;
 mod document;
 
@@ -7,9 +8,10 @@ use serde::ser::Error as _;
 use serde::{Serialize, Serializer};
 use serde_json::Value;
 use wattle_client::api::{
-    ChargeKind, Day, Invoice, Position, Posting, SettledLine, Standing, Statement,
+    ChargeKind, Day, Invoice, Position, Posting, SettledLine, Standing, Statement, TradingEffects,
 };
 use wattle_formats::books::{Energy, View};
+use wattle_formats::registration::Meter;
 use wattle_market::settlement::PostingKind;
 use wattle_market::units::Money;
 use wattle_ordered::Map;
@@ -42,9 +44,6 @@ pub struct Sums {
     grid_alone: i128,
     /// How many lines stand how.
     pub standings: Map<Standing, u64>,
-    /// The figures that people see.
-    #[serde(skip)]
-    shown: Day,
 }
 
 /// A participant's account over a period. The sums are of the statement's lines.
@@ -87,6 +86,27 @@ pub struct Account {
     /// The current account position, under the billing rules.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub position: Option<Position>,
+    /// The period with all readings so far, if that differs from what is posted.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    current: Option<Current>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    trading: Option<TradingEffects>,
+}
+
+/// A period's settlements as the draft bill has them.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+struct Current {
+    #[serde(skip)]
+    lines: Vec<SettledLine>,
+    total: Day,
+    /// What final settlement will add to the balance.
+    unposted: i128,
+    estimates: Estimates,
+}
+
+/// Whether a line's figures come from the draft, which has no ledger entries.
+pub fn is_unposted(line: &SettledLine) -> bool {
+    line.adjusted.as_ref().is_some_and(|run| run.leaf == 0)
 }
 
 /// The statement's deposits and withdrawals as `movements`: `funds` is their sum.
@@ -136,13 +156,11 @@ impl Sums {
             credit,
             grid_alone: energy.grid_alone,
             standings: Map::from([(settled.standing, 1)]),
-            shown: Day::of_lines(settled.interval, std::slice::from_ref(settled)),
         };
         (initial == claimed && initial + adjusted == credit).then_some(sums)
     }
 
     fn add(&mut self, other: &Sums) {
-        self.shown = [self.shown, other.shown].iter().sum();
         self.lines += other.lines;
         self.substituted += other.substituted;
         self.estimated += other.estimated;
@@ -230,6 +248,8 @@ impl Account {
             true_ups: Day::default(),
             estimates,
             position: None,
+            current: None,
+            trading: None,
         })
     }
 
@@ -245,14 +265,35 @@ impl Account {
         let bills = invoices.iter().filter(ends_here).flat_map(|it| &it.billing);
         let energy: Energy = bills.map(|it| Energy::of_true_ups(&it.bill)).sum();
         self.true_ups.restate(&energy, None);
-        self.total.shown.restate(&energy, None);
         self.total.used += energy.used;
         self.total.from_grid += energy.imported;
         self.total.surplus += energy.sold;
     }
 
-    /// Adds what orders gained on the period's days, which needs the pool's prices.
-    pub fn add_order_gain(&mut self, days: &[Day]) {
-        self.total.shown.order_gain = days.iter().sum::<Day>().order_gain;
+    /// Shows the period's lines as the draft has them. The account movements stay as posted.
+    pub fn add_draft(&mut self, lines: Vec<SettledLine>, meters: &[Meter]) {
+        let drafted = lines
+            .iter()
+            .filter(|it| is_unposted(it))
+            .flat_map(|it| &it.adjusted);
+        let unposted = posted(drafted.flat_map(|run| &run.postings));
+        self.current = lines.iter().any(is_unposted).then(|| Current {
+            total: Day::of_lines(self.statement.from, &lines),
+            unposted,
+            estimates: Estimates::of(&lines, meters, self.utc_offset_minutes),
+            lines,
+        });
+    }
+
+    /// Adds how trading on the period's days changes the rest of the bill.
+    pub fn add_trading_effects(&mut self, days: &[Day]) {
+        self.trading = days.iter().sum::<Day>().trading;
+    }
+
+    /// The lines with all readings so far.
+    fn current_lines(&self) -> &[SettledLine] {
+        self.current
+            .as_ref()
+            .map_or(&self.statement.lines, |it| &it.lines)
     }
 }

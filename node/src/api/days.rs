@@ -2,12 +2,14 @@
 
 use super::Api;
 use super::access::Reader;
-use super::draft::{OwnDraft, own_draft};
+use super::draft::{OwnDraft, own_draft, with_drafts};
 use super::extent::extent;
 use super::failure::Failure;
 use super::market::RANGE_INTERVALS_MAX;
+use super::months::invoices_of;
 use super::private::participant;
 use super::query::Parameters;
+use super::registry::registry_of;
 use super::usage::{Range, Source};
 use axum::Json;
 use axum::extract::{RawQuery, State};
@@ -15,6 +17,7 @@ use wattle_client::api::Days;
 use wattle_formats::books::View;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::DeliveryInterval;
+use wattle_reports::trading;
 use wattle_reports::usage::{Period, Span, Totals};
 
 /// `GET /v1/days?participant=N&from=N&to=N`.
@@ -69,12 +72,19 @@ pub(super) async fn days_of(
         draft: own.intervals,
     };
     // An attempt that runs out of time leaves its days in the cache for the next.
-    let totals = loop {
+    let mut totals = loop {
         if let Some((totals, restatements)) = source.restated(Span::Month, range).await? {
             days.restatements = restatements;
             break totals;
         }
     };
+    let node = api.clone();
+    let registry = api.ask(move |view| registry_of(&node, view)).await?;
+    let invoices = with_drafts(
+        &invoices_of(api, participant).await?.invoices,
+        own.draft.as_ref(),
+    );
+    trading::assess(&mut totals, participant, &invoices, &registry, offset);
     let day = |Totals { mut day, .. }| {
         day.first = source.period(Span::Day, day.first).first;
         day

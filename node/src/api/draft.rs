@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 use axum::Json;
 use axum::extract::{RawQuery, State};
 use wattle_checks::draft::{is_available, review};
-use wattle_client::api::{Draft, DraftResponse, Position};
+use wattle_client::api::{Draft, DraftResponse, Invoice, Position};
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::{DeliveryInterval, LocalQuarter, Timestamp};
 use wattle_market::units::Money;
@@ -101,12 +101,7 @@ pub(super) async fn own_draft(api: &Api, id: ParticipantId) -> Result<OwnDraft, 
         visitors.truncate(intervals::PARTICIPANTS_MAX);
     }
     let is_pending = request(api, None).await?;
-    let next = api.ask(next_final).await?;
-    let latest = api
-        .drafts
-        .latest()
-        .clone()
-        .filter(|it| it.next_final == next);
+    let latest = latest(api).await?;
     Ok(OwnDraft {
         is_pending: is_pending && latest.is_none(),
         draft: latest.as_ref().map(|it| it.draft.of_participant(id)),
@@ -114,6 +109,35 @@ pub(super) async fn own_draft(api: &Api, id: ParticipantId) -> Result<OwnDraft, 
             .map(|it| Arc::clone(&it.intervals))
             .filter(|it| it.covers(id)),
     })
+}
+
+/// The latest draft, unless final settlement has overtaken it.
+async fn latest(api: &Api) -> Result<Option<Arc<Cached>>, Failure> {
+    let next = api.ask(next_final).await?;
+    Ok(api
+        .drafts
+        .latest()
+        .clone()
+        .filter(|it| it.next_final == next))
+}
+
+/// The intervals of the draft that pages use.
+pub(super) async fn park_intervals(api: &Api) -> Result<Option<Arc<Intervals>>, Failure> {
+    request(api, None).await?;
+    Ok(latest(api).await?.map(|it| Arc::clone(&it.intervals)))
+}
+
+/// A participant's closed bills, followed by those of its draft.
+pub(super) fn with_drafts(closed: &[Invoice], draft: Option<&Draft>) -> Vec<Invoice> {
+    let bills = draft
+        .iter()
+        .flat_map(|it| &it.months)
+        .flat_map(|it| &it.bills);
+    closed
+        .iter()
+        .chain(bills.filter_map(|it| it.invoice.as_ref()))
+        .cloned()
+        .collect()
 }
 
 impl Api {

@@ -1,6 +1,7 @@
 //! The open market: book and prices.
 
 use super::Api;
+use super::draft::park_intervals;
 use super::extent::extent;
 use super::failure::Failure;
 use super::history::indexed;
@@ -8,7 +9,8 @@ use super::query::Parameters;
 use crate::event_loop::View;
 use axum::Json;
 use axum::extract::{RawQuery, State};
-use wattle_client::api::{Book, Level, PriceIndex, Prices, Standing, TradedSoFar};
+use wattle_client::api::{Book, ClearedInterval, Level, PriceIndex, Prices, Standing, TradedSoFar};
+use wattle_formats::derived::Fact;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::order::Side;
 use wattle_market::units::{Price, WattHours};
@@ -68,20 +70,62 @@ pub(super) async fn prices(
     State(api): State<Api>,
     RawQuery(query): RawQuery,
 ) -> Result<Json<Prices>, Failure> {
-    let parameters = Parameters::parse(query.as_deref(), &["from", "to"])?;
+    let parameters = Parameters::parse(query.as_deref(), &["from", "to", "draft"])?;
     let (from, to) = range(&parameters)?;
+    let draft = match parameters.optional("draft")? {
+        Some(true) => park_intervals(&api).await?,
+        _ => None,
+    };
     let find = move |view: &View| {
         let standings = standings(view, (from, to));
         (view.index.cleared(from, to), standings, extent(view))
     };
-    api.read(find, |(found, standings, log), _| {
+    api.read(find, move |(found, standings, log), _| {
         let mut intervals = indexed(found.intervals())?;
+        if let Some(draft) = draft {
+            for fact in draft.facts(None, (from, to))? {
+                adjust(&mut intervals, &fact);
+            }
+        }
         for one in intervals.iter_mut().filter(|one| one.settled) {
             one.standing = standings.get(&one.interval).copied();
         }
         Ok(Json(Prices { intervals, log }))
     })
     .await
+}
+
+/// Applies a drafted pool result. An interval from before the park moved in has no posted one.
+fn adjust(all: &mut Vec<ClearedInterval>, fact: &Fact) {
+    let &Fact::IntervalAdjusted {
+        interval,
+        pool_price,
+        pool_volume,
+        ..
+    } = fact
+    else {
+        return;
+    };
+    match all.binary_search_by_key(&interval, |it| it.interval) {
+        Ok(index) => (all[index].pool_price, all[index].pool_volume) = (pool_price, pool_volume),
+        Err(index) => all.insert(
+            index,
+            ClearedInterval {
+                interval,
+                mode: Default::default(),
+                price: None,
+                volume: WattHours::ZERO,
+                bids: 0,
+                offers: 0,
+                joint: None,
+                settled: true,
+                pool_price,
+                pool_volume,
+                leaf: 0,
+                standing: None,
+            },
+        ),
+    }
 }
 
 /// `GET /v1/price-index?from=N&to=N`: days of the price index.

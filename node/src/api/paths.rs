@@ -243,6 +243,10 @@ fn market() -> Vec<Route> {
                 "Prices and volumes of each interval.",
             )
             .period()
+            .may::<bool>(
+                "draft",
+                "Whether the pool of open months includes late readings, as the draft does.",
+            )
             .json::<Prices>(),
         ),
         route(

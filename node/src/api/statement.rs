@@ -2,6 +2,7 @@
 
 use super::Api;
 use super::access::Reader;
+use super::draft::own_draft;
 use super::encoding::Encoding;
 use super::extent::extent;
 use super::failure::Failure;
@@ -28,14 +29,27 @@ pub(super) async fn statement(
     encoding: Encoding,
     RawQuery(query): RawQuery,
 ) -> Result<Response, Failure> {
-    let parameters = Parameters::parse(query.as_deref(), &["participant", "from", "to"])?;
+    let parameters = Parameters::parse(query.as_deref(), &["participant", "from", "to", "draft"])?;
     let participant = participant(&parameters, reader)?;
-    let respond = move |statement| {
+    let range = range(&parameters)?;
+    let draft = match parameters.optional("draft")? {
+        Some(true) => own_draft(&api, participant).await?.intervals,
+        _ => None,
+    };
+    let respond = move |mut statement: Statement| {
+        if let Some(draft) = draft {
+            for owner in [Some(participant), None] {
+                for fact in draft.facts(owner, range)? {
+                    statement.take(0, fact, |_| Standing::Provisional);
+                }
+            }
+            (statement.credit, statement.grid_alone) = sums(&statement);
+        }
         let json = serde_json::to_vec(&statement).expect("a statement is valid JSON");
         drop(statement);
-        encoding.respond("application/json", json)
+        Ok(encoding.respond("application/json", json))
     };
-    with_statement(&api, participant, range(&parameters)?, respond).await
+    with_statement(&api, participant, range, respond).await?
 }
 
 /// Works on a participant's settled intervals and other account transactions, under the permit.

@@ -242,7 +242,7 @@ impl Reader<'_> {
     }
 
     fn key(&self, day: Period) -> Vec<u8> {
-        format!("day4/{}/{}", self.source.participant, day.first.0).into_bytes()
+        format!("day5/{}/{}", self.source.participant, day.first.0).into_bytes()
     }
 
     /// Identifies everything from which a part of a day is calculated.

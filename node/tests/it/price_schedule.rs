@@ -2,7 +2,7 @@
 
 use crate::market::{BUYER, SELLER, meter_key, register, submit_reading, tenant};
 use crate::park::{FIRST, Node, Park, submit, wait_for};
-use wattle_checks::advice::{Warning, suggested_limit};
+use wattle_checks::advice::Warning;
 use wattle_checks::price::worst_case;
 use wattle_client::Client;
 use wattle_defaults::published;
@@ -298,7 +298,9 @@ fn quotes_and_advice_use_the_prices_of_the_delivery_interval() {
         Warning::of(&legs, &registry, genesis),
         Some(Warning::AboveRetail(p(450_000), p(440_000)))
     );
-    let suggested = [FIRST, DAY].map(|at| suggested_limit(PointId(2), at, &registry, genesis));
+    #[allow(deprecated)]
+    let suggested = [FIRST, DAY]
+        .map(|at| wattle_checks::advice::suggested_limit(PointId(2), at, &registry, genesis));
     assert_eq!(suggested, [None, Some(p(720_000 - 50_000))]);
 
     // 10 kWh at 0.50 plus 0.05 wheeling. A later change does not alter the reservation.

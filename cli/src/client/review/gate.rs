@@ -205,6 +205,19 @@ impl<'a> Gate<'a> {
         }
     }
 
+    /// The same, with a sentence that says what changed.
+    pub(crate) fn run_saying(
+        &self,
+        plan: Plan,
+        done: &str,
+        output: &mut Output<'_>,
+    ) -> Result<(), Failure> {
+        match self.sign(plan, output)? {
+            Some(last) => last.say(done, output),
+            None => super::print_unsigned(output),
+        }
+    }
+
     fn can_ask(&self) -> bool {
         !self.consent.yes && question::is_possible(self.park.settings)
     }

@@ -247,9 +247,10 @@ pub(crate) struct OfferArgs {
     /// The plant's metering point [default: your point]
     #[arg(long, value_name = "POINT")]
     pub(crate) plant: Option<u32>,
-    /// A buyer's point; repeatable. Weights, as in 3=60, fix the shares; otherwise they follow use
-    #[arg(long, value_name = "POINT[=WEIGHT]", value_parser = buyer, required = true)]
-    pub(crate) buyer: Vec<(u32, Option<u32>)>,
+    /// A buyer's name or point ID; repeatable. Weights, as in bakery=60, fix the shares; otherwise
+    /// they follow use
+    #[arg(long, value_name = "NAME|POINT[=WEIGHT]", value_parser = buyer, required = true)]
+    pub(crate) buyer: Vec<(String, Option<u32>)>,
     /// Fixed price, in CNY/kWh
     #[arg(long, value_parser = amount::price, group = "pricing")]
     pub(crate) price: Option<Price>,
@@ -272,10 +273,12 @@ pub(crate) struct OfferArgs {
     pub(crate) consent: Consent,
 }
 
-fn buyer(text: &str) -> Result<(u32, Option<u32>), String> {
-    let parsed = || match text.split_once('=') {
-        Some((point, weight)) => Some((point.parse().ok()?, Some(weight.parse().ok()?))),
-        None => Some((text.parse().ok()?, None)),
+fn buyer(text: &str) -> Result<(String, Option<u32>), String> {
+    let parsed = || match text.rsplit_once('=') {
+        Some((buyer, weight)) => Some((buyer.to_owned(), Some(weight.parse().ok()?))),
+        None => Some((text.to_owned(), None)),
     };
-    parsed().ok_or_else(|| tr!("expected a point ID with an optional weight, such as 3 or 3=60"))
+    parsed().ok_or_else(|| {
+        tr!("expected a name or point ID with an optional weight, such as bakery=60")
+    })
 }

@@ -3,6 +3,7 @@
 use std::io;
 
 use tr::tr;
+use wattle_client::api::Registry;
 use wattle_formats::keys::SigningKey;
 use wattle_formats::rejection::Rejection;
 use wattle_formats::supply::SupplyContract;
@@ -12,7 +13,6 @@ use wattle_market::settlement::supply::SupplyPrice;
 use wattle_office::plan::Plan;
 use wattle_office::plan::contract::{self, OfferRequest};
 use wattle_reports::contracts;
-use wattle_reports::labels::extent_text;
 
 use super::Context;
 use super::args::{ContractCommand, OfferArgs};
@@ -20,6 +20,7 @@ use crate::client::billing_rules::{reader, rules};
 use crate::client::failure::Failure;
 use crate::client::output::{Output, PageFormat};
 use crate::client::park::{Park, REGISTRAR_KEY, TENANT_KEY};
+use crate::client::participant;
 use crate::client::review;
 use crate::client::review::Gate;
 
@@ -38,7 +39,12 @@ pub(super) fn run(
             let offer = find(id, &key, park)?.ok_or(Rejection::UnknownSupply)?.offer;
             contracts::offer(&offer, registry, park.offset()).write_text(&mut io::stderr())?;
             let gate = Gate::with_key(context, consent, key).asking(tr!("Sign this contract?"));
-            gate.run(Plan::of([contract::accept(id)]), output)
+            let done = tr!(
+                "You accepted contract {}. To see when supply starts, run: wattle billing contract \
+                 list",
+                id
+            );
+            gate.run_saying(Plan::of([contract::accept(id)]), &done, output)
         }
         ContractCommand::End { id, point } => {
             let key = park.key(TENANT_KEY)?;
@@ -47,15 +53,14 @@ pub(super) fn run(
                 |id| id == offer.plant || offer.buyers.iter().any(|(buyer, _)| *buyer == id);
             let point = own_point((point, "--point"), &is_party, &key, context)?;
             park.submit_plain(&key, contract::end(id, point))?
-                .print(output)?;
+                .say(&tr!("You gave notice on contract {}.", id), output)?;
             let ended = contracts::list(find(id, &key, park)?.as_slice(), registry, park.offset());
             Ok(ended.write_text(&mut io::stderr())?)
         }
         ContractCommand::List(ref who) => {
             let (client, participant) = reader(who, park)?;
             let status = client.billing(participant)?.unwrap_or_default();
-            let mut document = contracts::list(&status.contracts, registry, park.offset());
-            document.notes([extent_text(&status.log)]);
+            let document = contracts::list(&status.contracts, registry, park.offset());
             output.document(&status.contracts, &document, PageFormat::Text)
         }
     }
@@ -81,11 +86,11 @@ fn offer(
         (from, until),
         args.price.map_or(share, SupplyPrice::Fixed),
     );
-    request.buyers = args
-        .buyer
-        .iter()
-        .map(|(point, weight)| (PointId(*point), *weight))
-        .collect();
+    for (buyer, weight) in &args.buyer {
+        request
+            .buyers
+            .push((buyer_point(buyer, from, registry)?, *weight));
+    }
     (request.notice_days, request.wheeling) = (args.notice_days, args.wheeling);
     let (offer, plan) = contract::propose(&request)?;
     contracts::offer(&offer, registry, park.offset()).write_text(&mut io::stderr())?;
@@ -93,7 +98,10 @@ fn offer(
     let Some(recorded) = gate.sign(plan, output)? else {
         return review::print_unsigned(output);
     };
-    recorded.print(output)?;
+    recorded.say(
+        &tr!("You offered contract {}.", recorded.outcome.leaf),
+        output,
+    )?;
     eprintln!(
         "{}",
         tr!(
@@ -108,6 +116,39 @@ fn offer(
         );
     }
     Ok(())
+}
+
+/// A number is a point ID. A name stands for that tenant's only point when supply starts.
+fn buyer_point(
+    text: &str,
+    from: DeliveryInterval,
+    registry: &Registry,
+) -> Result<PointId, Failure> {
+    if let Ok(id) = text.parse() {
+        return Ok(PointId(id));
+    }
+    let tenant = participant::find(registry, text)?;
+    let points = registry
+        .points
+        .iter()
+        .filter(|row| row.point.participant == tenant && row.until.is_none_or(|end| from < end));
+    match &points.map(|row| row.point.id).collect::<Vec<_>>()[..] {
+        [only] => Ok(*only),
+        [] => Err(Failure::usage(
+            tr!("{} has no metering point", text),
+            tr!("choose another buyer"),
+        )),
+        several => {
+            let flags: Vec<_> = several
+                .iter()
+                .map(|id| format!("--buyer {}", id.0))
+                .collect();
+            Err(Failure::usage(
+                tr!("{} has several metering points", text),
+                tr!("specify one of: {}", flags.join(", ")),
+            ))
+        }
+    }
 }
 
 fn find(id: u64, key: &SigningKey, park: &Park<'_>) -> Result<Option<SupplyContract>, Failure> {

@@ -205,14 +205,17 @@ pub(crate) enum TreasurerCommand {
         #[arg(long)]
         allow_unbilled: bool,
     },
-    /// Set a participant's credit limit for trading
+    /// Set credit limits, so that tenants can place orders without a deposit
     Credit {
         /// Participant's name or ID
-        #[arg(long, value_name = "NAME|ID")]
-        participant: String,
-        /// Credit limit, in CNY; 0 allows no overdraft
+        #[arg(long, value_name = "NAME|ID", required_unless_present = "all")]
+        participant: Option<String>,
+        /// Every current tenant who pays in arrears
+        #[arg(long, conflicts_with = "participant")]
+        all: bool,
+        /// Credit limit, in CNY; 0 allows no overdraft [default: enough for a billing cycle]
         #[arg(long, value_name = "CNY", value_parser = amount::money)]
-        limit: Money,
+        limit: Option<Money>,
         #[command(flatten)]
         consent: Consent,
     },

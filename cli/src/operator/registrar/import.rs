@@ -203,7 +203,16 @@ pub(super) fn run(
         let mut entries = report.entries.last().into_iter();
         entries.try_for_each(|entry| writeln!(writer, "{entry}"))
     })?;
-    report.check()
+    report.check()?;
+    let has_new_tenants = steps().any(|it| matches!(it.action, Action::RegisterParticipant(_)));
+    if has_new_tenants && registry.billing.is_some() && !args.dry_run {
+        let text = tr!(
+            "To let tenants place orders without a deposit, give each a credit limit for one \
+             billing cycle: wattle treasurer credit --all"
+        );
+        eprintln!("{}", tr!("note: {}", text));
+    }
+    Ok(())
 }
 
 /// The treasurer can repeat an import in order to enter its opening balances.

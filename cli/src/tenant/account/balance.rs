@@ -7,15 +7,14 @@ use wattle_checks::participant::Whose;
 use wattle_client::Client;
 use wattle_client::api::{Balance, Position, Registry};
 use wattle_formats::registration::ParticipantId;
-use wattle_reports::account::Customer;
 use wattle_reports::balance::AccountSummary;
 use wattle_reports::draft::calculated;
-use wattle_reports::labels::extent_text;
 use wattle_words::document::Block;
 use wattle_words::shown;
 use wattle_words::terminal::paragraph;
 use wattle_words::text::printable;
 
+use crate::client::accounts;
 use crate::client::failure::Failure;
 use crate::client::output::Output;
 use crate::client::park::{Park, WhoArgs};
@@ -53,7 +52,7 @@ pub(crate) fn run(
         if let Some(position) = &report.position {
             paragraph(writer, &calculated(position.calculated_ms, park.offset()))?;
         }
-        writeln!(writer, "{}", extent_text(&report.posted.log))
+        Ok(())
     })
 }
 
@@ -64,16 +63,10 @@ impl AccountReport {
         client: &Client,
         participant: ParticipantId,
     ) -> Result<AccountReport, Failure> {
-        let position = client.position(participant)?;
-        let customer = Customer::new(
-            client.invoices(participant)?,
-            registry,
-            (park.today(), park.offset()),
-        );
-        let posted = client.balance(participant)?;
-        let unbilled = position.map(|it| it.unbilled).unwrap_or_default();
+        let (account, position, posted) =
+            accounts::summary(client, participant, park.office(registry))?;
         Ok(AccountReport {
-            account: AccountSummary::new(&customer, &posted, unbilled, park.today()),
+            account,
             stale_ms: client.stale_ms(),
             position: position.map(|it| it.with_balance(posted.balance)),
             posted,

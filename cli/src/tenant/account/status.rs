@@ -4,15 +4,17 @@ use std::path::PathBuf;
 
 use serde::Serialize;
 use tr::tr;
-use wattle_checks::advice::suggested_limit;
 use wattle_checks::participant::Whose;
 use wattle_checks::price::{self, grid_price};
-use wattle_client::api::{ClearedInterval, RegisteredPoint, Registry};
+use wattle_client::api::{ClearedInterval, RegisteredPoint, Registry, Trade};
 use wattle_formats::keys::{PublicKey, SigningKey};
+use wattle_formats::limits::ORDER_HORIZON_INTERVALS;
 use wattle_formats::registration::{ParticipantId, Role};
+use wattle_formats::supply::SupplyContract;
 use wattle_market::exposure::energy_per_interval;
 use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_market::units::Price;
+use wattle_reports::contracts::awaited_buyers;
 use wattle_reports::labels::role_name;
 use wattle_words::shown;
 use wattle_words::table::Table;
@@ -26,8 +28,12 @@ use crate::client::park::{
 };
 use crate::client::secret;
 use crate::client::settings::Settings;
+use crate::client::trade_table;
 
-/// All that is told.
+/// The number of fills that the summary lists.
+const FILLS_MAX: usize = 4;
+
+/// The summary.
 #[derive(Debug, Serialize)]
 struct Overview {
     park: String,
@@ -45,6 +51,12 @@ struct Overview {
     last_price: Option<ClearedInterval>,
     balance: Option<AccountReport>,
     open_orders: usize,
+    /// The expected pool price of the next interval.
+    expected_pool_price: Option<Price>,
+    /// The latest fills for delivery since yesterday.
+    recent_fills: Vec<Trade>,
+    /// The solar contracts that wait for this tenant's acceptance.
+    waiting_offers: Vec<SupplyContract>,
     /// Signed events without outcome.
     waiting: usize,
 }
@@ -123,14 +135,26 @@ fn gathered(
     let cleared = park.client.prices(day, next)?.intervals;
     let public = key.as_ref().map(SigningKey::public);
     let (mut balance, mut open_orders) = (None, 0);
+    let (mut recent_fills, mut waiting_offers) = (Vec::new(), Vec::new());
     if let (Some(key), Some(whose)) = (key, whose) {
         let client = park.private_client(key)?;
         balance = Some(AccountReport::fetch(park, registry, &client, whose)?);
         open_orders = client.orders(whose)?.orders.len();
+        recent_fills = client
+            .trades(whose, day, next.plus(ORDER_HORIZON_INTERVALS))?
+            .trades;
+        recent_fills.drain(..recent_fills.len().saturating_sub(FILLS_MAX));
+        waiting_offers = client.billing(Some(whose))?.unwrap_or_default().contracts;
     }
     let own = registry.points.iter();
     let own = own.filter(|known| Some(known.point.participant) == whose);
+    waiting_offers.retain(|contract| {
+        awaited_buyers(contract, next).any(|id| own.clone().any(|it| it.point.id == id))
+    });
     Ok(Overview {
+        expected_pool_price: price::pool_forecast(next, registry, &park.genesis),
+        recent_fills,
+        waiting_offers,
         park: park.genesis.body().name.clone(),
         park_display_name: registry.display_name.clone(),
         park_time_ms: park.status.park_time_ms,
@@ -172,6 +196,18 @@ fn text(overview: &Overview, registry: &Registry, park: &Park<'_>) -> String {
         lines.push(tr!("Orders       1 open: wattle orders"
             | "Orders       {n} open: wattle orders" % overview.open_orders));
     }
+    for contract in &overview.waiting_offers {
+        let plant = registry
+            .points
+            .iter()
+            .find(|it| it.point.id == contract.offer.plant);
+        let seller = plant.and_then(|it| park.office(registry).name(it.point.participant));
+        lines.push(tr!(
+            "Solar offer  from {0}: wattle billing contract accept {1}",
+            printable(seller.unwrap_or_default()),
+            contract.id
+        ));
+    }
     if overview.waiting > 0 {
         lines.push(tr!(
             "Pending      1 unconfirmed submission: wattle outbox resend"
@@ -180,13 +216,17 @@ fn text(overview: &Overview, registry: &Registry, park: &Park<'_>) -> String {
         ));
     }
     lines.push(String::new());
+    if !overview.recent_fills.is_empty() {
+        lines.push(tr!("Recent fills (all of them: wattle trades)"));
+        lines.push(rendered(&trade_table::table(park, &overview.recent_fills)));
+    }
     if let Some(balance) = &overview.balance {
         let mut bytes = Vec::new();
         // Writing to memory does not fail.
         let _ = balance.write(&mut bytes);
         lines.push(String::from_utf8_lossy(&bytes).into_owned());
     }
-    lines.extend(next_steps(overview, registry, park));
+    lines.extend(next_steps(overview));
     lines.join("\n")
 }
 
@@ -221,6 +261,10 @@ fn points(overview: &Overview, registry: &Registry, park: &Park<'_>) -> String {
             },
         ]);
     }
+    rendered(&table)
+}
+
+fn rendered(table: &Table) -> String {
     let mut bytes = Vec::new();
     // Writing to memory does not fail.
     let _ = table.write(&mut bytes, "");
@@ -235,6 +279,11 @@ fn market(overview: &Overview, registry: &Registry, park: &Park<'_>) -> Vec<Stri
         park.interval_text(next),
         closes
     )];
+    lines.extend(
+        overview
+            .expected_pool_price
+            .map(|it| tr!("Pool price   {} expected", shown::unit_price(it))),
+    );
     if price::spot_at(registry, next).is_some() {
         lines.push(tr!(
             "Note         Grid prices are estimates until the spot price is published \
@@ -257,47 +306,17 @@ fn last_price(overview: &Overview) -> Option<(&ClearedInterval, Price)> {
 }
 
 /// What to type next, by who one is.
-fn next_steps(overview: &Overview, registry: &Registry, park: &Park<'_>) -> Vec<String> {
+fn next_steps(overview: &Overview) -> Vec<String> {
     match (&overview.role, &overview.key) {
         (_, None) => vec![tr!("next: wattle key new")],
         (None, Some(key)) => vec![tr!(
             "next: send this public key to your park's registrar: {}",
             key
         )],
-        (Some(Role::Tenant(_) | Role::Delegate(_)), _) => {
-            let Some(known) = overview.points.first() else {
-                return vec![tr!(
-                    "next: ask your park's registrar to register a metering point for you"
-                )];
-            };
-            let next = overview.next_interval;
-            let look = tr!("See also     wattle usage, wattle bill, wattle pool show, wattle book");
-            if overview
-                .balance
-                .as_ref()
-                .is_some_and(|it| it.account.available == 0)
-            {
-                return vec![look];
-            }
-            let Some(limit) = suggested_limit(known.point.id, next, registry, &park.genesis) else {
-                return vec![look];
-            };
-            let (day, time) = wattle_words::moment::day_and_time(next, park.offset());
-            let now = DeliveryInterval::containing(overview.park_time_ms);
-            // A time alone is one of today.
-            let time = match day == wattle_words::moment::day_and_time(now, park.offset()).0 {
-                true => time,
-                false => format!("{day}T{time}"),
-            };
-            let mut buy = format!(
-                "wattle buy 1kWh --at {time} --price {}",
-                shown::price(limit)
-            );
-            if overview.points.len() > 1 {
-                buy += &format!(" --point {}", known.point.id.0);
-            }
-            vec![tr!("Buy          {}", buy), look]
-        }
+        (Some(Role::Tenant(_) | Role::Delegate(_)), _) => vec![match overview.points.is_empty() {
+            true => tr!("next: ask your park's registrar to register a metering point for you"),
+            false => tr!("See also     wattle usage, wattle bill, wattle pool show, wattle book"),
+        }],
         (Some(Role::Registrar), _) => vec![tr!("next: wattle park list, wattle doctor")],
         (Some(Role::Treasurer), _) => vec![tr!("next: wattle treasurer --help")],
         (Some(Role::Regulator), _) => vec![tr!("next: wattle log export --out DIR")],

@@ -4,6 +4,7 @@ use tr::tr;
 use wattle_agent::controller::{History, history_start, month_start};
 use wattle_agent::limits::HORIZON;
 use wattle_agent::prelude::*;
+use wattle_checks::price::pool_forecast;
 use wattle_client::api::{Extent, MeasuredInterval, SettledLine};
 use wattle_formats::registration::{CarbonFactor, RuleSet, TariffId};
 use wattle_market::interval::Timestamp;
@@ -43,6 +44,8 @@ pub(super) struct Past {
     pub(super) speed: u64,
     /// The next interval that orders reach.
     pub(super) next_open: DeliveryInterval,
+    /// Its expected pool price.
+    pub(super) pool_price: Option<Price>,
     /// The wheeling charge of each interval in the planning horizon.
     pub(super) wheeling: Map<DeliveryInterval, Price>,
     /// What a kilowatt-hour from the grid emits.
@@ -155,6 +158,7 @@ impl Past {
             park_time: park.status.park_time_ms,
             speed: park.status.speed(),
             next_open: park.status.next_open(),
+            pool_price: pool_forecast(park.status.next_open(), &registry, &park.genesis),
             wheeling: wheeling.collect(),
             demand_charge: demand.map(|price| Money(price * 1_000)),
             contract_w: shared.and_then(|capacity| capacity.contract(point, now)),
@@ -278,6 +282,7 @@ impl Past {
             park_time: now.start(),
             speed: 1,
             next_open: now.plus(1),
+            pool_price: None,
             wheeling: horizon(now).map(|at| (at, Price(50_000))).collect(),
             factor: CarbonFactor {
                 name: String::new(),

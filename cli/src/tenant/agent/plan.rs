@@ -9,7 +9,6 @@ use tr::tr;
 use wattle_agent::controller::Controller;
 use wattle_agent::prelude::*;
 use wattle_client::api::Extent;
-use wattle_reports::labels::extent_text;
 use wattle_words::document::{Block, Document};
 use wattle_words::shown;
 use wattle_words::table::Table;
@@ -240,8 +239,7 @@ fn write(
         paragraph(writer, &trouble.to_string())?;
     }
     paragraph(writer, &expected(&report.plan))?;
-    paragraph(writer, &report.peak.text(report.site))?;
-    writeln!(writer, "{}", extent_text(&report.log))
+    paragraph(writer, &report.peak.text(report.site))
 }
 
 /// What the battery holds, as a line over the two days.
@@ -273,6 +271,5 @@ fn html(writer: &mut dyn Write, report: &Report<'_>, offset: i16) -> io::Result<
     document.notes([tr!("State of charge, 0 to {} kWh", capacity)]);
     document.table(table(&report.plan, offset));
     document.notes(report.runs.iter().map(|run| run.text(offset)));
-    document.notes([extent_text(&report.log)]);
     document.write_html(writer)
 }

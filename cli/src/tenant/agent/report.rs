@@ -7,7 +7,6 @@ use wattle_agent::savings::Saving;
 use wattle_efficiency::date::Date;
 use wattle_efficiency::report::EfficiencyReport;
 use wattle_formats::registration::CarbonFactor;
-use wattle_reports::labels::extent_text;
 use wattle_words::document::{Block, Document};
 use wattle_words::shown;
 
@@ -111,7 +110,6 @@ pub(super) fn report(
     };
     let mut document = document(&report, past.offset);
     document.notes(months::partial_text(&last.site, &past.days, [from, until]));
-    document.notes([extent_text(&report.log)]);
     output.document(&report, &document, args.format)
 }
 

@@ -258,8 +258,9 @@ impl Wanted {
             shown::short_kwh(energy.into()),
             shown::amount(Money(self.cents * CENT))
         );
-        eprintln!("{text}: {}", recorded.staged_text());
-        recorded.check()
+        recorded.check().map_err(|it| it.about(&text))?;
+        eprintln!("{}", tr!("Placed: {}", text));
+        Ok(())
     }
 }
 

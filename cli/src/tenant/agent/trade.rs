@@ -26,6 +26,7 @@ pub(super) fn next_order(past: &Past, load: &Forecast, sun: Option<&Forecast>) -
     let rate = past.prices.at(past.next_open)?;
     let wheeling = *past.wheeling.get(&past.next_open)?;
     Order::of(past.next_open, (load, sun?), rate, wheeling)?
+        .at_pool_price(past.pool_price)
         .uncontracted(past.point, &past.supplies)
 }
 
@@ -55,6 +56,7 @@ pub(super) fn place(
         Side::Sell => tr!("offer of {0} kWh at {1} for {2}", energy, limit, at),
         Side::Buy => tr!("bid for {0} kWh at {1} for {2}", energy, limit, at),
     };
-    eprintln!("{what}: {}", recorded.staged_text());
-    recorded.check()
+    recorded.check().map_err(|it| it.about(&what))?;
+    eprintln!("{}", tr!("Placed: {}", what));
+    Ok(())
 }

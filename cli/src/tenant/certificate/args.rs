@@ -117,10 +117,6 @@ pub(crate) struct CertificateListArgs {
     pub(crate) who: WhoArgs,
     #[command(flatten)]
     pub(crate) period: PeriodArgs,
-
-    /// Calendar month in park time, instead of --from and --to
-    #[arg(long, value_name = "YYYY-MM", conflicts_with_all = ["from", "to"])]
-    pub(crate) month: Option<Month>,
 }
 
 /// `wattle certificate match`.

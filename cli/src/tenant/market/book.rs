@@ -3,7 +3,6 @@
 use clap::Args as ClapArgs;
 use tr::tr;
 use wattle_formats::registration::MarketMode;
-use wattle_reports::labels::extent_text;
 use wattle_words::shown;
 use wattle_words::table::Table;
 
@@ -17,7 +16,7 @@ use crate::client::time_argument::Moment;
 #[derive(Debug, ClapArgs)]
 pub(crate) struct BookArgs {
     /// Delivery interval [default: the next interval to close]
-    #[arg(long, value_name = "TIME")]
+    #[arg(long, visible_alias = "at", value_name = "TIME")]
     pub(crate) interval: Option<Moment>,
 }
 
@@ -67,7 +66,6 @@ pub(crate) fn run(
             );
             writeln!(writer, "{text}")?;
         }
-        table.write(writer, &tr!("no open orders"))?;
-        writeln!(writer, "{}", extent_text(&book.log))
+        table.write(writer, &tr!("no open orders"))
     })
 }

@@ -2,7 +2,6 @@
 
 use tr::tr;
 use wattle_formats::derived::AveragePrice;
-use wattle_reports::labels::extent_text;
 use wattle_words::moment::day_and_time;
 use wattle_words::shown;
 use wattle_words::table::Table;
@@ -50,7 +49,6 @@ pub(crate) fn run(
              rules activate price-index). Each day is then priced once its last interval is \
              settled."
         );
-        table.write(writer, &nothing)?;
-        writeln!(writer, "{}", extent_text(&index.log))
+        table.write(writer, &nothing)
     })
 }

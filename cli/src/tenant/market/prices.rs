@@ -1,15 +1,28 @@
 //! `wattle prices`: what cleared.
 
+use serde::Serialize;
 use tr::tr;
 use wattle_client::api::{ClearedInterval, Prices};
-use wattle_reports::labels::extent_text;
+use wattle_reports::labels::unposted_text;
 use wattle_words::shown;
 use wattle_words::table::Table;
+use wattle_words::terminal::paragraph;
 
+use crate::client::accounts::await_draft;
 use crate::client::failure::Failure;
 use crate::client::output::Output;
-use crate::client::park::{Park, PeriodArgs, parts};
+use crate::client::park::{Park, PeriodArgs, TENANT_KEY, parts};
+use crate::client::records::if_available;
 use crate::client::settings::Settings;
+
+#[derive(Serialize)]
+struct Report<'a> {
+    #[serde(flatten)]
+    posted: &'a Prices,
+    /// The intervals whose pool differs with all readings so far.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    current: Vec<&'a ClearedInterval>,
+}
 
 pub(crate) fn run(
     args: &PeriodArgs,
@@ -17,23 +30,50 @@ pub(crate) fn run(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
-    let prices = parts(
-        park.period(args)?,
-        |from, to| park.client.prices(from, to),
-        |all, mut more| {
-            all.intervals.append(&mut more.intervals);
-            all.log = more.log;
-        },
+    let period = park.period(args)?;
+    // Without a key, the node's latest draft has to do.
+    if let Ok(Some(key)) = park.key_unasked(&settings.key_path(TENANT_KEY)?) {
+        if_available(await_draft(&park.private_client(key)?, None, period.1))?;
+    }
+    let join = |all: &mut Prices, more: Prices| {
+        all.intervals.extend(more.intervals);
+        all.log = more.log;
+    };
+    let current = parts(
+        period,
+        |from, to| park.client.current_prices(from, to),
+        join,
     )?;
-    let table = table(&prices, &park);
-    output.print(&prices, |writer| {
+    let posted = parts(period, |from, to| park.client.prices(from, to), join)?;
+    let is_unposted = |one: &ClearedInterval| {
+        let index = posted
+            .intervals
+            .binary_search_by_key(&one.interval, |it| it.interval);
+        one.settled && !index.is_ok_and(|index| posted.intervals[index] == *one)
+    };
+    let report = Report {
+        posted: &posted,
+        current: current
+            .intervals
+            .iter()
+            .filter(|it| is_unposted(it))
+            .collect(),
+    };
+    output.print(&report, |writer| {
         let nothing = tr!("no clearing prices in this period; choose another with --from and --to");
-        table.write(writer, &nothing)?;
-        writeln!(writer, "{}", extent_text(&prices.log))
+        table(&current, is_unposted, &park).write(writer, &nothing)?;
+        match report.current.is_empty() {
+            true => Ok(()),
+            false => paragraph(writer, &unposted_text()),
+        }
     })
 }
 
-fn table(prices: &Prices, park: &Park<'_>) -> Table {
+fn table(
+    prices: &Prices,
+    is_unposted: impl Fn(&ClearedInterval) -> bool,
+    park: &Park<'_>,
+) -> Table {
     // Most parks hold no joint auctions, and need no columns for them.
     let is_joint = prices.intervals.iter().any(|one| one.joint.is_some());
     let mut header = vec![
@@ -54,7 +94,7 @@ fn table(prices: &Prices, park: &Park<'_>) -> Table {
     let row = |cleared: &ClearedInterval| {
         let pool = cleared.settled.then_some(cleared.pool_volume);
         let mut row = vec![
-            park.interval_text(cleared.interval),
+            park.interval_text(cleared.interval) + if is_unposted(cleared) { "*" } else { "" },
             or_dash(cleared.price.map(shown::price)),
             shown::kwh(cleared.volume.0.into()),
             cleared.bids.to_string(),

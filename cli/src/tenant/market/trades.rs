@@ -1,7 +1,6 @@
 //! `wattle trades`: a tenant's filled orders.
 
 use tr::tr;
-use wattle_reports::labels::extent_text;
 
 use crate::client::failure::Failure;
 use crate::client::output::Output;
@@ -31,7 +30,6 @@ pub(crate) fn run(
             "No trades in this period; choose another with --from and --to. For surplus pool \
              results, run: wattle statement"
         );
-        table.write(writer, &nothing)?;
-        writeln!(writer, "{}", extent_text(&trades.log))
+        table.write(writer, &nothing)
     })
 }

@@ -37,7 +37,7 @@ pub(crate) enum SideArg {
 pub(crate) struct PlaceArgs {
     /// Interval start, in park time or with a UTC offset: 12:00, 'tomorrow 12:00' or
     /// 2026-11-24T10:00
-    #[arg(long, value_name = "TIME")]
+    #[arg(long, visible_alias = "at", value_name = "TIME")]
     pub(crate) interval: Moment,
 
     /// Repeat the order for this many consecutive intervals
@@ -77,7 +77,7 @@ pub(crate) struct TradeArgs {
     /// Delivery time in park time: 11:00 for one interval, or a range within one day, such as
     /// 11:00-14:00, 'tomorrow 11:00-14:00' or 2026-11-24T11:00-14:00 [default: the next open
     /// interval]
-    #[arg(long, value_name = "WHEN")]
+    #[arg(long, alias = "interval", value_name = "WHEN")]
     pub(crate) at: Option<TimeRange>,
 
     /// Order ENERGY in each interval instead of splitting it
@@ -120,8 +120,16 @@ pub(crate) struct OrderOptions {
 #[derive(Debug, ClapArgs)]
 pub(crate) struct CancelArgs {
     /// Short IDs from `wattle orders`, such as 7-0, or full IDs
-    #[arg(value_name = "ORDER", required = true)]
+    #[arg(value_name = "ORDER", required_unless_present = "all",
+        conflicts_with_all = ["all", "point", "interval"])]
     pub(crate) orders: Vec<OrderName>,
+
+    /// Cancel all open orders that can still be cancelled
+    #[arg(long)]
+    pub(crate) all: bool,
+
+    #[command(flatten)]
+    pub(crate) filter: CancelAllArgs,
 }
 
 /// `wattle order change`.
@@ -154,7 +162,7 @@ pub(crate) struct CancelAllArgs {
     pub(crate) point: Option<u32>,
 
     /// Cancel only orders for the interval that starts at this time
-    #[arg(long, value_name = "TIME")]
+    #[arg(long, visible_alias = "at", value_name = "TIME")]
     pub(crate) interval: Option<Moment>,
 }
 

@@ -5,6 +5,7 @@ use wattle_formats::event::OrderChange;
 use wattle_market::point::PointId;
 use wattle_office::plan::order as planner;
 use wattle_office::plan::order::Trader;
+use wattle_words::shown;
 
 use super::args::{CancelAllArgs, ChangeArgs};
 use super::{not_open, now, open_orders};
@@ -50,7 +51,14 @@ pub(super) fn change(
         trader,
         park.office(&registry),
     );
-    Gate::with_key((park, &registry), Consent::new(args.yes, false), key).run(plan, output)
+    let done = tr!(
+        "Order {0} is now for {1} at {2}.",
+        args.order,
+        shown::energy(quantity),
+        shown::unit_price(limit)
+    );
+    Gate::with_key((park, &registry), Consent::new(args.yes, false), key)
+        .run_saying(plan, &done, output)
 }
 
 /// All open orders that are not firm, of one point or interval where it is named.
@@ -74,14 +82,13 @@ pub(super) fn cancel_all(
         Ok(meant.count())
     };
     let before = count()?;
-    park.submit_plain(&key, planner::cancel_all(point, interval))?
-        .print(output)?;
+    let recorded = park.submit_plain(&key, planner::cancel_all(point, interval))?;
     let stay = count()?;
     let taken = before.saturating_sub(stay);
-    eprintln!(
-        "{}",
-        tr!("1 order cancelled" | "{n} orders cancelled" % taken)
-    );
+    recorded.say(
+        &tr!("1 order cancelled" | "{n} orders cancelled" % taken),
+        output,
+    )?;
     if stay > 0 {
         eprintln!(
             "{}",

@@ -49,11 +49,11 @@ pub(crate) struct PoolSetArgs {
     #[arg(long, group = "part")]
     pub(crate) leave: bool,
 
-    /// Minimum selling price, in CNY/kWh; you never receive less than grid feed-in would pay
+    /// Minimum selling price, in CNY/kWh; a limit excludes trades, but never moves the price
     #[arg(long, value_name = "PRICE", value_parser = amount::price, default_value = "0")]
     pub(crate) ask_limit: Price,
 
-    /// Maximum buying price, in CNY/kWh [default: any price that is cheaper than the grid]
+    /// Maximum buying price with wheeling, in CNY/kWh [default: any price below the retail price]
     #[arg(long, value_name = "PRICE", value_parser = amount::price)]
     pub(crate) bid_limit: Option<Price>,
     #[command(flatten)]

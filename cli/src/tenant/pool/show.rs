@@ -6,7 +6,6 @@ use wattle_client::api::{Extent, RegisteredPoint};
 use wattle_formats::event::ScheduleEntry;
 use wattle_market::point::PointId;
 use wattle_market::units::Price;
-use wattle_reports::labels::extent_text;
 use wattle_reports::schedule::period_text;
 use wattle_words::shown;
 use wattle_words::table::Table;
@@ -78,8 +77,7 @@ pub(crate) fn run(
         eprintln!("{warning}");
     }
     output.print(&all, |writer| {
-        table(&all).write(writer, &tr!("this account has no metering point"))?;
-        writeln!(writer, "{}", extent_text(&all.log))
+        table(&all).write(writer, &tr!("this account has no metering point"))
     })
 }
 

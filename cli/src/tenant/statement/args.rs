@@ -7,7 +7,7 @@ use clap::{Args as ClapArgs, Subcommand};
 use crate::client::export::ExportArgs;
 use crate::client::output::ReportFormat;
 use crate::client::park::RangeArgs;
-use crate::client::time_argument::{Moment, Month};
+use crate::client::time_argument::Moment;
 
 /// `wattle statement`.
 #[derive(Debug, ClapArgs)]
@@ -18,10 +18,6 @@ pub(crate) struct StatementArgs {
 
     #[command(flatten)]
     pub(crate) range: RangeArgs,
-
-    /// Calendar month in park time, instead of --from and --to
-    #[arg(long, value_name = "YYYY-MM", conflicts_with_all = ["from", "to"])]
-    pub(crate) month: Option<Month>,
 
     /// Output format; CSV has one row per point and interval
     #[arg(long, value_enum, default_value_t = ReportFormat::Text)]
@@ -70,7 +66,7 @@ pub(crate) struct ExplainArgs {
     pub(crate) point: Option<u32>,
 
     /// Interval start, in park time or with a UTC offset, such as 2026-11-24T10:00
-    #[arg(long, value_name = "TIME")]
+    #[arg(long, visible_alias = "at", value_name = "TIME")]
     pub(crate) interval: Moment,
 }
 

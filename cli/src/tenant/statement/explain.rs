@@ -572,14 +572,14 @@ impl Page<'_, '_> {
             Some(gain) if gain.0 < 0 => paragraph(
                 self.writer,
                 &tr!(
-                    "  Using only the grid would have saved {}. Forward trades are binding even \
+                    "  This is {} worse than grid prices. Forward trades are binding even \
                      if actual consumption or generation differs.",
                     money(-gain.0)
                 ),
             ),
             Some(gain) => paragraph(
                 self.writer,
-                &tr!("  Trading in the park saved {gain}.", gain = money(gain.0)),
+                &tr!("  Gain over grid prices: {gain}.", gain = money(gain.0)),
             ),
             None => Ok(()),
         }

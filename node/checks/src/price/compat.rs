@@ -1,8 +1,9 @@
-//! Deprecated collateral prices, kept for programs written against earlier releases.
+//! Deprecated prices, kept for programs written against earlier releases.
 
 use wattle_client::api::Registry;
 use wattle_formats::genesis::Genesis;
 use wattle_market::interval::DeliveryInterval;
+use wattle_market::point::PointId;
 use wattle_market::units::Price;
 
 /// What a kilowatt-hour costs at most that was sold and is not delivered, and what one that was
@@ -15,4 +16,14 @@ pub fn cover_prices(
 ) -> (Price, Price) {
     let prices = registry.price_schedule(genesis).collateral(interval);
     (prices.shortfall, prices.surcharge)
+}
+
+/// The expected pool price, if the point has a retail price.
+#[deprecated(note = "use `pool_forecast`; the price is the same for every point")]
+pub fn expected_pool_price(
+    point: PointId,
+    interval: DeliveryInterval,
+    park @ (registry, genesis): (&Registry, &Genesis),
+) -> Option<Price> {
+    super::grid_price(point, interval, park).and(super::pool_forecast(interval, registry, genesis))
 }

@@ -76,6 +76,46 @@ pub struct Day {
     /// The figures that notes have made unknown. Their values here omit those notes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub withheld: Option<Withheld>,
+    /// The retail value of the energy that was bought within the park.
+    #[serde(default)]
+    pub displaced: Money,
+    /// Energy that was sold but not delivered, and that the pool did not replace.
+    #[serde(default)]
+    pub shortfall: WattHours,
+    /// How trading changes the rest of the bill. Older nodes omit it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub trading: Option<TradingEffects>,
+}
+
+/// How trading changes a bill beyond the energy cost. If no flag is set, the bill without trading
+/// would be higher by `credit` − `grid_alone` + `avoided_uplift`.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct TradingEffects {
+    /// The loss uplift that purchases within the park avoided.
+    pub avoided_uplift: Money,
+    /// Whether a part of the change in the loss uplift is unknown.
+    pub omits_uplift: bool,
+    /// Whether a resale cap applies, whose refunds depend on the neighbors' trades.
+    pub omits_cap_refund: bool,
+    /// Whether tiers or a power factor adjustment apply, which depend on the month's grid energy.
+    pub omits_surcharges: bool,
+    /// Whether exports may bear a valley deduction, which depends on the neighbors' trades.
+    pub omits_valley_deduction: bool,
+    /// Whether true-ups or notes have changed the energy since it was traded.
+    pub omits_corrections: bool,
+}
+
+impl TradingEffects {
+    fn add(&mut self, other: TradingEffects) {
+        self.avoided_uplift.0 = self.avoided_uplift.0.saturating_add(other.avoided_uplift.0);
+        self.omits_uplift |= other.omits_uplift;
+        self.omits_cap_refund |= other.omits_cap_refund;
+        self.omits_surcharges |= other.omits_surcharges;
+        self.omits_valley_deduction |= other.omits_valley_deduction;
+        self.omits_corrections |= other.omits_corrections;
+    }
 }
 
 /// Daily battery savings against the same load and generation without a battery, at grid prices.
@@ -114,7 +154,13 @@ impl Day {
     /// Sums some lines of a statement.
     pub fn of_lines(first: DeliveryInterval, lines: &[SettledLine]) -> Day {
         let runs = || lines.iter().filter_map(SettledLine::last);
+        let displaced = lines.iter().filter_map(|it| {
+            Some(i128::from(it.last()?.line.wheeled().0) * i128::from(it.retail.0))
+        });
+        let shortfall = runs().map(|run| i128::from(run.line.unmatched.short.0));
         Day {
+            displaced: Money(narrow(displaced.sum())),
+            shortfall: WattHours(narrow(shortfall.sum())),
             estimated: runs().filter(|run| !run.substituted.is_empty()).count() as u32,
             ..Day::of_energy(first, &runs().map(|run| Energy::of(&run.line)).sum())
         }
@@ -210,6 +256,7 @@ impl<'a> std::iter::Sum<&'a Day> for Day {
                 (&mut sum.given, day.given),
                 (&mut sum.stored, day.stored),
                 (&mut sum.restated, day.restated),
+                (&mut sum.shortfall, day.shortfall),
             ];
             for (sum, part) in pairs {
                 sum.0 = sum.0.saturating_add(part.0);
@@ -220,6 +267,10 @@ impl<'a> std::iter::Sum<&'a Day> for Day {
             if let Some(gain) = day.order_gain {
                 let sum = sum.order_gain.get_or_insert_default();
                 sum.0 = sum.0.saturating_add(gain.0);
+            }
+            sum.displaced.0 = sum.displaced.0.saturating_add(day.displaced.0);
+            if let Some(effects) = day.trading {
+                sum.trading.get_or_insert_default().add(effects);
             }
             sum.withheld = sum.withheld.max(day.withheld);
             sum

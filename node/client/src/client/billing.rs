@@ -6,12 +6,13 @@ use serde::de::DeserializeOwned;
 use wattle_formats::books::Reconciliation;
 use wattle_formats::hash::Hash;
 use wattle_formats::registration::ParticipantId;
+use wattle_market::interval::DeliveryInterval;
 use wattle_market::interval::LocalMonth;
 
 use super::{Client, ClientError, PAUSE};
 use crate::api::{
-    BillingStatus, Corrections, Draft, DraftResponse, MonthsReport, Position,
-    ReconciliationResponse,
+    BillingStatus, Corrections, Draft, DraftResponse, MonthsReport, Position, Prices,
+    ReconciliationResponse, Statement,
 };
 
 impl Client {
@@ -67,6 +68,37 @@ impl Client {
     /// Closed months as billed and, for an administrative key, restated.
     pub fn months_report(&self) -> Result<MonthsReport, ClientError> {
         self.private("/v1/months")
+    }
+
+    /// A statement whose open months include the node's latest draft. [`Client::draft`] waits until
+    /// that is current. An older node returns only what is posted.
+    pub fn current_statement(
+        &self,
+        of: ParticipantId,
+        from: DeliveryInterval,
+        to: DeliveryInterval,
+    ) -> Result<Statement, ClientError> {
+        match self.private(&(super::ranged("statement", of, from, to) + "&draft=true")) {
+            Err(ClientError::Problem(problem)) if problem.status == 400 => {
+                self.statement(of, from, to)
+            }
+            result => result,
+        }
+    }
+
+    /// The same for clearing results, which need no credentials.
+    pub fn current_prices(
+        &self,
+        from: DeliveryInterval,
+        to: DeliveryInterval,
+    ) -> Result<Prices, ClientError> {
+        match self.json(&format!(
+            "/v1/prices?from={}&to={}&draft=true",
+            from.0, to.0
+        )) {
+            Err(ClientError::Problem(problem)) if problem.status == 400 => self.prices(from, to),
+            result => result,
+        }
     }
 
     /// Waits for a month's reconciliation, which needs an administrative key. `None` if the month

@@ -6,6 +6,7 @@ use wattle_reports::account::Customer;
 use wattle_reports::accounting::{Journal, Settings};
 use wattle_reports::invoice::{Bill, Provisional};
 use wattle_reports::markup::Markup;
+use wattle_reports::trading::needs_intervals;
 
 use crate::{Park, documents};
 
@@ -43,9 +44,12 @@ impl<'a> BillSource<'a> {
     }
 
     /// Whether it needs the month's settled intervals, because an invoice under the old rules has
-    /// no quantities.
+    /// no quantities, or in order to calculate what trading saved.
     pub fn needs_lines(&self) -> bool {
-        self.invoice.billing.is_none()
+        self.invoice
+            .billing
+            .as_ref()
+            .is_none_or(|it| self.draft.is_none() && needs_intervals(&it.bill))
     }
 
     /// Builds the bill. `None` if its items do not add up to its total.

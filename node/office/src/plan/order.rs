@@ -5,7 +5,7 @@ use wattle_formats::rejection::Rejection;
 use wattle_market::collateral::bundle_collateral;
 
 use wattle_checks::order::{self, Now, Refused};
-use wattle_checks::price::{expected_pool_price, grid_price, worst_case};
+use wattle_checks::price::{grid_price, pool_forecast, worst_case};
 use wattle_client::api::OpenOrder;
 use wattle_formats::event::{Action, OrderChange, OrderId, OrderItem, OrderWithMinimum};
 use wattle_formats::registration::{ParticipantId, RuleSet};
@@ -68,32 +68,82 @@ pub fn submit(
     if let Some(text) = pool_price_text(items, park) {
         plan.show(tr!("Expected pool price"), text);
     }
+    if let Some(text) = no_fill_text(items, park) {
+        plan.show(tr!("Unlikely to fill"), text);
+    }
     plan.actions.push(placement(items, execution));
     plan
 }
 
-/// The limit at which an order is expected to do no worse than the pool: the pool price, or the
-/// grid's price in an interval in which the pool cannot trade.
+/// The expected pool price, or the point's own alternative at the grid if that is better.
 pub fn suggested_limit(
     point: PointId,
     at: DeliveryInterval,
     side: Side,
     park: Park<'_>,
 ) -> Option<Price> {
-    let prices = (park.registry, park.genesis);
-    expected_pool_price(point, at, prices).or_else(|| {
-        let terms = park.registry.price_schedule(park.genesis).terms(at);
-        Some(match side {
-            Side::Buy => Price((grid_price(point, at, prices)?.0 - terms.wheeling.0).max(0)),
-            Side::Sell => terms.feed_in,
-        })
-    })
+    let alternative = grid_alternative(point, at, side, park)?;
+    let expected = pool_forecast(at, park.registry, park.genesis).unwrap_or(alternative);
+    let bounds = park.registry.bounds;
+    let expected = bounds.map_or(expected, |it| expected.max(it.floor).min(it.cap));
+    let limit = match side {
+        Side::Buy => expected.min(alternative),
+        Side::Sell => expected.max(alternative),
+    };
+    Some(limit.max(Price::ZERO))
+}
+
+/// The trade price at which a point does as well as with the grid.
+pub(super) fn grid_alternative(
+    point: PointId,
+    at: DeliveryInterval,
+    side: Side,
+    park: Park<'_>,
+) -> Option<Price> {
+    let retail = grid_price(point, at, (park.registry, park.genesis))?;
+    let terms = park.registry.price_schedule(park.genesis).terms(at);
+    match side {
+        Side::Buy => retail.checked_sub(terms.wheeling),
+        Side::Sell => Some(terms.feed_in),
+    }
+}
+
+/// Why some orders would not meet a neighbor who follows the expected pool price.
+fn no_fill_text(items: &[OrderItem], park: Park<'_>) -> Option<String> {
+    let reason = |item: &OrderItem| {
+        let alternative = grid_alternative(item.point, item.interval, item.side, park)?;
+        let expected = pool_forecast(item.interval, park.registry, park.genesis);
+        let is_reached = match item.side {
+            Side::Buy => expected.map_or(item.limit > alternative, |it| item.limit >= it),
+            Side::Sell => expected.map_or(item.limit < alternative, |it| item.limit <= it),
+        };
+        let text = match (expected, item.side) {
+            _ if is_reached => return None,
+            (None, _) => tr!("grid energy costs less than the feed-in price plus wheeling"),
+            (Some(expected), Side::Buy) if alternative < expected => tr!(
+                "sellers expect {0}, but above {1} the grid is cheaper for you",
+                shown::unit_price(expected),
+                shown::unit_price(alternative)
+            ),
+            (Some(_), Side::Buy) => tr!("your limit is below the expected pool price"),
+            (Some(_), Side::Sell) => tr!("your limit is above the expected pool price"),
+        };
+        Some((item.interval, text))
+    };
+    let mut reasons = items.iter().filter_map(reason);
+    let (first, text) = reasons.next()?;
+    Some(tr!(
+        "{0} of {1} intervals, from {2}: {3}",
+        1 + reasons.count(),
+        items.len(),
+        park.time(first),
+        text
+    ))
 }
 
 /// The range of the pool prices that are expected in the orders' intervals.
 fn pool_price_text(items: &[OrderItem], park: Park<'_>) -> Option<String> {
-    let expected =
-        |it: &OrderItem| expected_pool_price(it.point, it.interval, (park.registry, park.genesis));
+    let expected = |it: &OrderItem| pool_forecast(it.interval, park.registry, park.genesis);
     let prices = || items.iter().filter_map(expected);
     let (lowest, highest) = prices().min().zip(prices().max())?;
     Some(match lowest == highest {
@@ -188,6 +238,7 @@ pub fn submit_block(
     let collateral = bundle_collateral(legs, limit, |at| schedule.collateral(at));
     let rules = park.registry.rules.as_ref();
     let mut plan = Plan::of([block_placement(point, legs, limit)]);
+    plan.collateral = collateral;
     plan.obstacle = match collateral.zip(available) {
         _ if rules.is_some_and(|it| !it.contains(&RuleSet::JointAuction)) => {
             Some(Rejection::NoJointAuction.into())
@@ -228,21 +279,23 @@ fn item(open: &OpenOrder) -> OrderItem {
 /// The first rejection that the registry, the clock and the trader's funds foretell.
 fn check(items: &[OrderItem], replaced: &[&OpenOrder], trader: Trader<'_>, park: Park<'_>) -> Plan {
     let prices @ (registry, genesis) = (park.registry, park.genesis);
+    let held = |it: &&OpenOrder| {
+        it.reserved
+            .or_else(|| worst_case(&item(it), registry, genesis))
+    };
+    let released = replaced
+        .iter()
+        .filter_map(held)
+        .fold(0i64, |sum, it| sum.saturating_add(it.0));
     let fits = |(open, available): (&[OpenOrder], Money)| {
         let others: Vec<_> = open
             .iter()
             .filter(|it| !replaced.contains(it))
             .cloned()
             .collect();
-        let held = |it: &&OpenOrder| {
-            it.reserved
-                .or_else(|| worst_case(&item(it), registry, genesis))
-        };
+
         // A tenant in arrears can still reduce an order.
-        let free = replaced
-            .iter()
-            .filter_map(held)
-            .fold(available.0.max(0), |sum, it| sum.saturating_add(it.0));
+        let free = available.0.max(0).saturating_add(released);
         order::fits(items, &others, Money(free), prices)
     };
     let possible = order::possible(items, trader.participant, (registry, trader.now));
@@ -251,6 +304,8 @@ fn check(items: &[OrderItem], replaced: &[&OpenOrder], trader: Trader<'_>, park:
         .err();
     Plan {
         obstacle: refused.map(refusal),
+        collateral: collateral(items, park)
+            .map(|(_, total)| Money(total.0.saturating_sub(released))),
         ..Plan::default()
     }
 }

@@ -5,6 +5,7 @@ use wattle_checks::advice::{Warning, is_usual_contract_price};
 use wattle_checks::order::too_dear;
 use wattle_checks::price::dearest_grid_price;
 use wattle_formats::event::{OrderChange, OrderItem};
+use wattle_formats::rejection::Rejection;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::joint::Leg;
 use wattle_market::order::Side;
@@ -23,6 +24,22 @@ pub(crate) fn contract_doubt(price: SupplyPrice) -> Option<Doubt> {
 }
 
 impl Examiner<'_> {
+    /// Explains a lack of funds with the figures of the signer's account.
+    pub(super) fn collateral(&mut self) {
+        if let Some(obstacle) = &mut self.plan.obstacle
+            && obstacle.rule == Some(Rejection::InsufficientCollateral)
+            && let Some(needed) = self.plan.collateral
+            && let Some(account) = self.records.own_account()
+        {
+            obstacle.what = tr!(
+                "this order requires collateral of {0}. {1}",
+                shown::amount(needed),
+                account.funds_calculation()
+            );
+            obstacle.remedy = Some(account.funds_remedy(needed));
+        }
+    }
+
     pub(super) fn orders(&mut self, items: &[OrderItem]) {
         let doubts = self.limit_doubts(items.chunks(1));
         self.raise(doubts);

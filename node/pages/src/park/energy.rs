@@ -70,7 +70,7 @@ pub(super) fn figures(day: &ParkDay) -> Markup {
             Measure::Savings.label(),
             savings,
             (NANO, &tr!("CNY")),
-            tr!("Against grid prices"),
+            tr!("Before monthly charges and refunds"),
         ),
         figure(
             (Icon::Leaf, "park"),

@@ -6,6 +6,7 @@ use maud::{Markup, html};
 use tr::tr;
 use wattle_reports::bands;
 use wattle_reports::daily::{self, Measure};
+use wattle_reports::trading;
 use wattle_reports::usage::{Peak, Period, Span, Totals, Usage};
 use wattle_words::shown;
 use wattle_words::view::WITHHELD;
@@ -171,7 +172,7 @@ pub(super) fn stats(usage: &Usage) -> Markup {
             (stat(Icon::Meter, "storage", &tr!("Peak demand"), &kilo(peak.watts()), "kW",
                 &peak_time(peak, usage.period)))
         }
-        (stat(Icon::Wallet, "park", &Measure::Savings.label(), &Measure::Savings.cell(day),
+        (stat(Icon::Wallet, "park", &trading::label(day), &Measure::Savings.cell(day),
             &tr!("CNY"), &tr!("vs. grid prices")))
         @if day.used.0 > 0 { (stat(Icon::Leaf, "park", &green, &share, "", "")) }
     } }

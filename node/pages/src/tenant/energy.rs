@@ -6,6 +6,7 @@ use wattle_client::api::Invoice;
 use wattle_formats::books::View;
 use wattle_market::interval::DeliveryInterval;
 use wattle_reports::daily::{self, Measure};
+use wattle_reports::trading;
 use wattle_reports::usage::{Period, Span, Totals, Usage};
 use wattle_reports::{bands, invoice};
 use wattle_words::document::Block;
@@ -193,6 +194,7 @@ fn cost(page: &Energy) -> Markup {
         }
         (Block::Figures(figures.collect()).html())
         p.soft { (daily::legend_of(View::Restated)) }
+        @if let Some(remark) = trading::remark(&page.usage.total.day) { p.soft { (remark) } }
         @if page.is_price_estimated {
             p.soft { (tr!("Prices are estimates until the actual spot prices are recorded.")) }
         }

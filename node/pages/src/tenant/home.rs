@@ -8,6 +8,7 @@ use wattle_reports::alerts::{Alert, Credit, Kind};
 use wattle_reports::balance::AccountSummary;
 use wattle_reports::daily::Measure;
 use wattle_reports::overview::{Dues, MonthCost};
+use wattle_reports::trading;
 use wattle_reports::usage::{Period, Span, Usage};
 use wattle_words::shown;
 
@@ -186,11 +187,12 @@ fn cost(page: &Home, links: Links) -> Markup {
             }
         }
         dl.facts.savings {
-            dt { (Measure::Savings.label()) }
+            dt { (trading::label(&page.month.total.day)) }
             dd { (shown::money(Measure::Savings.value(&page.month.total.day))) }
             @if let Some(battery) = page.month.battery {
                 dt { (tr!("Battery savings")) } dd { (shown::amount(battery.money)) }
             }
         }
+        @if let Some(remark) = trading::remark(&page.month.total.day) { p.soft { (remark) } }
     } }
 }

@@ -7,6 +7,7 @@ use wattle_formats::event::{Action, ScheduleEntry};
 use wattle_market::point::PointId;
 use wattle_market::units::Price;
 use wattle_office::plan::Plan;
+use wattle_office::plan::pool::Participation;
 use wattle_reports::schedule::{day_names, period_text};
 use wattle_words::shown;
 
@@ -30,8 +31,8 @@ pub(super) fn card(account: &Account, point: &RegisteredPoint) -> Markup {
             (true, _) => (tr!("On. You buy from and sell to your neighbors whenever that beats the \
                  grid's prices.")),
             (false, true) => (tr!("On during the scheduled hours only.")),
-            (false, false) => (tr!("Off. Turn it on to trade with your neighbors, never at a worse \
-                 price than the grid's.")),
+            (false, false) => (tr!("Off. Turn it on to trade with your neighbors whenever that \
+                 beats the grid's prices.")),
         } }
         @if account.points.len() > 1 && !all_on.is_empty() {
             (sign(account, all_on, tr!("Turn on for all points"), &here).class("plain").form())
@@ -65,11 +66,12 @@ pub(super) fn review_limits(account: &Account, fields: &Fields) -> Result<Conten
         ask_limit,
         bid_limit,
     };
-    Ok(review(account, point, action, &limits_text(limits)))
+    Ok(review(account, known, action, &limits_text(limits)))
 }
 
 pub(super) fn review_schedule(account: &Account, fields: &Fields) -> Result<Content, String> {
-    let point = account.point(fields)?.point.id;
+    let known = account.point(fields)?;
+    let point = known.point.id;
     let is_chosen = |day: &u8| fields.all("weekday").any(|it| it.parse() == Ok(*day));
     let weekdays: u8 = (0..7).filter(is_chosen).map(|day| 1 << day).sum();
     if weekdays == 0 {
@@ -105,27 +107,47 @@ pub(super) fn review_schedule(account: &Account, fields: &Fields) -> Result<Cont
     let summary = format!("{} · {}", period_text(&entry), mode_text(&entry));
     Ok(review(
         account,
-        point,
+        known,
         Action::SetSchedule { point, entries },
         &summary,
     ))
 }
 
-/// Signs at once, unless a limit is in doubt.
-fn review(account: &Account, point: PointId, action: Action, summary: &str) -> Content {
-    let (reviewed, back) = (
-        account.review(Plan::of([action])),
-        account.address(point, ""),
-    );
+/// Signs at once, unless a limit is in doubt or forgoes trades.
+fn review(account: &Account, known: &RegisteredPoint, action: Action, summary: &str) -> Content {
+    let (point, plan) = (known.point.id, plan(account, known, &[action]));
+    let (losses, back) = (losses(&plan), account.address(point, ""));
+    let reviewed = account.review(plan);
+    let mut save = confirmation(&reviewed, tr!("Save"), &back);
+    if reviewed.doubts().is_empty() && !losses.is_empty() {
+        save = save.confirm(format!("{}\n{}", losses.join("\n"), tr!("Continue?")));
+    }
     review_page(
         tr!("Automatic trading"),
         &back,
         html! {
             p { (tr!("Point {}", point.0)) " · " (summary) }
             (price_warnings(&reviewed))
-            (confirmation(&reviewed, tr!("Save"), &back).direct().form())
+            @for loss in &losses { p { (loss) } }
+            (save.direct().form())
         },
     )
+}
+
+fn plan(account: &Account, known: &RegisteredPoint, actions: &[Action]) -> Plan {
+    Participation::new(known, schedule(account, known.point.id)).change(
+        actions,
+        &[],
+        account.park(),
+    )
+}
+
+/// One line for each kind of trade that a plan forgoes.
+fn losses(plan: &Plan) -> Vec<String> {
+    plan.preview
+        .iter()
+        .map(|(label, text)| tr!("{0}: {1}", label, text))
+        .collect()
 }
 
 fn sign(
@@ -144,25 +166,22 @@ fn switch(account: &Account, known: &RegisteredPoint) -> Sign {
         .iter()
         .copied()
         .partition(|it| it.enrolled);
-    let sign = |actions: &[Action]| {
-        sign(
-            account,
-            actions.to_vec(),
-            tr!("Automatic trading"),
-            &account.address(point, ""),
-        )
-        .switch(is_on)
-    };
-    match trading.is_empty() {
-        true => sign(&[instruction(known, !is_on)]),
-        false => sign(&[
-            instruction(known, false),
-            Action::SetSchedule { point, entries },
-        ])
-        .confirm(tr!(
-            "This also removes the trading periods of your weekly schedule. Turn off?"
-        )),
-    }
+    let mut actions = vec![instruction(known, !is_on)];
+    actions.extend((!trading.is_empty()).then_some(Action::SetSchedule { point, entries }));
+    let mut question = losses(&plan(account, known, &actions));
+    let switch = sign(
+        account,
+        actions,
+        tr!("Automatic trading"),
+        &account.address(point, ""),
+    )
+    .switch(is_on);
+    question.push(match trading.is_empty() {
+        true if question.is_empty() => return switch,
+        true => tr!("Continue?"),
+        false => tr!("This also removes the trading periods of your weekly schedule. Turn off?"),
+    });
+    switch.confirm(question.join("\n"))
 }
 
 fn is_on(account: &Account, point: &RegisteredPoint) -> bool {
@@ -210,8 +229,8 @@ fn limit_inputs(point: &RegisteredPoint) -> Markup {
                 label { (tr!("Lowest selling price")) (input("ask", ask)) }
             }
         }
-        p.soft { (tr!("In CNY/kWh, before wheeling. Leave empty to accept any price that beats the \
-             grid.")) }
+        p.soft { (tr!("In CNY/kWh. The buying price includes wheeling. Leave empty to accept any \
+             price that beats the grid.")) }
     } }
 }
 

@@ -11,6 +11,7 @@ use wattle_market::point::PointId;
 use wattle_market::settlement::supply::SupplyPrice;
 use wattle_office::plan::{self, contract::OfferRequest};
 use wattle_reports::contracts;
+use wattle_reports::contracts::awaited_buyers;
 use wattle_words::amount;
 use wattle_words::document::Block;
 use wattle_words::moment::{day_and_time, plain_text};
@@ -48,13 +49,11 @@ pub(super) fn card(account: &Account, point: &RegisteredPoint) -> Markup {
 
 /// Links to the proposals that await the tenant, which are far down the page or at another point.
 pub(super) fn proposals(account: &Account) -> Markup {
-    html! { @for SupplyContract { offer, shares, .. } in &account.contracts {
-        @for ((buyer, _), share) in offer.buyers.iter().zip(shares) {
-            @let is_own = account.points.iter().any(|it| it.point.id == *buyer);
-            @let is_open = share.until > account.now.next_open.max(offer.from);
-            @if is_own && is_open && share.from.is_none() {
-                (notice(Tone::Neutral, html! { a href=(account.address(*buyer, "#contracts")) {
-                    (tr!("Solar contract proposed by {}", owner(account, offer.plant)))
+    html! { @for contract in &account.contracts {
+        @for buyer in awaited_buyers(contract, account.now.next_open) {
+            @if account.points.iter().any(|it| it.point.id == buyer) {
+                (notice(Tone::Neutral, html! { a href=(account.address(buyer, "#contracts")) {
+                    (tr!("Solar contract proposed by {}", owner(account, contract.offer.plant)))
                 } }))
             }
         }

@@ -3,7 +3,7 @@
 use maud::{Markup, html};
 use tr::tr;
 use wattle_checks::order;
-use wattle_checks::price::expected_pool_price;
+use wattle_checks::price::pool_forecast;
 use wattle_client::api::RegisteredPoint;
 use wattle_formats::event::OrderItem;
 use wattle_formats::limits::ORDER_HORIZON_INTERVALS;
@@ -40,12 +40,12 @@ pub(super) fn card(account: &Account, point: &RegisteredPoint, fields: &Fields) 
             wheeling
         )
     });
-    let pool = expected_pool_price(point.point.id, first, (&account.registry, &account.genesis));
+    let pool = pool_forecast(first, &account.registry, &account.genesis);
     let advice = pool.map(|price| {
         tr!(
-            "Without an order, the pool is expected to trade at {}, which is a good limit. An \
-             order gives you a firm price and priority.",
-            shown::average(price)
+            "Without an order, the pool is expected to trade at {}. An order gives you a firm \
+             price and priority.",
+            shown::price(price)
         )
     });
     let hint = Vec::from_iter(hint.into_iter().chain(advice)).join(" ");
@@ -162,12 +162,12 @@ pub(super) fn checked(
     if plan.obstacle.as_ref().is_none_or(lacks_funds) {
         check_key_limits(account, &items[0])?;
     }
-    if let Some(obstacle) = &plan.obstacle {
+    let reviewed = account.review(plan);
+    if let Some(obstacle) = reviewed.obstacle() {
         return Err(explained(obstacle));
     }
     let quote = Quote::of(items, &account.registry, &account.genesis)
         .ok_or_else(|| tr!("No grid price is set for this time."))?;
-    let reviewed = account.review(plan);
     Ok(html! {
         (summary(items, quote.collateral, account.offset()))
         (comparison(&quote, items[0].side, account.offset()))

@@ -230,6 +230,7 @@ impl Bill {
                 it.leaf
             )
         }));
+        all.extend(crate::trading::remark(&self.usage()));
         all.extend([legend(), self.stage_text()]);
         all
     }
@@ -237,7 +238,9 @@ impl Bill {
     /// The month's own energy cost and baseline, which exclude true-ups.
     pub fn usage(&self) -> Day {
         if let Some(settled) = &self.settled {
-            return settled.usage;
+            let mut usage = settled.usage;
+            usage.trading = self.trading;
+            return usage;
         }
         let (invoice, mut usage) = (&self.invoice, Day::default());
         let true_ups = invoice.billing.iter().flat_map(|it| &it.true_ups);
@@ -249,6 +252,7 @@ impl Bill {
             .fold(0, i64::saturating_add);
         usage.credit = Money(posted.saturating_sub(earlier));
         usage.grid_alone = invoice.grid_alone;
+        usage.trading = self.trading;
         usage
     }
 

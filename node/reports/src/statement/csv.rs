@@ -1,14 +1,15 @@
-//! A statement for a spreadsheet: one line for each point and interval, in integers
+//! A statement for a spreadsheet: one line for each point and interval
 //! (docs/reference/statement-csv.md has the columns).
 
 use std::io::{self, Write};
 
-use wattle_client::api::{Posting, RunLine, SettledLine, Standing};
+use wattle_client::api::{Day, Posting, RunLine, SettledLine, Standing};
 use wattle_market::settlement::{GreenSplit, PostingKind};
 use wattle_market::units::WattHours;
 use wattle_words::{csv, moment};
 
-use super::Account;
+use super::{Account, is_unposted};
+use crate::daily::{SPREADSHEET_COLUMNS, spreadsheet_cells};
 
 /// Names of the columns, in order.
 const COLUMNS: &str = "\
@@ -23,13 +24,43 @@ const COLUMNS: &str = "\
 
 pub(super) fn write(writer: &mut dyn Write, account: &Account) -> io::Result<()> {
     let mut csv = csv::Writer::lf(writer);
-    csv.row(COLUMNS.split(','))?;
-    for settled in &account.statement.lines {
-        if let Some(run) = settled.last() {
-            csv.row(fields(account, settled, run))?;
-        }
+    csv.row(
+        COLUMNS
+            .split(',')
+            .chain(["date", "time"])
+            .chain(SPREADSHEET_COLUMNS)
+            .chain(["posted"]),
+    )?;
+    let posted = &account.statement.lines;
+    for current in account.current_lines() {
+        let key = |line: &SettledLine| (line.interval, line.point);
+        let index = posted.binary_search_by_key(&key(current), key).ok();
+        let row = index.and_then(|it| Some(fields(account, &posted[it], posted[it].last()?)));
+        let mut row = row.unwrap_or_else(|| unposted_fields(account, current));
+        let (date, time) = moment::day_and_time(current.interval, account.utc_offset_minutes);
+        row.extend([date, time]);
+        row.extend(spreadsheet_cells(&Day::of_lines(
+            current.interval,
+            std::slice::from_ref(current),
+        )));
+        row.push((!is_unposted(current)).to_string());
+        csv.row(row)?;
     }
     csv.finish().map(drop)
+}
+
+/// The columns of what is posted, for a line that only the draft has.
+fn unposted_fields(account: &Account, line: &SettledLine) -> Vec<String> {
+    let field = |name| match name {
+        "interval" => line.interval.0.to_string(),
+        "start" => moment::interval_text(line.interval, account.utc_offset_minutes),
+        "participant" => account.statement.participant.to_string(),
+        "point" => line.point.0.to_string(),
+        "run" => word(line.standing),
+        "substituted" | "adjusted_entry" | "stage" => String::new(),
+        _ => "0".to_owned(),
+    };
+    COLUMNS.split(',').map(field).collect()
 }
 
 fn sum(parts: &[WattHours]) -> i128 {

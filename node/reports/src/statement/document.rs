@@ -11,9 +11,9 @@ use wattle_words::document::{Block, Document, Report};
 use wattle_words::table::Table;
 use wattle_words::{moment, shown};
 
-use super::Account;
+use super::{Account, is_unposted};
 use crate::daily;
-use crate::labels::{charge_name, extent_text, kind_name};
+use crate::labels::{charge_name, kind_name, unposted_text};
 
 /// A terminal lists every interval only for periods up to this many days.
 const DAYS_BY_INTERVAL_MAX: usize = 7;
@@ -30,24 +30,7 @@ impl Report for Account {
             moment::plain_text(statement.from, offset),
             moment::plain_text(statement.to.next(), offset)
         )]);
-        if (1..=DAYS_BY_INTERVAL_MAX).contains(&self.days.len()) {
-            document.push(Block::Terminal(Box::new(Block::Table(
-                self.intervals(false),
-            ))));
-        }
-        document.push(Block::Figures(daily::costs(&self.total.shown)));
-        let days = self
-            .days
-            .iter()
-            .map(|(day, sums)| (day.clone(), sums.shown));
-        let true_ups = (self.true_ups != Day::default()).then(|| (tr!("True-ups"), self.true_ups));
-        daily::add_table(
-            &mut document,
-            self.view,
-            days.chain(true_ups).collect(),
-            &self.total.shown,
-        );
-        document.notes(self.estimates.sentence(-self.estimates.credit));
+        self.add_figures(&mut document);
         document.notes(provisional(self));
         document.heading(tr!("Account movements"));
         let mut table = Table::of([tr!("item"), tr!(">CNY")]);
@@ -56,6 +39,9 @@ impl Report for Account {
                 table.rule();
             }
             table.row([name, shown::yuan(amount)]);
+        }
+        if let Some(current) = &self.current {
+            table.row([tr!("* not posted yet"), shown::yuan(current.unposted)]);
         }
         document.table(table);
         document.notes(self.position.map(|it| {
@@ -85,7 +71,7 @@ impl Report for Account {
              values, use --format csv. To trace an amount, run: wattle statement \
              explain"
         );
-        document.notes([sealed(self), details]);
+        document.notes(unsealed(self).into_iter().chain([details]));
         document.push(Block::Html(html! { details {
             summary { (tr!("All intervals (printed only when expanded)")) }
             (self.intervals(true).html())
@@ -99,9 +85,43 @@ impl Report for Account {
 }
 
 impl Account {
+    /// The current lines of each day.
+    fn current_days(&self) -> impl Iterator<Item = (String, &[SettledLine])> {
+        let date =
+            |line: &SettledLine| moment::day_and_time(line.interval, self.utc_offset_minutes).0;
+        let days = self
+            .current_lines()
+            .chunk_by(move |one, next| date(one) == date(next));
+        days.map(move |lines| (date(&lines[0]), lines))
+    }
+
+    fn add_figures(&self, document: &mut Document) {
+        let mut rows: Vec<_> = self
+            .current_days()
+            .map(|(date, lines)| row(date, lines))
+            .collect();
+        if (1..=DAYS_BY_INTERVAL_MAX).contains(&rows.len()) {
+            document.push(Block::Terminal(Box::new(Block::Table(
+                self.intervals(false),
+            ))));
+        }
+        rows.extend((self.true_ups != Day::default()).then(|| (tr!("True-ups"), self.true_ups)));
+        let mut total: Day = rows.iter().map(|(_, day)| day).sum();
+        total.trading = self.trading;
+        document.push(Block::Figures(daily::costs(&total)));
+        daily::add_table(document, self.view, rows, &total);
+        document.notes(self.current.as_ref().map(|_| unposted_text()));
+        let estimates = self
+            .current
+            .as_ref()
+            .map_or(&self.estimates, |it| &it.estimates);
+        document.notes(estimates.sentence(-estimates.credit));
+    }
+
     /// One row for each point-interval. A terminal has no room for the detailed labels.
     fn intervals(&self, is_detailed: bool) -> Table {
-        let lines = &self.statement.lines;
+        let lines = self.current_lines();
+        let has_several_days = self.current_days().nth(1).is_some();
         let has_one_point = lines.iter().all(|line| line.point == lines[0].point);
         let rows = lines.iter().map(|line| {
             let (day, mut label) = moment::day_and_time(line.interval, self.utc_offset_minutes);
@@ -110,16 +130,23 @@ impl Account {
             }
             if is_detailed {
                 label = format!("{day} {label}, {}", standing_name(line.standing));
-            } else if self.days.len() > 1 {
+            } else if has_several_days {
                 label = format!("{} {label}", day.split_once('-').unwrap_or_default().1);
             }
-            (
-                label,
-                Day::of_lines(line.interval, std::slice::from_ref(line)),
-            )
+            row(label, std::slice::from_ref(line))
         });
-        daily::table(rows, &self.days.values().map(|day| &day.shown).sum())
+        daily::table(rows, &Day::of_lines(self.statement.from, lines))
     }
+}
+
+/// The total of one or more lines. An asterisk marks figures that are not posted yet.
+fn row(label: String, lines: &[SettledLine]) -> (String, Day) {
+    let mark = if lines.iter().any(is_unposted) {
+        "*"
+    } else {
+        ""
+    };
+    (label + mark, Day::of_lines(lines[0].interval, lines))
 }
 
 /// How a line stands, in a word.
@@ -172,13 +199,9 @@ fn provisional(account: &Account) -> Option<String> {
     let estimated = account.statement.lines.iter();
     let estimated = estimated.filter(|line| line.is_price_estimated).count();
     Some(match estimated {
-        _ if account.position.is_some() => tr!(
-            "{0} of {1} lines are provisional. Late readings and corrected prices \
-             appear here when the month closes. To see their effect now, run: wattle \
-             bill --draft",
-            lines,
-            account.total.lines
-        ),
+        _ if account.position.is_some() => {
+            tr!("Provisional: calculated from the readings so far, like your draft bill.")
+        }
         0 => tr!(
             "{0} of {1} lines are provisional. Any whose readings change are adjusted at final \
              settlement, when the month closes.",
@@ -195,23 +218,18 @@ fn provisional(account: &Account) -> Option<String> {
     })
 }
 
-/// How many lines stand under a seal. Whether a run can still change them is another matter.
-fn sealed(account: &Account) -> String {
+/// Says how many lines are not sealed yet, if any.
+fn unsealed(account: &Account) -> Option<String> {
     let statement = &account.statement;
     let runs = statement.lines.iter().filter_map(SettledLine::last);
-    let waiting = runs.filter(|run| statement.log.stage(run.leaf) == Stage::Committed);
-    if statement.lines.is_empty() {
-        return tr!(
-            "Nothing is settled in this period, {}.",
-            extent_text(&statement.log)
-        );
-    }
-    match waiting.count() {
-        0 => tr!("The node reports that all lines are signed by the nodes."),
-        count => tr!(
+    let count = runs
+        .filter(|run| statement.log.stage(run.leaf) == Stage::Committed)
+        .count();
+    (count > 0).then(|| {
+        tr!(
             "{0} of {1} lines are saved but not yet signed by the nodes.",
             count,
             account.total.lines
-        ),
-    }
+        )
+    })
 }

@@ -84,6 +84,26 @@ impl Intervals {
             .collect()
     }
 
+    /// One owner's facts for a range of intervals.
+    pub(in crate::api) fn facts(
+        &self,
+        owner: Owner,
+        (first, last): (DeliveryInterval, DeliveryInterval),
+    ) -> Result<Vec<Fact>, Failure> {
+        let days = (owner, first.minus(DeliveryInterval::PER_DAY - 1))..=(owner, last);
+        let is_in_range = |fact: &Fact| match fact {
+            Fact::PointAdjusted { interval, .. } | Fact::IntervalAdjusted { interval, .. } => {
+                (first..=last).contains(interval)
+            }
+            _ => false,
+        };
+        let mut all = Vec::new();
+        for (_, packed) in self.days.range(days) {
+            all.extend(Intervals::unpack(packed)?.into_iter().filter(is_in_range));
+        }
+        Ok(all)
+    }
+
     pub(in crate::api) fn unpack(packed: &[u8]) -> Result<Vec<Fact>, Failure> {
         let bytes = zstd::decode_all(packed)
             .map_err(|error| Failure::internal("unpack a draft", &error))?;

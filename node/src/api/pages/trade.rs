@@ -36,14 +36,8 @@ pub(super) async fn page(
     Path(id): Path<String>,
     Query(pairs): Pairs,
 ) -> Result<Response, Failure> {
-    let mut account = account(&api, who, &id).await?;
+    let account = account(&api, who, &id).await?;
     let (participant, next) = (account.participant, account.now.next_open);
-    account.summary = Some(
-        TenantAccount::load(&api, participant, None)
-            .await?
-            .summary()
-            .await?,
-    );
     let period = (
         next.minus(DeliveryInterval::PER_WEEK),
         next.plus(ORDER_HORIZON_INTERVALS),
@@ -120,6 +114,10 @@ async fn account(
     let (participant, name) = participant(api, reader, id).await?;
     let open = orders_of(api, participant).await?;
     let available = balance_of(api, participant).await?.available;
+    let summary = TenantAccount::load(api, participant, None)
+        .await?
+        .summary()
+        .await?;
     let shared = api.clone();
     api.ask(move |view| {
         let (state, genesis) = (view.ledger().state(), shared.genesis.clone());
@@ -141,7 +139,7 @@ async fn account(
             is_office: reader == Reader::Office,
             limits: grant.map(|it| it.terms.limits.clone()),
             available,
-            summary: None,
+            summary: Some(summary),
             contracts: state
                 .billing
                 .contracts()

@@ -65,6 +65,10 @@ pub(super) fn participants() -> Vec<Route> {
                 "Settled intervals with their amounts, and other account transactions.",
             )
             .period()
+            .may::<bool>(
+                "draft",
+                "Whether open months include the draft's adjustments, whose `leaf` is 0.",
+            )
             .json::<Statement>(),
         ),
         route(

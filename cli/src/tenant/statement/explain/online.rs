@@ -13,11 +13,13 @@ use wattle_market::settlement::PostingKind;
 use wattle_market::units::WattHours;
 use wattle_ordered::Map;
 use wattle_reports::energy::{self, BothWays};
-use wattle_reports::labels::{kind_name, meter_name};
+use wattle_reports::labels::{kind_name, meter_name, unposted_text};
+use wattle_reports::statement::is_unposted;
 use wattle_words::shown;
 use wattle_words::table::Table;
 use wattle_words::terminal::paragraph;
 
+use crate::client::accounts::current_lines;
 use crate::client::failure::{Exit, Failure};
 use crate::client::output::Output;
 use crate::client::park::{Park, WhoArgs};
@@ -47,6 +49,9 @@ struct Told {
     meters: Vec<Metered>,
     trades: Vec<Trade>,
     energy: Map<PostingKind, BothWays>,
+    /// The line with all readings so far, if that is not posted yet.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    current: Option<SettledLine>,
 }
 
 pub(super) fn run(
@@ -60,7 +65,16 @@ pub(super) fn run(
     let point = own_point(args.point, settings)?;
     let lines = client.statement(participant, interval, interval)?.lines;
     let settled = lines.into_iter().find(|line| line.point == point);
-    let settled = settled.ok_or_else(|| {
+    let current = current_lines(&client, participant, (interval, interval))?
+        .into_iter()
+        .find(|line| line.point == point && is_unposted(line));
+    let unposted = || {
+        Some(SettledLine {
+            adjusted: None,
+            ..current.clone()?
+        })
+    };
+    let settled = settled.or_else(unposted).ok_or_else(|| {
         Failure::new(
             Exit::Failure,
             tr!(
@@ -84,6 +98,7 @@ pub(super) fn run(
             .filter(|one| one.point == point)
             .collect(),
         settled,
+        current,
     };
     output.print(&told, |writer| write(writer, &told, &park))
 }
@@ -125,7 +140,7 @@ fn meters(
 }
 
 fn write(writer: &mut dyn Write, told: &Told, park: &Park<'_>) -> io::Result<()> {
-    let settled = &told.settled;
+    let settled = told.current.as_ref().unwrap_or(&told.settled);
     let Some(run) = settled.last() else {
         return paragraph(
             writer,
@@ -137,7 +152,8 @@ fn write(writer: &mut dyn Write, told: &Told, park: &Park<'_>) -> io::Result<()>
         settled.point.0,
         park.interval_text(settled.interval)
     );
-    writeln!(writer, "{heading}\n\n{}", tr!("Meter readings"))?;
+    let mark = told.current.as_ref().map_or("", |_| "*");
+    writeln!(writer, "{heading}{mark}\n\n{}", tr!("Meter readings"))?;
     for meter in &told.meters {
         write_meter(writer, meter)?;
     }
@@ -174,8 +190,11 @@ fn write(writer: &mut dyn Write, told: &Told, park: &Park<'_>) -> io::Result<()>
         "\n{}",
         tr!("Quantity × price = amount (positive means you pay)")
     )?;
-    amounts(told).write(writer, &tr!("no charges or credits"))?;
+    amounts(settled, &told.trades).write(writer, &tr!("no charges or credits"))?;
     writeln!(writer)?;
+    if told.current.is_some() {
+        paragraph(writer, &unposted_text())?;
+    }
     let text = tr!(
         "Grid-only cost: {}. These values come from a single node. To recalculate them from the \
          signed readings and orders, use --export.",
@@ -213,12 +232,12 @@ fn write_meter(writer: &mut dyn Write, metered: &Metered) -> io::Result<()> {
     paragraph(writer, &text)
 }
 
-fn amounts(told: &Told) -> Table {
+fn amounts(settled: &SettledLine, trades: &[Trade]) -> Table {
     let mut table = Table::new(&[&tr!("item"), &tr!(">kWh"), &tr!(">CNY/kWh"), &tr!(">CNY")]);
     let mut sum = 0;
-    for (kind, ways) in &told.energy {
+    for (kind, ways) in &energy::of(std::slice::from_ref(settled), &[]) {
         let name = match kind {
-            PostingKind::Forward if told.trades.is_empty() => {
+            PostingKind::Forward if trades.is_empty() => {
                 tr!("solar contracts and forward trades")
             }
             _ => kind_name(*kind),

@@ -11,6 +11,7 @@ use wattle_words::{moment, shown};
 
 use super::{Built, Task, command, what};
 use crate::entry::{Input, InputKind, rejected, text, typed, yuan};
+use crate::plan::credit::cycle_limit;
 use crate::plan::note::{self, NoteRequest};
 use crate::plan::payment::PaymentRequest;
 use crate::plan::{Plan, payout};
@@ -18,7 +19,14 @@ use crate::plan::{Plan, payout};
 pub(super) fn credit(task: Task<'_>) -> Built {
     let (form, participant) = task.about_tenant(tr!("Credit limit"))?;
     let hint = tr!("How far below zero the account may go for orders. 0 allows no overdraft.");
-    let inputs = [Input::new("limit", InputKind::Number, tr!("Amount, CNY")).hint(Some(hint))];
+    let postpaid = task
+        .records
+        .customer(participant)
+        .filter(|it| !it.is_prepaid);
+    let proposed = postpaid.map(|it| typed(cycle_limit(&it, task.park).0, 9));
+    let inputs = [Input::new("limit", InputKind::Number, tr!("Amount, CNY"))
+        .hint(Some(hint))
+        .value(proposed)];
     task.finish(form, inputs, |form, task| {
         let (limit, mut plan) = (form.required("limit", yuan)?, Plan::default());
         plan.show(tr!("Credit limit"), shown::amount(limit));

@@ -11,9 +11,11 @@ use wattle_reports::account::Customer;
 use wattle_reports::balance::AccountSummary;
 use wattle_reports::invoice::Bill;
 use wattle_reports::payment::Date;
+use wattle_reports::trading;
 use wattle_reports::usage::{Period, Span, Usage};
 
 use crate::api::Api;
+use crate::api::draft::with_drafts;
 use crate::api::draft::{OwnDraft, own_draft};
 use crate::api::failure::Failure;
 use crate::api::months::invoices_of;
@@ -139,19 +141,7 @@ impl Account {
 
     /// All invoices, followed by the drafts.
     pub(super) fn invoices(&self) -> Vec<Invoice> {
-        let drafts = self
-            .draft
-            .iter()
-            .flat_map(|it| &it.months)
-            .flat_map(|it| &it.bills);
-        let drafts = drafts.filter_map(|it| it.invoice.as_ref());
-        self.customer
-            .invoices
-            .invoices
-            .iter()
-            .chain(drafts)
-            .cloned()
-            .collect()
+        with_drafts(&self.customer.invoices.invoices, self.draft.as_ref())
     }
 
     /// A period compared with the one before it. `None` if its totals are not ready.
@@ -168,6 +158,14 @@ impl Account {
                 // A backdated move-out leaves empty settlements behind.
                 let (_, end) = self.tenancy();
                 totals.retain(|it| it.day.first <= end || !it.charges.is_empty());
+                let offset = self.source.api.genesis.body().utc_offset_minutes;
+                trading::assess(
+                    &mut totals,
+                    self.customer.id,
+                    &self.invoices(),
+                    &self.registry,
+                    offset,
+                );
                 Usage::new(period, &totals)
                     .with_bands(&self.registry, self.customer.id)
                     .with_billed_demand(&self.invoices())

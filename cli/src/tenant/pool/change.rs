@@ -1,0 +1,130 @@
+//! `wattle pool set` and `wattle pool schedule`.
+
+use tr::tr;
+use wattle_formats::event::Action;
+use wattle_market::interval::DeliveryInterval;
+use wattle_market::point::PointId;
+use wattle_market::units::Price;
+use wattle_office::plan::Plan;
+use wattle_office::plan::pool::Participation;
+use wattle_words::shown;
+
+use super::args::{PoolScheduleArgs, PoolSetArgs};
+use crate::client::failure::Failure;
+use crate::client::output::Output;
+use crate::client::park::{Park, TENANT_KEY};
+use crate::client::point::own_point;
+use crate::client::records::if_available;
+use crate::client::review::{Consent, Gate};
+use crate::client::settings::Settings;
+use crate::client::{accounts, schedule};
+
+struct Change {
+    point: PointId,
+    action: Action,
+    consent: Consent,
+    /// What applies afterward.
+    result: String,
+}
+
+pub(super) fn set(
+    args: &PoolSetArgs,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let point = own_point(args.point, settings)?;
+    let (enrolled, ask_limit, bid_limit) = (args.enroll, args.ask_limit, args.bid_limit);
+    let result = match enrolled {
+        true => {
+            let mut lines = vec![tr!("Point {} now trades in the surplus pool.", point.0)];
+            lines.extend(bid_limit.map(|it| tr!("Buy up to {}", shown::unit_price(it))));
+            lines.extend(
+                (ask_limit > Price::ZERO)
+                    .then(|| tr!("Sell from {}", shown::unit_price(ask_limit))),
+            );
+            lines.join("\n")
+        }
+        false => tr!("Point {} has left the surplus pool.", point.0),
+    };
+    let action = Action::SetStandingInstruction {
+        point,
+        enrolled,
+        ask_limit,
+        bid_limit,
+    };
+    Change {
+        point,
+        action,
+        consent: args.consent,
+        result,
+    }
+    .sign(settings, output)
+}
+
+pub(super) fn schedule(
+    args: &PoolScheduleArgs,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let entries = match &args.file {
+        Some(path) => schedule::read(path)?,
+        None => args.entries.clone(),
+    };
+    if !output.is_json() {
+        schedule::check(&entries)?;
+    }
+    let point = own_point(args.point, settings)?;
+    let result = match entries.is_empty() {
+        true => tr!("Point {} now has no weekly schedule.", point.0),
+        false => tr!(
+            "Point {} now follows this weekly schedule. To see it, run: wattle pool show",
+            point.0
+        ),
+    };
+    let action = Action::SetSchedule { point, entries };
+    Change {
+        point,
+        action,
+        consent: args.consent,
+        result,
+    }
+    .sign(settings, output)
+}
+
+impl Change {
+    fn sign(mut self, settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
+        let park = Park::open(settings)?;
+        let registry = park.registry()?;
+        let office = park.office(&registry);
+        let mut gate = Gate::new((&park, &registry), self.consent, TENANT_KEY)?;
+        let Some(point) = registry.points.iter().find(|it| it.point.id == self.point) else {
+            return gate.run_saying(Plan::of([self.action]), &self.result, output);
+        };
+        let (mut entries, mut last_week) = (Vec::new(), Vec::new());
+        if let Ok(key) = park.key(TENANT_KEY) {
+            let (client, owner) = (park.private_client(key)?, point.point.participant);
+            if let Some(open) = if_available(client.orders(owner))? {
+                let own = open
+                    .schedules
+                    .into_iter()
+                    .flatten()
+                    .filter(|it| it.point == self.point);
+                entries.extend(own.flat_map(|it| it.entries));
+                let week = (office.now.minus(DeliveryInterval::PER_WEEK), office.now);
+                last_week = accounts::current_lines(&client, owner, week)?;
+            }
+        }
+        if !entries.is_empty() && matches!(self.action, Action::SetStandingInstruction { .. }) {
+            self.result += "\n";
+            self.result += &tr!(
+                "Its weekly schedule still takes precedence. To delete that, run: wattle pool \
+                 schedule --clear"
+            );
+        }
+        let plan = Participation::new(point, &entries).change(&[self.action], &last_week, office);
+        if !plan.preview.is_empty() {
+            gate = gate.asking(tr!("Sign this change?"));
+        }
+        gate.run_saying(plan, &self.result, output)
+    }
+}

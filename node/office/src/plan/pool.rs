@@ -1,0 +1,181 @@
+//! What a tenant forgoes by leaving the surplus pool or limiting its price.
+//!
+//! Limits cannot move the pool price, so they can only remove trades.
+
+use tr::tr;
+use wattle_checks::price::pool_forecast;
+use wattle_client::api::{RegisteredPoint, SettledLine};
+use wattle_formats::event::{Action, ScheduleEntry};
+use wattle_market::interval::{DeliveryInterval, LocalQuarter};
+use wattle_market::order::Side;
+use wattle_market::settlement::PostingKind;
+use wattle_market::units::Price;
+use wattle_words::shown;
+
+use super::Plan;
+use super::order::grid_alternative;
+use crate::Park;
+
+/// The local hours in which solar energy is expected in the pool.
+const DAYTIME: std::ops::Range<u8> = 8..16;
+
+/// A point's standing instruction and its weekly schedule, which takes precedence.
+#[derive(Debug, Clone)]
+pub struct Participation {
+    point: RegisteredPoint,
+    schedule: Vec<ScheduleEntry>,
+}
+
+impl Participation {
+    /// The settings that apply now.
+    pub fn new(point: &RegisteredPoint, schedule: &[ScheduleEntry]) -> Participation {
+        Participation {
+            point: point.clone(),
+            schedule: schedule.to_vec(),
+        }
+    }
+
+    /// Plans new settings. The preview has the trades that they exclude in the coming week, and
+    /// those of `last_week` that they would have excluded.
+    pub fn change(&self, actions: &[Action], last_week: &[SettledLine], park: Park<'_>) -> Plan {
+        let (new, mut plan) = (self.after(actions), Plan::of(actions.iter().cloned()));
+        let can_sell = self.point.point.generation_w > 0;
+        for (side, label) in [
+            (Side::Buy, tr!("Purchases forgone")),
+            (Side::Sell, tr!("Sales forgone")),
+        ] {
+            if (side == Side::Buy || can_sell)
+                && let Some(text) = self.expected_loss(&new, side, park)
+            {
+                plan.show(label, text);
+            }
+        }
+        let own = last_week
+            .iter()
+            .filter(|it| it.point == self.point.point.id);
+        let (energy, gain) = own
+            .filter_map(|line| self.past_loss(&new, line, park))
+            .fold((0, 0), |sum, part| (sum.0 + part.0, sum.1 + part.1));
+        if energy > 0 {
+            let text = tr!(
+                "you would have missed {0} kWh of trades, which gained {1} over grid prices",
+                shown::short_kwh(energy),
+                shown::money(gain)
+            );
+            plan.show(tr!("In the last 7 days"), text);
+        }
+        plan
+    }
+
+    fn after(&self, actions: &[Action]) -> Participation {
+        let mut new = self.clone();
+        for action in actions {
+            match action {
+                Action::SetStandingInstruction {
+                    enrolled,
+                    ask_limit,
+                    bid_limit,
+                    ..
+                } => {
+                    new.point.enrolled = *enrolled;
+                    new.point.ask_limit = *ask_limit;
+                    new.point.bid_limit = *bid_limit;
+                }
+                Action::SetSchedule { entries, .. } => new.schedule.clone_from(entries),
+                _ => {}
+            }
+        }
+        new
+    }
+
+    /// Whether the point trades at a pool price. A buyer's limit includes wheeling.
+    fn accepts(&self, at: DeliveryInterval, side: Side, price: Price, park: Park<'_>) -> bool {
+        let standing = (
+            self.point.enrolled,
+            self.point.ask_limit,
+            self.point.bid_limit,
+        );
+        let entry = self.schedule.iter().find(|it| it.fits(at, park.offset()));
+        let (is_enrolled, ask, bid) =
+            entry.map_or(standing, |it| (it.enrolled, it.ask_limit, it.bid_limit));
+        is_enrolled
+            && match side {
+                Side::Buy => bid.is_none_or(|bid| price.0 + wheeling(at, park).0 <= bid.0),
+                Side::Sell => ask == Price::ZERO || ask <= price,
+            }
+    }
+
+    fn expected_loss(&self, new: &Participation, side: Side, park: Park<'_>) -> Option<String> {
+        let first = park.next_open().max(self.point.point.from);
+        let hours = (0..7 * 24).map(|hour| first.plus(hour * DeliveryInterval::PER_HOUR));
+        let is_daytime = |at: &DeliveryInterval| {
+            DAYTIME.contains(&(LocalQuarter::of(*at, park.offset()).quarter_of_day / 4))
+        };
+        let lost_margin = |at| {
+            let price = pool_forecast(at, park.registry, park.genesis)?;
+            let grid = grid_alternative(self.point.point.id, at, side, park)?;
+            let margin = match side {
+                Side::Buy => grid.0 - price.0,
+                Side::Sell => price.0 - grid.0,
+            };
+            (margin > 0
+                && self.accepts(at, side, price, park)
+                && !new.accepts(at, side, price, park))
+            .then_some(margin)
+        };
+        let margins: Vec<i64> = hours.filter(is_daytime).filter_map(lost_margin).collect();
+        let mean = margins
+            .iter()
+            .sum::<i64>()
+            .checked_div(margins.len() as i64)?;
+        Some(tr!(
+            "a gain of about {0} CNY/kWh in {1} of next week's {2} daytime hours",
+            shown::average(Price(mean)),
+            margins.len(),
+            7 * DAYTIME.len()
+        ))
+    }
+
+    /// The energy and gain of a past pool trade that only the new settings exclude.
+    fn past_loss(
+        &self,
+        new: &Participation,
+        settled: &SettledLine,
+        park: Park<'_>,
+    ) -> Option<(i128, i128)> {
+        let (at, pool) = (settled.interval, &settled.last()?.line.pool);
+        let postings = settled.postings().filter(|it| it.kind == PostingKind::Pool);
+        let sold = pool.green.0 + pool.other.0 + pool.long.0 - pool.need.0 - pool.short.0;
+        let price = Price(
+            postings
+                .map(|it| it.amount.0)
+                .sum::<i64>()
+                .checked_div(sold)?,
+        );
+        let side = if sold > 0 { Side::Sell } else { Side::Buy };
+        if !self.accepts(at, side, price, park) || new.accepts(at, side, price, park) {
+            return None;
+        }
+        let terms = park.registry.price_schedule(park.genesis).terms(at);
+        let parts = [
+            (
+                pool.green,
+                price.0 - settled.feed_in.unwrap_or(terms.feed_in).0,
+            ),
+            (pool.other, price.0 - terms.export.0),
+            (pool.need, settled.retail.0 - terms.wheeling.0 - price.0),
+        ]
+        .map(|(energy, margin)| (i128::from(energy.0), i128::from(margin)));
+        Some((
+            parts.iter().map(|it| it.0).sum(),
+            parts.iter().map(|it| it.0 * it.1).sum(),
+        ))
+    }
+}
+
+fn wheeling(at: DeliveryInterval, park: Park<'_>) -> Price {
+    park.registry
+        .price_schedule(park.genesis)
+        .uncapped_terms(at)
+        .wheeling
+}

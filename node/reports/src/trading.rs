@@ -1,0 +1,179 @@
+//! What trading gained, and whether that is the difference between the bills with and without it.
+
+use tr::tr;
+use wattle_client::api::{Day, Invoice, Registry, TradingEffects};
+use wattle_formats::bill::{Bill, LineKind};
+use wattle_formats::books::narrow;
+use wattle_formats::registration::ParticipantId;
+use wattle_market::interval::DeliveryInterval;
+use wattle_market::units::Money;
+
+use crate::daily::Measure;
+use crate::usage::{Period, Span, Totals};
+
+/// The terms of one tenant and month that trading affects, besides the energy prices.
+pub(crate) struct MonthTerms {
+    /// The loss uplift in basis points, unless it differs between the tenant's points.
+    loss_bp: Option<u32>,
+    has_cap: bool,
+    has_surcharges: bool,
+    has_valley_deduction: bool,
+}
+
+/// Adds the effects on the rest of the bill to totals of days or intervals, which are in order.
+/// `invoices` are the participant's bills and drafts.
+pub fn assess(
+    totals: &mut [Totals],
+    participant: ParticipantId,
+    invoices: &[Invoice],
+    registry: &Registry,
+    utc_offset_minutes: i16,
+) {
+    let month = |it: &Totals| Period::of(Span::Month, it.day.first, utc_offset_minutes);
+    for parts in totals.chunk_by_mut(|one, next| month(one).contains(next.day.first)) {
+        let month = month(&parts[0]);
+        let invoice = invoices.iter().find(|it| it.month == month.month());
+        let terms = MonthTerms::new(participant, month.last, invoice, registry);
+        for part in parts {
+            part.day.trading = Some(terms.effects(&part.day));
+        }
+    }
+}
+
+/// Whether a bill's lines leave the avoided loss uplift unknown, because its grid-only baseline is
+/// the net of purchases and sales.
+pub fn needs_intervals(bill: &Bill) -> bool {
+    has_line(bill, &[LineKind::Losses]) && has_line(bill, &[LineKind::Wheeling]) && has_sales(bill)
+}
+
+/// The name of [`Measure::Savings`], which is called a saving only if it leaves nothing out.
+pub fn label(total: &Day) -> String {
+    match omissions(total).is_empty() {
+        true => tr!("Trading savings"),
+        false => Measure::Savings.label(),
+    }
+}
+
+/// Says what that figure leaves out, if anything.
+pub fn remark(total: &Day) -> Option<String> {
+    let omitted = omissions(total);
+    (!omitted.is_empty()).then(|| {
+        tr!(
+            "The gain over grid prices leaves out how trading changes: {}. Your bill without \
+         trading could differ by more or less.",
+            omitted.join(&tr!(", "))
+        )
+    })
+}
+
+fn omissions(total: &Day) -> Vec<String> {
+    let Some(effects) = total.trading else {
+        let is_settled = total.credit.0 != 0 || total.grid_alone.0 != 0;
+        return Vec::from_iter(is_settled.then(|| tr!("the monthly charges and refunds")));
+    };
+    let all = [
+        effects
+            .omits_cap_refund
+            .then(|| tr!("your refund under the resale cap")),
+        effects
+            .omits_surcharges
+            .then(|| tr!("tier and power factor charges")),
+        effects
+            .omits_valley_deduction
+            .then(|| tr!("the valley deduction")),
+        effects
+            .omits_uplift
+            .then(|| tr!("a part of the loss uplift")),
+        effects.omits_corrections.then(|| tr!("later corrections")),
+    ];
+    all.into_iter().flatten().collect()
+}
+
+impl MonthTerms {
+    /// The terms of the month that ends with `last`.
+    pub(crate) fn new(
+        participant: ParticipantId,
+        last: DeliveryInterval,
+        invoice: Option<&Invoice>,
+        registry: &Registry,
+    ) -> MonthTerms {
+        let billing = registry.billing.as_ref().filter(|it| it.from <= last);
+        let terms = billing.map(|it| it.terms_at(last)).unwrap_or_default();
+        let points = registry.points.iter().map(|row| &row.point);
+        let mut rates = points
+            .filter(|it| it.participant == participant && it.from <= last)
+            .map(|it| registry.lease(it, last).loss_bp.unwrap_or(terms.loss_bp));
+        let rate = rates.next().unwrap_or(0);
+        // A month at the average price has neither an uplift nor grid terms.
+        let grid = registry
+            .grid
+            .iter()
+            .rfind(|row| row.from <= last && terms.average.is_none());
+        let grid = grid.and_then(|row| row.terms.as_ref());
+        let feed_in = registry
+            .fixed_terms
+            .iter()
+            .rfind(|row| row.from <= last)
+            .map_or(registry.terms, |row| row.terms)
+            .feed_in;
+        let mut tariffs = registry.tariffs.iter().filter(|row| row.from <= last);
+        let has_valley =
+            registry.spot.is_some() || tariffs.any(|row| row.lowest.unwrap_or(row.price) < feed_in);
+        let bill = invoice.and_then(|it| it.billing.as_ref());
+        MonthTerms {
+            loss_bp: match terms.average {
+                Some(_) => Some(0),
+                None => rates.all(|it| it == rate).then_some(rate),
+            },
+            has_cap: grid.is_some_and(|it| it.resale_cap_bp.is_some()),
+            has_surcharges: grid.is_some_and(|it| !it.steps.is_empty())
+                || bill.is_some_and(|it| has_line(&it.bill, &[LineKind::PowerFactor])),
+            has_valley_deduction: has_valley
+                && registry.leases().is_some_and(|it| it.from <= last)
+                && registry.boundary.iter().any(|it| it.from <= last),
+        }
+    }
+
+    /// The effects for the sum of settled intervals.
+    pub(crate) fn effects(&self, day: &Day) -> TradingEffects {
+        let mut effects = TradingEffects::default();
+        let rate = i128::from(self.loss_bp.unwrap_or(0));
+        effects.avoided_uplift = Money(narrow(i128::from(day.displaced.0) * rate / 10_000));
+        // The uplift on a shortfall depends on how much of it the neighbors' excess replaced.
+        effects.omits_uplift = self.loss_bp.is_none() || rate > 0 && day.shortfall.0 > 0;
+        effects.omits_cap_refund = self.has_cap;
+        effects.omits_surcharges = self.has_surcharges;
+        effects.omits_valley_deduction = self.has_valley_deduction && day.given.0 > 0;
+        effects.omits_corrections = day.restated.0 != 0;
+        effects
+    }
+
+    /// The effects as far as a bill's lines show them.
+    pub(crate) fn billed_effects(&self, invoice: &Invoice) -> Option<TradingEffects> {
+        let (bill, mut day) = (&invoice.billing.as_ref()?.bill, Day::default());
+        let has_purchases = has_line(bill, &[LineKind::Wheeling]);
+        if has_purchases && !has_sales(bill) {
+            let grid = bill
+                .lines
+                .iter()
+                .filter(|it| it.kind == LineKind::GridEnergy);
+            let paid: i128 = grid.map(|it| i128::from(it.amount.0)).sum();
+            day.displaced = Money(narrow(-i128::from(invoice.grid_alone.0) - paid));
+        }
+        let mut effects = self.effects(&day);
+        let is_unknown = has_purchases && has_sales(bill) || has_line(bill, &[LineKind::Shortfall]);
+        effects.omits_uplift |= is_unknown && self.loss_bp != Some(0);
+        effects.omits_valley_deduction = self.has_valley_deduction && has_sales(bill);
+        effects.omits_corrections = has_line(bill, &[LineKind::TrueUp]);
+        Some(effects)
+    }
+}
+
+fn has_sales(bill: &Bill) -> bool {
+    use LineKind::{Export, FeedIn, ForwardSold, PoolSold, SupplySold};
+    has_line(bill, &[FeedIn, Export, PoolSold, ForwardSold, SupplySold])
+}
+
+fn has_line(bill: &Bill, kinds: &[LineKind]) -> bool {
+    bill.lines.iter().any(|it| kinds.contains(&it.kind))
+}
