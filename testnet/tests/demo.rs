@@ -84,6 +84,72 @@ fn a_suspended_demo_prints_the_readmes_bill_and_passes_doctor() {
     assert!(doctor.status.success(), "{findings}");
     assert!(!findings.contains("wattle registrar start"), "{findings}");
     wording::check(&passed_checks(&findings).join("\n\n"));
+    follow_the_tenant_tutorial(&printed);
+}
+
+/// Prepares a shell as the demo says, and runs the tutorial, which has the demo's other commands.
+fn follow_the_tenant_tutorial(printed: &str) {
+    let commands_between = |start: &str, end: &str| -> Vec<&str> {
+        let section = printed
+            .split_once(start)
+            .unwrap()
+            .1
+            .split_once(end)
+            .unwrap()
+            .0;
+        section
+            .lines()
+            .filter_map(|it| it.strip_prefix("  "))
+            .collect()
+    };
+    let setup = commands_between("Prepare a terminal", "Sell as").join(" >&2\n");
+    let run = |command: &str| {
+        let script = format!("{setup} >&2\n{command}");
+        let output = Command::new("sh")
+            .args(["-ec", &script])
+            .env("LC_ALL", "C")
+            .output()
+            .unwrap();
+        assert!(output.status.success(), "{command}: {output:?}");
+        String::from_utf8(output.stdout).unwrap()
+    };
+    let json = |tenant: &str, command: &str| -> serde_json::Value {
+        serde_json::from_str(&run(&format!(
+            "wattle --json --key keys/{tenant}.pem {command}"
+        )))
+        .unwrap()
+    };
+    let page = include_str!("../../docs/tutorials/first-trade.md");
+    let tutorial: Vec<_> = page.lines().filter(|it| it.starts_with("wattle")).collect();
+    for command in commands_between("Sell as", "End the park") {
+        assert!(tutorial.contains(&command), "the tutorial omits {command}");
+    }
+    for command in tutorial {
+        match command.strip_suffix("ID") {
+            Some(start) => run(&format!(
+                "{start}{}",
+                json("offices", "status")["waiting_offers"][0]["id"]
+            )),
+            None => run(command),
+        };
+    }
+
+    let mut amounts = Vec::new();
+    for (tenant, sold) in [("logistics-hall", 5_000), ("rolling-mill", -5_000)] {
+        let settled = json(tenant, "statement explain --at 12:00");
+        assert_eq!(settled["initial"]["substituted"], serde_json::json!([]));
+        assert_eq!(settled["initial"]["line"]["contracted"], sold);
+        assert_eq!(settled["initial"]["line"]["unmatched"]["short"], 0);
+        let status = json(tenant, "status");
+        assert_eq!(
+            status["recent_fills"].as_array().unwrap().last(),
+            settled["trades"].get(0)
+        );
+        amounts.push(settled["trades"][0]["amount"].as_i64().unwrap());
+    }
+    let noon = &json("offices", "prices --from 12:00 --to 12:00")["intervals"][0];
+    let value = 5_000 * noon["pool_price"].as_i64().unwrap();
+    assert_eq!(amounts, [value, -value]);
 }
 
 /// `load` fails if the ledger rejects any order or reading.

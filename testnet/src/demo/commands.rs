@@ -105,9 +105,13 @@ pub(crate) struct RunArgs {
     #[arg(long, value_enum, default_value_t = Kill::Follower)]
     pub(crate) kill: Kill,
 
-    /// Leave the park running and print its address
+    /// Leave the park running and print the commands for a first trade
     #[arg(long)]
     pub(crate) keep: bool,
+
+    /// Fast-forward the park that --keep left in DIR to the next 14:00, with its meters running
+    #[arg(long, value_name = "DIR", exclusive = true)]
+    pub(crate) resume: Option<PathBuf>,
 
     /// Save DIR/export, DIR/policy and DIR/report.json
     #[arg(long, value_name = "DIR")]

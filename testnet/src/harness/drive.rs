@@ -40,7 +40,7 @@ pub struct Tally {
 }
 
 /// One building's connection and signers.
-struct Submitter<'a> {
+pub(crate) struct Submitter<'a> {
     park: &'a Park,
     keyring: &'a Keyring,
     client: Client,
@@ -48,7 +48,11 @@ struct Submitter<'a> {
 }
 
 impl<'a> Submitter<'a> {
-    fn new(park: &'a Park, keyring: &'a Keyring, building: BuildingId) -> anyhow::Result<Self> {
+    pub(crate) fn new(
+        park: &'a Park,
+        keyring: &'a Keyring,
+        building: BuildingId,
+    ) -> anyhow::Result<Self> {
         let client = client(&park.urls_from(building))?;
         Ok(Self {
             park,
@@ -58,7 +62,7 @@ impl<'a> Submitter<'a> {
         })
     }
 
-    fn submit(&mut self, step: Step, tally: &Tally) -> anyhow::Result<()> {
+    pub(crate) fn submit(&mut self, step: Step, tally: &Tally) -> anyhow::Result<()> {
         let mut author = match self.authors.remove(&step.signer) {
             Some(author) => author,
             None => wait_for("a key's sequence number", STEP_TIMEOUT, || {

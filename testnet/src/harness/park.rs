@@ -14,6 +14,7 @@ use anyhow::{Context, bail};
 use wattle_client::Client;
 use wattle_client::Credentials;
 use wattle_client::api::Status;
+use wattle_client::clock::StepFile;
 use wattle_formats::genesis::Genesis;
 use wattle_formats::keys::SigningKey;
 use wattle_formats::registration::NodeId;
@@ -57,6 +58,25 @@ pub struct Park {
 }
 
 impl Park {
+    /// Takes control of the clock of a stepped park that was left running.
+    pub(crate) fn reopen(folder: &Path, program: &Path) -> anyhow::Result<Self> {
+        let genesis = Genesis::parse(&fs::read(folder.join("genesis"))?)?;
+        let (mut nodes, mut clock) = (Vec::new(), ClockSettings::default());
+        for record in &genesis.body().nodes {
+            let path = folder.join(format!("node-{}.toml", record.id));
+            let config: RawConfig = toml::from_str(&fs::read_to_string(&path)?)?;
+            clock = config.clock;
+            nodes.push(NodeProcess::create(program, path, &config)?);
+        }
+        clock.step_file = Some(StepFile::new(folder.join("clock")));
+        Ok(Self {
+            folder: folder.to_owned(),
+            genesis,
+            clock,
+            nodes,
+        })
+    }
+
     /// Like [`Park::stepped`], but with a free-running clock, for benchmarks that measure delays.
     ///
     /// # Errors

@@ -1,6 +1,7 @@
 //! `wattle-testnet run`: a park of real node processes lives through its days, and is audited.
 
 mod days;
+mod kept;
 
 use std::fs;
 use std::io::{self, Write};
@@ -17,7 +18,7 @@ use crate::demo::commands::RunArgs;
 use crate::harness::audit::Audit;
 use crate::harness::command::{Failure, check_out, park_folder, this_program};
 use crate::harness::export::copy_tree;
-use crate::harness::keyring::{Keyring, Signer};
+use crate::harness::keyring::Keyring;
 use crate::harness::park::{NodeProcess, Park};
 use crate::harness::profile::ParkProfile;
 use crate::harness::reconcile;
@@ -38,6 +39,9 @@ struct Run<'a> {
 
 pub(crate) fn run(args: &RunArgs) -> Result<(), Failure> {
     let mut output = io::stdout().lock();
+    if let Some(folder) = &args.resume {
+        return Ok(writeln!(output, "{}", kept::resume(folder)?)?);
+    }
     if let Some(out) = &args.out {
         check_out(out).map_err(Failure::Usage)?;
     }
@@ -107,7 +111,7 @@ fn live_and_audit(
     let (statuses, export_dir) = run.live(&park, folder)?;
     let machine = machine_lines(&park, &statuses);
     if args.keep {
-        write_keys(&run, folder)?;
+        kept::save(&run, seed, folder)?;
     } else {
         park.stop()?;
     }
@@ -128,7 +132,7 @@ fn live_and_audit(
     writeln!(output, "{}", reconciled?)?;
     if args.keep {
         park.release_clock()?;
-        writeln!(output, "{}", kept_lines(&park))?;
+        writeln!(output, "{}", kept::instructions(&park, profile)?)?;
         park.leave_running();
     }
     Ok(args.keep)
@@ -245,42 +249,7 @@ fn leave(out: &Path, export_dir: &Path, policy: &Path, audit: &Audit) -> anyhow:
     Ok(())
 }
 
-/// Key files with which a person can go on in a park that was left running.
-fn write_keys(run: &Run<'_>, folder: &Path) -> anyhow::Result<()> {
-    let keys = folder.join("keys");
-    fs::create_dir_all(&keys)?;
-    let mut signers = vec![
-        ("registrar".to_owned(), Signer::Registrar),
-        ("treasurer".to_owned(), Signer::Treasurer),
-        ("regulator".to_owned(), Signer::Regulator),
-    ];
-    for (place, participant) in run.profile.participants.iter().enumerate() {
-        signers.push((participant.name.clone(), Signer::Tenant(place)));
-    }
-    for (name, signer) in signers {
-        let path = keys.join(format!("{name}.pem"));
-        wattle_client::keyfile::write(&path, &run.keyring.seed(&signer), None)?;
-    }
-    Ok(())
-}
-
 /// Where the first node serves its pages.
 fn page(park: &Park) -> &str {
     park.nodes().first().map_or("", |node| node.url())
-}
-
-fn kept_lines(park: &Park) -> String {
-    let processes = park.nodes().iter().filter_map(NodeProcess::pid);
-    let processes: Vec<String> = processes.map(|pid| pid.to_string()).collect();
-    let folder = park.folder().display();
-    let url = page(park);
-    format!(
-        "The park is left running in {folder} (keys without passphrases in {folder}/keys).\nTry:\n  \
-         wattle --url {url} node status\n  \
-         wattle --url {url} doctor\n  \
-         wattle --url {url} --key {folder}/keys/regulator.pem log export --out /tmp/export\n  \
-         wattle --url {url} --key {folder}/keys/offices.pem open\n\
-         End it with:\n  kill {}",
-        processes.join(" ")
-    )
 }
