@@ -32,7 +32,9 @@ pub(crate) fn run(
     let park = Park::open(settings)?;
     let period = park.period(args)?;
     // Without a key, the node's latest draft has to do.
-    if let Ok(Some(key)) = park.key_unasked(&settings.key_path(TENANT_KEY)?) {
+    if let Ok(path) = settings.key_path(TENANT_KEY)
+        && let Ok(Some(key)) = park.key_unasked(&path)
+    {
         if_available(await_draft(&park.private_client(key)?, None, period.1))?;
     }
     let join = |all: &mut Prices, more: Prices| {
