@@ -67,8 +67,8 @@ test("a tenant goes from a month down to the meter, and sees nobody else's", asy
   const days = wattle("offices", "days", "--month", "2016-07", "--format", "html");
   const figures = [...days.matchAll(/([^>]+CNY)<\/b><span>([^<]+)/g)];
   const shown = await page.textContent("#cost .figures");
-  // The cost, the grid-only cost, the savings, and the part of them that is from orders.
-  assert.equal(figures.length, 4);
+  // The cost, the grid-only cost and the savings.
+  assert.equal(figures.length, 3);
   for (const [, value, label] of figures) assert.ok(shown.includes(value + label), shown);
   await check(page, "month-en");
   await page.click("#table summary");

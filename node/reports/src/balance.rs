@@ -40,6 +40,9 @@ pub struct AccountSummary {
     pub unposted_credit: i128,
     #[serde(skip)]
     is_landlord: bool,
+    /// What the ledger accepts as collateral, which ignores the draft.
+    #[serde(skip)]
+    posted_available: i128,
 }
 
 impl AccountSummary {
@@ -69,6 +72,7 @@ impl AccountSummary {
             available: (balance + credit_limit - collateral - unposted_credit).max(0),
             unposted_credit,
             is_landlord: customer.is_landlord,
+            posted_available: fen(posted.available.0.into()),
         }
     }
 
@@ -140,7 +144,13 @@ impl AccountSummary {
 
     /// What is available for orders, and why.
     pub fn order_funds(&self) -> String {
-        if self.available > 0 || self.credit_limit > 0 || self.balance > 0 {
+        if self.available == 0 && self.posted_available > 0 {
+            tr!(
+                "Your charges so far exceed your funds. Until they are posted, the ledger still \
+                 accepts orders with collateral of up to {}.",
+                shown::money(self.posted_available)
+            )
+        } else if self.available > 0 || self.credit_limit > 0 || self.balance > 0 {
             self.funds_calculation()
         } else if self.is_postpaid() {
             tr!(

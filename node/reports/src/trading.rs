@@ -6,7 +6,7 @@ use wattle_formats::bill::{Bill, LineKind};
 use wattle_formats::books::narrow;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::DeliveryInterval;
-use wattle_market::units::Money;
+use wattle_market::units::{Money, Price};
 
 use crate::daily::Measure;
 use crate::usage::{Period, Span, Totals};
@@ -38,6 +38,19 @@ pub fn assess(
             part.day.trading = Some(terms.effects(&part.day));
         }
     }
+}
+
+/// A retail price with the participant's loss uplift, if that is the same for all its points.
+pub fn with_uplift(
+    retail: Price,
+    participant: ParticipantId,
+    at: DeliveryInterval,
+    registry: &Registry,
+) -> Price {
+    let rate = MonthTerms::new(participant, at, None, registry)
+        .loss_bp
+        .unwrap_or(0);
+    Price(retail.0 + retail.0 * i64::from(rate) / 10_000)
 }
 
 /// Whether a bill's lines leave the avoided loss uplift unknown, because its grid-only baseline is

@@ -110,8 +110,12 @@ impl Change {
                     .flatten()
                     .filter(|it| it.point == self.point);
                 entries.extend(own.flat_map(|it| it.entries));
-                let week = (office.now.minus(DeliveryInterval::PER_WEEK), office.now);
-                last_week = accounts::current_lines(&client, owner, week)?;
+                if Participation::new(point, &entries)
+                    .is_limited_by(std::slice::from_ref(&self.action))
+                {
+                    let week = (office.now.minus(DeliveryInterval::PER_WEEK), office.now);
+                    last_week = accounts::current_lines(&client, owner, week)?;
+                }
             }
         }
         if !entries.is_empty() && matches!(self.action, Action::SetStandingInstruction { .. }) {

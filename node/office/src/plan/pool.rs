@@ -3,13 +3,14 @@
 //! Limits cannot move the pool price, so they can only remove trades.
 
 use tr::tr;
-use wattle_checks::price::pool_forecast;
+use wattle_checks::price::{grid_price, pool_forecast};
 use wattle_client::api::{RegisteredPoint, SettledLine};
 use wattle_formats::event::{Action, ScheduleEntry};
 use wattle_market::interval::{DeliveryInterval, LocalQuarter};
 use wattle_market::order::Side;
 use wattle_market::settlement::PostingKind;
 use wattle_market::units::Price;
+use wattle_reports::trading::with_uplift;
 use wattle_words::shown;
 
 use super::Plan;
@@ -35,18 +36,27 @@ impl Participation {
         }
     }
 
+    /// Whether the settings after these actions exclude any trade.
+    pub fn is_limited_by(&self, actions: &[Action]) -> bool {
+        let Participation { point, schedule } = self.after(actions);
+        !point.enrolled
+            || point.ask_limit > Price::ZERO
+            || point.bid_limit.is_some()
+            || !schedule.is_empty()
+    }
+
     /// Plans new settings. The preview has the trades that they exclude in the coming week, and
     /// those of `last_week` that they would have excluded.
     pub fn change(&self, actions: &[Action], last_week: &[SettledLine], park: Park<'_>) -> Plan {
         let (new, mut plan) = (self.after(actions), Plan::of(actions.iter().cloned()));
         let can_sell = self.point.point.generation_w > 0;
-        for (side, label) in [
-            (Side::Buy, tr!("Purchases forgone")),
-            (Side::Sell, tr!("Sales forgone")),
+        let mut points = park.registry.points.iter().map(|row| &row.point);
+        let can_buy = points.any(|it| it.id != self.point.point.id && it.generation_w > 0);
+        for (side, is_possible, label) in [
+            (Side::Buy, can_buy, tr!("Purchases forgone")),
+            (Side::Sell, can_sell, tr!("Sales forgone")),
         ] {
-            if (side == Side::Buy || can_sell)
-                && let Some(text) = self.expected_loss(&new, side, park)
-            {
+            if is_possible && let Some(text) = self.expected_loss(&new, side, park) {
                 plan.show(label, text);
             }
         }
@@ -121,7 +131,14 @@ impl Participation {
             (margin > 0
                 && self.accepts(at, side, price, park)
                 && !new.accepts(at, side, price, park))
-            .then_some(margin)
+            .then(|| match side {
+                Side::Buy => {
+                    margin
+                        + grid_price(self.point.point.id, at, (park.registry, park.genesis))
+                            .map_or(0, |retail| self.uplift(retail, at, park))
+                }
+                Side::Sell => margin,
+            })
         };
         let margins: Vec<i64> = hours.filter(is_daytime).filter_map(lost_margin).collect();
         let mean = margins
@@ -129,11 +146,17 @@ impl Participation {
             .sum::<i64>()
             .checked_div(margins.len() as i64)?;
         Some(tr!(
-            "a gain of about {0} CNY/kWh in {1} of next week's {2} daytime hours",
+            "about {0} CNY on each kWh that you would trade, in {1} of next week's {2} daytime \
+             hours",
             shown::average(Price(mean)),
             margins.len(),
             7 * DAYTIME.len()
         ))
+    }
+
+    /// The loss uplift that a purchase within the park avoids.
+    fn uplift(&self, retail: Price, at: DeliveryInterval, park: Park<'_>) -> i64 {
+        with_uplift(retail, self.point.point.participant, at, park.registry).0 - retail.0
     }
 
     /// The energy and gain of a past pool trade that only the new settings exclude.
@@ -163,7 +186,12 @@ impl Participation {
                 price.0 - settled.feed_in.unwrap_or(terms.feed_in).0,
             ),
             (pool.other, price.0 - terms.export.0),
-            (pool.need, settled.retail.0 - terms.wheeling.0 - price.0),
+            (
+                pool.need,
+                settled.retail.0 + self.uplift(settled.retail, at, park)
+                    - terms.wheeling.0
+                    - price.0,
+            ),
         ]
         .map(|(energy, margin)| (i128::from(energy.0), i128::from(margin)));
         Some((

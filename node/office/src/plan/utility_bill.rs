@@ -241,9 +241,12 @@ pub(crate) fn compare(
             .main_import
             .map(|it| (tr!("Main meter, kWh"), shown::kwh(it.0.into()))),
     );
-    plan.preview.extend(
-        expected.map(|(cost, _)| (tr!("Main meter at tariff prices, CNY"), shown::yuan(cost))),
-    );
+    plan.preview.extend(expected.map(|(cost, _)| {
+        (
+            tr!("Main meter at the tenants' average price, CNY"),
+            shown::yuan(cost),
+        )
+    }));
     if let Some((month, bill)) = previous
         .as_ref()
         .and_then(|it| Some((it.month, it.bill.as_ref()?)))

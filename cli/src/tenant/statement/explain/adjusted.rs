@@ -31,7 +31,15 @@ impl Page<'_, '_> {
                 tr!("Final settlement is on hold, so the initial settlement still applies.")
             }
         };
-        writeln!(self.writer, "{sentence}")
+        writeln!(self.writer, "{sentence}")?;
+        if of.standing == Standing::Provisional {
+            let text = tr!(
+                "These are the posted amounts, without any readings that arrived later. For the \
+                 current figures, run this command without --export."
+            );
+            paragraph(self.writer, &text)?;
+        }
+        Ok(())
     }
 
     fn adjusted(&mut self, adjustment: &Adjustment) -> io::Result<()> {

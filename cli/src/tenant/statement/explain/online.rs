@@ -8,6 +8,7 @@ use wattle_client::api::{SettledLine, Trade};
 use wattle_client::{Client, ClientError};
 use wattle_formats::registration::{MeterId, MeterKind, Ratio};
 use wattle_market::interval::DeliveryInterval;
+use wattle_market::order::Side;
 use wattle_market::point::PointId;
 use wattle_market::settlement::PostingKind;
 use wattle_market::units::WattHours;
@@ -196,8 +197,9 @@ fn write(writer: &mut dyn Write, told: &Told, park: &Park<'_>) -> io::Result<()>
         paragraph(writer, &unposted_text())?;
     }
     let text = tr!(
-        "Grid-only cost: {}. These values come from a single node. To recalculate them from the \
-         signed readings and orders, use --export.",
+        "Grid-only cost: {}. These values come from a single node. To recalculate the posted \
+         amounts from the signed readings and orders, ask the park office for a full export and \
+         pass it with --export.",
         shown::detailed(-i128::from(line.grid_alone.0))
     );
     paragraph(writer, &text)
@@ -235,9 +237,17 @@ fn write_meter(writer: &mut dyn Write, metered: &Metered) -> io::Result<()> {
 fn amounts(settled: &SettledLine, trades: &[Trade]) -> Table {
     let mut table = Table::new(&[&tr!("item"), &tr!(">kWh"), &tr!(">CNY/kWh"), &tr!(">CNY")]);
     let mut sum = 0;
+    let signed = |trade: &Trade| match trade.side {
+        Side::Sell => trade.filled.0,
+        Side::Buy => -trade.filled.0,
+    };
+    let traded: i64 = trades.iter().map(signed).sum();
+    let has_contract = settled
+        .last()
+        .is_some_and(|run| run.line.contracted.0 != traded);
     for (kind, ways) in &energy::of(std::slice::from_ref(settled), &[]) {
         let name = match kind {
-            PostingKind::Forward if trades.is_empty() => {
+            PostingKind::Forward if has_contract || trades.is_empty() => {
                 tr!("solar contracts and forward trades")
             }
             _ => kind_name(*kind),
