@@ -286,14 +286,20 @@ fn collect_payments(office: &Office) {
     assert_eq!(office.bank(0, overlap, ignore)[3], "duplicate");
 }
 
-/// The bakery is either warned or shown how to buy.
+/// The bakery is either warned or shown its funds for orders.
 fn assert_overdrawn(office: &Office, expected: bool) {
     let key = office.park.path("desk/tenant-1.pem");
     let [status, balance] =
         ["status", "balance"].map(|name| office.text(&format!("{name} --key {}", key.display())));
-    assert_eq!(status.contains("wattle buy"), !expected, "{status}");
+    assert_eq!(
+        status.contains("Available for orders"),
+        !expected,
+        "{status}"
+    );
     for text in [status, balance] {
-        let is_warned = text.contains("Orders need an advance payment");
+        let is_warned = ["Orders need an advance payment", "exceed your funds"]
+            .iter()
+            .any(|it| text.contains(it));
         assert_eq!(is_warned, expected, "{text}");
     }
 }
