@@ -1,6 +1,7 @@
 //! What command groups share. Nothing here imports a command.
 
 pub(crate) mod accounts;
+pub(crate) mod addresses;
 pub(crate) mod authority;
 pub(crate) mod billing_rules;
 pub(crate) mod declaration;
@@ -9,6 +10,7 @@ pub(crate) mod enrollment;
 pub(crate) mod evidence;
 pub(crate) mod export;
 pub(crate) mod export_price;
+pub(crate) mod exposed_keys;
 pub(crate) mod failure;
 pub(crate) mod folder;
 pub(crate) mod formula;
@@ -28,6 +30,7 @@ pub(crate) mod participant;
 pub(crate) mod point;
 pub(crate) mod policy;
 pub(crate) mod published;
+pub(crate) mod qr;
 pub(crate) mod question;
 pub(crate) mod receipts;
 pub(crate) mod records;

@@ -6,6 +6,7 @@
 //! ([`description`], docs/reference/http-api.md).
 
 mod access;
+mod addresses;
 mod admission;
 mod alerts;
 mod backup;
@@ -28,6 +29,8 @@ mod event;
 mod evidence;
 mod extent;
 mod failure;
+mod faults;
+mod gossip;
 mod green;
 mod headers;
 mod health;
@@ -100,6 +103,7 @@ pub struct Api {
     shared: Arc<Shared>,
     drafts: Arc<draft::Drafts>,
     books: Arc<books::ParkBooks>,
+    gossip: Arc<gossip::Gossip>,
     invitations: invitations::Store,
 }
 
@@ -174,6 +178,7 @@ impl Api {
             shared: Arc::new(shared),
             drafts: Arc::default(),
             books: Arc::default(),
+            gossip: Arc::default(),
         }
     }
 

@@ -304,6 +304,10 @@ async fn node(config: Config, version: &'static str) -> anyhow::Result<()> {
     disk::start(config.data_dir);
     tokio::spawn(api::refresh_green(api.clone()));
     api.schedule_drafts(stopped.clone());
+    api.start_gossip(
+        SocketAddr::new(config.p2p_listen.ip(), p2p_addr.port()),
+        api_addr,
+    );
     if !config.webhooks.is_empty() {
         tokio::spawn(api.clone().scan_alerts());
     }

@@ -6,6 +6,7 @@
 //! message, his registration, and is let in or cut off. Messages are opaque here; they may be
 //! lost, and what arrives from one peer arrives in the order in which it was sent.
 
+mod addresses;
 mod calls;
 mod frame;
 mod kept;
@@ -103,7 +104,9 @@ pub async fn start(
         names: config.peer_names.clone(),
         keeps_streams: true,
     };
-    swarm::start(settings, Arc::new(deliver), stop).await
+    let (outbound, address) = swarm::start(settings, Arc::new(deliver), stop).await?;
+    outbound.addresses().open(config);
+    Ok((outbound, address))
 }
 
 /// libp2p lets two processes listen on one port; this node wants it for itself.

@@ -18,6 +18,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use wattle_archive::Archive;
 use wattle_client::export::Origin;
+use wattle_client::export::tail;
 use wattle_client::local;
 use wattle_formats::admission::Admission;
 use wattle_formats::export::{Source as _, unsealed};
@@ -95,7 +96,7 @@ fn unpacked(from: &Path, staging: &Path) -> anyhow::Result<PathBuf> {
     let (archive, directory) = (Archive::new(fs::File::open(from)?)?, staging.join("backup"));
     let origin = Origin::Files(&archive);
     origin.extend(&origin.checkpoint()?, &directory, |_, _| {})?;
-    if let Some(tail) = archive.read(unsealed::FILE, usize::MAX)? {
+    if let Some(tail) = tail::joined(|name| archive.read(name, usize::MAX))? {
         fs::write(directory.join(unsealed::FILE), tail)?;
     }
     Ok(directory)
@@ -108,7 +109,7 @@ fn build(config: &Config, plan: &Request, from: &Path, staging: &Path) -> anyhow
         .context("the plan is not a restore")?;
     let note = fs::read(from.join("checkpoint")).context("cannot read its checkpoint")?;
     let sealed = Checkpoint::parse(Note::parse(&note)?.text())?.size();
-    let tail = match folder::read_if_there(&from.join(unsealed::FILE))?
+    let tail = match tail::joined(|name| folder::read_if_there(&from.join(name)))?
         .filter(|_| sealed < restore.size)
     {
         Some(bytes) => {

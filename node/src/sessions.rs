@@ -63,6 +63,11 @@ impl Sessions {
         Sessions { lasting, ..self }
     }
 
+    /// The keys of the tenants' browsers that use this node.
+    pub(crate) fn lasting_keys(&self) -> Vec<PublicKey> {
+        self.lasting.keys()
+    }
+
     /// Lets a session last until `expires`, in place of its key's earlier one. It writes a file.
     pub(crate) fn prolong(&self, session: &str, (now, expires): (Timestamp, Timestamp)) {
         if let Some(key) = self.key(session) {

@@ -12,6 +12,7 @@ use crate::event_loop::Handle;
 use crate::watchdog;
 use authorities::Authorities;
 use serde::{Deserialize, Serialize};
+use std::net::IpAddr;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -25,6 +26,7 @@ use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use wattle_client::keyfile::{self, KeyFileError};
 use wattle_formats::hash::{Hash, sha256};
 use wattle_market::interval::Timestamp;
+use x509_parser::extensions::GeneralName;
 use x509_parser::prelude::{FromDer as _, X509Certificate};
 use zeroize::Zeroizing;
 
@@ -193,6 +195,33 @@ impl Tls {
     /// When the certificate ends, in real time.
     pub(crate) fn ends(&self) -> Timestamp {
         self.served().ends
+    }
+
+    /// The certificate in DER.
+    pub(crate) fn der(&self) -> Vec<u8> {
+        self.served().own.to_vec()
+    }
+
+    /// The host names and IP addresses that the certificate covers.
+    pub(crate) fn names(&self) -> Vec<String> {
+        let der = self.der();
+        let Ok((_, parsed)) = X509Certificate::from_der(&der) else {
+            return Vec::new();
+        };
+        let text = |name: &GeneralName| match *name {
+            GeneralName::DNSName(name) => Some(name.to_owned()),
+            GeneralName::IPAddress(&[a, b, c, d]) => Some(IpAddr::from([a, b, c, d]).to_string()),
+            GeneralName::IPAddress(bytes) => {
+                Some(IpAddr::from(*bytes.first_chunk::<16>()?).to_string())
+            }
+            _ => None,
+        };
+        let extension = parsed.subject_alternative_name().ok().flatten();
+        extension
+            .iter()
+            .flat_map(|it| &it.value.general_names)
+            .filter_map(text)
+            .collect()
     }
 
     /// What is to be said of a certificate that ends soon or has ended.

@@ -98,6 +98,15 @@ groups:
           summary: No recent backup has reported to the node at {{ $labels.instance }}.
           command: systemctl status wattle-backup
 
+      - alert: WattleFault
+        expr: max by (job, code, node) (wattle_faults) > 0
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: The park has the fault {{ $labels.code }}.
+          command: wattle doctor
+
       - alert: WattleTimeHeld
         expr: wattle_time_held == 1
         for: 1m

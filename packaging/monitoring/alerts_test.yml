@@ -209,3 +209,19 @@ tests:
             value: 1
           - labels: '{alertname="WattlePublicCertificateExpires"}'
             value: 1
+
+  - name: two nodes list the same fault, and another fault clears in time
+    interval: 1m
+    input_series:
+      - series: 'wattle_faults{job="wattle", instance="a", code="backup_failed", node="2"}'
+        values: 1x40
+      - series: 'wattle_faults{job="wattle", instance="b", code="backup_failed", node="2"}'
+        values: 1x40
+      - series: 'wattle_faults{job="wattle", instance="a", code="node_unreachable", node="3"}'
+        values: 1x10 stale
+    promql_expr_test:
+      - expr: count by (alertname, code) (ALERTS{alertstate="firing"})
+        eval_time: 35m
+        exp_samples:
+          - labels: '{alertname="WattleFault", code="backup_failed"}'
+            value: 1

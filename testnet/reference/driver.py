@@ -76,7 +76,12 @@ class Driver:
         command = [str(PROGRAMS / program), *shlex.split(line)]
         with open(self.home / f"{name}.log", "a") as log:
             self.running[name] = subprocess.Popen(
-                command, cwd=self.home, env=self.environment, stdout=log, stderr=log
+                command,
+                cwd=self.home,
+                env=self.environment,
+                stdin=subprocess.PIPE,
+                stdout=log,
+                stderr=log,
             )
 
     def kill(self, *names: int | str) -> None:

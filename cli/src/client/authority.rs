@@ -6,6 +6,7 @@
 //! genesis to the registrar's key in it (docs/internals/decisions/0031-tls.md).
 
 pub(crate) mod issued;
+pub(crate) mod renewal;
 pub(crate) mod request;
 
 use std::net::IpAddr;

@@ -99,3 +99,44 @@ pub(crate) fn write_sheet(path: &Path, sheet: &Sheet) -> Result<(), Failure> {
     });
     written.map_err(|error| Failure::file("write", path, &error))
 }
+
+/// Writes a private file whole or not at all.
+pub(crate) fn replace(path: &Path, bytes: &[u8]) -> Result<(), Failure> {
+    durable::replace(path, bytes).map_err(|error| Failure::file("write", path, &error))
+}
+
+/// Saves a command's progress, so that it can be repeated after an interruption.
+pub(crate) fn write_json(path: &Path, value: &impl serde::Serialize) -> Result<(), Failure> {
+    replace(
+        path,
+        &serde_json::to_vec_pretty(value).map_err(io::Error::from)?,
+    )
+}
+
+/// What [`write_json`] saved, if anything.
+pub(crate) fn read_json<T: serde::de::DeserializeOwned>(path: &Path) -> Result<Option<T>, Failure> {
+    let parse = || {
+        serde_json::from_slice(&read(path)?)
+            .map_err(|error| Failure::file("read", path, &error.into()))
+    };
+    path.exists().then(parse).transpose()
+}
+
+pub(crate) fn rename(from: &Path, to: &Path) -> Result<(), Failure> {
+    fs::rename(from, to).map_err(|error| Failure::file("rename", from, &error))
+}
+
+/// Deletes a file or a directory, if it exists.
+pub(crate) fn remove(path: &Path) -> Result<(), Failure> {
+    let removed = if path.is_dir() {
+        fs::remove_dir_all(path)
+    } else {
+        fs::remove_file(path)
+    };
+    match removed {
+        Err(error) if error.kind() != io::ErrorKind::NotFound => {
+            Err(Failure::file("write", path, &error))
+        }
+        _ => Ok(()),
+    }
+}

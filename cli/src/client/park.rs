@@ -29,7 +29,7 @@ use crate::client::settings::Settings;
 use crate::client::stage::outcome_stage;
 use crate::client::time_argument::{Moment, Month, ParkClock};
 use crate::client::trust::{self, GENESIS_FILE, read_genesis};
-use crate::client::{folder, participant, receipts, secret};
+use crate::client::{addresses, folder, participant, receipts, secret};
 
 /// Whose data.
 #[derive(Debug, Clone, ClapArgs)]
@@ -80,6 +80,9 @@ pub(crate) const TREASURER_KEY: &str = "treasurer.pem";
 /// The key of the regulator.
 pub(crate) const REGULATOR_KEY: &str = "regulator.pem";
 
+/// A node's own key, which lets commands run unattended on its host.
+pub(crate) const NODE_KEY: &str = "keys/receipt.pem";
+
 /// Keys that can read the whole ledger. An office has no regulator key if the regulator made it.
 pub(crate) const EXPORT_KEYS: [&str; 4] =
     [REGULATOR_KEY, REGISTRAR_KEY, TREASURER_KEY, REGULATOR_KEY];
@@ -125,6 +128,7 @@ impl<'a> Park<'a> {
                 tr!("check --url, or use that park's --data-dir"),
             ));
         }
+        addresses::learn(&client, settings);
         Ok(Park {
             settings,
             client,

@@ -229,6 +229,24 @@ impl Settings {
         save().map_err(|error| Failure::file("write", &path, &error))
     }
 
+    /// Whether the addresses are the saved ones, and not those of a flag or variable.
+    pub(crate) fn uses_login(&self) -> bool {
+        self.urls.is_empty()
+    }
+
+    /// The settings of the saved login as it is now, whatever the flags say.
+    pub(crate) fn with_saved_login(&self) -> Result<Settings, Failure> {
+        let mut saved = Settings {
+            login: OnceLock::new(),
+            ..self.with_urls(&[])
+        };
+        saved.ca = self
+            .ca
+            .clone()
+            .or(saved.login()?.and_then(|it| it.ca.clone()));
+        Ok(saved)
+    }
+
     /// A client of the nodes, which asks each of them once.
     pub(crate) fn client(&self) -> Result<Client, Failure> {
         let client = self.client_of(self.urls()?)?.on_stale(warn_stale);

@@ -1,8 +1,5 @@
 //! `wattle invite`: issues an invitation, and authorizes the browser that accepts it.
 
-use std::io::{self, IsTerminal as _, Write};
-
-use qrcodegen::{QrCode, QrCodeEcc};
 use tr::tr;
 use wattle_client::api::{Invitation, JoinRequest};
 use wattle_client::{Client, ClientError};
@@ -22,6 +19,7 @@ use wattle_words::text::printable;
 use crate::client::failure::{Exit, Failure};
 use crate::client::output::Output;
 use crate::client::park::{Park, REGISTRAR_KEY, TENANT_KEY, TREASURER_KEY};
+use crate::client::qr::write_qr;
 use crate::client::settings::Settings;
 use crate::client::{participant, question, review};
 
@@ -300,29 +298,4 @@ fn adjusted(mut terms: BrowserTerms, args: &InviteArgs, now: Timestamp) -> Brows
 
 fn no_match() -> String {
     tr!("no invited browser has this code")
-}
-
-/// Draws two modules per character, in black on white whatever the terminal's colors.
-fn write_qr(writer: &mut dyn Write, text: &str) -> io::Result<()> {
-    let code = QrCode::encode_text(text, QrCodeEcc::Low).map_err(io::Error::other)?;
-    let (on, off) = if io::stdout().is_terminal() {
-        ("\x1b[30;107m", "\x1b[0m")
-    } else {
-        ("", "")
-    };
-    let with_margin = || -4..code.size() + 4;
-    for y in with_margin().step_by(2) {
-        let cell = |x| match (code.get_module(x, y), code.get_module(x, y + 1)) {
-            (true, true) => '█',
-            (true, false) => '▀',
-            (false, true) => '▄',
-            (false, false) => ' ',
-        };
-        writeln!(
-            writer,
-            "{on}{}{off}",
-            with_margin().map(cell).collect::<String>()
-        )?;
-    }
-    Ok(())
 }

@@ -2,6 +2,7 @@
 
 mod billing;
 mod checks;
+mod faults;
 mod recovery;
 mod roots;
 mod tariffs;
@@ -26,6 +27,7 @@ use crate::client::output::Output;
 use crate::client::park;
 use crate::client::settings::Settings;
 use crate::client::trust::{GENESIS_FILE, read_genesis};
+use crate::client::{addresses, exposed_keys};
 
 /// The width of the column that holds a check's result.
 const LEVEL_COLUMNS: usize = 9;
@@ -37,8 +39,10 @@ const SECRET_FILES: [&str; 2] = ["network.key", "pass"];
 #[derive(Debug)]
 struct Seen {
     nodes: Vec<SeenNode>,
-    /// What each node knows about backups. Older nodes know nothing.
-    backups: Vec<wattle_client::api::BackupStatus>,
+    /// The faults that the nodes list.
+    faults: Vec<wattle_client::api::Fault>,
+    /// The active keys that a lost computer may have held.
+    exposed_keys: usize,
     /// Of the first node that answers.
     registry: Option<Registry>,
     /// Which park the data folder belongs to.
@@ -76,6 +80,7 @@ struct Check {
 }
 
 pub(crate) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
+    let settings = &addresses::current(settings)?;
     let seen = look(settings)?;
     let mut checks = checks::all(&seen);
     checks.extend(billing::check(&seen, settings));
@@ -122,7 +127,7 @@ fn found(what: &str) -> Failure {
 }
 
 fn look(settings: &Settings) -> Result<Seen, Failure> {
-    let (mut nodes, mut registry, mut backups) = (Vec::new(), None, Vec::new());
+    let (mut nodes, mut registry) = (Vec::new(), None);
     for url in settings.urls()? {
         let client = settings.client_of(std::slice::from_ref(url))?;
         let before = wall_ms();
@@ -132,7 +137,6 @@ fn look(settings: &Settings) -> Result<Seen, Failure> {
         if registry.is_none() && status.is_ok() {
             registry = client.registry().ok();
         }
-        backups.extend(status.as_ref().ok().and_then(|_| client.backup().ok()));
         let ends = status
             .as_ref()
             .ok()
@@ -161,8 +165,9 @@ fn look(settings: &Settings) -> Result<Seen, Failure> {
         false => 0,
     };
     Ok(Seen {
+        faults: faults::fetch(&nodes, settings)?,
+        exposed_keys: exposed_keys::count_active(settings)?,
         nodes,
-        backups,
         registry,
         pinned,
         secrets: secrets(folder),

@@ -2,6 +2,7 @@
 
 pub(crate) mod args;
 pub(crate) mod backup;
+mod computer;
 mod finish;
 mod plan;
 
@@ -92,12 +93,28 @@ pub(crate) fn run(
             new,
             no_passphrase,
             request,
+            computer,
         } => {
-            let (park, new) = (Park::open(settings)?, new_key(new, *no_passphrase)?);
-            let role = match office {
-                Office::Registrar => Role::Registrar,
-                Office::Treasurer => Role::Treasurer,
+            let (role, new) = match (office, new, &request.out) {
+                (Office::Registrar, Some(new), _) => (Role::Registrar, new),
+                (Office::Treasurer, Some(new), _) => (Role::Treasurer, new),
+                (_, None, None) => {
+                    let procedure = computer::Procedure {
+                        args: computer,
+                        signers: &request.signers,
+                        no_passphrase: *no_passphrase,
+                        settings,
+                    };
+                    return procedure.run(output);
+                }
+                _ => {
+                    return Err(Failure::usage(
+                        tr!("a computer's new keys are saved in the data directory"),
+                        tr!("omit --new and --out"),
+                    ));
+                }
             };
+            let (park, new) = (Park::open(settings)?, new_key(new, *no_passphrase)?);
             let operation = Operation::ReplaceOffice {
                 role,
                 key: new.public(),

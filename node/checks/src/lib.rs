@@ -3,6 +3,7 @@
 //!
 //! # Layout
 //! - `node`: mistakes that one node can tell of itself and its park, each with what mends it
+//! - `fault`: the description and remedy of each fault that the nodes list
 //! - `time`: clock steps, and ledger time that is on hold or ahead
 //! - `order`: what the ledger would refuse of an order, and what a person would regret
 //! - `advice`: how a limit compares with the grid's prices
@@ -23,6 +24,7 @@ pub mod billing;
 pub mod draft;
 #[cfg(feature = "draft")]
 pub mod energy_balance;
+pub mod fault;
 pub mod node;
 pub mod order;
 pub mod participant;

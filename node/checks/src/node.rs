@@ -7,14 +7,15 @@ use wattle_words::language::translated;
 use wattle_words::moment::{self, interval_text};
 use wattle_words::text::cause_and_remedy;
 
+use crate::fault::RENEW_CERTIFICATES;
 use crate::participant::Whose;
 pub use crate::problem::Problem;
 use crate::time;
 
 /// Below this much free space an operator should act. A node stops at none.
-const FREE_BYTES_MIN: u64 = 1024 * 1024 * 1024;
+pub const FREE_BYTES_MIN: u64 = 1024 * 1024 * 1024;
 /// A certificate that ends sooner needs a successor.
-const CERTIFICATE_DAYS_MIN: i64 = 60;
+pub const CERTIFICATE_DAYS_MIN: i64 = 60;
 /// A seal that waits longer than this in real time is worth a word: it takes no second where
 /// enough voters live.
 const WAIT_MS: u64 = 10_000;
@@ -114,15 +115,8 @@ pub fn certificate(status: &Status, days: i64) -> Option<Problem> {
             days
         ),
     };
-    (days < CERTIFICATE_DAYS_MIN || status.has_retired_authority).then(|| {
-        Problem::new(
-            what,
-            tr!(
-                "run `wattle node certificate node.json`, then copy node-{}.crt to the node",
-                node
-            ),
-        )
-    })
+    (days < CERTIFICATE_DAYS_MIN || status.has_retired_authority)
+        .then(|| Problem::new(what, RENEW_CERTIFICATES))
 }
 
 /// Nodes that it does not reach.

@@ -5,6 +5,7 @@
 //! since then. Hashes and keys are lower-case hexadecimal.
 
 mod account;
+mod addresses;
 mod backup;
 mod billing;
 mod browser_keys;
@@ -15,6 +16,7 @@ mod draft;
 mod event;
 mod evidence;
 mod extent;
+mod faults;
 mod green;
 mod invitation;
 mod leases;
@@ -35,7 +37,8 @@ mod status;
 mod witness;
 
 pub use account::{AccountHistory, BillDetails, MeterRestart, Occupancy, TrueUp};
-pub use backup::BackupStatus;
+pub use addresses::{Addresses, NodeAddress};
+pub use backup::{BackupReport, BackupStatus};
 pub use billing::{
     BillingStatus, Corrections, DisputeThread, Disputes, MonthState, PendingNote, Requests,
     UnclosedMonth, WaitingRequest,
@@ -53,6 +56,7 @@ pub use evidence::{
     EvidenceSubject, GivenOutcome,
 };
 pub use extent::{Extent, STALE_HEADER, Sealing, Stage};
+pub use faults::{Fault, FaultCode, Faults};
 pub use green::{GreenMonth, GreenPark, GreenPoint, GreenSettings};
 pub use invitation::{Invitation, Invitations, JoinRequest};
 pub use leases::RegisteredLeases;

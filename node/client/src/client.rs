@@ -12,6 +12,7 @@ mod efficiency;
 mod error;
 mod fence;
 mod invitations;
+mod machines;
 mod proxy;
 #[cfg(test)]
 mod tests;

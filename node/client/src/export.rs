@@ -9,6 +9,7 @@ mod earlier;
 mod older;
 mod origin;
 mod plain;
+pub mod tail;
 
 pub use earlier::revert;
 pub use origin::{Origin, Sink};
@@ -181,7 +182,20 @@ pub fn export_with(
     options: Options,
 ) -> Result<Exported, ExportError> {
     let note = fetch("checkpoint", client.checkpoint())?;
-    copy(Origin::Node(client), &note, folder, options, |_, _| {})
+    export_at(client, &note, folder, options)
+}
+
+/// The same up to a checkpoint that the caller has fetched.
+///
+/// # Errors
+/// Any [`ExportError`].
+pub fn export_at(
+    client: &Client,
+    note: &str,
+    folder: &Path,
+    options: Options,
+) -> Result<Exported, ExportError> {
+    copy(Origin::Node(client), note, folder, options, |_, _| {})
 }
 
 /// The files in which a directory can have a tile or bundle: plain, and then compressed.

@@ -74,6 +74,8 @@ pub mod receipts;
 #[cfg(not(target_arch = "wasm32"))]
 pub mod request;
 #[cfg(not(target_arch = "wasm32"))]
+pub mod roster;
+#[cfg(not(target_arch = "wasm32"))]
 pub mod sender;
 #[cfg(not(target_arch = "wasm32"))]
 pub mod trust;

@@ -12,12 +12,14 @@ pub use crate::nodes::Nodes;
 use crate::notice::Notices;
 use std::collections::BTreeSet;
 use std::fmt;
+use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 use wattle_client::api::HELD_NOTICE;
 use wattle_client::api::{ItemOutcome, Registry, Status};
 use wattle_client::clock::ClockSettings;
 use wattle_client::outbox::OutboxError;
+use wattle_client::roster::Roster;
 use wattle_client::sender::SendError;
 use wattle_client::{Client, ClientError, Credentials, Outbox, Sender};
 use wattle_formats::event::{Action, Reading};
@@ -42,6 +44,8 @@ const REGISTRY_RETRY: Duration = Duration::from_secs(10);
 pub struct Desk {
     nodes: Nodes,
     client: Client,
+    /// The learned addresses, and the directory that keeps them.
+    roster: Option<(Roster, PathBuf)>,
     outbox: Outbox,
     meters: Vec<Arc<Mutex<Meter>>>,
     board: Arc<Board>,
@@ -134,6 +138,7 @@ impl Desk {
             board,
             clock: Arc::new(ParkClock::new(clock, TOLERANCE_S)),
             refreshed: None,
+            roster: None,
             notices: Notices::default(),
         })
     }
@@ -141,6 +146,27 @@ impl Desk {
     /// Uses the clock that the readers use.
     pub(crate) fn with_clock(self, clock: Arc<ParkClock>) -> Desk {
         Desk { clock, ..self }
+    }
+
+    /// Learns where the nodes are, and keeps that in a directory.
+    pub(crate) fn with_roster(self, roster: Roster, directory: PathBuf) -> Desk {
+        Desk {
+            roster: Some((roster, directory)),
+            ..self
+        }
+    }
+
+    fn learn_addresses(&mut self) -> Result<(), ClientError> {
+        if let Some((roster, directory)) = &mut self.roster
+            && let Some(new) = roster.updated(&self.client)
+        {
+            if let Err(error) = new.write(directory) {
+                tracing::warn!(%error, "cannot save the nodes' addresses");
+            }
+            self.nodes.urls = new.replace_in(&self.nodes.urls, roster);
+            (*roster, self.client) = (new, self.nodes.client(&self.nodes.urls)?);
+        }
+        Ok(())
     }
 
     /// Sends what can be sent now.
@@ -174,6 +200,9 @@ impl Desk {
                 || is_troubled && real.elapsed() >= REGISTRY_RETRY
         });
         let registry = is_stale.then(|| self.client.registry()).transpose()?;
+        if is_stale {
+            self.learn_addresses()?;
+        }
         let waiting = self.outbox.waiting()?;
         let mut waiting: BTreeSet<PublicKey> = waiting.iter().map(|e| e.body().author).collect();
         // New readings are validated against the ledger, so discarded ones must return first.

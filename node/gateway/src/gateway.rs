@@ -23,6 +23,7 @@ use std::time::Duration;
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
+use wattle_client::roster::Roster;
 use wattle_client::{Client, Outbox, Trust, durable, keyfile};
 use wattle_formats::genesis::Genesis;
 use wattle_formats::registration::MeterId;
@@ -269,8 +270,9 @@ impl Office {
         let Some(park) = self.meet(bell)? else {
             return Ok(());
         };
+        let roster = Roster::read(&self.folder);
         let nodes = Nodes {
-            urls: self.nodes,
+            urls: roster.replace_in(&self.nodes, &Roster::default()),
             trust: self
                 .ca
                 .unwrap_or_else(|| Trust::of_park(&park).stored_in(&self.folder)),
@@ -282,7 +284,9 @@ impl Office {
             self.meters,
             self.board,
         )?;
-        let mut desk = desk.with_clock(self.clock.clone());
+        let mut desk = desk
+            .with_clock(self.clock.clone())
+            .with_roster(roster, self.folder);
         loop {
             desk.round();
             let is_verified = self.clock.moment().agreement == Agreement::Agrees;

@@ -9,8 +9,10 @@ pub use text::test_message;
 
 use serde::{Deserialize, Serialize};
 use wattle_client::api::Registry;
+use wattle_client::api::{Fault, FaultCode};
 use wattle_formats::derived::{BillingFact, Fact};
 use wattle_formats::metering::MeteringChange;
+use wattle_formats::registration::NodeId;
 use wattle_formats::registration::{MeterId, Participant, ParticipantId};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::units::Money;
@@ -30,6 +32,8 @@ pub const OFFLINE_INTERVALS: u64 = 8;
 
 /// The start of the ID of [`Recipient::unsigned`].
 const UNSIGNED: &str = "unsigned/";
+/// Starts the ID of a fault. The kinds are fixed, so faults share that of an overdue backup.
+const FAULT: &str = "fault/";
 
 /// Something that a tenant or the office should know.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -356,6 +360,23 @@ impl Recipient {
         self.alert(format!("{UNSIGNED}{month}@{today}"), None, event)
     }
 
+    /// Tells the office of a fault: daily, or monthly if it is a missing precaution.
+    pub fn fault(&self, fault: &Fault, today: Date) -> Alert {
+        if fault.code == FaultCode::BackupMissing {
+            return self.backup_overdue(today);
+        }
+        let mut period = today.to_string();
+        if fault.code.is_precaution() {
+            period.truncate("2027-01".len());
+        }
+        let node = fault.node.map_or(0, |id| id.0);
+        self.alert(
+            format!("{FAULT}{}/{node}@{period}", fault.code.name()),
+            None,
+            Event::BackupOverdue,
+        )
+    }
+
     fn alert(&self, id: String, entry: Option<u64>, event: Event) -> Alert {
         let (participant, tenant) = self.participant.clone().unzip();
         Alert {
@@ -392,6 +413,15 @@ impl Alert {
     /// The month that has unsigned derived actions, if that is what it reports.
     pub fn unsigned_month(&self) -> Option<&str> {
         self.subject().strip_prefix(UNSIGNED)
+    }
+
+    /// The fault that it reports, without details.
+    fn fault(&self) -> Option<Fault> {
+        let (code, node) = self.subject().strip_prefix(FAULT)?.split_once('/')?;
+        Some(Fault::new(
+            FaultCode::named(code),
+            node.parse().ok().filter(|id| *id > 0).map(NodeId),
+        ))
     }
 
     /// Whether it concerns every tenant, and contains no tenant's data.

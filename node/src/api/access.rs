@@ -187,3 +187,11 @@ pub(super) fn delegated_until(view: &View, key: &PublicKey) -> Option<DeliveryIn
     let delegations = view.ledger().state().trading.delegations.rows();
     Some(delegations.get(key)?.limits.until)
 }
+
+/// Fails unless the key is an active registrar key.
+pub(super) async fn check_registrar(api: &Api, key: PublicKey) -> Result<(), Failure> {
+    match api.ask(move |view| active_role(view, &key)).await? {
+        Some(Role::Registrar) => Ok(()),
+        _ => Err(Failure::forbidden("access denied; use a registrar key")),
+    }
+}

@@ -28,7 +28,7 @@ use super::failure::Failure;
 use super::history::indexed;
 use super::months::{change_details, invoices_of};
 use super::registry::registry_of;
-use super::{Api, backup, draft, usage};
+use super::{Api, draft, faults, usage};
 use crate::event_loop::{self, View};
 
 /// Each account's documents, and under `None` the park's.
@@ -131,9 +131,12 @@ async fn collect(api: &Api, only: Option<ParticipantId>) -> Result<Vec<Alert>, F
     if only.is_none() {
         let unsigned = unsigned_months(api).await?.into_iter();
         alerts.extend(unsigned.map(|month| park.recipient.unsigned(month, park.version.0)));
-    }
-    if only.is_none() && backup::status(api).is_overdue {
-        alerts.push(park.recipient.backup_overdue(park.version.0));
+        let faults = faults::worth_an_alert(api).await?;
+        alerts.extend(
+            faults
+                .iter()
+                .map(|it| park.recipient.fault(it, park.version.0)),
+        );
     }
     let accounts = credit::accounts(api, only).await?;
     for (id, credit) in accounts.credits {

@@ -6,12 +6,15 @@ use axum::body::HttpBody as _;
 use axum::extract::Request;
 use axum::http::header;
 use futures::StreamExt as _;
+use serde::de::DeserializeOwned;
 use std::time::Duration;
 use wattle_formats::hash::{Hash, sha256};
 
 /// How long a rejected body is discarded. Closing at once would reset the connection of a client
 /// that is still sending, and it would never see the response (RFC 9112, section 9.6).
 const LINGER: Duration = Duration::from_secs(2);
+/// A longer JSON body is rejected.
+const JSON_BYTES_MAX: usize = 16 * 1024;
 
 /// Reads a body, or returns `None` as soon as its declared or received length exceeds the limit.
 pub(super) async fn read(request: Request, bytes_max: usize) -> Result<Option<Vec<u8>>, Failure> {
@@ -45,4 +48,13 @@ pub(super) async fn signed(
         ),
         bytes => Ok(bytes),
     }
+}
+
+/// A small JSON body whose hash the request has signed.
+pub(super) async fn signed_json<T: DeserializeOwned>(request: Request) -> Result<T, Failure> {
+    let parameters = Parameters::parse(request.uri().query(), &["sha256"])?;
+    let bytes = signed(request, &parameters, JSON_BYTES_MAX).await?;
+    let bytes = bytes.ok_or_else(|| Failure::malformed("the body is too large"))?;
+    serde_json::from_slice(&bytes)
+        .map_err(|error| Failure::malformed(format!("invalid body: {error}")))
 }

@@ -20,6 +20,7 @@ use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use page::Page;
 use prometheus::GaugeVec;
+use wattle_client::api::Fault;
 
 /// `GET /metrics`: Prometheus text format.
 pub(super) async fn metrics(State(api): State<Api>) -> Result<Response, Failure> {
@@ -38,6 +39,7 @@ pub(super) async fn metrics(State(api): State<Api>) -> Result<Response, Failure>
     write_peers(&mut page, &api);
     write_disk(&mut page, &api);
     write_host(&mut page, &api);
+    write_faults(&mut page, &super::faults::of_park(&api).await?);
     write_traffic(&mut page, &api.traffic);
     page.add(&api.webhooks.pending);
     page.add(&api.webhooks.requests);
@@ -150,6 +152,18 @@ fn write_safeguards(page: &mut Page, view: &View) {
         "How far ledger time is ahead of this node's clock, in seconds.",
         ahead_ms as f64 / 1e3,
     );
+}
+
+fn write_faults(page: &mut Page, faults: &[Fault]) {
+    let gauge = page.labeled(
+        "wattle_faults",
+        "Faults in the park that this node knows, by code and by the node concerned.",
+        &["code", "node"],
+    );
+    for fault in faults {
+        let node = fault.node.map(|id| id.to_string()).unwrap_or_default();
+        gauge.with_label_values(&[fault.code.name(), node]).inc();
+    }
 }
 
 fn write_host(page: &mut Page, api: &Api) {

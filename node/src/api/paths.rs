@@ -3,6 +3,7 @@
 
 mod efficiency;
 mod invitations;
+mod machines;
 mod own;
 mod signed;
 
@@ -89,7 +90,11 @@ pub(super) fn groups() -> Vec<Group> {
             "Evidence of double-signing.",
             signed::evidence(),
         ),
-        group("Node", "Node status, health and metrics.", node()),
+        group(
+            "Node",
+            "Node status, health and metrics.",
+            node().into_iter().chain(machines::routes()).collect(),
+        ),
     ]
 }
 
@@ -292,25 +297,6 @@ fn node() -> Vec<Route> {
             ),
         ),
         route("/v1/time", post(clock::confirm), confirm_time()),
-        route(
-            "/v1/backup",
-            get(super::backup::show),
-            Operation::get(
-                "Get the age of the last backup",
-                "Only reports to this node count.",
-            )
-            .json::<wattle_client::api::BackupStatus>(),
-        ),
-        route(
-            "/v1/backup/report",
-            post(super::backup::report),
-            Operation::post(
-                "Report a backup",
-                "`wattle backup` sends this after each verified run.",
-            )
-            .signed("The key cannot read the whole ledger.")
-            .done("The report was recorded."),
-        ),
         route(
             "/v1/tls-certificate",
             post(trust::install),

@@ -15,6 +15,8 @@ use wattle_client::api::{
 };
 use wattle_formats::derived::Fact;
 use wattle_formats::entry::Entry;
+use wattle_formats::export::unsealed;
+use wattle_formats::log::tiles::TILE_WIDTH;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::order::Side;
@@ -231,6 +233,26 @@ pub(super) async fn entries(
             log: extent,
         }))
     })
+    .await
+}
+
+/// `GET /v1/leaves?from=N&count=N`.
+pub(super) async fn leaves(
+    State(api): State<Api>,
+    reader: Reader,
+    RawQuery(query): RawQuery,
+) -> Result<Vec<u8>, Failure> {
+    reader.check_office()?;
+    let parameters = Parameters::parse(query.as_deref(), &["from", "count"])?;
+    let from: u64 = parameters.required("from")?;
+    let count = parameters.required::<u64>("count")?.min(TILE_WIDTH.into());
+    api.read(
+        |view| view.history.size(),
+        move |size, log| {
+            let indexes: Vec<u64> = (from..size.min(from.saturating_add(count))).collect();
+            Ok(unsealed::encode(from, &log.leaves(&indexes)?))
+        },
+    )
     .await
 }
 

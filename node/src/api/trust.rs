@@ -1,6 +1,6 @@
 //! The node's TLS: what clients need to follow the registrar's keys, and a new certificate.
 
-use super::access::{Identified, active_role};
+use super::access::{Identified, check_registrar};
 use super::failure::Failure;
 use super::query::Parameters;
 use super::{Api, body};
@@ -10,7 +10,6 @@ use axum::extract::{RawQuery, Request, State};
 use axum::http::StatusCode;
 use std::sync::Arc;
 use wattle_client::api::TrustUpdate;
-use wattle_formats::registration::Role;
 
 const CERTIFICATE_BYTES_MAX: usize = 64 * 1024;
 
@@ -26,9 +25,7 @@ pub(super) async fn install(
     RawQuery(query): RawQuery,
     request: Request,
 ) -> Result<StatusCode, Failure> {
-    if api.ask(move |view| active_role(view, &key)).await? != Some(Role::Registrar) {
-        return Err(Failure::forbidden("access denied; use a registrar key"));
-    }
+    check_registrar(&api, key).await?;
     let (parameters, tls) = (
         Parameters::parse(query.as_deref(), &["sha256"])?,
         tls_of(&api)?,
@@ -53,4 +50,9 @@ pub(super) async fn trust(State(api): State<Api>) -> Result<Json<TrustUpdate>, F
     update
         .map(Json)
         .map_err(|error| Failure::internal("read the history", &error))
+}
+
+/// `GET /v1/trust/certificate`.
+pub(super) async fn certificate(State(api): State<Api>) -> Result<Vec<u8>, Failure> {
+    Ok(tls_of(&api)?.der())
 }

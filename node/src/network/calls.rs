@@ -1,6 +1,6 @@
-//! Requests between nodes that bypass the replica, for webhook leases.
+//! Requests between nodes that bypass the replica, for webhook leases and for gossip.
 //!
-//! They have their own protocol, which an older version declines without any other effect.
+//! Each has its own protocol, which an older version declines without any other effect.
 
 use std::io;
 use std::time::Duration;
@@ -17,7 +17,8 @@ use wattle_ordered::Map;
 
 use super::FRAME_TIMEOUT;
 
-const PROTOCOL: StreamProtocol = StreamProtocol::new("/wattle/webhooks/0");
+pub(super) const WEBHOOKS: StreamProtocol = StreamProtocol::new("/wattle/webhooks/0");
+pub(super) const GOSSIP: StreamProtocol = StreamProtocol::new("/wattle/gossip/0");
 /// A longer request or response is dropped. It holds about 70,000 deliveries.
 const BYTES_MAX: u64 = 4 << 20;
 /// Further broadcasts wait for their turn.
@@ -162,11 +163,11 @@ impl InFlight {
     }
 }
 
-pub(super) fn behaviour() -> Behaviour {
+pub(super) fn behaviour(protocol: StreamProtocol) -> Behaviour {
     let config = request_response::Config::default()
         .with_request_timeout(TIMEOUT)
         .with_max_concurrent_streams(3 * BROADCASTS_MAX);
-    Behaviour::with_codec(Codec, [(PROTOCOL, ProtocolSupport::Full)], config)
+    Behaviour::with_codec(Codec, [(protocol, ProtocolSupport::Full)], config)
 }
 
 /// Each message is the whole content of its stream.

@@ -21,15 +21,19 @@ pub(super) fn resolve(names: &Map<NodeId, String>) -> mpsc::Receiver<(NodeId, So
 async fn follow(node: NodeId, name: String, sender: mpsc::Sender<(NodeId, SocketAddr)>) {
     let mut has_warned = false;
     while !sender.is_closed() {
-        // Nodes listen on IPv4 by default.
-        match tokio::net::lookup_host(&name)
-            .await
-            .map(|all| all.min_by_key(SocketAddr::is_ipv6))
-        {
-            Ok(Some(address)) => has_warned &= sender.send((node, address)).await.is_err(),
+        match lookup(&name).await {
+            Some(address) => has_warned &= sender.send((node, address)).await.is_err(),
             _ if std::mem::replace(&mut has_warned, true) => {}
             _ => tracing::warn!(%node, name, "cannot resolve a peer's host name; check the DNS"),
         }
         tokio::time::sleep(PAUSE).await;
     }
+}
+
+/// The address of a host and port. Nodes listen on IPv4 by default.
+pub(super) async fn lookup(name: &str) -> Option<SocketAddr> {
+    tokio::net::lookup_host(name)
+        .await
+        .ok()?
+        .min_by_key(SocketAddr::is_ipv6)
 }

@@ -1,5 +1,6 @@
 //! Messages on their way out: one bounded queue for each peer.
 
+use super::addresses::AddressBook;
 use super::calls::Calls;
 use super::frame::FRAME_OVERHEAD_BYTES;
 use super::{Cause, MESSAGE_BYTES_MAX};
@@ -28,6 +29,8 @@ pub struct Outbound {
     peers: Arc<Mutex<Option<Vec<NodeRecord>>>>,
     wake: Arc<Notify>,
     calls: Arc<Calls>,
+    gossip: Arc<Calls>,
+    addresses: Arc<AddressBook>,
 }
 
 #[derive(Debug, Default)]
@@ -52,11 +55,21 @@ impl Outbound {
             peers: Arc::default(),
             wake: Arc::new(Notify::new()),
             calls: Arc::default(),
+            gossip: Arc::default(),
+            addresses: Arc::default(),
         }
     }
 
     pub(crate) fn calls(&self) -> &Calls {
         &self.calls
+    }
+
+    pub(crate) fn gossip(&self) -> &Calls {
+        &self.gossip
+    }
+
+    pub(crate) fn addresses(&self) -> &AddressBook {
+        &self.addresses
     }
 
     /// Lets these nodes in from now on, and nobody else.

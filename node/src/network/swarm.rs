@@ -60,6 +60,7 @@ struct Behaviour {
     frames: request_response::Behaviour<FrameCodec>,
     streams: libp2p_stream::Behaviour,
     calls: calls::Behaviour,
+    gossip: calls::Behaviour,
 }
 
 /// How a connected peer gets its messages.
@@ -86,6 +87,8 @@ struct Peer {
     receivers: JoinSet<()>,
     dial_at: Instant,
     dial_pause: Duration,
+    /// Dials alternate between the learned and the configured address, as either may be outdated.
+    prefers_learned: bool,
     reach: Reach,
     visits: Visits,
 }
@@ -114,6 +117,7 @@ struct Driver {
     deliver: Deliver,
     control: Control,
     calls: InFlight,
+    gossip: InFlight,
     /// Streams that peers keep to this node; none where it keeps none itself.
     incoming: Option<IncomingStreams>,
     /// Kept streams that ended, and why.
@@ -192,6 +196,7 @@ pub(super) async fn start(
         deliver,
         control,
         calls: InFlight::default(),
+        gossip: InFlight::default(),
         incoming,
         say_ended,
         ended,
@@ -217,7 +222,8 @@ fn build(settings: &Settings) -> Result<Swarm<Behaviour>, NetworkError> {
         limits: connection_limits::Behaviour::new(limits),
         frames: request_response::Behaviour::with_codec(FrameCodec, protocols, settings),
         streams: libp2p_stream::Behaviour::new(),
-        calls: calls::behaviour(),
+        calls: calls::behaviour(calls::WEBHOOKS),
+        gossip: calls::behaviour(calls::GOSSIP),
     };
     let swarm = SwarmBuilder::with_existing_identity(keypair)
         .with_tokio()
@@ -256,6 +262,7 @@ impl Driver {
                 Some((id, ended)) = self.ended.recv() => self.on_stream_ended(&id, &ended),
                 Some((node, address)) = self.resolved.recv() => self.on_address(node, address),
                 Some(command) = outbound.calls().command() => self.on_command(command),
+                Some(command) = outbound.gossip().command() => self.on_gossip(command),
                 () = outbound.queued() => {
                     self.follow_peers();
                     self.send_all();
@@ -336,6 +343,7 @@ impl Driver {
             receivers: JoinSet::new(),
             dial_at: Instant::now() + wait,
             dial_pause: DIAL_PAUSE_MIN,
+            prefers_learned: true,
             reach: Reach::lost(Instant::now()),
             visits: Visits::default(),
         }
@@ -368,7 +376,12 @@ impl Driver {
             if self.swarm.is_connected(id) || now < peer.dial_at {
                 continue;
             }
-            let Some(address) = peer.address.clone() else {
+            let learned = self
+                .outbound
+                .addresses()
+                .resolved(peer.node)
+                .filter(|_| peer.prefers_learned || peer.address.is_none());
+            let Some(address) = learned.map(multiaddr).or(peer.address.clone()) else {
                 peer.dial_at = now + DIAL_PAUSE_MAX;
                 not_reached(&self.outbound, peer, Cause::NoAddress);
                 continue;
@@ -383,7 +396,7 @@ impl Driver {
                 .allocate_new_port()
                 .build();
             // An error here means that it is being dialled; one of the connection comes as event.
-            let _ = self.swarm.dial(options);
+            peer.prefers_learned ^= self.swarm.dial(options).is_ok();
         }
     }
 
@@ -453,6 +466,10 @@ impl Driver {
                 let member = |id: &PeerId| self.peers.get(id).map(|peer| peer.node);
                 self.calls.on_event(event, self.outbound.calls(), member);
             }
+            SwarmEvent::Behaviour(BehaviourEvent::Gossip(event)) => {
+                let member = |id: &PeerId| self.peers.get(id).map(|peer| peer.node);
+                self.gossip.on_event(event, self.outbound.gossip(), member);
+            }
             _ => {}
         }
     }
@@ -461,6 +478,12 @@ impl Driver {
         let peer_of = |node| Some(*self.peers.iter().find(|(_, peer)| peer.node == node)?.0);
         self.calls
             .perform(command, &mut self.swarm.behaviour_mut().calls, peer_of);
+    }
+
+    fn on_gossip(&mut self, command: Command) {
+        let peer_of = |node| Some(*self.peers.iter().find(|(_, peer)| peer.node == node)?.0);
+        self.gossip
+            .perform(command, &mut self.swarm.behaviour_mut().gossip, peer_of);
     }
 
     fn on_connected(&mut self, id: &PeerId) {
@@ -693,7 +716,7 @@ fn peer_id(key: &PublicKey) -> Result<PeerId, String> {
 }
 
 /// The key that an id has in itself, as those of this kind do.
-fn key_of(id: &PeerId) -> Option<PublicKey> {
+pub(super) fn key_of(id: &PeerId) -> Option<PublicKey> {
     let key = identity::PublicKey::try_decode_protobuf(id.as_ref().digest()).ok()?;
     Some(PublicKey(key.try_into_ed25519().ok()?.to_bytes()))
 }

@@ -58,6 +58,10 @@ impl Lasting {
         }
     }
 
+    pub(super) fn keys(&self) -> Vec<PublicKey> {
+        self.rows().values().map(|(key, _)| *key).collect()
+    }
+
     fn store(&self) {
         let (_turn, Some(path)) = (self.writing.lock(), &self.path) else {
             return;

@@ -30,7 +30,7 @@ enum Class {
     Ended,
 }
 
-const PUBLIC: &str = "/v1/backup \
+const PUBLIC: &str = "/v1/backup /v1/addresses /v1/faults /v1/trust/certificate \
     / /verify /live /pages/{name} /open /close /livez /readyz /metrics \
     /openapi.json /checkpoint /checkpoint/{size} /checkpoint/witnessed /tile/{level}/{index} \
     /tile/{level}/{index}.p/{width} /v1/events /v1/events/{hash} /v1/events/{hash}/receipts \
@@ -48,6 +48,7 @@ fn allowed(path: &str) -> Option<&'static [Class]> {
         "/v1/time" | "/v1/entries" | "/v1/reconciliation" | "/v1/references/{hash}" => &[Office],
         "/v1/state" | "/v1/corrections/{hash}" | "/v1/backup/report" => &[Office],
         "/v1/tls-certificate" | "/v1/requests" => &[Office],
+        "/v1/addresses/hint" | "/v1/faults/details" | "/v1/leaves" => &[Office],
         "/mine" | "/v1/months" => &[Office, Owner, Neighbor],
         "/v1/efficiency/inputs" => &[Owner],
         "/v1/efficiency/temperatures" => &[Office],

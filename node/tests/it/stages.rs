@@ -60,6 +60,12 @@ const TABLE: &[(&str, Told)] = &[
         Not("stored outside the ledger"),
     ),
     ("/v1/backup", Not("stored outside the ledger")),
+    ("/v1/addresses", Not("stored outside the ledger")),
+    ("/v1/addresses/hint", Not("stored outside the ledger")),
+    ("/v1/faults", Not("stored outside the ledger")),
+    ("/v1/faults/details", Not("stored outside the ledger")),
+    ("/v1/trust/certificate", Not("stored outside the ledger")),
+    ("/v1/leaves", Not("the backup compares them with the root")),
     ("/v1/backup/report", Not("stored outside the ledger")),
     ("/v1/tls-certificate", Not("stored outside the ledger")),
     (

@@ -21,7 +21,11 @@ impl Issued {
     /// The first certificate in a file, if there is a readable one.
     pub(crate) fn read(path: &Path) -> Option<Issued> {
         let pem = blocks(&std::fs::read_to_string(path).ok()?).next()?;
-        let certificate = pem.parse_x509().ok()?;
+        Issued::of_der(&pem.contents)
+    }
+
+    pub(super) fn of_der(der: &[u8]) -> Option<Issued> {
+        let (_, certificate) = x509_parser::parse_x509_certificate(der).ok()?;
         let names = &certificate
             .subject_alternative_name()
             .ok()??

@@ -12,8 +12,8 @@ use rustls::{
     CertificateError, ClientConfig, ClientConnection, DigitallySignedStruct, ServerConfig,
     ServerConnection, SignatureScheme, StreamOwned,
 };
-use serde::Serialize;
 use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
 use tr::tr;
 
 use super::token::{Token, pin_of};
@@ -24,30 +24,51 @@ const MESSAGE_BYTES_MAX: u64 = 4 << 20;
 /// How long the office waits for a machine's next bytes, and a machine for a connection.
 const TIMEOUT: Duration = Duration::from_secs(10);
 
+/// A machine connects again if the office is silent for this long.
+const SILENCE_MAX: Duration = Duration::from_secs(300);
+
 trait Stream: Read + Write {}
 
 impl<T: Read + Write> Stream for T {}
 
-pub(crate) struct Channel(Box<dyn Stream>);
+/// The TLS stream, and its socket.
+pub(crate) struct Channel(BufReader<Box<dyn Stream>>, TcpStream);
 
 fn provider() -> Arc<CryptoProvider> {
     Arc::new(crypto::ring::default_provider())
 }
 
-/// A server configuration with a new certificate, and that certificate's pin.
-pub(super) fn identity() -> io::Result<(Arc<ServerConfig>, String)> {
-    let made = rcgen::generate_simple_self_signed([NAME.to_owned()]).map_err(io::Error::other)?;
-    let key = PrivatePkcs8KeyDer::from(made.signing_key.serialize_der());
-    let config = ServerConfig::builder_with_provider(provider())
-        .with_protocol_versions(&[&rustls::version::TLS13])
-        .and_then(|it| {
-            it.with_no_client_auth()
-                .with_single_cert(vec![made.cert.der().clone()], key.into())
-        });
-    Ok((
-        Arc::new(config.map_err(io::Error::other)?),
-        pin_of(made.cert.der()),
-    ))
+/// The office's certificate and key for one session, in DER.
+#[derive(Clone, Serialize, Deserialize)]
+pub(super) struct Identity {
+    certificate: Vec<u8>,
+    key: Vec<u8>,
+}
+
+impl Identity {
+    pub(super) fn generate() -> io::Result<Identity> {
+        let made =
+            rcgen::generate_simple_self_signed([NAME.to_owned()]).map_err(io::Error::other)?;
+        Ok(Identity {
+            certificate: made.cert.der().to_vec(),
+            key: made.signing_key.serialize_der(),
+        })
+    }
+
+    pub(super) fn pin(&self) -> String {
+        pin_of(&self.certificate)
+    }
+
+    pub(super) fn server(&self) -> io::Result<Arc<ServerConfig>> {
+        let key = PrivatePkcs8KeyDer::from(self.key.clone());
+        let config = ServerConfig::builder_with_provider(provider())
+            .with_protocol_versions(&[&rustls::version::TLS13])
+            .and_then(|it| {
+                it.with_no_client_auth()
+                    .with_single_cert(vec![self.certificate.clone().into()], key.into())
+            });
+        Ok(Arc::new(config.map_err(io::Error::other)?))
+    }
 }
 
 impl Channel {
@@ -56,7 +77,10 @@ impl Channel {
         socket.set_read_timeout(Some(TIMEOUT))?;
         socket.set_write_timeout(Some(TIMEOUT))?;
         let connection = ServerConnection::new(config).map_err(io::Error::other)?;
-        Ok(Channel(Box::new(StreamOwned::new(connection, socket))))
+        Ok(Channel(
+            BufReader::new(Box::new(StreamOwned::new(connection, socket.try_clone()?))),
+            socket,
+        ))
     }
 
     /// Connects to the token's office, and returns this machine's address toward it.
@@ -68,8 +92,7 @@ impl Channel {
                 .min_by_key(|it| it.is_ipv6());
             let mut socket =
                 TcpStream::connect_timeout(&address.ok_or(io::ErrorKind::NotFound)?, TIMEOUT)?;
-            // The office answers when the registrar has confirmed every machine.
-            socket.set_read_timeout(Some(super::office::LIFETIME))?;
+            socket.set_read_timeout(Some(TIMEOUT))?;
             let config = ClientConfig::builder_with_provider(provider())
                 .with_protocol_versions(&[&rustls::version::TLS13])
                 .map_err(io::Error::other)?
@@ -80,8 +103,15 @@ impl Channel {
             let mut connection =
                 ClientConnection::new(Arc::new(config), name).map_err(io::Error::other)?;
             connection.complete_io(&mut socket)?;
+            socket.set_read_timeout(Some(SILENCE_MAX))?;
             let own = socket.local_addr()?.ip();
-            io::Result::Ok((Channel(Box::new(StreamOwned::new(connection, socket))), own))
+            io::Result::Ok((
+                Channel(
+                    BufReader::new(Box::new(StreamOwned::new(connection, socket.try_clone()?))),
+                    socket,
+                ),
+                own,
+            ))
         };
         open().map_err(|error| match error.kind() {
             io::ErrorKind::InvalidData => Failure::new(
@@ -93,23 +123,51 @@ impl Channel {
                 Exit::Unreachable,
                 tr!("no office is waiting at {0} ({1})", token.office, error),
                 tr!(
-                    "the token has expired or been used, or a firewall blocks the port; \
-                     ask for a new one"
+                    "repeat the office's command if it was interrupted, and check that no firewall \
+                     blocks the port"
                 ),
             ),
         })
     }
 
     pub(crate) fn send(&mut self, message: &impl Serialize) -> io::Result<()> {
-        self.0
-            .write_all(&[&serde_json::to_vec(message)?, &b"\n"[..]].concat())?;
-        self.0.flush()
+        self.send_bytes(&mut &[&serde_json::to_vec(message)?, &b"\n"[..]].concat()[..])
     }
 
-    /// Each side sends one message, so nothing follows it.
+    /// Whether the answer has arrived. An office that needs the fingerprint first sends spaces, or
+    /// nothing if it is older.
+    pub(crate) fn is_answered(&mut self) -> bool {
+        let _ = self.1.set_read_timeout(Some(TIMEOUT / 5));
+        let is_answered = self
+            .0
+            .fill_buf()
+            .is_ok_and(|it| it.first().is_some_and(|byte| *byte != b' '));
+        let _ = self.1.set_read_timeout(Some(SILENCE_MAX));
+        is_answered
+    }
+
+    /// Tests the connection with a space, which JSON ignores before a message.
+    pub(super) fn keep_alive(&mut self) -> io::Result<()> {
+        self.send_bytes(&mut &b" "[..])
+    }
+
+    pub(super) fn send_bytes(&mut self, bytes: &mut impl Read) -> io::Result<()> {
+        io::copy(bytes, self.0.get_mut())?;
+        self.0.get_mut().flush()
+    }
+
+    pub(super) fn receive_bytes(&mut self, length: u64, out: &mut impl Write) -> io::Result<()> {
+        match io::copy(&mut (&mut self.0).take(length), out)? == length {
+            true => Ok(()),
+            false => Err(io::ErrorKind::UnexpectedEof.into()),
+        }
+    }
+
     pub(crate) fn receive<T: DeserializeOwned>(&mut self) -> io::Result<T> {
         let mut line = Vec::new();
-        BufReader::new((&mut self.0).take(MESSAGE_BYTES_MAX)).read_until(b'\n', &mut line)?;
+        (&mut self.0)
+            .take(MESSAGE_BYTES_MAX)
+            .read_until(b'\n', &mut line)?;
         Ok(serde_json::from_slice(&line)?)
     }
 }

@@ -1,240 +1,409 @@
-//! The office's side of joining: it issues tokens, has each machine confirmed, and delivers files.
+//! The office's side of joining, which is the same for a new park, a new node and a restore.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
+use std::io::IsTerminal;
 use std::net::{SocketAddr, TcpListener};
-use std::path::Path;
+use std::ops::RangeInclusive;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use serde::{Deserialize, Serialize};
 use tr::tr;
-use wattle_client::durable;
-use wattle_formats::hash::sha256;
+use wattle_client::api::{NodeAddress, RegisteredNode, Status};
+use wattle_client::clock::wall_ms;
+use wattle_client::roster::Roster;
 use wattle_formats::hex;
 use wattle_formats::registration::NodeId;
 use wattle_words::text::printable;
 
-use super::token::SECRET_DIGITS;
-use super::{Answer, Application, Channel, Token, channel};
+use super::server::{POLL, Server, State};
+use super::session::{LIFETIME_MS, Session};
+use super::{Answer, Application, Token};
 use crate::client::authority::request::certificate_file;
+use crate::client::authority::{Authority, Certified, NODE_DAYS};
 use crate::client::failure::{Exit, Failure};
-use crate::client::folder;
 use crate::client::settings::Settings;
+use crate::client::{addresses, folder};
 
-/// How long tokens are valid.
-pub(super) const LIFETIME: Duration = Duration::from_secs(30 * 60);
 const ATTEMPTS_MAX: usize = 3;
-/// Where the office keeps the addresses of the machines that joined.
-const ROSTER_FILE: &str = "nodes.json";
 /// What every node gets, if the park has it.
 const PARK_FILES: [&str; 3] = ["genesis", "network.key", "display-name"];
-const P2P_PORT: u16 = 9080;
+/// How long nodes usually take to start.
+const START_TIME: Duration = Duration::from_secs(15);
 
-/// A confirmed machine that waits for its files.
-pub(crate) struct Applicant {
-    pub(crate) application: Application,
-    channel: Channel,
+/// The machines that a command wants.
+pub(crate) struct Vacancies {
+    /// The file in the data directory that keeps this command's progress.
+    pub(crate) file: &'static str,
+    pub(crate) listen: SocketAddr,
+    pub(crate) nodes: RangeInclusive<u64>,
+    pub(crate) registered: Vec<RegisteredNode>,
+    /// The size of the ledger.
+    pub(crate) entries: u64,
 }
 
-#[derive(Debug, Clone, Serialize, Deserialize)]
-struct Addresses {
-    api: String,
-    p2p: String,
+/// What the confirmed machines get besides the park's files.
+#[derive(Default)]
+pub(crate) struct Delivery {
+    /// The nodes that stay.
+    pub(crate) roster: Roster,
+    /// The signed registration or restore plan.
+    pub(crate) registration: Option<Vec<u8>>,
+    pub(crate) backup: Option<PathBuf>,
 }
 
-/// Prints a token for each node ID, and returns when a confirmed machine has used each.
-pub(crate) fn gather(
-    listen: SocketAddr,
-    nodes: impl Iterator<Item = u64>,
-) -> Result<Vec<Applicant>, Failure> {
+/// A session whose machines are all confirmed.
+pub(crate) struct Office<'a> {
+    server: Server,
+    settings: &'a Settings,
+    pub(crate) applications: Vec<Application>,
+    /// Whether an earlier run may have handed out files.
+    pub(crate) was_delivered: bool,
+}
+
+impl<'a> Office<'a> {
+    /// Prints the tokens, and returns when a confirmed machine has used each.
+    pub(crate) fn gather(vacancies: Vacancies, settings: &'a Settings) -> Result<Self, Failure> {
+        let server = open(vacancies, settings.data_dir()?)?;
+        let (mut announced, mut mistakes) = (BTreeSet::new(), 0);
+        loop {
+            let state = server.state();
+            let slots = || state.session.slots.iter();
+            if slots().all(|it| it.is_confirmed) {
+                let applications = slots().filter_map(|it| it.application.clone()).collect();
+                let was_delivered = state.session.has_delivered;
+                drop(state);
+                return Ok(Office {
+                    server,
+                    settings,
+                    applications,
+                    was_delivered,
+                });
+            }
+            let waiting = slots().filter(|it| !it.is_confirmed);
+            let waiting = Vec::from_iter(
+                waiting.filter_map(|it| Some((it.token.node, it.application.clone()?))),
+            );
+            if waiting.is_empty() && slots().any(|it| it.has_expired(wall_ms())) {
+                let next = tr!("repeat the command, which keeps the confirmed machines");
+                return Err(Failure::new(
+                    Exit::Failure,
+                    tr!("the tokens have expired"),
+                    next,
+                ));
+            }
+            drop(state);
+            for (node, application) in waiting
+                .iter()
+                .filter(|(_, it)| announced.insert(it.digest()))
+            {
+                eprintln!(
+                    "{}",
+                    tr!(
+                        "Token {0} was used by {1}. Type the fingerprint on its screen:",
+                        node,
+                        printable(&application.api)
+                    )
+                );
+            }
+            match waiting.first() {
+                Some((node, _)) => confirm(&server, *node, &mut mistakes)?,
+                None => std::thread::sleep(POLL),
+            }
+        }
+    }
+
+    /// The size of the ledger when the command was first run.
+    pub(crate) fn first_entry(&self) -> u64 {
+        self.server.state().session.first_entry
+    }
+
+    pub(crate) fn addresses(&self) -> Vec<NodeAddress> {
+        let address = |it: &Application| {
+            NodeAddress::new(
+                it.record.node.id,
+                Some(it.api.clone()),
+                Some(it.p2p.clone()),
+            )
+        };
+        self.applications.iter().map(address).collect()
+    }
+
+    /// Sends the files, and ends the session once every node answers as a member.
+    pub(crate) fn admit(
+        &self,
+        mut delivery: Delivery,
+        authority: &Authority,
+    ) -> Result<Vec<Certified>, Failure> {
+        let (data, mut certified) = (self.settings.data_dir()?, Vec::new());
+        self.addresses()
+            .iter()
+            .for_each(|it| delivery.roster.insert(it));
+        addresses::save(&delivery.roster, self.settings)?;
+        let mut state = self.server.state();
+        state.session.has_delivered = true;
+        state.save()?;
+        state.backup.clone_from(&delivery.backup);
+        for application in &self.applications {
+            if let Some(request) = application.record.request()? {
+                certified.push(authority.certify(&request, NODE_DAYS, data)?);
+            }
+            let id = application.record.node.id;
+            let mut files = files_of(id, data)?;
+            files.extend(
+                delivery
+                    .registration
+                    .iter()
+                    .map(|it| ("registration".to_owned(), hex::encode(it))),
+            );
+            let peers = delivery
+                .roster
+                .peers()
+                .filter(|(other, _)| *other != id.0)
+                .collect();
+            let has_backup = delivery.backup.is_some();
+            state.answers.insert(
+                application.digest(),
+                Answer::Admitted {
+                    files,
+                    peers,
+                    has_backup,
+                },
+            );
+        }
+        drop(state);
+        self.wait(delivery.backup.is_none() && !io::stdin().is_terminal())?;
+        folder::remove(&self.server.state().path)?;
+        Ok(certified)
+    }
+
+    /// Whether every node answers as a member.
+    pub(crate) fn are_running(&self) -> bool {
+        self.applications.iter().all(|it| self.is_done(it))
+    }
+
+    /// A script may start its unpackaged nodes only after this command ends, so it is let go once
+    /// those machines have stored their files.
+    fn wait(&self, is_script: bool) -> Result<(), Failure> {
+        let (start, mut reported) = (Instant::now(), String::new());
+        loop {
+            let missing = self.applications.iter().filter(|it| !self.is_done(it));
+            let missing = Vec::from_iter(missing);
+            let awaits_start =
+                |it: &&Application| self.server.state().awaiting_start.contains(&it.digest());
+            let is_left_to_script = is_script && missing.iter().all(awaits_start);
+            let missing = Vec::from_iter(
+                missing
+                    .iter()
+                    .map(|it| format!("{} ({})", it.record.node.id, printable(&it.api))),
+            );
+            if missing.is_empty() {
+                return Ok(());
+            }
+            let what = tr!(
+                "these nodes do not answer as members yet: {}",
+                missing.join(", ")
+            );
+            if is_left_to_script && start.elapsed() > START_TIME {
+                eprintln!(
+                    "{}",
+                    tr!(
+                        "warning: {}. They have their files, so start them now.",
+                        what
+                    )
+                );
+                return Ok(());
+            }
+            let has_changed = self
+                .server
+                .state()
+                .session
+                .slots
+                .iter()
+                .any(|it| !it.is_confirmed);
+            if has_changed || start.elapsed() > Duration::from_millis(LIFETIME_MS) {
+                let next = tr!("repeat this command, and `wattle node join` on those machines");
+                return Err(Failure::new(Exit::Failure, what, next));
+            }
+            if start.elapsed() > START_TIME && reported != what {
+                eprintln!(
+                    "{}",
+                    tr!(
+                        "Waiting, because {}. Check their screens, and repeat an interrupted \
+                         command there with the same token.",
+                        what
+                    )
+                );
+                reported = what;
+            }
+            std::thread::sleep(POLL);
+        }
+    }
+
+    fn is_done(&self, application: &Application) -> bool {
+        let is_sent = self.server.state().sent.contains(&application.digest());
+        // A running member answers before it has its new certificate.
+        if application.has_run && !is_sent && !self.was_delivered {
+            return false;
+        }
+        let status = addresses::client_of(&application.api, self.settings)
+            .ok()
+            .and_then(|it| it.status().ok());
+        status.is_some_and(|it| is_member(&it, application.record.node.id) && it.leader.is_some())
+    }
+}
+
+/// Whether the answer is that node's, and its ledger lists it.
+pub(crate) fn is_member(status: &Status, node: NodeId) -> bool {
+    status.node == node
+        && status
+            .voters
+            .iter()
+            .chain(&status.learners)
+            .any(|id| *id == node)
+}
+
+/// Starts or resumes the session.
+fn open(vacancies: Vacancies, data_dir: &Path) -> Result<Server, Failure> {
+    let Vacancies {
+        file,
+        listen,
+        nodes,
+        registered,
+        entries,
+    } = vacancies;
+    let next = || tr!("give this computer's own address, such as 10.0.0.9:8079");
     if listen.ip().is_unspecified() {
-        let what = tr!("the machines cannot reach {}", listen);
         return Err(Failure::usage(
-            what,
-            tr!("give this computer's own address, such as 10.0.0.9:8079"),
+            tr!("the machines cannot reach {}", listen),
+            next(),
         ));
     }
     let failed = |error: io::Error| {
-        let what = tr!("cannot listen on {0}: {1}", listen, error);
         Failure::new(
             Exit::Failure,
-            what,
-            tr!("give this computer's own address, such as 10.0.0.9:8079"),
+            tr!("cannot listen on {0}: {1}", listen, error),
+            next(),
         )
     };
     let listener = TcpListener::bind(listen).map_err(failed)?;
-    listener.set_nonblocking(true).map_err(failed)?;
-    let ((config, pin), office) = (
-        channel::identity().map_err(failed)?,
-        listener.local_addr().map_err(failed)?,
+    folder::create(data_dir)?;
+    let (path, listen) = (data_dir.join(file), listener.local_addr().map_err(failed)?);
+    let saved: Option<Session> = folder::read_json(&path)?;
+    if saved.is_some() {
+        eprintln!(
+            "{}",
+            tr!(
+                "Continuing where this command stopped. To start over, delete {}",
+                path.display()
+            )
+        );
+    }
+    let session = saved
+        .map_or_else(|| Session::new(listen, entries), Ok)
+        .map_err(failed)?;
+    let mut state = State {
+        session,
+        path,
+        registered,
+        answers: BTreeMap::new(),
+        backup: None,
+        sent: BTreeSet::new(),
+        awaiting_start: BTreeSet::new(),
+    };
+    state.session.listen = listen;
+    // An interrupted run may have registered its machine, which then keeps its place.
+    let mut slots = std::mem::take(&mut state.session.slots);
+    slots.retain(|slot| match &slot.application {
+        Some(it)
+            if state
+                .registered
+                .iter()
+                .any(|node| node.record() == it.record.node.record()) =>
+        {
+            state.objection(it).is_none()
+        }
+        _ => {
+            nodes.contains(&slot.token.node) && !slot.has_expired(wall_ms())
+                || state.session.has_delivered && slot.is_confirmed
+        }
+    });
+    let free = Vec::from_iter(
+        nodes
+            .clone()
+            .filter(|id| slots.iter().all(|it| it.token.node != *id)),
     );
+    let wanted = nodes.count().saturating_sub(slots.len());
+    state.session.slots = slots;
+    for node in free.into_iter().take(wanted) {
+        state.session.issue(node, wall_ms()).map_err(failed)?;
+    }
+    state.save()?;
     eprintln!(
         "{}",
         tr!("Within 30 minutes, run one of these commands on each machine:")
     );
-    let issue = |node| issue(node, &pin, office).map_err(failed);
-    let mut open = nodes.map(issue).collect::<Result<Vec<Token>, _>>()?;
-    let (start, mut used, mut confirmed) = (Instant::now(), Vec::new(), Vec::new());
-    while !open.is_empty() {
-        if start.elapsed() > LIFETIME {
-            let next = tr!("run the command again when you are ready");
-            return Err(Failure::new(
-                Exit::Failure,
-                tr!("the tokens have expired"),
-                next,
-            ));
-        }
-        let Ok((socket, _)) = listener.accept() else {
-            std::thread::sleep(Duration::from_millis(50));
-            continue;
-        };
-        let Ok(mut channel) = Channel::accept(socket, config.clone()) else {
-            continue;
-        };
-        let Ok(application) = channel.receive::<Application>() else {
-            continue;
-        };
-        // Comparing hashes reveals nothing about a secret by its timing.
-        let secret = sha256(&[application.secret.as_bytes()]);
-        let Some(at) = open
-            .iter()
-            .position(|token| sha256(&[token.secret.as_bytes()]) == secret)
-        else {
-            let _ = channel.send(if used.contains(&secret) {
-                &Answer::UsedToken
-            } else {
-                &Answer::UnknownToken
-            });
-            continue;
-        };
-        let token = open.remove(at);
-        used.push(secret);
-        if is_confirmed(&application, token.node)? {
-            confirmed.push(Applicant {
-                application,
-                channel,
-            });
-        } else {
-            let _ = channel.send(&Answer::NotConfirmed);
-            eprintln!(
-                "{}",
-                tr!("That machine was turned away, and its token is void. Use this one:")
-            );
-            open.push(issue(token.node)?);
-        }
+    for slot in &mut state.session.slots {
+        slot.token.office = listen.to_string();
+        print(&slot.token);
     }
-    confirmed.sort_by_key(|it| it.application.record.node.id);
-    Ok(confirmed)
+    Server::start(listener, state).map_err(failed)
 }
 
-fn issue(node: u64, pin: &str, office: SocketAddr) -> io::Result<Token> {
-    let mut secret = [0; SECRET_DIGITS / 2];
-    getrandom::fill(&mut secret).map_err(io::Error::other)?;
-    let token = Token {
-        node,
-        secret: hex::encode(&secret),
-        pin: pin.to_owned(),
-        office: office.to_string(),
-    };
+fn print(token: &Token) {
     eprintln!("  sudo wattle --data-dir /var/lib/wattle node join {token}");
-    Ok(token)
 }
 
-/// The fingerprint is typed and not shown, so that it has to be read from the machine itself.
-fn is_confirmed(application: &Application, node: u64) -> Result<bool, Failure> {
-    let addresses = [&application.api, &application.p2p];
-    if !addresses
-        .iter()
-        .all(|it| wattle_client::is_host_and_port(it))
-    {
-        return Ok(false);
-    }
+/// Reads one fingerprint, which may be that of any machine. It is typed and not shown, so that it
+/// has to come from the machine itself. After too many mistakes, the first machine is turned away.
+fn confirm(server: &Server, first: u64, mistakes: &mut usize) -> Result<(), Failure> {
     let digits = |text: &str| {
         text.to_lowercase()
             .replace(|sign: char| !sign.is_ascii_hexdigit(), "")
     };
-    for _ in 0..ATTEMPTS_MAX {
-        let asked = tr!(
-            "Token {0} was used by {1}. Type the fingerprint on its screen:",
-            node,
-            printable(&application.api)
-        );
-        eprintln!("{asked}");
-        let mut typed = String::new();
-        if io::stdin()
-            .read_line(&mut typed)
-            .is_ok_and(|length| length == 0)
-        {
-            let what = tr!("nobody confirmed the machine");
-            return Err(Failure::usage(what, tr!("run the command at a terminal")));
-        }
-        if digits(&typed) == digits(&application.fingerprint()) {
-            return Ok(true);
-        }
+    let mut typed = String::new();
+    if io::stdin()
+        .read_line(&mut typed)
+        .is_ok_and(|length| length == 0)
+    {
+        return Err(Failure::usage(
+            tr!("nobody confirmed the machine"),
+            tr!("run the command at a terminal"),
+        ));
+    }
+    let mut state = server.state();
+    let is_typed = |it: &Application| digits(&it.fingerprint()) == digits(&typed);
+    if let Some(slot) = state
+        .session
+        .slots
+        .iter_mut()
+        .find(|it| it.application.as_ref().is_some_and(is_typed))
+    {
+        (slot.is_confirmed, *mistakes) = (true, 0);
+        let text = tr!("The machine with token {} is confirmed.", slot.token.node);
+        return state.save().map(|()| eprintln!("{text}"));
+    }
+    *mistakes += usize::from(!typed.trim().is_empty());
+    eprintln!(
+        "{}",
+        tr!("That is not the fingerprint of the machine that connected.")
+    );
+    if *mistakes == ATTEMPTS_MAX && !state.session.has_delivered {
+        *mistakes = 0;
+        let token = state.session.issue(first, wall_ms())?;
+        state.save()?;
         eprintln!(
             "{}",
-            tr!("That is not the fingerprint of the machine that connected.")
+            tr!("That machine was turned away, and its token is void. Use this one:")
         );
-    }
-    Ok(false)
-}
-
-/// Sends each machine its files, and makes the nodes this computer's default.
-pub(crate) fn admit(
-    applicants: Vec<Applicant>,
-    registration: Option<&[u8]>,
-    settings: &Settings,
-) -> Result<(), Failure> {
-    let data = settings.data_dir()?;
-    let mut roster = roster(data, settings);
-    for Applicant { application, .. } in &applicants {
-        let (api, p2p) = (application.api.clone(), application.p2p.clone());
-        roster.insert(application.record.node.id.0, Addresses { api, p2p });
-    }
-    save_roster(&roster, settings)?;
-    for Applicant {
-        application,
-        mut channel,
-    } in applicants
-    {
-        let id = application.record.node.id;
-        let mut files = files_of(id, data)?;
-        files.extend(registration.map(|bytes| ("registration".to_owned(), hex::encode(bytes))));
-        let others = roster.iter().filter(|(other, _)| **other != id.0);
-        let peers = others.map(|(other, it)| (*other, it.p2p.clone())).collect();
-        if channel.send(&Answer::Admitted { files, peers }).is_err() {
-            let text = tr!(
-                "node {} has disconnected; let it join again with: wattle node register \
-                 --listen ADDRESS",
-                id
-            );
-            crate::client::review::warn(&text);
-        }
+        print(&token);
+    } else if *mistakes == ATTEMPTS_MAX {
+        return Err(Failure::usage(
+            tr!("nobody confirmed the machine"),
+            tr!("try again"),
+        ));
     }
     Ok(())
-}
-
-/// Records a node's new API address, for this computer's commands and for machines that join.
-pub(crate) fn save_address(node: NodeId, api: &str, settings: &Settings) -> Result<(), Failure> {
-    let mut roster = roster(settings.data_dir()?, settings);
-    let port = roster.get(&node.0).and_then(|it| it.p2p.rsplit_once(':'));
-    let port = port.map_or(P2P_PORT.to_string(), |(_, port)| port.to_owned());
-    let (api, p2p) = (api.to_owned(), format!("{}:{port}", host(api)));
-    roster.insert(node.0, Addresses { api, p2p });
-    save_roster(&roster, settings)
-}
-
-fn save_roster(roster: &BTreeMap<u64, Addresses>, settings: &Settings) -> Result<(), Failure> {
-    let path = settings.data_dir()?.join(ROSTER_FILE);
-    let json = serde_json::to_vec_pretty(roster).expect("addresses are JSON");
-    durable::replace(&path, &json).map_err(|error| Failure::file("write", &path, &error))?;
-    let urls = roster.values().map(|it| format!("https://{}", it.api));
-    settings.with_urls(&urls.collect::<Vec<_>>()).save_login()
-}
-
-/// An address without its port.
-pub(crate) fn host(address: &str) -> &str {
-    address.rsplit_once(':').map_or(address, |(host, _)| host)
 }
 
 fn files_of(node: NodeId, data: &Path) -> Result<BTreeMap<String, String>, Failure> {
@@ -246,29 +415,4 @@ fn files_of(node: NodeId, data: &Path) -> Result<BTreeMap<String, String>, Failu
     names
         .map(|name| Ok((name.clone(), hex::encode(&folder::read(&data.join(name))?))))
         .collect()
-}
-
-/// The saved addresses. A park that was set up with files has none, so its nodes are asked.
-fn roster(data: &Path, settings: &Settings) -> BTreeMap<u64, Addresses> {
-    let saved = std::fs::read(data.join(ROSTER_FILE)).ok();
-    let ask = |url: &String| {
-        let node = settings
-            .client_of(std::slice::from_ref(url))
-            .ok()?
-            .status()
-            .ok()?
-            .node;
-        let api = url.split_once("://")?.1.trim_end_matches('/').to_owned();
-        let p2p = format!("{}:{P2P_PORT}", host(&api));
-        Some((node.0, Addresses { api, p2p }))
-    };
-    let saved = saved.and_then(|bytes| serde_json::from_slice(&bytes).ok());
-    saved.unwrap_or_else(|| {
-        settings
-            .urls()
-            .unwrap_or_default()
-            .iter()
-            .filter_map(ask)
-            .collect()
-    })
 }

@@ -10,7 +10,7 @@ use wattle_formats::hash::sha256;
 pub(super) const SECRET_DIGITS: usize = 20;
 const PIN_DIGITS: usize = 32;
 
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub(crate) struct Token {
     /// The ID that the machine's node gets.
     pub(crate) node: u64,

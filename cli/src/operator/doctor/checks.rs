@@ -7,12 +7,14 @@ use tr::tr;
 use wattle_checks::node::{self, Problem};
 use wattle_checks::time;
 use wattle_client::ClientError;
+use wattle_client::api::FaultCode;
 use wattle_client::api::Status;
 use wattle_defaults::start::Choices;
 use wattle_formats::registration::{MeterId, NodeId};
 use wattle_ordered::{Map, Set};
 use wattle_words::text::cause_and_remedy;
 
+use super::faults;
 use super::{Check, Seen, SeenNode, roots, tariffs};
 use crate::client::start_plan;
 
@@ -21,6 +23,8 @@ const CLOCK_MS: i64 = 2_000;
 
 /// A node whose log ends this much earlier than another's is behind, in milliseconds.
 const BEHIND_MS: u64 = 60_000;
+
+const PREPARED: &str = "the park is prepared for failures";
 
 type Finder = fn(&Seen) -> Vec<Problem>;
 
@@ -78,10 +82,7 @@ const ALL: [(&str, Needs, Finder); 22] = [
 
 /// Checks whose findings are only warnings. They need the registry.
 const WARNINGS: [(&str, Finder); 3] = [
-    (
-        "the park is prepared for failures",
-        super::recovery::warnings,
-    ),
+    (PREPARED, super::recovery::warnings),
     ("billing is set up", billing),
     ("tariffs are current", outdated_tariffs),
 ];
@@ -96,7 +97,11 @@ pub(super) fn all(seen: &Seen) -> Vec<Check> {
     let warning = |(name, find): &(&'static str, Finder)| Check {
         name,
         checked: Needs::Registry.are_met(seen),
-        problems: Vec::new(),
+        problems: if *name == PREPARED {
+            faults::of_backups(seen)
+        } else {
+            Vec::new()
+        },
         warnings: find(seen),
     };
     ALL.iter()
@@ -313,6 +318,7 @@ fn memory(seen: &Seen) -> Vec<Problem> {
 fn disks(seen: &Seen) -> Vec<Problem> {
     statuses(seen)
         .filter_map(|(_, status)| node::disk(status))
+        .chain(faults::of_unasked(seen, FaultCode::DiskLow))
         .collect()
 }
 
@@ -320,6 +326,10 @@ fn certificates(seen: &Seen) -> Vec<Problem> {
     let ending = statuses(seen);
     ending
         .filter_map(|(node, status)| node::certificate(status, node.certificate_days?))
+        .chain(faults::of_unasked(seen, FaultCode::CertificateExpiring))
+        .chain(faults::select(seen, |it| {
+            it.code == FaultCode::AddressChanged
+        }))
         .collect()
 }
 

@@ -6,9 +6,6 @@ use wattle_client::api::Status;
 
 use super::Seen;
 
-/// The backup service reports several times a minute.
-const BACKUP_AGE_MAX_S: u64 = 600;
-
 fn statuses(seen: &Seen) -> impl Iterator<Item = &Status> {
     seen.nodes
         .iter()
@@ -52,29 +49,17 @@ pub(super) fn problems(seen: &Seen) -> Vec<Problem> {
 
 /// Precautions that must be taken before they are needed.
 pub(super) fn warnings(seen: &Seen) -> Vec<Problem> {
-    let Some(status) = statuses(seen).max_by_key(|status| status.tree_size) else {
+    if statuses(seen).next().is_none() {
         return Vec::new();
-    };
-    let mut warnings = Vec::new();
-    let what = match seen.backups.iter().filter_map(|backup| backup.age_s).min() {
-        None if !seen.backups.is_empty() => Some(tr!("the ledger has never been backed up")),
-        Some(age) if age > BACKUP_AGE_MAX_S => Some(tr!("the last backup is {} min old", age / 60)),
-        _ => None,
-    };
-    warnings.extend(what.map(|what| {
-        Problem::new(
-            what,
-            tr!("on a node, run: sudo systemctl enable --now wattle-backup"),
-        )
-    }));
-    if status
-        .recovery
-        .as_ref()
-        .is_some_and(|recovery| recovery.key.is_none())
-    {
+    }
+    let mut warnings = super::faults::select(seen, |it| it.code.is_precaution());
+    if seen.exposed_keys > 0 {
         warnings.push(Problem::new(
-            tr!("the park has no recovery key to replace a lost or stolen registrar key"),
-            "wattle recovery key --new FILE",
+            tr!(
+                "active keys that the lost office computer may have held: {}",
+                seen.exposed_keys
+            ),
+            "wattle recovery replace computer",
         ));
     }
     if statuses(seen).all(|status| {

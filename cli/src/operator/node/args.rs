@@ -14,9 +14,8 @@ use crate::client::enrollment::Token;
 pub(crate) enum NodeCommand {
     /// Make this machine a node of a park, with a token from its office
     ///
-    /// `wattle park init --machines` and `wattle node register --listen` print the tokens. The
-    /// packaged service is then started. A member that joins again gets a certificate for its new
-    /// address.
+    /// The office prints tokens when it initializes, extends or restores a park. The packaged
+    /// service is then started and checked. After any interruption, repeat the same command.
     Join(NodeJoinArgs),
     /// Create a node's keys, public record and configuration in the data directory
     ///
@@ -91,6 +90,10 @@ pub(crate) struct NodeJoinArgs {
     /// Port for connections from other nodes
     #[arg(long, value_name = "PORT", default_value_t = 9080)]
     pub(crate) p2p_port: u16,
+
+    /// If this machine has a removed node, set its data aside without asking
+    #[arg(long)]
+    pub(crate) yes: bool,
 }
 
 /// `wattle node register`.
@@ -182,13 +185,17 @@ pub(crate) struct ConfirmTimeArgs {
 pub(crate) struct NodeCertificateArgs {
     /// One file per node: node.json from `wattle node init`, or node-ID.csr from `wattle node
     /// request`
-    #[arg(value_name = "FILE", required_unless_present = "address")]
+    #[arg(value_name = "FILE", required_unless_present_any = ["address", "all"])]
     pub(crate) requests: Vec<PathBuf>,
 
     /// Renew a running node's certificate for this API address, which may be new, and install it
-    /// there, as in 3=10.0.0.13:8080
+    /// there, as in 3=10.0.0.13:8080; repeatable
     #[arg(long, value_name = "ID=HOST:PORT", value_parser = peer, conflicts_with = "requests")]
-    pub(crate) address: Option<(u64, String)>,
+    pub(crate) address: Vec<(u64, String)>,
+
+    /// Renew and install the certificates of all running nodes
+    #[arg(long, conflicts_with = "requests")]
+    pub(crate) all: bool,
 
     /// Validity period in days; some browsers reject more than 825
     #[arg(long, default_value_t = NODE_DAYS,

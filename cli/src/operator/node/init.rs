@@ -24,7 +24,7 @@ use crate::client::{folder, secret};
 pub(super) const RECORD_FILE: &str = "node.json";
 
 /// The folder of the keys.
-const KEYS_FOLDER: &str = "keys";
+pub(super) const KEYS_FOLDER: &str = "keys";
 
 /// The key of the API's certificate, beside the five of the record.
 pub(super) const API_KEY: &str = "keys/api.pem";

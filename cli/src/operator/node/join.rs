@@ -1,28 +1,47 @@
 //! `wattle node join`: makes this machine a node of the park that issued a token.
 
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
-use std::path::Path;
-use std::process::Command;
+mod directory;
+mod service;
 
+use std::io::ErrorKind;
+use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener};
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+use serde::{Deserialize, Serialize};
 use tr::tr;
-use wattle_client::durable;
-use wattle_formats::hex;
-use wattle_formats::registration::NodeId;
+use wattle_client::roster::host_and_port;
 
 use super::args::{NodeInitArgs, NodeJoinArgs};
-use super::init::{self, API_KEY, RECORD_FILE};
-use crate::client::authority::request::{Request, api_key, certificate_file};
-use crate::client::enrollment::{Answer, Application, Channel};
+use crate::client::enrollment::Receipt;
+use crate::client::enrollment::{Answer, Application, Channel, transfer};
 use crate::client::failure::{Exit, Failure};
 use crate::client::node_config::CONFIG_FILE;
-use crate::client::node_file::NodeFile;
 use crate::client::output::Output;
 use crate::client::settings::Settings;
-use crate::client::trust::GENESIS_FILE;
-use crate::client::{folder, secret};
+use crate::client::{folder, question};
 
-/// The directory of the packaged service.
-const SERVICE_DIR: &str = "/var/lib/wattle";
+const PROGRESS_FILE: &str = "join.json";
+/// How long a machine waits for an office that has gone away.
+const PATIENCE: Duration = Duration::from_secs(2 * 3_600);
+const RETRY_PAUSE: Duration = Duration::from_secs(1);
+
+/// Keeps the fingerprint the same when the command is repeated.
+#[derive(Serialize, Deserialize)]
+struct Progress {
+    application: Application,
+    has_files: bool,
+}
+
+struct Machine<'a> {
+    args: &'a NodeJoinArgs,
+    settings: &'a Settings,
+    data: &'a Path,
+    /// The ID that its node gets, unless it has one.
+    id: u64,
+    /// The fingerprint on its screen.
+    shown: Option<String>,
+}
 
 pub(super) fn run(
     args: &NodeJoinArgs,
@@ -30,163 +49,223 @@ pub(super) fn run(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let data = settings.data_dir()?;
-    let (mut channel, own) = Channel::connect(&args.token)?;
-    let listen = args.listen.unwrap_or(IpAddr::V4(Ipv4Addr::UNSPECIFIED));
-    let own = if listen.is_unspecified() { own } else { listen };
-    let address = |port| match &args.host_name {
-        Some(name) => format!("{name}:{port}"),
-        None => SocketAddr::new(own, port).to_string(),
-    };
-    let mut node = NodeInitArgs {
+    let mut machine = Machine {
+        args,
+        settings,
+        data,
         id: args.token.node,
-        building: args
-            .building
-            .unwrap_or(u16::try_from(args.token.node).unwrap_or(u16::MAX)),
-        api_listen: SocketAddr::new(listen, args.api_port),
-        p2p_listen: SocketAddr::new(listen, args.p2p_port),
-        api_names: args
-            .host_name
-            .iter()
-            .cloned()
-            .chain([own.to_string()])
-            .collect(),
-        join: false,
-        peers: Vec::new(),
+        shown: None,
     };
-    let application = Application {
-        secret: args.token.secret.clone(),
-        record: record(&node, settings)?,
-        api: address(args.api_port),
-        p2p: address(args.p2p_port),
+    directory::finish_retiring(settings)?;
+    let application = match machine.progress()? {
+        Some(progress) if progress.has_files => progress.application,
+        _ => machine.obtain_files()?,
     };
-    let lost = |error| {
-        let what = tr!("the office ended the connection ({})", error);
-        Failure::new(
-            Exit::Unreachable,
-            what,
-            tr!("check the office's screen, and ask for a new token"),
-        )
-    };
-    channel.send(&application).map_err(lost)?;
-    eprintln!(
-        "{}",
-        tr!(
-            "Give the registrar this fingerprint: {}",
-            application.fingerprint()
-        )
-    );
-    let refused = |what| {
-        Err(Failure::new(
-            Exit::Refused,
-            what,
-            tr!("check the office's screen, and ask for a new token"),
-        ))
-    };
-    let (files, peers) = match channel.receive().map_err(lost)? {
-        Answer::UnknownToken => return refused(tr!("the office did not issue this token")),
-        Answer::UsedToken => return refused(tr!("this token has already been used")),
-        Answer::NotConfirmed => return refused(tr!("the registrar did not confirm this machine")),
-        Answer::Admitted { files, peers } => (files, peers),
-    };
-    let id = application.record.node.id;
-    let names = [
-        "network.key",
-        "display-name",
-        "registration",
-        &certificate_file(id),
-        GENESIS_FILE,
-    ];
-    let files = names
-        .into_iter()
-        .filter_map(|name| Some((name, hex::decode(files.get(name)?).ok()?)));
-    let files: Vec<(&str, Vec<u8>)> = files.collect();
-    let is_foreign = |(name, bytes): &(&str, Vec<u8>)| {
-        *name == GENESIS_FILE && std::fs::read(data.join(name)).is_ok_and(|own| own != *bytes)
-    };
-    if files.iter().any(is_foreign) {
-        let what = tr!("{} belongs to another park", data.display());
-        return Err(Failure::new(
-            Exit::Failure,
-            what,
-            tr!("choose another --data-dir"),
-        ));
-    }
-    for (name, bytes) in &files {
-        write(&data.join(name), bytes)?;
-    }
-    // A member that joins again only gets a certificate for its new address.
-    if !data.join(CONFIG_FILE).exists() {
-        (node.id, node.peers, node.join) = (id.0, peers, data.join("registration").exists());
-        write(
-            &data.join(CONFIG_FILE),
-            init::config(&node, settings.passphrase_file.as_deref())?.as_bytes(),
-        )?;
-    }
     settings.return_files_to_owner()?;
-    let text = match start_service(data) {
-        true => tr!(
-            "Node {} has joined. It is running, and so is its backup.",
-            id
-        ),
-        false => tr!(
-            "Node {0} has joined. Start it: wattled run --config {1}",
-            id,
-            data.join(CONFIG_FILE).display()
-        ),
-    };
+    let id = application.record.node.id;
+    let text = service::start(id, settings)?;
     output.print(&application.record, |writer| writeln!(writer, "{text}"))
 }
 
-/// The machine's record. Keys from an earlier attempt are kept, and a member keeps its ID too.
-fn record(node: &NodeInitArgs, settings: &Settings) -> Result<NodeFile, Failure> {
-    let data = settings.data_dir()?;
-    let path = data.join(RECORD_FILE);
-    if !path.exists() {
-        return init::create(node, settings);
+impl Machine<'_> {
+    /// What an earlier run with this token and these ports has done.
+    fn progress(&self) -> Result<Option<Progress>, Failure> {
+        let saved: Option<Progress> = folder::read_json(&self.data.join(PROGRESS_FILE))?;
+        Ok(saved.filter(|Progress { application, .. }| {
+            application.secret == self.args.token.secret
+                && application
+                    .api
+                    .ends_with(&format!(":{}", self.args.api_port))
+                && application
+                    .p2p
+                    .ends_with(&format!(":{}", self.args.p2p_port))
+        }))
     }
-    let mut record = NodeFile::read(&path)?;
-    if !data.join(GENESIS_FILE).exists() {
-        record.node.id = NodeId(node.id);
-    }
-    let passphrase = settings
-        .passphrase_file
-        .as_deref()
-        .map(secret::from_file)
-        .transpose()?;
-    let key = api_key(
-        &data.join(API_KEY),
-        passphrase.as_ref().map(|text| text.as_str()),
-    )?;
-    record.certificate_request = Some(Request::make(
-        record.node.id,
-        node.api_listen,
-        &node.api_names,
-        &key,
-    )?);
-    write(
-        &path,
-        &serde_json::to_vec_pretty(&record).expect("a record is plain JSON"),
-    )?;
-    Ok(record)
-}
 
-fn write(path: &Path, bytes: &[u8]) -> Result<(), Failure> {
-    if !path.exists() {
-        return folder::write_new(path, bytes, true);
+    /// Applies until the office answers, also across a restart of the office's command.
+    fn obtain_files(&mut self) -> Result<Application, Failure> {
+        let mut lost_since: Option<Instant> = None;
+        loop {
+            match self.attempt() {
+                Ok(Some(application)) => return Ok(application),
+                Ok(None) => {}
+                Err(Failure::Told(told))
+                    if told.exit == Exit::Unreachable
+                        && self.shown.is_some()
+                        && lost_since.is_none_or(|it| it.elapsed() < PATIENCE) =>
+                {
+                    lost_since.get_or_insert_with(|| {
+                        eprintln!(
+                            "{}",
+                            tr!("The office's command has stopped. Waiting until it is repeated.")
+                        );
+                        Instant::now()
+                    });
+                    std::thread::sleep(RETRY_PAUSE);
+                }
+                Err(failure) => return Err(failure),
+            }
+        }
     }
-    if std::fs::read(path).is_ok_and(|own| own == bytes) {
-        return Ok(());
-    }
-    durable::replace(path, bytes).map_err(|error| Failure::file("write", path, &error))
-}
 
-/// Starts the packaged service, which starts the backup too.
-fn start_service(data: &Path) -> bool {
-    let is_packaged = data == Path::new(SERVICE_DIR) && Path::new("/run/systemd/system").exists();
-    let start = || {
-        Command::new("systemctl")
-            .args(["enable", "--now", "--no-ask-password", "wattled"])
-            .status()
-    };
-    is_packaged && start().is_ok_and(|status| status.success())
+    /// Returns `None` if the machine must apply again with other keys or another ID.
+    fn attempt(&mut self) -> Result<Option<Application>, Failure> {
+        let (mut channel, own) = Channel::connect(&self.args.token)?;
+        let mut node = self.node(own);
+        let mut progress = Progress {
+            application: self.application(&node)?,
+            has_files: false,
+        };
+        folder::write_json(&self.data.join(PROGRESS_FILE), &progress)?;
+        let next = || tr!("check the office's screen, and ask for a new token");
+        let lost = |error: std::io::Error| match error.kind() {
+            ErrorKind::StorageFull | ErrorKind::PermissionDenied => {
+                Failure::file("write", self.data, &error)
+            }
+            _ => Failure::new(
+                Exit::Unreachable,
+                tr!("the office ended the connection ({})", error),
+                next(),
+            ),
+        };
+        channel.send(&progress.application).map_err(lost)?;
+        let fingerprint = progress.application.fingerprint();
+        // A refusal comes at once, and the fingerprint would then be of no use.
+        if !channel.is_answered()
+            && self.shown.replace(fingerprint.clone()).as_ref() != Some(&fingerprint)
+        {
+            eprintln!(
+                "{}",
+                tr!("Give the registrar this fingerprint: {}", fingerprint)
+            );
+            eprintln!(
+                "{}",
+                tr!("Leave this command running. You can go on to the next machine.")
+            );
+        }
+        let refused = |what| Err(Failure::new(Exit::Refused, what, next()));
+        match channel.receive().map_err(lost)? {
+            Answer::UnknownToken => {
+                return refused(tr!(
+                    "the office did not issue this token, or it has expired"
+                ));
+            }
+            Answer::UsedToken => {
+                return refused(tr!(
+                    "this token has already been used, or this machine has used another"
+                ));
+            }
+            Answer::NotConfirmed => {
+                return refused(tr!("the registrar did not confirm this machine"));
+            }
+            Answer::Retired => self.retire()?,
+            Answer::RegisteredAs(id) if id != self.id => self.id = id,
+            Answer::RegisteredAs(_) => {
+                return refused(tr!("the registrar did not confirm this machine"));
+            }
+            Answer::Admitted {
+                files,
+                peers,
+                has_backup,
+            } => {
+                self.shown.get_or_insert(fingerprint);
+                if has_backup {
+                    folder::remove(&self.data.join(transfer::NAME))?;
+                    transfer::receive(&mut channel, self.data).map_err(lost)?;
+                }
+                (node.id, node.peers) = (progress.application.record.node.id.0, peers);
+                directory::install(&files, node, self.settings)?;
+                if has_backup {
+                    service::restore(self.data)?;
+                }
+                progress.has_files = true;
+                folder::write_json(&self.data.join(PROGRESS_FILE), &progress)?;
+                // An older office has closed the connection by now.
+                let _ = channel.send(&Receipt {
+                    has_service: service::is_packaged(self.data),
+                });
+                return Ok(Some(progress.application));
+            }
+        }
+        folder::remove(&self.data.join(PROGRESS_FILE)).map(|()| None)
+    }
+
+    /// The node's settings. `own` is this machine's address toward the office.
+    fn node(&self, own: IpAddr) -> NodeInitArgs {
+        let args = self.args;
+        let listen = args.listen.unwrap_or(IpAddr::V4(Ipv4Addr::UNSPECIFIED));
+        let own = if listen.is_unspecified() { own } else { listen };
+        NodeInitArgs {
+            id: self.id,
+            building: args
+                .building
+                .unwrap_or(u16::try_from(self.id).unwrap_or(u16::MAX)),
+            api_listen: SocketAddr::new(listen, args.api_port),
+            p2p_listen: SocketAddr::new(listen, args.p2p_port),
+            api_names: args
+                .host_name
+                .iter()
+                .cloned()
+                .chain([own.to_string()])
+                .collect(),
+            join: false,
+            peers: Vec::new(),
+        }
+    }
+
+    fn application(&self, node: &NodeInitArgs) -> Result<Application, Failure> {
+        let [api, p2p] = [node.api_listen, node.p2p_listen]
+            .map(|it| host_and_port(&node.api_names[0], it.port()));
+        if let Some(saved) = self.progress()?.filter(|it| it.application.api == api) {
+            return Ok(saved.application);
+        }
+        let has_run = self.data.join(CONFIG_FILE).exists();
+        // A member's own node may hold its ports.
+        for (address, flag) in [
+            (node.api_listen, "--api-port"),
+            (node.p2p_listen, "--p2p-port"),
+        ] {
+            if !has_run && let Err(error) = TcpListener::bind(address) {
+                let next = tr!(
+                    "stop the program that uses this port, or choose another with {}",
+                    flag
+                );
+                return Err(Failure::new(
+                    Exit::Failure,
+                    tr!("cannot listen on {0}: {1}", address, error),
+                    next,
+                ));
+            }
+        }
+        let (secret, record) = (
+            self.args.token.secret.clone(),
+            directory::record(node, self.settings)?,
+        );
+        Ok(Application {
+            secret,
+            record,
+            api,
+            p2p,
+            has_run,
+        })
+    }
+
+    fn retire(&self) -> Result<(), Failure> {
+        let what = tr!(
+            "{} holds a node that was removed, is being replaced, or belongs to another park",
+            self.data.display()
+        );
+        let question = tr!(
+            "{}. Stop it, set its data aside, and join as a new node?",
+            what
+        );
+        if !self.args.yes && question::confirmed(self.settings, &question) != Some(true) {
+            return Err(Failure::usage(
+                what,
+                tr!("add --yes to stop it, set its data aside, and join as a new node"),
+            ));
+        }
+        service::stop(self.settings)?;
+        directory::retire(self.settings)
+    }
 }

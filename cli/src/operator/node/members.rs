@@ -3,16 +3,21 @@
 use std::net::SocketAddr;
 
 use tr::tr;
+use wattle_client::Client;
+use wattle_client::Credentials;
 use wattle_client::api::{RegisteredNode, Registry};
 use wattle_formats::admission::Admission;
 use wattle_formats::event::Action;
+use wattle_formats::event::SignedEvent;
+use wattle_formats::hex;
 use wattle_formats::nodes::{NodeRecord, NodeStanding, seal_quorum};
 use wattle_formats::registration::NodeId;
 use wattle_office::plan::Plan;
 
 use super::args::{NodeIdArgs, NodeRegisterArgs};
+use crate::client::addresses;
 use crate::client::authority::{Authority, NODE_DAYS};
-use crate::client::enrollment::office;
+use crate::client::enrollment::office::{Delivery, Office, Vacancies};
 use crate::client::failure::{Exit, Failure};
 use crate::client::folder;
 use crate::client::node_file::NodeFile;
@@ -87,31 +92,99 @@ fn register_by_token(
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
     let (key, authority) = (park.key(REGISTRAR_KEY)?, Authority::of_desk(settings)?);
-    let nodes = park.registry()?.nodes;
-    let next = nodes.iter().map(|node| node.id.0).max().unwrap_or(0) + 1;
-    let applicants = office::gather(listen, [next].into_iter())?;
-    let file = applicants[0].application.record.clone();
+    let network_key = settings.data_dir()?.join("network.key");
+    folder::read(&network_key)
+        .map_err(|it| it.with_next(tr!("copy network.key from the data directory of a node")))?;
+    let registered = park.registry()?.nodes;
+    let next = registered.iter().map(|node| node.id.0).max().unwrap_or(0) + 1;
+    let vacancies = Vacancies {
+        file: "joining.json",
+        listen,
+        nodes: next..=next,
+        registered,
+        entries: park.status.tree_size,
+    };
+    let office = Office::gather(vacancies, settings)?;
+    let file = office.applications[0].record.clone();
     let (record, id) = (file.node.record(), file.node.id);
-    let mut registration = None;
-    if nodes.iter().all(|node| node.record() != record) {
-        let (park, members) = (Park::open(settings)?, later_members(&park)?);
+    let park = Park::open(settings)?;
+    park.send_waiting(&key)?;
+    let mut members = later_members(&park)?;
+    members.retain(|it| *it != record);
+    let event = if park
+        .registry()?
+        .nodes
+        .iter()
+        .all(|node| node.record() != record)
+    {
         let recorded = park.submit_plain(&key, Action::RegisterNode(record))?;
         recorded.check()?;
-        let event = Box::new(recorded.event.clone());
-        registration = Some(Admission::Registered { event, members }.to_file());
-    }
-    if let Some(request) = file.request()? {
-        authority.certify(&request, NODE_DAYS, settings.data_dir()?)?;
-    }
-    office::admit(applicants, registration.as_deref(), settings)?;
+        Some(recorded.event)
+    } else {
+        registration_since(
+            office.first_entry(),
+            record,
+            &park.private_client(key.clone())?,
+        )?
+    };
+    let registration = event.map(|it| {
+        Admission::Registered {
+            event: Box::new(it),
+            members,
+        }
+        .to_file()
+    });
+    let delivery = Delivery {
+        roster: addresses::roster(settings)?,
+        registration: registration.clone(),
+        backup: None,
+    };
+    office.admit(delivery, &authority)?;
+    addresses::announce(
+        &office.addresses(),
+        &Credentials {
+            park: park.genesis.park(),
+            key,
+        },
+        settings,
+    )?;
     let text = match registration {
+        _ if !office.are_running() => tr!(
+            "Node {} has its files. Once it runs, check it with: wattle node status",
+            id
+        ),
         Some(_) => tr!(
             "Node {0} has joined as a learner. Once it has caught up, run: wattle node promote {0}",
             id
         ),
-        None => tr!("Node {} has a certificate for its new address.", id),
+        None => tr!(
+            "Node {} answers as a member, and has a new certificate.",
+            id
+        ),
     };
     output.print(&file, |writer| writeln!(writer, "{text}"))
+}
+
+/// The event with which an interrupted run registered this node.
+fn registration_since(
+    mut next: u64,
+    record: NodeRecord,
+    client: &Client,
+) -> Result<Option<SignedEvent>, Failure> {
+    let action = Action::RegisterNode(record);
+    loop {
+        let page = client.entries(next, u64::MAX)?.entries;
+        let signed = page
+            .iter()
+            .filter_map(|it| hex::decode(it.value["signed"].as_str()?).ok());
+        let found = signed
+            .filter_map(|it| SignedEvent::parse(&it).ok())
+            .find(|it| it.body().action == action);
+        if found.is_some() || page.is_empty() {
+            return Ok(found);
+        }
+        next += page.len() as u64;
+    }
 }
 
 /// The members that the genesis does not name. Released nodes cannot read such a list.
@@ -158,6 +231,7 @@ pub(super) fn set(
     let action = Action::SetNodeStanding { node, standing };
     let recorded = park.submit_plain(&park.key(REGISTRAR_KEY)?, action)?;
     if recorded.check().is_ok() {
+        addresses::learn(&park.client, settings);
         let registry = park.registry()?;
         for line in lines(&registry) {
             eprintln!("{line}");

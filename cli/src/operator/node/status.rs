@@ -14,6 +14,7 @@ use wattle_words::table::Table;
 use wattle_words::text::printable;
 
 use super::members::lines;
+use crate::client::addresses;
 use crate::client::failure::{Exit, Failure};
 use crate::client::output::Output;
 use crate::client::settings::Settings;
@@ -29,6 +30,7 @@ struct Answer {
 }
 
 pub(super) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
+    let settings = &addresses::current(settings)?;
     let (mut answers, mut last_error) = (Vec::new(), None);
     let mut members = Vec::new();
     for url in settings.urls()? {

@@ -1,47 +1,45 @@
 //! `wattle park init`: a park's keys, its genesis and the regulator's policy.
 
 mod settings_file;
+mod summary;
 
-use std::fmt::Display;
-use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use serde::Serialize;
 use tr::tr;
+use wattle_client::api::RegisteredNode;
 use wattle_client::keyfile;
 use wattle_defaults::park as defaults;
-use wattle_defaults::published::by_workdays;
 use wattle_formats::genesis::{Genesis, GenesisBody, GenesisError};
-use wattle_formats::hash::Hash;
 use wattle_formats::hex;
 use wattle_formats::keys::{PublicKey, SigningKey};
 use wattle_formats::nodes::NodeRecord;
-use wattle_formats::registration::{CarbonFactor, RuleSet};
-use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
+use wattle_formats::registration::{CarbonFactor, NodeId, RuleSet};
+use wattle_market::interval::{DeliveryInterval, Timestamp};
+use wattle_market::point::BuildingId;
 use wattle_market::settlement::ParkTerms;
 use wattle_market::tariff::Tariff;
 use wattle_office::plan::prices::{export_below, review_new_park};
 use wattle_words::display_name;
-use wattle_words::language::translated;
-use wattle_words::moment::interval_text;
-use wattle_words::terminal::padded;
 use zeroize::Zeroizing;
 
 use super::args::ParkInitArgs;
 use crate::client::authority::request::Request;
 use crate::client::authority::{self, Authority, Certified, NODE_DAYS};
-use crate::client::enrollment::office;
+use crate::client::enrollment::office::{Delivery, Office, Vacancies};
 use crate::client::failure::{Exit, Failure};
 use crate::client::node_file::NodeFile;
 use crate::client::output::Output;
 use crate::client::park::{REGISTRAR_KEY, REGULATOR_KEY, TREASURER_KEY};
-use crate::client::rule_sets::RulesArg;
 use crate::client::settings::Settings;
-use crate::client::trust::GENESIS_FILE;
+use crate::client::trust::{GENESIS_FILE, read_genesis};
 use crate::client::{export_price, folder, published, review, secret};
 use settings_file::SettingsFile;
+use summary::print;
 
 const POLICY_FILE: &str = "policy";
+
+/// Keeps the tokens and the confirmed machines until the park runs.
+const SESSION_FILE: &str = "founding.json";
 
 const NETWORK_KEY_FILE: &str = "network.key";
 
@@ -55,25 +53,6 @@ const SHARED_FILES: [&str; 4] = [
 /// Time between the founding and the first gate, in which nodes start and tenants are registered.
 const LEAD_MS: u64 = 15 * 60_000;
 
-/// What was founded.
-#[derive(Debug, Serialize)]
-struct Founded {
-    park: Hash,
-    origin: String,
-    display_name: Option<String>,
-    folder: PathBuf,
-    first_interval: DeliveryInterval,
-    nodes: usize,
-    seal_quorum: usize,
-    rules: Vec<RuleSet>,
-    /// The published table of tariff 1, if it has one.
-    tariff: Option<String>,
-    registrar: PublicKey,
-    treasurer: PublicKey,
-    regulator: PublicKey,
-    certificates: Vec<Certified>,
-}
-
 pub(crate) fn run(
     args: &ParkInitArgs,
     settings: &Settings,
@@ -86,197 +65,217 @@ pub(crate) fn run(
         .map(SettingsFile::read)
         .transpose()?
         .unwrap_or_default();
-    let records = args.nodes.iter().map(|path| NodeFile::read(path));
-    let mut records = records.collect::<Result<Vec<NodeFile>, _>>()?;
-    let keys = [REGISTRAR_KEY, TREASURER_KEY, REGULATOR_KEY];
-    let new_files = [&keys[..], &authority::FILES, &SHARED_FILES].concat();
-    let mut applicants = Vec::new();
     if let Some((count, listen)) = args.machines.zip(args.listen) {
-        folder::must_be_new(folder, &new_files)?;
-        // Mistakes in the settings show before anyone walks to a machine.
-        draft(
-            args,
-            &file,
-            (
-                names(args, &file)?.0,
-                Vec::new(),
-                &founding_rules(args, &file)?,
-            ),
+        let vacancies = Vacancies {
+            file: SESSION_FILE,
+            listen,
+            nodes: 1..=count,
+            registered: Vec::new(),
+            entries: 0,
+        };
+        let (genesis, certified) = with_machines(
+            vacancies,
+            &Founding {
+                args,
+                file: &file,
+                settings,
+            },
+            output,
         )?;
-        applicants = office::gather(listen, 1..=count)?;
-        records.extend(applicants.iter().map(|it| it.application.record.clone()));
+        return print(
+            &genesis,
+            names(args, &file)?.1,
+            certified,
+            (folder, true),
+            output,
+        );
     }
+    let records = args.nodes.iter().map(|path| NodeFile::read(path));
+    let records = records.collect::<Result<Vec<NodeFile>, _>>()?;
     let requests = records.iter().map(NodeFile::request);
     let requests = requests.collect::<Result<Vec<Option<Request>>, _>>()?;
-    let nodes = records.iter().map(|file| file.node.record()).collect();
-    // All but the keys is known now, so that a mistake shows before anything is made.
-    let (name, display_name) = names(args, &file)?;
-    let mut rules = founding_rules(args, &file)?;
-    let draft = draft(args, &file, (name, nodes, &rules))?;
-    let (first, offset) = (draft.first_interval, draft.utc_offset_minutes);
-    let is_past_month = first == first.minus(1).last_of_month(offset).next()
-        && first_interval().is_ok_and(|earliest| first < earliest);
-    if args.move_in || (is_past_month && args.rules.is_empty() && file.rules.is_none()) {
-        rules = defaults::RULES.to_vec();
-        rules.sort();
-    }
-    let regulator = args.regulator_key.or(file.regulator_key);
-    check_draft(&draft, &rules, regulator)?;
-    let doubts = review_new_park(&draft, &defaults::TERMS, &defaults::tariff().workdays());
-    review::doubts(&doubts, settings, args.yes)?;
-    output.doubts.extend(doubts);
-    let passphrase = secret::new_passphrase(settings, args.no_passphrase)?;
-    folder::create(folder)?;
-    folder::must_be_new(folder, &new_files)?;
-    let make = |name: &str| -> Result<SigningKey, Failure> {
-        let passphrase = passphrase.as_ref().map(|text| text.as_str());
-        Ok(keyfile::generate(&folder.join(name), passphrase)?)
-    };
-    let registrar = make(REGISTRAR_KEY)?;
-    let body = GenesisBody {
-        registrar: registrar.public(),
-        treasurer: make(TREASURER_KEY)?.public(),
-        regulator: match regulator {
-            Some(key) => key,
-            None => make(REGULATOR_KEY)?.public(),
+    let (founding, nodes) = (
+        Founding {
+            args,
+            file: &file,
+            settings,
         },
-        ..draft
-    };
-    let genesis = sign(&body, &rules, &registrar)?;
-    folder::write_new(
-        &folder.join(NETWORK_KEY_FILE),
-        network_key()?.as_bytes(),
-        true,
-    )?;
-    let policy = genesis.policy().to_string();
-    folder::write_new(&folder.join(POLICY_FILE), policy.as_bytes(), false)?;
-    let passphrase = passphrase.as_ref().map(|text| text.as_str());
-    let authority = Authority::found(folder, &genesis, &registrar, passphrase)?;
+        Vec::from_iter(records.iter().map(|file| file.node.record())),
+    );
+    let passphrase = founding.review(nodes.clone(), output)?;
+    let (genesis, authority) = founding.create(nodes, passphrase.as_ref().map(|it| it.as_str()))?;
     let certified = requests
         .iter()
         .flatten()
         .map(|request| authority.certify(request, NODE_DAYS, folder));
     let certified = certified.collect::<Result<Vec<Certified>, _>>()?;
-    if let Some(name) = &display_name {
-        let path = folder.join(display_name::FILE);
-        folder::write_new(&path, format!("{name}\n").as_bytes(), false)?;
-    }
-    // Last: a folder with a genesis has everything else.
-    folder::write_new(&folder.join(GENESIS_FILE), genesis.signed(), false)?;
-    let has_joined = !applicants.is_empty();
-    if has_joined {
-        office::admit(applicants, None, settings)?;
-    }
     print(
         &genesis,
-        display_name,
+        names(args, &file)?.1,
         certified,
-        (folder, has_joined),
+        (folder, false),
         output,
     )
 }
 
-fn print(
-    genesis: &Genesis,
-    display_name: Option<String>,
-    certificates: Vec<Certified>,
-    (folder, has_joined): (&Path, bool),
+/// Founds the park on machines that join with tokens, or continues doing so.
+fn with_machines(
+    vacancies: Vacancies,
+    founding: &Founding<'_>,
     output: &mut Output<'_>,
-) -> Result<(), Failure> {
-    let body = genesis.body();
-    let table = body
-        .tariffs
-        .first()
-        .and_then(|(_, prices)| by_workdays(prices));
-    let founded = Founded {
-        park: genesis.park(),
-        origin: genesis.origin(),
-        display_name,
-        folder: folder.to_owned(),
-        first_interval: body.first_interval,
-        nodes: body.nodes.len(),
-        seal_quorum: genesis.seal_quorum(),
-        rules: genesis.rules().to_vec(),
-        tariff: table.map(|table| table.name.clone()),
-        registrar: body.registrar,
-        treasurer: body.treasurer,
-        regulator: body.regulator,
-        certificates,
-    };
-    output.print(&founded, |writer| {
-        let mut row =
-            |label: String, value: &dyn Display| writeln!(writer, "{}{value}", padded(&label, 16));
-        let first = interval_text(body.first_interval, body.utc_offset_minutes);
-        row(tr!("park"), &founded.park)?;
-        if let Some(name) = &founded.display_name {
-            row(tr!("display name"), name)?;
-        }
-        row(tr!("ledger" => "origin"), &founded.origin)?;
-        row(tr!("first interval"), &first)?;
-        row(tr!("nodes"), &founded.nodes)?;
-        row(tr!("seal quorum"), &founded.seal_quorum)?;
-        row(tr!("rules"), &rules_text(&founded.rules))?;
-        let tariff = match table {
-            Some(table) => tr!(
-                "{0}, flat period {1}, {2}",
-                table.name,
-                table.flat,
-                translated(&table.class)
-            ),
-            None => tr!("Shanghai's superseded 2023 formula"),
-        };
-        row(tr!("tariff"), &tariff)?;
-        row(tr!("price" => "feed-in"), &body.terms.feed_in)?;
-        row(tr!("price" => "export"), &body.terms.export)?;
-        row(tr!("wheeling"), &body.terms.wheeling)?;
-        for certified in &founded.certificates {
-            row(tr!("tls" => "certificate"), &certified.text())?;
-        }
-        let factor = &body.factor;
-        let (name, grams) = (translated(&factor.name), factor.milligrams_per_kwh / 1_000);
-        let text = format!("{name} {}: {grams} g/kWh ({})", factor.year, factor.source);
-        row(tr!("emissions" => "factor"), &text)
-    })?;
-    if let Some(table) = table {
-        let month = LocalMonth::of(body.first_interval, body.utc_offset_minutes);
-        published::warn_of_other_month(table, defaults::TARIFF, month);
+) -> Result<(Genesis, Vec<Certified>), Failure> {
+    let (settings, folder) = (founding.settings, founding.settings.data_dir()?);
+    if !folder.join(SESSION_FILE).exists() {
+        folder::must_be_new(folder, &new_files())?;
     }
-    eprintln!("{}", next_steps(&founded, has_joined));
-    if genesis.is_move_in() {
-        let month = LocalMonth::of(body.first_interval, body.utc_offset_minutes);
-        eprintln!("{}", wattle_reports::comparison::real_bills_notice(month));
+    let (office, genesis, authority);
+    if folder.join(GENESIS_FILE).exists() {
+        (genesis, authority) = (
+            read_genesis(&folder.join(GENESIS_FILE))?,
+            Authority::of_desk(settings)?,
+        );
+        let nodes = 1..=genesis.body().nodes.len() as u64;
+        let registered = genesis
+            .body()
+            .nodes
+            .iter()
+            .map(RegisteredNode::of)
+            .collect();
+        office = Office::gather(
+            Vacancies {
+                nodes,
+                registered,
+                ..vacancies
+            },
+            settings,
+        )?;
+    } else {
+        // Every question comes before anyone walks to a machine.
+        let passphrase = founding.review(vec![placeholder_node()], output)?;
+        office = Office::gather(vacancies, settings)?;
+        // Keys that an interrupted run made have signed nothing that left this computer.
+        for name in new_files().iter().filter(|_| !office.was_delivered) {
+            folder::remove(&folder.join(name))?;
+        }
+        let nodes = office
+            .applications
+            .iter()
+            .map(|it| it.record.node.record())
+            .collect();
+        (genesis, authority) = founding.create(nodes, passphrase.as_ref().map(|it| it.as_str()))?;
     }
-    Ok(())
+    Ok((genesis, office.admit(Delivery::default(), &authority)?))
 }
 
-fn next_steps(founded: &Founded, has_joined: bool) -> String {
-    let mut files = vec![GENESIS_FILE, NETWORK_KEY_FILE, "node-ID.crt"];
-    files.extend(founded.display_name.as_ref().map(|_| display_name::FILE));
+fn new_files() -> Vec<&'static str> {
     [
-        tr!(
-            "The park's files are in {}. Next steps:",
-            founded.folder.display()
-        ),
-        tr!(
-            "1. Check the prices and the emission factor above. The defaults are \
-             assumptions."
-        ),
-        match has_joined {
-            true => tr!("2. Add a recovery key: wattle recovery key --new FILE"),
-            false => tr!(
-                "2. Copy {} to each node's data directory. Keep network.key secret.",
-                files.join(", ")
-            ),
-        },
-        tr!("3. Give the file `policy` to the regulator before the park starts."),
-        tr!("4. Back up the *.pem files. Nobody can be registered without registrar.pem."),
-        match has_joined {
-            true => tr!("5. Apply the default settings: wattle registrar start"),
-            false => tr!("5. Start the nodes, then run: wattle registrar start"),
-        },
-        tr!("6. Register the main meter and the tenants: wattle registrar import FILE"),
+        &[REGISTRAR_KEY, TREASURER_KEY, REGULATOR_KEY][..],
+        &authority::FILES,
+        &SHARED_FILES,
     ]
-    .join("\n")
+    .concat()
+}
+
+/// Stands for the machines while the other settings are checked.
+fn placeholder_node() -> NodeRecord {
+    let [transport, log, cosigner, batch, receipt] =
+        [4, 5, 6, 7, 8].map(|seed| SigningKey::from_seed(&[seed; 32]).public());
+    NodeRecord {
+        id: NodeId(1),
+        building: BuildingId(1),
+        transport,
+        log,
+        cosigner,
+        batch,
+        receipt,
+    }
+}
+
+/// The settings of a new park.
+struct Founding<'a> {
+    args: &'a ParkInitArgs,
+    file: &'a SettingsFile,
+    settings: &'a Settings,
+}
+
+impl Founding<'_> {
+    /// The checked genesis without the office's keys, and its rules.
+    fn draft(&self, nodes: Vec<NodeRecord>) -> Result<(GenesisBody, Vec<RuleSet>), Failure> {
+        let (args, file) = (self.args, self.file);
+        let (name, mut rules) = (names(args, file)?.0, founding_rules(args, file)?);
+        let draft = draft(args, file, (name, nodes, &rules))?;
+        let (first, offset) = (draft.first_interval, draft.utc_offset_minutes);
+        let is_past_month = first == first.minus(1).last_of_month(offset).next()
+            && first_interval().is_ok_and(|earliest| first < earliest);
+        if args.move_in || (is_past_month && args.rules.is_empty() && file.rules.is_none()) {
+            rules = defaults::RULES.to_vec();
+            rules.sort();
+        }
+        check_draft(&draft, &rules, args.regulator_key.or(file.regulator_key))?;
+        Ok((draft, rules))
+    }
+
+    /// Asks about doubtful settings, and for the passphrase, before anything is made.
+    fn review(
+        &self,
+        nodes: Vec<NodeRecord>,
+        output: &mut Output<'_>,
+    ) -> Result<Option<Zeroizing<String>>, Failure> {
+        let doubts = review_new_park(
+            &self.draft(nodes)?.0,
+            &defaults::TERMS,
+            &defaults::tariff().workdays(),
+        );
+        review::doubts(&doubts, self.settings, self.args.yes)?;
+        output.doubts.extend(doubts);
+        secret::new_passphrase(self.settings, self.args.no_passphrase)
+    }
+
+    fn create(
+        &self,
+        nodes: Vec<NodeRecord>,
+        passphrase: Option<&str>,
+    ) -> Result<(Genesis, Authority), Failure> {
+        let (folder, (draft, rules)) = (self.settings.data_dir()?, self.draft(nodes)?);
+        folder::create(folder)?;
+        folder::must_be_new(folder, &new_files())?;
+        let make = |name: &str| keyfile::generate(&folder.join(name), passphrase);
+        let registrar = make(REGISTRAR_KEY)?;
+        let body = GenesisBody {
+            registrar: registrar.public(),
+            treasurer: make(TREASURER_KEY)?.public(),
+            regulator: match self.args.regulator_key.or(self.file.regulator_key) {
+                Some(key) => key,
+                None => make(REGULATOR_KEY)?.public(),
+            },
+            ..draft
+        };
+        let genesis = sign(&body, &rules, &registrar)?;
+        folder::write_new(
+            &folder.join(NETWORK_KEY_FILE),
+            network_key()?.as_bytes(),
+            true,
+        )?;
+        folder::write_new(
+            &folder.join(POLICY_FILE),
+            genesis.policy().to_string().as_bytes(),
+            false,
+        )?;
+        let authority = Authority::found(folder, &genesis, &registrar, passphrase)?;
+        if let Some(name) = names(self.args, self.file)?.1 {
+            folder::write_new(
+                &folder.join(display_name::FILE),
+                format!("{name}\n").as_bytes(),
+                false,
+            )?;
+        }
+        // The genesis comes last and whole, so a directory that has it has everything else.
+        let staged = folder.join("genesis.new");
+        folder::remove(&staged)?;
+        folder::write_new(&staged, genesis.signed(), false)?;
+        folder::rename(&staged, &folder.join(GENESIS_FILE))?;
+        Ok((genesis, authority))
+    }
 }
 
 /// The signed name and the display name. The genesis allows only ASCII, so any other name becomes
@@ -306,14 +305,6 @@ fn names(args: &ParkInitArgs, file: &SettingsFile) -> Result<(String, Option<Str
         name.unwrap_or("park").to_owned(),
         display.map(check).transpose()?,
     ))
-}
-
-fn rules_text(rules: &[RuleSet]) -> String {
-    let names: Vec<String> = rules.iter().map(|rules| RulesArg::name(*rules)).collect();
-    match names.is_empty() {
-        true => tr!("base rules only"),
-        false => names.join(", "),
-    }
 }
 
 /// The rule sets that the park begins with, in their order.

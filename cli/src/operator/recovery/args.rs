@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use clap::{Args as ClapArgs, Subcommand, ValueEnum};
+use wattle_formats::limits::VOTERS_MAX;
 use wattle_market::units::Money;
 use wattle_words::amount;
 
@@ -18,6 +19,9 @@ pub(crate) struct BackupArgs {
     /// Store new entries uncompressed, so that any C2SP client can read the directory
     #[arg(long)]
     pub(crate) uncompressed: bool,
+    // A continuous backup runs its full rounds in a process of their own.
+    #[arg(long, hide = true, conflicts_with = "follow")]
+    pub(crate) full_round: bool,
 }
 
 /// `wattle recovery …`.
@@ -41,13 +45,19 @@ pub(crate) enum RecoveryCommand {
         #[command(flatten)]
         request: RequestArgs,
     },
-    /// Replace all keys of the registrar or treasurer, using the recovery key
+    /// Replace the keys of the registrar, the treasurer or the office's lost computer
+    ///
+    /// Needs the recovery key. For a computer, it shows what will change, and can be repeated until
+    /// every exposed key is replaced or kept.
     Replace {
-        /// The office whose key is lost or stolen
+        /// What is lost or stolen
         office: Office,
         /// File of the new key, which is generated if it does not exist
-        #[arg(long, value_name = "FILE")]
-        new: PathBuf,
+        #[arg(long, value_name = "FILE",
+            required_if_eq_any = [("office", "registrar"), ("office", "treasurer")])]
+        new: Option<PathBuf>,
+        #[command(flatten)]
+        computer: ComputerArgs,
         /// Store the new key unencrypted
         #[arg(long)]
         no_passphrase: bool,
@@ -56,8 +66,8 @@ pub(crate) enum RecoveryCommand {
     },
     /// Verify a backup or export, and sign a plan to continue it on new nodes
     ///
-    /// Needs no running node. Save the plan as `registration` on each new node, and run `wattled
-    /// restore` there.
+    /// Needs no running node. With --machines, each machine joins with a token and receives the
+    /// backup. After any interruption, repeat the same command.
     Plan(PlanArgs),
     /// Show a saved request or plan, and add signatures to it offline
     Sign {
@@ -102,6 +112,24 @@ pub(crate) enum RecoveryCommand {
 pub(crate) enum Office {
     Registrar,
     Treasurer,
+    Computer,
+}
+
+/// `wattle recovery replace computer`.
+#[derive(Debug, ClapArgs)]
+pub(crate) struct ComputerArgs {
+    /// A listed key that the lost computer did not hold; repeatable
+    #[arg(long, value_name = "KEY", conflicts_with = "new")]
+    pub(crate) keep: Vec<String>,
+    /// A listed meter or tenant key to replace, or all; repeatable
+    #[arg(long, value_name = "KEY", conflicts_with = "new")]
+    pub(crate) replace: Vec<String>,
+    /// Proceed despite warnings
+    #[arg(long, conflicts_with = "new")]
+    pub(crate) yes: bool,
+    /// Show the change without signing it
+    #[arg(long, conflicts_with = "new")]
+    pub(crate) dry_run: bool,
 }
 
 /// The keys that sign a request.
@@ -130,8 +158,19 @@ pub(crate) struct PlanArgs {
     #[arg(long, value_name = "DIR")]
     pub(crate) from: PathBuf,
     /// A new voter's node.json from `wattle node init --join`; repeatable
-    #[arg(long = "node", value_name = "NODE.JSON", required = true)]
+    #[arg(
+        long = "node",
+        value_name = "NODE.JSON",
+        required_unless_present = "machines"
+    )]
     pub(crate) nodes: Vec<PathBuf>,
+    /// Instead of files, print a token for each of this many machines, and wait for them to join
+    #[arg(long, value_name = "COUNT", requires = "listen", conflicts_with_all = ["nodes", "out"],
+        value_parser = clap::value_parser!(u64).range(1..=VOTERS_MAX as u64))]
+    pub(crate) machines: Option<u64>,
+    /// The address of this computer at which the machines join, such as 10.0.0.9:8079
+    #[arg(long, value_name = "ADDRESS", requires = "machines")]
+    pub(crate) listen: Option<std::net::SocketAddr>,
     /// Trust policy for the backup. Defaults to the voters that follow from the park's genesis
     #[arg(long, value_name = "FILE")]
     pub(crate) policy: Option<PathBuf>,

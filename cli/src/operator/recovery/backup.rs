@@ -1,52 +1,38 @@
 //! `wattle backup`: an incremental, verified export, plus the entries that are not sealed yet.
 
-use std::fs::{self, File};
-use std::path::Path;
-use std::time::Duration;
+mod destination;
+pub(super) mod full;
+mod quick;
 
-use serde::Serialize;
-use serde_json::Value;
+use std::path::Path;
+use std::process::{Command, Stdio};
+use std::time::{Duration, Instant};
+
 use tr::tr;
-use wattle_client::api::EntryRecord;
-use wattle_client::{Client, Credentials, durable, export, local};
-use wattle_formats::entry::{Dropped, Entry};
-use wattle_formats::export::{Source as _, unsealed};
-use wattle_formats::genesis::Genesis;
-use wattle_formats::hash::{Hash, sha256};
-use wattle_formats::hex;
-use wattle_formats::log::Policy;
-use wattle_formats::nodes::MemberChange;
-use wattle_formats::recovery::Request;
-use wattle_formats::registration::NodeId;
-use wattle_state::ledger::{Ledger, begins_batch};
-use wattle_verify::recovery::Lineage;
-use wattle_verify::{Verified, content};
-use wattle_words::terminal::line;
+use wattle_client::api::BackupReport;
+use wattle_client::{Credentials, export, local};
+use wattle_formats::keys::SigningKey;
 
 use super::args::BackupArgs;
 use crate::client::failure::{Exit, Failure};
 use crate::client::node_config::{CONFIG_FILE, NodeConfig};
 use crate::client::output::Output;
-use crate::client::park::{Park, REGISTRAR_KEY, REGULATOR_KEY, TREASURER_KEY};
+use crate::client::park::{NODE_KEY, Park, REGISTRAR_KEY, REGULATOR_KEY, TREASURER_KEY};
 use crate::client::settings::Settings;
-use crate::client::{folder, verified};
+use destination::Destination;
+pub(super) use destination::newest_in;
+use quick::Follower;
 
-/// A node's own key, which lets a backup run unattended on its host.
-const NODE_KEY: &str = "keys/receipt.pem";
 const FOLLOW_PAUSE: Duration = Duration::from_secs(20);
+/// How often a continuous backup replays what it has copied.
+const FULL_ROUND_PERIOD: Duration = Duration::from_secs(24 * 3_600);
 const REPORT_TIMEOUT: Duration = Duration::from_secs(3);
-/// Each run checks this many of the older entries for damage.
-const SCRUBBED_ENTRIES: u64 = 4_096;
 
-#[derive(Debug, Serialize)]
-struct Saved<'a> {
-    folder: &'a Path,
-    size: u64,
-    root: Hash,
-    sealed: u64,
-    /// The sealed size of the previous backup, or 0.
-    previous: u64,
-    transferred: u64,
+struct Round<'a> {
+    args: &'a BackupArgs,
+    park: Park<'a>,
+    key: SigningKey,
+    destination: Destination,
 }
 
 pub(crate) fn run(
@@ -55,13 +41,24 @@ pub(crate) fn run(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let settings = &for_own_node(settings)?;
-    let (mut saved_root, mut problem) = (None, None);
     if !args.follow {
-        return round(args, settings, &mut saved_root)?.map_or(Ok(()), |saved| saved.print(output));
+        let round = Round::open(args, settings)?;
+        let saved = round.save()?;
+        if !args.full_round {
+            round.copy_records()?;
+            round.report(None)?;
+        }
+        return saved.print(output);
     }
+    let (mut follower, mut problem) = (None, None);
     loop {
-        match round(args, settings, &mut saved_root) {
-            Ok(_) => problem = None,
+        let result = Round::open(args, settings).and_then(|round| {
+            let result = round.follow(&mut follower);
+            round.report(result.as_ref().err())?;
+            result
+        });
+        match result {
+            Ok(()) => problem = None,
             // A conflicting ledger or a damaged copy needs a person.
             Err(Failure::Told(told)) if told.exit == Exit::Verification => {
                 return Err(Failure::Told(told));
@@ -90,302 +87,132 @@ fn for_own_node(settings: &Settings) -> Result<Settings, Failure> {
     Ok(own)
 }
 
-/// Saves the ledger unless `saved_root` is still its root and seal, and reports to every node.
-fn round<'a>(
-    args: &'a BackupArgs,
-    settings: &Settings,
-    saved_root: &mut Option<(Hash, Option<u64>)>,
-) -> Result<Option<Saved<'a>>, Failure> {
-    let (park, data) = (Park::open(settings)?, settings.data_dir()?);
-    let mut keys = [REGULATOR_KEY, REGISTRAR_KEY, TREASURER_KEY, NODE_KEY].into_iter();
-    let key = keys.find(|name| data.join(name).exists());
-    let key = park.key(key.unwrap_or(REGULATOR_KEY))?;
-    let current = (
-        park.status.root,
-        park.status.sealed.as_ref().map(|sealed| sealed.size),
-    );
-    let (out, mut options) = (&args.out, export::Options::default());
-    // After the first round, only the rotating check looks at older files.
-    (options.compresses, options.skips_older) = (!args.uncompressed, saved_root.is_some());
-    let is_saved = *saved_root == Some(current) && out.join("checkpoint").exists();
-    let saved = (!is_saved)
-        .then(|| save((out, options), &park.private_client(key.clone())?, &park))
-        .transpose()?;
-    *saved_root = Some(current);
-    let records = out.join(local::BACKUP_FOLDER);
-    local::copy_records(data, &records)
-        .map_err(|error| Failure::file("write", &records, &error))?;
-    for url in settings.urls()?.chunks(1) {
-        let credentials = Credentials {
-            park: park.genesis.park(),
-            key: key.clone(),
-        };
-        let client = settings.client_of(url)?.with_credentials(credentials);
-        // A node that is down or older does not make the backup any less complete.
-        let _ = client.with_timeout(REPORT_TIMEOUT).report_backup();
-    }
-    Ok(saved)
-}
-
-fn save<'a>(
-    (out, options): (&'a Path, export::Options),
-    client: &Client,
-    park: &Park<'_>,
-) -> Result<Saved<'a>, Failure> {
-    let (settings, data) = (park.settings, park.settings.data_dir()?);
-    folder::create(out)?;
-    let place = out
-        .canonicalize()
-        .map_err(|error| Failure::file("read", out, &error))?;
-    let name = sha256(&[place.as_os_str().as_encoded_bytes()]).to_string();
-    let state = data.join(format!("backup-{}.state", &name[..16]));
-    let lock =
-        File::create(state.with_extension("lock")).and_then(|file| file.lock().map(|()| file));
-    let _lock = lock.map_err(|error| Failure::file("write", &state, &error))?;
-
-    let earlier = fs::read_to_string(out.join("checkpoint")).ok();
-    let exported = export::export_with(client, out, options);
-    if let Err(export::ExportError::Diverged { .. }) = exported {
-        // The cause may be damage to the backup rather than another ledger.
-        verify(out, Some(&park.genesis), None)?;
-    }
-    let exported =
-        exported.map_err(|error| crate::client::restore::failure(error, out, settings))?;
-    let is_resumed = state.exists();
-    let check = || verify_increment(out, &park.genesis, &state);
-    // The saved state is only a cache, which may be damaged or belong to another disk.
-    let checked = check().or_else(
-        |failure| match is_resumed && fs::remove_file(&state).is_ok() {
-            true => check(),
-            false => Err(failure),
-        },
-    );
-    let checked = checked.and_then(|ledger| keeps_unsealed(out, exported.previous, ledger));
-    if let (Err(_), Some(note)) = (&checked, &earlier) {
-        export::revert(out, note, &exported.checkpoint)?;
-    }
-    let ledger = save_unsealed(client, out, checked?)?;
-    Ok(Saved {
-        folder: out,
-        size: ledger.size(),
-        root: ledger.root(),
-        sealed: exported.checkpoint.size(),
-        previous: exported.previous,
-        transferred: exported.transferred,
-    })
-}
-
-impl Saved<'_> {
-    fn print(&self, output: &mut Output<'_>) -> Result<(), Failure> {
-        let text = tr!(
-            "backed up and verified {0} entries ({1} sealed) in {2}\nroot {3}",
-            self.size,
-            self.sealed,
-            self.folder.display(),
-            self.root
-        );
-        output.print(self, |writer| line(writer, &text))
-    }
-}
-
-/// Fails if a restore discarded unsealed entries of the previous backup, which may be their only
-/// copy. `sealed` is the size of that backup's checkpoint.
-fn keeps_unsealed(backup: &Path, sealed: u64, ledger: Ledger) -> Result<Ledger, Failure> {
-    let bytes = fs::read(backup.join(unsealed::FILE)).unwrap_or_default();
-    let leaves = unsealed::decode(&bytes, sealed).unwrap_or_default();
-    for (_, restore) in ledger.state().registry.recovery().restores() {
-        let saved = (sealed..).zip(&leaves).find(|(at, _)| *at == restore.size);
-        if saved.is_some_and(|(_, leaf)| !matches!(Entry::decode(leaf), Ok(Entry::Recovery(_)))) {
-            return Err(verified::discarded(
-                restore.size,
-                sealed + leaves.len() as u64,
-            ));
-        }
-    }
-    Ok(ledger)
-}
-
-/// Verifies the sealed part of a backup, and returns its ledger.
-pub(super) fn verify(
-    path: &Path,
-    genesis: Option<&Genesis>,
-    policy: Option<Policy>,
-) -> Result<Ledger, Failure> {
-    let (directory, found) = open(path, genesis)?;
-    let policy = policy.unwrap_or_else(|| own_policy(&directory, &found));
-    Ok(ledger_of(verified::whole(&directory, &policy, None)?))
-}
-
-/// Verifies the entries since the run that left `state`, and the next few of the older ones.
-fn verify_increment(path: &Path, genesis: &Genesis, state: &Path) -> Result<Ledger, Failure> {
-    let (mut directory, _) = open(path, Some(genesis))?;
-    let resumed = verified::resume(&mut directory, Some(state))?;
-    let progress = state.with_extension("progress");
-    let kept = fs::read_to_string(&progress)
-        .ok()
-        .filter(|_| resumed.is_some());
-    let kept = kept.and_then(|text| {
-        let (next, policy) = text.split_once('\n')?;
-        Some((next.parse::<u64>().ok()?, policy.parse::<Policy>().ok()?))
-    });
-    let (next, policy) = kept.unwrap_or_else(|| (0, own_policy(&directory, genesis)));
-    let known = resumed.as_ref().map_or(0, |resumed| resumed.ledger.size());
-    let mut checked = verified::starting_at(&directory, &policy, resumed, known)?;
-    let next = if next < known { next } else { 0 };
-    if let Some(ledger) = checked.ledger.as_ref().filter(|_| known > 0) {
-        content::check_part(
-            &directory,
-            &ledger.checkpoint(),
-            next..next + SCRUBBED_ENTRIES,
-            &mut |_| {},
-        )
-        .map_err(|error| {
-            Failure::of(
-                Exit::Verification,
-                &error,
-                tr!("back up to a new directory"),
-            )
-        })?;
-    }
-    verified::keep(state, &mut checked)?;
-    let text = format!("{}\n{policy}", next + SCRUBBED_ENTRIES);
-    durable::replace(&progress, text.as_bytes())
-        .map_err(|error| Failure::file("write", &progress, &error))?;
-    Ok(ledger_of(checked))
-}
-
-fn open(
-    path: &Path,
-    genesis: Option<&Genesis>,
-) -> Result<(wattle_region::archive::Files, Genesis), Failure> {
-    let directory = verified::open(path, [])?;
-    let found = wattle_formats::export::genesis(&directory)?;
-    if genesis.is_some_and(|genesis| *genesis != found) {
-        let what = tr!("{} belongs to another park", path.display());
-        return Err(Failure::new(
-            Exit::Verification,
-            what,
-            tr!("choose another --data-dir"),
-        ));
-    }
-    Ok((directory, found))
-}
-
-/// The voters that follow from the genesis. If this scan fails, the verification names the damage.
-fn own_policy(directory: &wattle_region::archive::Files, genesis: &Genesis) -> Policy {
-    let followed = Lineage::read(directory)
-        .ok()
-        .and_then(|lineage| lineage.policy());
-    followed.unwrap_or_else(|| genesis.policy())
-}
-
-fn ledger_of(verified: Verified) -> Ledger {
-    let mut ledger = verified
-        .ledger
-        .expect("a verification that passes yields its ledger");
-    ledger.verify_signatures();
-    ledger
-}
-
-/// Replays a backup's unsealed entries, if it has any.
-pub(super) fn with_unsealed(backup: &Path, mut ledger: Ledger) -> Result<Ledger, Failure> {
-    let path = backup.join(unsealed::FILE);
-    let bytes = verified::open(backup, [])?.read(unsealed::FILE, usize::MAX);
-    let Some(bytes) = bytes.map_err(|error| Failure::file("read", &path, &error))? else {
-        return Ok(ledger);
-    };
-    let damaged = || {
-        Failure::new(
-            Exit::Verification,
-            tr!("{} is damaged", path.display()),
-            tr!(
-                "use another backup, or move this file away to continue from the last sealed entry"
-            ),
-        )
-    };
-    let leaves = unsealed::decode(&bytes, ledger.size()).ok_or_else(damaged)?;
-    for batch in leaves.chunk_by(|_, next| !begins_batch(next)) {
-        ledger.apply_leaves(batch).map_err(|_| damaged())?;
-    }
-    Ok(ledger)
-}
-
-/// Fetches the signed entries after the checkpoint, derives the others, and saves them all.
-fn save_unsealed(client: &Client, out: &Path, mut ledger: Ledger) -> Result<Ledger, Failure> {
-    let (status, first) = (client.status()?, ledger.size());
-    // A lagging node never shortens a backup.
-    match with_unsealed(out, ledger.clone()) {
-        Ok(kept) if kept.size() >= status.tree_size => return Ok(kept),
-        _ => {}
-    }
-    let invalid = || {
-        Failure::new(
-            Exit::Verification,
-            tr!(
-                "the node's unsealed entries failed verification, so only sealed entries were saved"
-            ),
-            tr!("try again, or use another node"),
-        )
-    };
-    let (mut signed, mut next) = (Vec::new(), first);
-    while next < status.tree_size {
-        let page = client.entries(next, status.tree_size - next)?.entries;
-        if page.is_empty() {
-            return Err(invalid());
-        }
-        next += page.len() as u64;
-        signed.extend(page.iter().filter_map(signed_entry));
-    }
-    let mut leaves = Vec::new();
-    for batch in signed.chunk_by(|_, next| !next.begins_batch()) {
-        leaves.extend(
-            ledger
-                .replay_entries(batch.iter())
-                .map_err(|_| invalid())?
-                .leaves,
-        );
-    }
-    if first < status.tree_size && ledger.root() != status.root {
-        return Err(invalid());
-    }
-    let path = out.join(unsealed::FILE);
-    durable::replace(&path, &unsealed::encode(first, &leaves))
-        .map_err(|error| Failure::file("write", &path, &error))?;
-    Ok(ledger)
-}
-
-/// The input that a replay needs of an entry. It recomputes the fields left empty here.
-fn signed_entry(record: &EntryRecord) -> Option<Entry> {
-    let value = &record.value;
-    let bytes = |name: &str| hex::decode(value[name].as_str()?).ok();
-    let dropped = |item: &Value| {
-        Some(Dropped {
-            place: item["place"].as_u64()?.try_into().ok()?,
-            event: item["event"].as_str()?.parse().ok()?,
+impl<'a> Round<'a> {
+    fn open(args: &'a BackupArgs, settings: &'a Settings) -> Result<Round<'a>, Failure> {
+        let park = Park::open(settings)?;
+        let key = park.first_key(&[
+            REGULATOR_KEY,
+            REGISTRAR_KEY,
+            TREASURER_KEY,
+            NODE_KEY,
+            REGULATOR_KEY,
+        ])?;
+        let destination = Destination::choose(&args.out, args.follow, &park)?;
+        Ok(Round {
+            args,
+            park,
+            key,
+            destination,
         })
-    };
-    Some(match record.kind.as_str() {
-        "batch" => Entry::Batch {
-            header: bytes("header")?,
-            dropped: value["dropped"]
-                .as_array()?
-                .iter()
-                .map(dropped)
-                .collect::<Option<_>>()?,
-        },
-        "event" => Entry::Event {
-            signed: bytes("signed")?,
-            outcome: Vec::new(),
-        },
-        "voters" => Entry::Voters {
-            change: MemberChange {
-                node: NodeId(value["change"]["node"].as_u64()?),
-                standing: serde_json::from_value(value["change"]["standing"].clone()).ok()?,
-            },
-            voters: Vec::new(),
-            learners: Vec::new(),
-        },
-        "recovery" => Entry::Recovery(Box::new(Request::from_file(&bytes("signed")?)?)),
-        _ => return None,
-    })
+    }
+
+    fn out(&self) -> &Path {
+        &self.destination.directory
+    }
+
+    fn options(&self) -> export::Options {
+        let mut options = export::Options::default();
+        options.compresses = !self.args.uncompressed;
+        options
+    }
+
+    fn save(&self) -> Result<full::Saved<'_>, Failure> {
+        full::save(
+            (self.out(), self.options()),
+            &self.park.private_client(self.key.clone())?,
+            &self.park,
+        )
+    }
+
+    /// Copies what is new. Anything unusual is left to a full round, which names the cause.
+    fn follow(&self, follower: &mut Option<(Follower, Instant)>) -> Result<(), Failure> {
+        // A new park has nothing to copy until its first checkpoint.
+        if self.park.status.sealed.is_none() && !self.out().join("checkpoint").exists() {
+            return Ok(());
+        }
+        self.destination.claim()?;
+        let client = self.park.private_client(self.key.clone())?;
+        *follower = follower
+            .take()
+            .filter(|(_, since)| since.elapsed() < FULL_ROUND_PERIOD)
+            .and_then(|(it, since)| {
+                Some((it.advance(&client, self.options(), &self.park)?, since))
+            });
+        if follower.is_none() {
+            if self.save_in_child().is_none() {
+                self.save()?;
+            }
+            self.destination.remember()?;
+            *follower =
+                Follower::after_full_round(self.out(), &self.park)?.zip(Some(Instant::now()));
+        }
+        self.copy_records()
+    }
+
+    /// A replay holds the park's whole state, and only the end of a process returns that memory.
+    fn save_in_child(&self) -> Option<()> {
+        let settings = self.park.settings;
+        let mut command = Command::new(std::env::current_exe().ok()?);
+        command.args([
+            "backup",
+            "--full-round",
+            "--no-input",
+            "--url",
+            self.park.client.url(),
+        ]);
+        command.args(self.args.uncompressed.then_some("--uncompressed"));
+        let paths = [
+            ("--out", Some(self.out())),
+            ("--data-dir", settings.data_dir().ok()),
+            ("--key", settings.key.as_deref()),
+            ("--passphrase-file", settings.passphrase_file.as_deref()),
+            ("--ca", settings.ca.as_deref()),
+        ];
+        for (flag, path) in paths {
+            command.args(path.into_iter().flat_map(|path| [flag.as_ref(), path]));
+        }
+        let command = command.stdout(Stdio::null()).stderr(Stdio::null());
+        (settings.proxy.is_none() && command.status().ok()?.success()).then_some(())
+    }
+
+    fn copy_records(&self) -> Result<(), Failure> {
+        let records = self.out().join(local::BACKUP_FOLDER);
+        local::copy_records(self.park.settings.data_dir()?, &records)
+            .map_err(|error| Failure::file("write", &records, &error))
+    }
+
+    fn report(&self, failure: Option<&Failure>) -> Result<(), Failure> {
+        let (settings, mut report) = (self.park.settings, BackupReport::default());
+        if failure.is_none() && !self.out().join("checkpoint").exists() {
+            return Ok(());
+        }
+        report.destination = std::path::absolute(self.out())?.display().to_string();
+        report.is_continuous = self.args.follow;
+        report.error = failure.map(|failure| match failure {
+            Failure::Told(told) if told.exit == Exit::Verification => (
+                told.chain.join(": "),
+                tr!("keep that directory, and restart the backup with a new one"),
+            ),
+            Failure::Told(told) => (told.chain.join(": "), told.next.clone()),
+            other => (other.to_string(), tr!("try again")),
+        });
+        for url in settings.urls()?.chunks(1) {
+            let credentials = Credentials {
+                park: self.park.genesis.park(),
+                key: self.key.clone(),
+            };
+            let client = settings
+                .client_of(url)?
+                .with_credentials(credentials)
+                .with_timeout(REPORT_TIMEOUT);
+            // A node that is down does not make the backup any less complete.
+            let Ok(status) = client.status() else {
+                continue;
+            };
+            report.is_on_node = self.destination.node == Some(status.node.0);
+            report.is_on_own_disk = report.is_on_node && self.destination.is_on_own_disk();
+            let _ = client.report_backup_round(&report);
+        }
+        Ok(())
+    }
 }

@@ -2,10 +2,12 @@
 
 use serde::Serialize;
 use tr::tr;
+use wattle_client::roster::Roster;
 use wattle_formats::hash::Hash;
 use wattle_words::text::one_line;
 
 use super::status;
+use crate::client::addresses;
 use crate::client::failure::Failure;
 use crate::client::output::Output;
 use crate::client::park::Park;
@@ -37,6 +39,9 @@ pub(crate) fn run(
         let warning =
             tr!("warning: --url and WATTLE_URL override the saved address; unset them to use it");
         eprintln!("{warning}");
+    }
+    if let Some(roster) = Roster::default().updated(&park.client) {
+        addresses::save(&roster, settings)?;
     }
     let name = one_line(connected.display_name.as_deref().unwrap_or(connected.name));
     let done = tr!(

@@ -12,3 +12,20 @@ pub struct BackupStatus {
     /// Whether no backup has reported for an hour of this node's running time.
     pub is_overdue: bool,
 }
+
+/// The body of `POST /v1/backup/report`: the result of one round.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct BackupReport {
+    /// The backup's directory.
+    pub destination: String,
+    /// Why the round failed, and the remedy.
+    pub error: Option<(String, String)>,
+    /// Whether more rounds will follow.
+    pub is_continuous: bool,
+    /// Whether it runs on the node's machine.
+    pub is_on_node: bool,
+    /// Whether it shares a file system with the node's data.
+    pub is_on_own_disk: bool,
+}

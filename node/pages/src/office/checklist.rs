@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 use maud::{Markup, html};
 use tr::tr;
 use wattle_checks::billing::{inactive, stage};
-use wattle_client::api::BackupStatus;
+use wattle_checks::fault::describe;
+use wattle_client::api::{BackupStatus, Fault};
 use wattle_client::api::{DraftMonth, FlagKind, MonthState};
 use wattle_formats::books::Reconciliation;
 use wattle_market::interval::{LocalMonth, Timestamp};
@@ -54,6 +55,16 @@ struct Step {
 impl Checklist<'_> {
     /// Renders the page, with the month's reconciliation once it has one.
     pub fn render(&self, reconciled: Option<&Reconciliation>, fields: &Fields) -> Content {
+        self.render_with(reconciled, &[], fields)
+    }
+
+    /// The same with the faults of the park's machines.
+    pub fn render_with(
+        &self,
+        reconciled: Option<&Reconciliation>,
+        faults: &[Fault],
+        fields: &Fields,
+    ) -> Content {
         let (month, park) = (self.month, self.park);
         let title = tr!("Month end {}", month.month);
         let stage = match (month.unclosed, month.closed) {
@@ -101,6 +112,7 @@ impl Checklist<'_> {
                     }
                     (calculating(self.draft, fields))
                     (self.follow_up())
+                    (fault_card(faults))
                     (self.backup())
                     (self.renewal())
                 }
@@ -124,12 +136,9 @@ impl Checklist<'_> {
     }
 
     fn backup(&self) -> Markup {
-        let text = match self.backup.age_s {
-            Some(age) => tr!("Last backup: {} min ago", age / 60),
-            None => tr!("No backup has been made yet. Ask the operator to run wattle doctor."),
-        };
-        let is_late = self.backup.is_overdue || self.backup.age_s.is_none();
-        html! { p.soft[!is_late].text-warn[is_late] data-backup { (text) } }
+        html! { p.soft data-backup { @if let Some(age) = self.backup.age_s {
+            (tr!("Last backup: {} min ago", age / 60))
+        } } }
     }
 
     fn draft(&self) -> Option<&DraftMonth> {
@@ -335,4 +344,14 @@ impl Step {
             } }
         } } }
     }
+}
+
+fn fault_card(faults: &[Fault]) -> Markup {
+    html! { @if !faults.is_empty() { section id="faults" {
+        h2 { (tr!("System faults")) }
+        ul.rows { @for fault in faults { li data-fault=(fault.code.name()) {
+            div.text-bad[!fault.code.is_precaution()] { (describe(fault).what) }
+        } } }
+        p.soft { (tr!("The operator finds each remedy with wattle doctor.")) }
+    } } }
 }

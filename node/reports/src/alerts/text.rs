@@ -1,6 +1,7 @@
 //! The wording of alerts.
 
 use tr::tr;
+use wattle_checks::fault::describe;
 use wattle_market::units::Money;
 use wattle_words::moment;
 use wattle_words::shown::{self, amount};
@@ -21,6 +22,7 @@ impl Alert {
             Event::MeterOffline(meter) if meter.is_hand_read => tr!("Meter reading overdue"),
             Event::MeterOffline(meter) if meter.is_held => tr!("Meter held"),
             Event::MeterOffline(_) => tr!("Meter offline"),
+            Event::BackupOverdue if self.fault().is_some() => tr!("System fault"),
             Event::BackupOverdue => tr!("Backup overdue"),
             Event::Bill { .. } => tr!("New bill"),
             Event::Correction(_) if self.unsigned_month().is_some() => tr!("Signature needed"),
@@ -30,6 +32,12 @@ impl Alert {
 
     /// The details on one line, in the current language.
     pub fn text(&self) -> String {
+        if let Some(fault) = self.fault() {
+            return tr!(
+                "Ask the operator to run wattle doctor, because {}.",
+                describe(&fault).what
+            );
+        }
         one_line(&match &self.event {
             Event::Arrears {
                 owed,

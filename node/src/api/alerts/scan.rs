@@ -8,6 +8,7 @@ use wattle_reports::alerts::{Alert, Kind};
 
 use super::collect;
 use crate::api::failure::Failure;
+use crate::api::faults::worth_an_alert;
 use crate::api::{Api, draft};
 use crate::webhooks::Scan;
 use crate::webhooks::limits::{BACKFILL_TIME, DRAFT_AGE_MS, SCAN_PERIOD, SCAN_PERIOD_MIN};
@@ -21,12 +22,13 @@ impl Api {
         while let Ok(position) = position().await {
             let (start, mut pause) = (Instant::now(), SCAN_PERIOD / speed);
             let has_meters = online_since.elapsed() >= BACKFILL_TIME / speed;
+            let faults = worth_an_alert(&self).await.unwrap_or_default();
             match position {
                 None => {
                     (online_since, scanned, pause) = (start, None, Duration::ZERO);
                     self.webhooks.publish(None);
                 }
-                Some(entries) if scanned != Some((entries, has_meters)) => {
+                Some(entries) if scanned != Some((entries, has_meters, faults.clone())) => {
                     if scanned.is_none() {
                         self.webhooks.begin_at(entries).await;
                     }
@@ -37,7 +39,7 @@ impl Api {
                         // Pages list the newest first, but a chat reads from the oldest.
                         scan.alerts.sort_by_key(|alert| (alert.kind(), alert.entry));
                         known = scan.alerts.iter().map(|alert| alert.id.clone()).collect();
-                        scanned = Some((entries, has_meters));
+                        scanned = Some((entries, has_meters, faults));
                         self.webhooks.publish(Some(Arc::new(scan)));
                     }
                 }

@@ -16,7 +16,7 @@ use wattle_reports::alerts::Kind;
 use wattle_reports::receivables::Receivables;
 
 use crate::api::failure::Failure;
-use crate::api::{Api, alerts, backup, requests};
+use crate::api::{Api, alerts, backup, faults, requests};
 use desk::Desk;
 use wattle_formats::edition::EDITIONS;
 use wattle_office::plan::approval::{Review, Unsigned};
@@ -58,6 +58,7 @@ async fn checklist(desk: Desk) -> Page {
     let (draft, alerts) = (desk.draft(2).await?, alerts::of_office(&desk.api).await?);
     let reconciliation = desk.reconciliation(&draft).await?;
     let requests = requests::waiting(&desk.api).await?.len();
+    let faults = faults::of_park(&desk.api).await?;
     desk.page(move |desk| {
         let browsers = &desk.ledger.state().browsers;
         let unconfirmed = browsers.deposits().count();
@@ -77,7 +78,7 @@ async fn checklist(desk: Desk) -> Page {
                 backup: backup::status(&desk.api),
                 park: desk.park(),
             }
-            .render(reconciliation.as_ref(), &desk.fields),
+            .render_with(reconciliation.as_ref(), &faults, &desk.fields),
         )
     })
     .await

@@ -39,7 +39,8 @@ fn sound() -> Seen {
     }]))
     .unwrap();
     Seen {
-        backups: Vec::new(),
+        faults: Vec::new(),
+        exposed_keys: 0,
         nodes: (1..=3).map(node).collect(),
         registry: Some(registry),
         pinned: Some(Hash::ZERO),
@@ -172,7 +173,7 @@ const MISTAKES: [Mistake; 38] = [
     ("ledgers match", |seen| for place in [0, 1] {
         seen.nodes[place].earlier_roots.push((7, Hash([place as u8; 32])));
     }, "1 and 2", "backup-and-recovery"),
-    ("certificates last", |seen| one(seen).has_retired_authority = true, "node 2", "node-2.crt"),
+    ("certificates last", |seen| one(seen).has_retired_authority = true, "node 2", "--all"),
     ("nodes know what they signed", |seen| one(seen).has_forgotten = true, "outdated copy",
         "wattle node remove 2"),
     ("disks have room", |seen| one(seen).disk_free_bytes = Some(9_000_000), "9 MB", "disk space"),

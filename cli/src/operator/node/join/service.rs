@@ -1,0 +1,132 @@
+//! Stops, restores and starts the node of a machine that joins, and checks that it is a member.
+
+use std::net::TcpStream;
+use std::path::Path;
+use std::process::Command;
+use std::time::{Duration, Instant};
+
+use tr::tr;
+use wattle_client::api::Status;
+use wattle_formats::registration::NodeId;
+
+use crate::client::enrollment::office::is_member;
+use crate::client::enrollment::transfer;
+use crate::client::failure::{Exit, Failure};
+use crate::client::folder;
+use crate::client::node_config::{CONFIG_FILE, NodeConfig};
+use crate::client::settings::Settings;
+
+/// The directory of the packaged service.
+const SERVICE_DIR: &str = "/var/lib/wattle";
+/// How long a node may make no progress toward membership.
+const STALL_MAX: Duration = Duration::from_secs(90);
+
+/// Starts the packaged service, and waits for it. Elsewhere the user starts the node, and the
+/// office's command waits for it. Returns what to tell the user.
+pub(super) fn start(id: NodeId, settings: &Settings) -> Result<String, Failure> {
+    let data = settings.data_dir()?;
+    let joined = tr!("Node {} is running, and is a member of the park.", id);
+    let is_running = status(settings).is_some_and(|it| is_member(&it, id));
+    if !is_packaged(data) {
+        return Ok(match is_running {
+            true => joined,
+            false => tr!(
+                "Node {0} has its files, but is not running yet. Start it: wattled run --config {1}",
+                id,
+                data.join(CONFIG_FILE).display()
+            ),
+        });
+    }
+    systemctl("enable")?;
+    // A member restarts too, so that it uses its new certificate and addresses.
+    systemctl("restart")?;
+    let (mut progressed, mut size) = (Instant::now(), None);
+    while progressed.elapsed() < STALL_MAX {
+        match status(settings) {
+            Some(it) if is_member(&it, id) => return Ok(joined),
+            Some(it) if size.replace(it.tree_size) != Some(it.tree_size) => {
+                progressed = Instant::now()
+            }
+            _ => {}
+        }
+        std::thread::sleep(Duration::from_millis(250));
+    }
+    Err(failed(tr!("node {} does not answer as a member", id)))
+}
+
+/// Stops the node and its backup.
+pub(super) fn stop(settings: &Settings) -> Result<(), Failure> {
+    let data = settings.data_dir()?;
+    if is_packaged(data) {
+        return systemctl("stop");
+    }
+    match NodeConfig::read(data).is_ok_and(|it| TcpStream::connect(it.api_listen).is_ok()) {
+        true => Err(Failure::usage(
+            tr!("the old node is still running"),
+            tr!("stop it, and repeat this command"),
+        )),
+        false => Ok(()),
+    }
+}
+
+/// Builds the node's data from the received backup.
+pub(super) fn restore(data: &Path) -> Result<(), Failure> {
+    let backup = data.join(transfer::NAME);
+    if !data.join("wal").exists() {
+        let sibling = std::env::current_exe()?.with_file_name("wattled");
+        let program = if sibling.exists() {
+            sibling
+        } else {
+            "wattled".into()
+        };
+        let mut command = Command::new(&program);
+        command
+            .args(["restore", "--config"])
+            .arg(data.join(CONFIG_FILE))
+            .arg("--from")
+            .arg(&backup);
+        let output = command
+            .output()
+            .map_err(|error| Failure::file("read", &program, &error))?;
+        if !output.status.success() {
+            let what = String::from_utf8_lossy(&output.stderr);
+            return Err(Failure::new(
+                Exit::Failure,
+                what.trim(),
+                tr!("remove the cause, and repeat this command"),
+            ));
+        }
+    }
+    folder::remove(&backup)
+}
+
+fn status(settings: &Settings) -> Option<Status> {
+    let data = settings.data_dir().ok()?;
+    settings
+        .client_of(&[NodeConfig::read(data).ok()?.local_url(data)])
+        .ok()?
+        .status()
+        .ok()
+}
+
+pub(super) fn is_packaged(data: &Path) -> bool {
+    data == Path::new(SERVICE_DIR) && Path::new("/run/systemd/system").exists()
+}
+
+fn systemctl(verb: &str) -> Result<(), Failure> {
+    match Command::new("systemctl")
+        .args([verb, "--no-ask-password", "wattled"])
+        .status()
+    {
+        Ok(status) if status.success() => Ok(()),
+        _ => Err(failed(tr!("`systemctl {} wattled` failed", verb))),
+    }
+}
+
+fn failed(what: String) -> Failure {
+    Failure::new(
+        Exit::Failure,
+        what,
+        tr!("find the cause with `journalctl -u wattled`, and repeat this command with sudo"),
+    )
+}

@@ -1,0 +1,156 @@
+//! What `wattle park init` prints about a new park.
+
+use std::fmt::Display;
+use std::path::{Path, PathBuf};
+
+use serde::Serialize;
+use tr::tr;
+use wattle_defaults::park as defaults;
+use wattle_defaults::published::by_workdays;
+use wattle_formats::genesis::Genesis;
+use wattle_formats::hash::Hash;
+use wattle_formats::keys::PublicKey;
+use wattle_formats::registration::RuleSet;
+use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_words::display_name;
+use wattle_words::language::translated;
+use wattle_words::moment::interval_text;
+use wattle_words::terminal::padded;
+
+use super::NETWORK_KEY_FILE;
+use crate::client::authority::Certified;
+use crate::client::failure::Failure;
+use crate::client::output::Output;
+use crate::client::published;
+use crate::client::rule_sets::RulesArg;
+use crate::client::trust::GENESIS_FILE;
+
+/// What was founded.
+#[derive(Debug, Serialize)]
+struct Founded {
+    park: Hash,
+    origin: String,
+    display_name: Option<String>,
+    folder: PathBuf,
+    first_interval: DeliveryInterval,
+    nodes: usize,
+    seal_quorum: usize,
+    rules: Vec<RuleSet>,
+    /// The published table of tariff 1, if it has one.
+    tariff: Option<String>,
+    registrar: PublicKey,
+    treasurer: PublicKey,
+    regulator: PublicKey,
+    certificates: Vec<Certified>,
+}
+
+pub(super) fn print(
+    genesis: &Genesis,
+    display_name: Option<String>,
+    certificates: Vec<Certified>,
+    (folder, has_joined): (&Path, bool),
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let body = genesis.body();
+    let table = body
+        .tariffs
+        .first()
+        .and_then(|(_, prices)| by_workdays(prices));
+    let founded = Founded {
+        park: genesis.park(),
+        origin: genesis.origin(),
+        display_name,
+        folder: folder.to_owned(),
+        first_interval: body.first_interval,
+        nodes: body.nodes.len(),
+        seal_quorum: genesis.seal_quorum(),
+        rules: genesis.rules().to_vec(),
+        tariff: table.map(|table| table.name.clone()),
+        registrar: body.registrar,
+        treasurer: body.treasurer,
+        regulator: body.regulator,
+        certificates,
+    };
+    output.print(&founded, |writer| {
+        let mut row =
+            |label: String, value: &dyn Display| writeln!(writer, "{}{value}", padded(&label, 16));
+        let first = interval_text(body.first_interval, body.utc_offset_minutes);
+        row(tr!("park"), &founded.park)?;
+        if let Some(name) = &founded.display_name {
+            row(tr!("display name"), name)?;
+        }
+        row(tr!("ledger" => "origin"), &founded.origin)?;
+        row(tr!("first interval"), &first)?;
+        row(tr!("nodes"), &founded.nodes)?;
+        row(tr!("seal quorum"), &founded.seal_quorum)?;
+        row(tr!("rules"), &rules_text(&founded.rules))?;
+        let tariff = match table {
+            Some(table) => tr!(
+                "{0}, flat period {1}, {2}",
+                table.name,
+                table.flat,
+                translated(&table.class)
+            ),
+            None => tr!("Shanghai's superseded 2023 formula"),
+        };
+        row(tr!("tariff"), &tariff)?;
+        row(tr!("price" => "feed-in"), &body.terms.feed_in)?;
+        row(tr!("price" => "export"), &body.terms.export)?;
+        row(tr!("wheeling"), &body.terms.wheeling)?;
+        for certified in &founded.certificates {
+            row(tr!("tls" => "certificate"), &certified.text())?;
+        }
+        let factor = &body.factor;
+        let (name, grams) = (translated(&factor.name), factor.milligrams_per_kwh / 1_000);
+        let text = format!("{name} {}: {grams} g/kWh ({})", factor.year, factor.source);
+        row(tr!("emissions" => "factor"), &text)
+    })?;
+    if let Some(table) = table {
+        let month = LocalMonth::of(body.first_interval, body.utc_offset_minutes);
+        published::warn_of_other_month(table, defaults::TARIFF, month);
+    }
+    eprintln!("{}", next_steps(&founded, has_joined));
+    if genesis.is_move_in() {
+        let month = LocalMonth::of(body.first_interval, body.utc_offset_minutes);
+        eprintln!("{}", wattle_reports::comparison::real_bills_notice(month));
+    }
+    Ok(())
+}
+
+fn next_steps(founded: &Founded, has_joined: bool) -> String {
+    let mut files = vec![GENESIS_FILE, NETWORK_KEY_FILE, "node-ID.crt"];
+    files.extend(founded.display_name.as_ref().map(|_| display_name::FILE));
+    [
+        tr!(
+            "The park's files are in {}. Next steps:",
+            founded.folder.display()
+        ),
+        tr!(
+            "1. Check the prices and the emission factor above. The defaults are \
+             assumptions."
+        ),
+        match has_joined {
+            true => tr!("2. Add a recovery key: wattle recovery key --new FILE"),
+            false => tr!(
+                "2. Copy {} to each node's data directory. Keep network.key secret.",
+                files.join(", ")
+            ),
+        },
+        tr!("3. Give the file `policy` to the regulator before the park starts."),
+        tr!("4. Back up the *.pem files. Nobody can be registered without registrar.pem."),
+        match has_joined {
+            true => tr!("5. Apply the default settings: wattle registrar start"),
+            false => tr!("5. Start the nodes, then run: wattle registrar start"),
+        },
+        tr!("6. Register the main meter and the tenants: wattle registrar import FILE"),
+    ]
+    .join("\n")
+}
+
+fn rules_text(rules: &[RuleSet]) -> String {
+    let names: Vec<String> = rules.iter().map(|rules| RulesArg::name(*rules)).collect();
+    match names.is_empty() {
+        true => tr!("base rules only"),
+        false => names.join(", "),
+    }
+}

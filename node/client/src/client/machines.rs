@@ -1,0 +1,65 @@
+//! Requests about the park's machines: addresses, faults, certificates and backups.
+
+use std::time::Duration;
+
+use serde::Serialize;
+use wattle_formats::export::unsealed;
+use wattle_formats::hash::sha256;
+
+use super::transport::Response;
+use super::{Client, ClientError};
+use crate::api::{Addresses, BackupReport, Faults, NodeAddress};
+
+impl Client {
+    /// The members' addresses.
+    pub fn addresses(&self) -> Result<Addresses, ClientError> {
+        self.json("/v1/addresses")
+    }
+
+    /// Tells the node where a member is now; needs the registrar's credentials.
+    pub fn announce_address(&self, address: &NodeAddress) -> Result<(), ClientError> {
+        self.post_json("/v1/addresses/hint", address)
+    }
+
+    /// The codes of the park's faults.
+    pub fn faults(&self) -> Result<Faults, ClientError> {
+        self.json("/v1/faults")
+    }
+
+    /// The faults with their destinations and errors; needs an office's credentials.
+    pub fn fault_details(&self) -> Result<Faults, ClientError> {
+        self.private("/v1/faults/details")
+    }
+
+    /// The node's TLS certificate, in DER.
+    pub fn served_certificate(&self) -> Result<Vec<u8>, ClientError> {
+        self.get("/v1/trust/certificate", false, |it| {
+            Ok(std::mem::take(&mut it.body))
+        })
+    }
+
+    /// Reports a round of a backup. An older node would take any report for a success, so it is not
+    /// told of a failure.
+    pub fn report_backup_round(&self, report: &BackupReport) -> Result<(), ClientError> {
+        if report.error.is_some() {
+            self.addresses()?;
+        }
+        self.post_json("/v1/backup/report", report)
+    }
+
+    /// At most `count` stored entries, which may be unsealed; needs an office's credentials.
+    pub fn leaves(&self, from: u64, count: u64) -> Result<Vec<Vec<u8>>, ClientError> {
+        self.get(
+            &format!("/v1/leaves?from={from}&count={count}"),
+            true,
+            |it| Ok(unsealed::decode(&it.body, from).ok_or("truncated entries")?),
+        )
+    }
+
+    /// The signature covers the body through its hash.
+    fn post_json(&self, path: &str, value: &impl Serialize) -> Result<(), ClientError> {
+        let body = serde_json::to_vec(value).expect("a request is plain JSON");
+        let target = format!("{path}?sha256={}", sha256(&[&body]));
+        self.post(&target, true, (&body, Duration::ZERO), Response::empty)
+    }
+}

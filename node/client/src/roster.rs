@@ -1,0 +1,155 @@
+//! A client's copy of the nodes' address list, with which it finds them after they have moved.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::net::IpAddr;
+use std::path::Path;
+
+use serde::{Deserialize, Serialize};
+use wattle_formats::registration::NodeId;
+
+use crate::api::NodeAddress;
+use crate::{Client, durable};
+
+const FILE: &str = "nodes.json";
+/// The port for other nodes, where no other is known.
+const P2P_PORT: u16 = 9080;
+
+/// The nodes whose HTTPS address is known.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Roster(BTreeMap<u64, Endpoints>);
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+struct Endpoints {
+    api: String,
+    p2p: String,
+}
+
+impl Roster {
+    /// The copy in a data directory. A missing or damaged one is empty.
+    pub fn read(directory: &Path) -> Roster {
+        serde_json::from_slice(&std::fs::read(directory.join(FILE)).unwrap_or_default())
+            .unwrap_or_default()
+    }
+
+    /// Saves the copy.
+    ///
+    /// # Errors
+    /// If the file cannot be written.
+    pub fn write(&self, directory: &Path) -> io::Result<()> {
+        durable::replace(&directory.join(FILE), &serde_json::to_vec_pretty(self)?)
+    }
+
+    /// The list of the node that answers, if it differs. A node that is out of sync is not believed,
+    /// and neither is a response without TLS.
+    pub fn updated(&self, client: &Client) -> Option<Roster> {
+        let listed = client
+            .addresses()
+            .ok()
+            .filter(|_| client.stale_ms().is_none())?;
+        let is_local = is_loopback(client.url().strip_prefix("https://")?);
+        let mut new = self.clone();
+        new.0
+            .retain(|id, _| listed.nodes.iter().any(|it| it.node.0 == *id));
+        for address in &listed.nodes {
+            if is_local || !address.api.as_deref().is_some_and(is_loopback) {
+                new.insert(address);
+            }
+        }
+        (new != *self).then_some(new)
+    }
+
+    /// Sets a node's addresses, if they include its API.
+    pub fn insert(&mut self, address: &NodeAddress) {
+        let Some(api) = address.api.clone().filter(|it| crate::is_host_and_port(it)) else {
+            return;
+        };
+        let old = self.0.get(&address.node.0).map(|it| it.p2p.as_str());
+        let p2p = address.p2p.clone().unwrap_or_else(|| p2p_beside(&api, old));
+        self.0.insert(address.node.0, Endpoints { api, p2p });
+    }
+
+    /// Each node with the host and port of its API.
+    pub fn apis(&self) -> impl Iterator<Item = (NodeId, &str)> {
+        self.0.iter().map(|(id, it)| (NodeId(*id), it.api.as_str()))
+    }
+
+    /// Each node's ID with the address at which it listens for the others.
+    pub fn peers(&self) -> impl Iterator<Item = (u64, String)> {
+        self.0.iter().map(|(id, it)| (*id, it.p2p.clone()))
+    }
+
+    /// Replaces the URLs of the `old` list among `urls` by those of this one. Others, such as a
+    /// proxy's, stay.
+    pub fn replace_in(&self, urls: &[String], old: &Roster) -> Vec<String> {
+        let [new, old] = [self, old]
+            .map(|it| Vec::from_iter(it.apis().map(|(_, api)| format!("https://{api}"))));
+        let mut all = Vec::from_iter(urls.iter().map(|url| url.trim_end_matches('/').to_owned()));
+        all.retain(|url| new.is_empty() || new.contains(url) || !old.contains(url));
+        let added = Vec::from_iter(new.into_iter().filter(|url| !all.contains(url)));
+        [all, added].concat()
+    }
+}
+
+/// The host name or IP address in `HOST:PORT`.
+pub fn host(address: &str) -> &str {
+    address
+        .rsplit_once(':')
+        .map_or(address, |(host, _)| host)
+        .trim_matches(['[', ']'])
+}
+
+/// The address for other nodes on the host of an API, with the port of the `old` one.
+pub fn p2p_beside(api: &str, old: Option<&str>) -> String {
+    let port = old.and_then(|it| it.rsplit_once(':')?.1.parse().ok());
+    host_and_port(host(api), port.unwrap_or(P2P_PORT))
+}
+
+/// `HOST:PORT`, with an IPv6 address in brackets.
+pub fn host_and_port(host: &str, port: u16) -> String {
+    match host.contains(':') {
+        true => format!("[{host}]:{port}"),
+        false => format!("{host}:{port}"),
+    }
+}
+
+fn is_loopback(address: &str) -> bool {
+    host(address) == "localhost"
+        || host(address)
+            .parse()
+            .is_ok_and(|ip: IpAddr| ip.is_loopback())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn moved_and_removed_nodes_leave_the_urls_and_a_proxy_stays() {
+        let roster = |nodes: &[(u64, &str)]| {
+            let mut roster = Roster::default();
+            for (id, api) in nodes {
+                roster.insert(&NodeAddress::new(
+                    NodeId(*id),
+                    Some((*api).to_owned()),
+                    None,
+                ));
+            }
+            roster
+        };
+        let old = roster(&[(1, "a:1"), (2, "b:1"), (3, "c:1")]);
+        let new = roster(&[(1, "a:1"), (2, "[fd00::2]:1")]);
+        let urls = [
+            "https://proxy",
+            "https://c:1/",
+            "https://b:1",
+            "https://a:1",
+        ]
+        .map(str::to_owned);
+        assert_eq!(
+            new.replace_in(&urls, &old),
+            ["https://proxy", "https://a:1", "https://[fd00::2]:1"]
+        );
+        assert_eq!(new.peers().last(), Some((2, "[fd00::2]:9080".to_owned())));
+    }
+}

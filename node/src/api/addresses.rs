@@ -1,0 +1,112 @@
+//! Serves the members' addresses, and works out this node's own.
+
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
+
+use axum::Json;
+use axum::extract::{Request, State};
+use axum::http::StatusCode;
+use wattle_client::api::{Addresses, NodeAddress};
+use wattle_client::is_host_and_port;
+use wattle_client::roster::{host, host_and_port};
+use wattle_formats::nodes::{NodeRecord, NodeStanding};
+
+use super::access::{Identified, check_registrar};
+use super::failure::Failure;
+use super::{Api, body};
+use crate::event_loop::View;
+
+/// The registered nodes that remain, and those that the registrar has removed.
+pub(super) fn members(view: &View) -> (Vec<NodeRecord>, Vec<NodeRecord>) {
+    let members = view.ledger().members();
+    members
+        .records()
+        .cloned()
+        .partition(|it| members.wanted(it.id) != Some(NodeStanding::Removed))
+}
+
+/// `GET /v1/addresses`.
+pub(super) async fn list(State(api): State<Api>) -> Result<Json<Addresses>, Failure> {
+    let ((members, _), mut all) = (api.ask(members).await?, Addresses::default());
+    all.nodes
+        .extend(members.iter().map(|it| api.network.addresses().get(it.id)));
+    Ok(Json(all))
+}
+
+/// `POST /v1/addresses/hint`. It needs no quorum, so that it can reunite the nodes.
+pub(super) async fn hint(
+    State(api): State<Api>,
+    Identified(key, _): Identified,
+    request: Request,
+) -> Result<StatusCode, Failure> {
+    check_registrar(&api, key).await?;
+    let address: NodeAddress = body::signed_json(request).await?;
+    let (members, _) = api.ask(members).await?;
+    let is_valid = address
+        .api
+        .iter()
+        .chain(&address.p2p)
+        .all(|it| is_host_and_port(it));
+    if !is_valid || members.iter().all(|it| it.id != address.node) {
+        return Err(Failure::malformed(
+            "expected a member's ID, and addresses such as 10.0.0.2:8080",
+        ));
+    }
+    api.network.addresses().hint(address);
+    publish(&api, &members);
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// Signs this node's current addresses. Returns the API's, if it has moved to one that the
+/// certificate does not cover.
+pub(super) fn publish(api: &Api, members: &[NodeRecord]) -> Option<String> {
+    let (book, [p2p_listen, api_listen]) = (api.network.addresses(), *api.gossip.listen.get()?);
+    let names = api.tls.as_ref().map(|it| it.names()).unwrap_or_default();
+    let previous = book.get(api.node).api;
+    let is_usable = |name: &&str| match name.parse::<IpAddr>() {
+        Ok(ip) => !ip.is_loopback() && UdpSocket::bind((ip, 0)).is_ok(),
+        Err(_) => *name != "localhost" && !name.starts_with('*'),
+    };
+    let candidates = previous
+        .as_deref()
+        .map(host)
+        .into_iter()
+        .chain(names.iter().map(String::as_str));
+    let certified = candidates
+        .filter(is_usable)
+        .find(|name| names.iter().any(|it| it == name));
+    let routed = || {
+        let others = members.iter().filter(|it| it.id != api.node);
+        others
+            .filter_map(|it| book.get(it.id).p2p?.parse().ok())
+            .find_map(source_toward)
+    };
+    let address = |listen: SocketAddr| match (listen.ip().is_unspecified(), certified) {
+        (false, _) => Some(listen.to_string()),
+        (true, Some(name)) => Some(host_and_port(name, listen.port())),
+        (true, None) => Some(SocketAddr::new(routed()?, listen.port()).to_string()),
+    };
+    let own = address(api_listen)?;
+    let is_covered = names.iter().any(|it| it == host(&own));
+    let has_moved = !is_covered && previous.is_some();
+    book.publish(
+        if is_covered {
+            Some(own.clone())
+        } else {
+            previous.clone()
+        },
+        address(p2p_listen)?,
+    );
+    has_moved.then_some(own)
+}
+
+/// This machine's address on the route to a peer. Connecting a UDP socket sends nothing.
+fn source_toward(peer: SocketAddr) -> Option<IpAddr> {
+    let any: IpAddr = if peer.is_ipv4() {
+        Ipv4Addr::UNSPECIFIED.into()
+    } else {
+        Ipv6Addr::UNSPECIFIED.into()
+    };
+    let socket = UdpSocket::bind((any, 0)).ok()?;
+    socket.connect(peer).ok()?;
+    Some(socket.local_addr().ok()?.ip())
+}
