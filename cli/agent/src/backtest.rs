@@ -38,7 +38,7 @@ pub enum Strategy {
     Greedy,
     /// It follows the tariff, each month with the settings that were best in the weeks before.
     Clock,
-    /// It follows plans made from forecasts, or the timer where they cannot be expected to beat it.
+    /// It follows plans made from forecasts.
     Agent,
     /// The optimum of each billing month, computed from its actual readings and prices.
     Foresight,
@@ -208,7 +208,11 @@ impl<'a> Backtest<'a> {
             };
             let is_due = (interval.0 - self.from.0).is_multiple_of(OUTAGE_EVERY);
             if let Some(critical) = self.critical.filter(|_| is_due) {
-                let outage = self.outage(critical, interval, run.held);
+                let mut outage = self.outage(critical, interval, run.held);
+                // Without a battery to form an island, a solar inverter shuts down with the grid.
+                if let Decider::Strategy(Strategy::Nothing) = decider {
+                    (outage.whole, outage.served) = Default::default();
+                }
                 month.outages.get_or_insert_default().add(outage);
             }
             let flow = match decider {
@@ -292,19 +296,15 @@ impl<'a> Backtest<'a> {
         };
         let age = now.0 - run.planned.0.0;
         let planned = run.planned.1.get(age as usize).copied();
-        let timed = |run: &mut Run<'_>, month: &Month| {
-            let timer = run.controller.timer(now);
-            timer.setpoint(self.site, self.known(), now, month.greatest)
-        };
         Ok(match strategy {
             Strategy::Nothing => Setpoint::IDLE,
             Strategy::Greedy => Setpoint::GREEDY,
-            Strategy::Clock => timed(run, month),
-            Strategy::Foresight => planned.unwrap_or(Setpoint::IDLE),
-            Strategy::Agent if run.controller.follows_timer(now) => {
-                month.followed_timer = true;
-                timed(run, month)
+            Strategy::Clock => {
+                run.controller
+                    .timer(now)
+                    .setpoint(self.site, self.known(), now, month.greatest)
             }
+            Strategy::Foresight => planned.unwrap_or(Setpoint::IDLE),
             Strategy::Agent => {
                 // A new billing month or a new peak makes the import limit obsolete.
                 let is_current = |setpoint: &Setpoint| {

@@ -8,7 +8,6 @@ use wattle_market::units::WattHours;
 use crate::clock::{Clock, Timer};
 use crate::days::Days;
 use crate::forecast::{Forecast, ForecastError, Weather};
-use crate::headroom;
 use crate::optimum::{Known, Period};
 use crate::plan::Situation;
 use crate::prices::{Prices, yuan_of};
@@ -18,7 +17,7 @@ use crate::site::Site;
 const DAY: u64 = DeliveryInterval::PER_DAY;
 const WEEK: u64 = DeliveryInterval::PER_WEEK;
 /// Search steps for a week's best import limit, which locate it within 0.5% of the range.
-pub(crate) const SEARCH_STEPS: usize = 10;
+const SEARCH_STEPS: usize = 10;
 
 /// What the controller knows. It never looks at readings from the planned interval onward.
 #[derive(Clone, Copy, Debug)]
@@ -57,7 +56,6 @@ pub struct Controller<'a> {
     pub(crate) until: DeliveryInterval,
     /// Cached settings, with the interval for which they were fitted.
     timer: Option<(DeliveryInterval, Timer)>,
-    follows_timer: Option<(DeliveryInterval, bool)>,
     target: Option<(DeliveryInterval, WattHours)>,
 }
 
@@ -71,8 +69,6 @@ pub struct Outlook<'a> {
     prices: &'a Prices,
     clock: Clock,
     target: WattHours,
-    /// The timer's import limit, if the battery should follow the timer.
-    timer_limit: Option<WattHours>,
 }
 
 impl Outlook<'_> {
@@ -83,7 +79,6 @@ impl Outlook<'_> {
         situation.sun = self.sun.as_ref();
         situation.clock = self.clock;
         situation.peak = month_peak.max(self.target);
-        situation.timer_limit = self.timer_limit.map(|limit| limit.max(month_peak));
         situation
     }
 }
@@ -115,7 +110,6 @@ impl<'a> Controller<'a> {
             from: DeliveryInterval(0),
             until: DeliveryInterval(u64::MAX),
             timer: None,
-            follows_timer: None,
             target: None,
         }
     }
@@ -134,7 +128,6 @@ impl<'a> Controller<'a> {
         } = self.history;
         let today = now.minus(days.quarter(now) as u64);
         let timer = self.timer(now);
-        let timer_limit = timer.limit.filter(|_| self.follows_timer(now));
         let target = match self.target {
             Some((at, target)) if at == today => target,
             _ => self.peak_target(today),
@@ -148,7 +141,6 @@ impl<'a> Controller<'a> {
             prices,
             clock: timer.clock,
             target,
-            timer_limit,
         })
     }
 
@@ -161,17 +153,6 @@ impl<'a> Controller<'a> {
         };
         self.timer = Some((fitted, timer));
         timer
-    }
-
-    /// Whether optimizing promises too little, so that the battery follows the timer at `now`.
-    pub(crate) fn follows_timer(&mut self, now: DeliveryInterval) -> bool {
-        let (fitted, timer) = (self.fitted(now), self.timer(now));
-        let follows = match self.follows_timer {
-            Some((at, follows)) if at == fitted => follows,
-            _ => headroom::is_too_small(self.site, &self.history, &timer, fitted),
-        };
-        self.follows_timer = Some((fitted, follows));
-        follows
     }
 
     /// When the timer was last fitted: monthly, and daily during a site's first four weeks.

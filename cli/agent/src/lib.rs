@@ -54,7 +54,6 @@ pub mod backtest;
 pub mod clock;
 pub mod controller;
 pub mod forecast;
-mod headroom;
 pub mod limits;
 mod optimum;
 pub mod order;

@@ -58,8 +58,6 @@ pub struct Situation<'a> {
     pub movable: &'a [Movable],
     /// How long the plan may take. Without it a plan is the same on each machine.
     pub time_most: Option<Duration>,
-    /// The import limit of the timer, if the controller has chosen to follow it.
-    pub(crate) timer_limit: Option<WattHours>,
 }
 
 impl<'a> Situation<'a> {
@@ -75,7 +73,6 @@ impl<'a> Situation<'a> {
             clock: Clock::default(),
             movable: &[],
             time_most: None,
-            timer_limit: None,
         }
     }
 }
@@ -146,7 +143,7 @@ pub enum Trouble {
     /// The program was not solved at all.
     #[error("{}", tr!("optimization failed, so the battery follows a time-of-use schedule"))]
     Unsolved,
-    /// Optimizing promises too little for the risk of a higher demand charge.
+    /// Reported only by version 0.3, which could defer to the timer for a month.
     #[error("{}", tr!("optimization cannot be expected to beat the timer this month, so the battery follows the timer"))]
     NoGain,
 }
@@ -204,12 +201,7 @@ impl Plan {
     /// # Errors
     /// [`PlanError`]. If the program fails or is late, that is no error: [`Plan::trouble`] says it.
     pub fn make(site: &Site, situation: &Situation) -> Result<Plan, PlanError> {
-        let mut draft = Draft::new(site, situation)?;
-        // The timer cannot schedule flexible loads.
-        if let (Some(limit), []) = (situation.timer_limit, situation.movable) {
-            draft.limit = Some(limit.0 as f64);
-            return Ok(rule::plan(&draft, Trouble::NoGain));
-        }
+        let draft = Draft::new(site, situation)?;
         match draft.program().solve(situation.time_most) {
             Ok(solved) => {
                 // Only flexible loads, which the forecast excludes, can require a higher limit.
@@ -308,7 +300,10 @@ impl<'a> Draft<'a> {
 }
 
 /// The first setpoints of [`Plan::make`], without the linear program that only explains them.
-pub(crate) fn setpoints(site: &Site, situation: &Situation) -> Result<Vec<Setpoint>, PlanError> {
+///
+/// # Errors
+/// [`PlanError`].
+pub fn setpoints(site: &Site, situation: &Situation) -> Result<Vec<Setpoint>, PlanError> {
     let draft = Draft::new(site, situation)?;
     Ok(futures::setpoints(&draft, draft.limit, &[], span::SINGLE))
 }

@@ -2,19 +2,26 @@
 //!
 //! `park` reads the file and `prices` the tariff. `accounts` settles each interval with the
 //! ledger's own settlement, once as measured and once with the `investment`. `results` compares
-//! those accounts, and `report` lays the results out.
+//! those accounts, `appraisal` and `pathway` judge new equipment over whole years, and `report`
+//! lays the results out.
 
 mod accounts;
+mod appraisal;
 pub(crate) mod args;
 mod battery;
+mod finance;
 mod investment;
+mod locality;
 mod notes;
 mod park;
+mod pathway;
+mod point;
 mod prices;
 mod progress;
 mod report;
 mod results;
 mod solar;
+mod utility;
 mod waste;
 
 use std::fs;
@@ -30,9 +37,11 @@ use crate::client::output::Output;
 use crate::client::review;
 use crate::client::settings::Settings;
 use accounts::Accounts;
+use appraisal::Invested;
 use args::StudyArgs;
 use investment::Investment;
-use park::Park;
+use locality::Locality;
+use pathway::{Baseline, Pathway};
 use prices::Prices;
 use results::Study;
 
@@ -42,8 +51,16 @@ pub(crate) fn run(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     check_out(&args.out)?;
-    let prices = Prices::of(args)?;
-    let park = Park::read(args)?;
+    let local = Locality::of(args, settings);
+    let prices = Prices::of(args, &local)?;
+    let park = park::read(args, &prices, settings)?;
+    if let Some(name) = args
+        .landlord
+        .as_ref()
+        .filter(|it| park.party(it) != Some(park::LANDLORD))
+    {
+        return Err(park::unknown(name, &park.parties[park::LANDLORD + 1..]));
+    }
     let reader = args.tenant.as_deref().map(|name| park.tenant(name));
     let reader = reader.transpose()?;
     let doubts = [
@@ -52,17 +69,10 @@ pub(crate) fn run(
     ];
     output.doubts.extend(doubts.into_iter().flatten());
     review::doubts(&output.doubts, settings, args.yes)?;
-    let investment = Investment::of(&args.investment, &park, &prices)?;
-
-    let measured = Accounts::settle(&park, None, &prices)?;
-    let invested = match investment {
-        Some((investment, point)) => {
-            let accounts = Accounts::settle(&park, Some(&point), &prices)?;
-            Some((investment, accounts))
-        }
-        None => None,
-    };
-    let study = Study::new(args, &park, &prices, measured, invested);
+    if let Some(warning) = local.warning() {
+        eprintln!("{}", tr!("warning: {}", warning));
+    }
+    let study = calculate(args, &park, &prices, &local)?;
 
     let page = match reader {
         Some(party) => report::html(&report::tenant(&study, party)),
@@ -75,6 +85,45 @@ pub(crate) fn run(
         let path = one_line(&args.out.display().to_string());
         paragraph(writer, &tr!("Open {} to read and print the report.", path))
     })
+}
+
+fn calculate(
+    args: &StudyArgs,
+    park: &park::Park,
+    prices: &Prices,
+    local: &Locality,
+) -> Result<Study, Failure> {
+    let modeled = park.whole_years(prices);
+    let year = modeled.as_ref().unwrap_or(park);
+    let investment = Investment::of(&args.investment, local, year, prices)?;
+    let measured = Accounts::settle(park, None, prices)?;
+    let annual = modeled
+        .as_ref()
+        .map(|it| Accounts::settle(it, None, prices))
+        .transpose()?;
+    let base = Baseline {
+        park: year,
+        accounts: annual.as_ref().unwrap_or(&measured),
+        prices,
+        local,
+    };
+    let invested = match investment {
+        Some((investment, point)) => Some(Invested {
+            accounts: Accounts::settle(year, Some(&point), prices)?,
+            investment,
+            point,
+        }),
+        None => None,
+    };
+    let pathway = Pathway::new(args, invested.as_ref().map(|it| &it.investment), &base)?;
+    Ok(Study::new(
+        args,
+        park,
+        &measured,
+        &base,
+        invested.as_ref(),
+        pathway,
+    ))
 }
 
 /// An earlier report is replaced, but never another file, such as the readings.

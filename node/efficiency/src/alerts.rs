@@ -14,8 +14,6 @@ pub(crate) const CONFIRMATION_DAYS: usize = 3;
 /// The excess must pass both: robust standard deviations, and a share of the mean load.
 const DEVIATIONS: f64 = 1.5;
 const LOAD_SHARE: f64 = 0.09;
-/// After this long, the model of the weeks before an alert no longer applies.
-const FOLLOWED_DAYS: i32 = 90;
 
 /// What an alert is about.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
@@ -66,7 +64,7 @@ pub fn night(days: &[Day]) -> Vec<WasteAlert> {
         let from = window[0].date;
         let (before, after) = (
             between(&nights, from.plus(-42), from),
-            between(&nights, from, from.plus(FOLLOWED_DAYS)),
+            &nights[nights.partition_point(|day| day.date < from)..],
         );
         // Alerts must not stop when nobody uploads the latest conditions.
         let (mut drivers, current) = (Drivers::of(before), Drivers::of(window));

@@ -7,6 +7,7 @@ use wattle_words::shown;
 use crate::alerts::{WasteAlert, WasteKind};
 use crate::chart::Chart;
 use crate::demand_basis::DemandBasis;
+use crate::findings::rise;
 use crate::findings::{Finding, FindingKind};
 use crate::hours::{HoursSource, Schedule};
 use crate::report::{EfficiencyReport, MeasureResult};
@@ -28,7 +29,10 @@ impl EfficiencyReport {
         }
         self.summary(&mut document);
         for (rank, finding) in self.findings.iter().enumerate() {
-            let (title, action) = advice(finding);
+            let (title, action) = match rise::lasting(&self.alerts).filter(|_| finding.is_rise()) {
+                Some(alert) => rise_advice(finding, alert),
+                None => advice(finding),
+            };
             document.heading(format!("{}. {title}", rank + 1));
             if !matches!(finding.kind, FindingKind::IdleLoad { .. }) {
                 document.text(tr!(
@@ -214,6 +218,20 @@ fn alert_text(alert: &WasteAlert) -> String {
             alert.to
         ),
     }
+}
+
+fn rise_advice(finding: &Finding, alert: &WasteAlert) -> (String, String) {
+    let years = f64::from(alert.to.0 - alert.from.0 + 1) / 365.0;
+    let action = tr!(
+        "So far it has taken {0} kWh and cost {1} CNY. Find what has been left running. If you \
+         need this load, record a measure named “acknowledged” with today's date.",
+        whole(years * finding.kwh_per_year),
+        whole(years * finding.cny_per_year)
+    );
+    (
+        tr!("Higher load in closed hours since {}", alert.from),
+        action,
+    )
 }
 
 /// A finding's title and suggested action.

@@ -1,6 +1,7 @@
 //! Savings opportunities, and those found in the load outside opening hours.
 
 mod closed;
+pub(crate) mod rise;
 
 use serde::{Deserialize, Serialize};
 
@@ -33,7 +34,8 @@ pub struct Finding {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum FindingKind {
-    /// Equipment that runs in some closed hours, but not in others.
+    /// Equipment that runs in some closed hours, but not in others. With a chart of daily
+    /// consumption, it has done so since the start of an active alert.
     OutOfHours,
     /// Load that remains whenever the site is closed. Readings cannot show how much of it is
     /// needed, so its potential is zero.
@@ -99,4 +101,21 @@ pub(crate) fn outside_operation(days: &[Day], schedule: &Schedule) -> Vec<Findin
         chart: chart(&idle_kw),
     });
     out_of_hours.into_iter().chain(idle).collect()
+}
+
+/// The annual kWh and CNY of all closed hours, whether avoidable or not. `days` have hourly values.
+pub fn closed_use(days: &[Day], schedule: &Schedule) -> (f64, f64) {
+    let annual = |value: fn(&Day, usize) -> f64| {
+        let of_day = |day: &Day| {
+            (0..24)
+                .filter(|hour| schedule.is_closed(day, *hour))
+                .map(|hour| value(day, hour))
+                .sum()
+        };
+        365.0 * mean(days.iter().map(of_day))
+    };
+    (
+        annual(|day, hour| day.kwh[hour]),
+        annual(|day, hour| day.kwh[hour] * day.prices[hour]),
+    )
 }

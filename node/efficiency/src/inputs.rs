@@ -46,6 +46,13 @@ pub struct Inputs {
     pub opening_hours: Option<OpeningHours>,
 }
 
+impl Measure {
+    /// Whether this record only accepts the night load that had risen by its date.
+    pub(crate) fn is_acknowledgement(&self) -> bool {
+        ["acknowledged", "已确认"].contains(&self.name.to_lowercase().as_str())
+    }
+}
+
 impl FromStr for Measure {
     type Err = String;
 

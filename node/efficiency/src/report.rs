@@ -8,6 +8,7 @@ use crate::chart::{Chart, Quantity};
 use crate::date::Date;
 use crate::day::{Daily, Day, between};
 use crate::demand::DemandTerms;
+use crate::findings::rise;
 use crate::findings::{self, Finding};
 use crate::hours::Schedule;
 use crate::inputs::{Inputs, Measure};
@@ -115,11 +116,24 @@ impl EfficiencyReport {
         let end = site.days.last().map_or(Date(0), |day| day.date.plus(1));
         let year = between(&site.days, end.plus(-365), end);
         let schedule = Schedule::of(year, inputs.opening_hours);
-        let mut findings = schedule
-            .as_ref()
-            .map_or_else(Vec::new, |hours| findings::outside_operation(year, hours));
+        let (accepted, measures): (Vec<_>, Vec<_>) = inputs
+            .measures
+            .iter()
+            .cloned()
+            .partition(Measure::is_acknowledgement);
+        let (mut alerts, mut findings) = (alerts::night(&site.days), Vec::new());
+        alerts.retain(|alert| alert.to >= end.plus(-365));
+        for alert in &mut alerts {
+            alert.active &= accepted.iter().all(|it| it.effective < alert.from);
+        }
+        if let Some(hours) = &schedule {
+            let mut rest = year.to_vec();
+            findings.extend(
+                rise::lasting(&alerts).map(|it| rise::extract(it, &site.days, &mut rest, hours)),
+            );
+            findings.extend(findings::outside_operation(&rest, hours));
+        }
         findings.extend(site.demand.and_then(|terms| terms.finding(&site.peaks)));
-        let mut alerts = alerts::night(year);
         let losses = solar::losses(&site.generation, &site.neighbors);
         for loss in losses.iter().flatten() {
             alerts.push(loss.alert.clone());
@@ -129,7 +143,7 @@ impl EfficiencyReport {
         }
         findings.sort_by(|a, b| b.cny_per_year.total_cmp(&a.cny_per_year));
         alerts.sort_by_key(|alert| (!alert.active, -alert.from.0));
-        let first = inputs.measures.first();
+        let first = measures.first();
         let before =
             first.map(|first| between(&site.days, first.started.plus(-365), first.started));
         let combined = first
@@ -138,7 +152,7 @@ impl EfficiencyReport {
             .as_ref()
             .filter(|all| all.status() == SavingsStatus::Verified);
         let reference = before.filter(|_| combined.is_some()).unwrap_or(year);
-        let result = |measure| verify(&site.days, measure, &inputs.measures);
+        let result = |measure| verify(&site.days, measure, &measures);
         EfficiencyReport {
             period: year.first().map(|first| [first.date, end.plus(-1)]),
             measured_days: year.len(),
@@ -164,7 +178,7 @@ impl EfficiencyReport {
                 .values()
                 .any(|kwh| *kwh > 0.0)
                 .then_some(losses.is_some()),
-            measures: inputs.measures.iter().map(result).collect(),
+            measures: measures.iter().map(result).collect(),
         }
     }
 }

@@ -172,6 +172,13 @@ impl Intake<'_> {
         let Some(stamp) = self.stamp(line, cells)? else {
             return Ok(());
         };
+        if self
+            .options
+            .readings_max
+            .is_some_and(|most| self.raw.count > most)
+        {
+            return Err(Reason::TooManyReadings.into());
+        }
         self.check_fields(cells)?;
         let group = self.group(cells)?;
         if let Some(reason) = self.groups[group].skipped {
@@ -246,6 +253,7 @@ impl Intake<'_> {
             return value.ok_or_else(|| self.invalid(cells, column, "is too large; correct it"));
         }
         let series = &self.raw.series[meter.series];
+        let may_be_total = self.options.accepts_totals && stamp.minute.unwrap_or(0) == 0;
         let most = match (series.part, series.quantity) {
             (Part::Whole, Quantity::Energy) if stamp.second != 0 && !self.options.remaining => {
                 let problem = "is not on a full minute; remove the seconds, or use \
@@ -259,7 +267,7 @@ impl Intake<'_> {
                     "is merged across rows; give each row its own value",
                 ));
             }
-            (Part::Whole, Quantity::Energy) => WATT_HOURS_MAX * 1_000,
+            (Part::Whole, Quantity::Energy) if !may_be_total => WATT_HOURS_MAX * 1_000,
             (_, Quantity::Power) => WATT_HOURS_MAX * 4_000,
             (_, Quantity::Register) => REGISTER_MAX,
             _ => WATT_HOURS_MAX * 1_000 * 96 * 366,

@@ -38,6 +38,7 @@ mod intake;
 mod layout;
 pub mod limits;
 mod list;
+mod months;
 mod multiplier;
 mod number;
 mod options;
@@ -74,8 +75,8 @@ pub use header_key::layout_key;
 pub use list::{ListRow, list, list_as};
 pub use multiplier::ratio_text;
 pub use options::{
-    DateOrder, DecimalSign, ReadOptions, Repeated, Side, Stamps, Unit, UnknownWord, ValueKind,
-    WORDS, Zone,
+    DateOrder, DecimalSign, Placement, ReadOptions, Repeated, Side, Stamps, Unit, UnknownWord,
+    ValueKind, WORDS, Zone,
 };
 pub use prices::{PriceError, PriceOptions, PriceTable, prices, prices_as};
 pub use reader::read;

@@ -56,6 +56,15 @@ pub struct ReadOptions {
     pub side: Option<Side>,
     /// Whether the file's multiplier may differ from the meter's registered ratio.
     pub ignore_ratio: bool,
+    /// Whether daily and monthly totals are read, as registers that start at zero. They suit a
+    /// study, and must never be signed.
+    pub accepts_totals: bool,
+    /// A lower limit than [`crate::limits::READINGS_MAX`], which counts spread values too.
+    pub readings_max: Option<usize>,
+    /// The names of series, and their places in the park.
+    pub placements: Vec<(String, Placement)>,
+    /// The year of months that are written without one.
+    pub(crate) year: Option<i16>,
     pub(crate) multiplier: Option<Ratio>,
     /// Whether `first` or `last` was given.
     pub(crate) resolves_conflicts: bool,
@@ -80,6 +89,18 @@ pub struct ReadOptions {
     pub(crate) only: Vec<(String, String)>,
     /// Names of the series to leave out.
     pub(crate) skip: Vec<String>,
+}
+
+/// Where a meter is in a park.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Placement {
+    /// At the grid connection, upstream of all others.
+    Main,
+    /// At a tenant.
+    Tenant,
+    /// At the landlord's own equipment.
+    Landlord,
 }
 
 /// A side of a meter's current and voltage transformers.
@@ -302,6 +323,12 @@ impl ReadOptions {
                 }
                 "nights" if value == "zero" => self.zero_nights = true,
                 "gaps" if value == "interpolate" => self.interpolate = true,
+                "main" => self.placements.push((value.to_owned(), Placement::Main)),
+                "tenant" => self.placements.push((value.to_owned(), Placement::Tenant)),
+                "landlord" => self
+                    .placements
+                    .push((value.to_owned(), Placement::Landlord)),
+                "year" => self.year = Some(value.parse().map_err(|_| unknown())?),
                 "skip" => self.skip.push(value.to_owned()),
                 "header" => self.header = Some(value.parse().map_err(|_| unknown())?),
                 "periods" if ["24", "48", "96"].contains(&value) => {

@@ -17,6 +17,7 @@ use crate::wall::Wall;
 
 mod boundaries;
 mod counters;
+mod totals;
 
 /// What holds for all meters of a file.
 pub(crate) struct Rules<'a> {
@@ -77,6 +78,14 @@ pub(crate) fn series(
         mut points,
         ..
     } = raw;
+    let is_dated = |point: &Point| i64::from(point.minute) % crate::clock::DAY == 0;
+    if rules.options.accepts_totals && rules.wall.is_some() && points.iter().all(is_dated) {
+        points.sort_by_key(|point| (point.minute, point.line));
+        totals::check_quantity(&points, quantity, &series, rules.options)?;
+        if quantity == Quantity::Energy {
+            return totals::series(series, points, rules);
+        }
+    }
     let mut step = step(&points).unwrap_or(rules.step);
     let is_credit = rules.options.remaining && quantity == Quantity::Energy;
     let is_register = quantity == Quantity::Register;

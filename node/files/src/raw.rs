@@ -70,7 +70,7 @@ pub(crate) struct RawSeries {
 pub(crate) struct Raw {
     pub(crate) series: Vec<RawSeries>,
     places: BTreeMap<(Names, Quantity, Part), usize>,
-    count: usize,
+    pub(crate) count: usize,
     /// Whether the times have no offset.
     pub(crate) is_wall: bool,
     /// Which end of an interval the header says that the times name.

@@ -1,5 +1,6 @@
 //! From the bytes of a file to its meters.
 
+use crate::months;
 use crate::step::step;
 use tr::tr;
 use wattle_formats::registration::MeterKind;
@@ -35,6 +36,19 @@ use crate::{MeterFile, Series, Values, fill, findings, green_button, intake, par
 /// # Errors
 /// [`FileError`], whose text names the place, the value and what to do.
 pub fn read(bytes: &[u8], options: &ReadOptions) -> Result<MeterFile, FileError> {
+    let file = read_dated(bytes, options);
+    if options.accepts_totals
+        && file.is_err()
+        && let Some(dated) = months::with_dates(bytes, options)?
+    {
+        let mut options = options.clone();
+        (options.sheet, options.encoding) = (None, None);
+        return read_dated(dated.as_bytes(), &options);
+    }
+    file
+}
+
+fn read_dated(bytes: &[u8], options: &ReadOptions) -> Result<MeterFile, FileError> {
     if bytes.len() > FILE_BYTES_MAX {
         return Err(Reason::TooLarge.into());
     }
@@ -116,6 +130,7 @@ fn finish(
         register_stamps: named.said.unwrap_or(Stamps::End),
         step,
     };
+    let mut count = 0;
     for (place, (own, details)) in meters.into_iter().enumerate() {
         let is_power = own.quantity == Quantity::Power;
         let is_open = options.values.is_none() && (is_power || own.quantity == Quantity::Energy);
@@ -131,6 +146,10 @@ fn finish(
         }
         file.flags.extend(findings::zeros(place, &series, &clock));
         file.flags.extend(fill::fill(&mut series, options, &clock));
+        count += series.values.readings().len();
+        if options.readings_max.is_some_and(|most| count > most) {
+            return Err(Reason::TooManyReadings.into());
+        }
         file.series.push(series);
     }
     for place in 0..file.series.len() {

@@ -261,7 +261,7 @@ fn is_weekday(word: &str) -> bool {
 }
 
 /// The number of a month by its English or German name.
-fn month(word: &str) -> Option<i64> {
+pub(crate) fn month(word: &str) -> Option<i64> {
     const MONTHS: [[&str; 3]; 12] = [
         ["jan", "jän", "januar"],
         ["feb", "feb", "februar"],

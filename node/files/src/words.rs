@@ -257,6 +257,8 @@ pub(crate) fn is_other_quantity(text: &str) -> bool {
         手机号|发生时间|voltage|temperature|pressure|capacity";
     let (name, bracket) = split_brackets(&text.to_lowercase());
     is_listed(UNITS, &bracket)
+        || bracket.ends_with("/kwh")
+        || bracket.starts_with("元/")
         || PARTS
             .split('|')
             .any(|part| name.contains(part) || bracket.contains(part))

@@ -9,7 +9,8 @@ use crate::upload::question::Question;
 const LOOKAHEAD_BYTES_MAX: usize = 4 << 20;
 const LOOKAHEAD_READS_MAX: usize = 16;
 /// Options that describe one file and not its layout.
-const PER_FILE: [&str; 8] = [
+const PER_FILE: [&str; 9] = [
+    "year",
     "date",
     "since",
     "first",
@@ -105,7 +106,8 @@ fn provisional(error: &FileError) -> Option<String> {
         Some(dated) => option.starts_with("date=").then_some(dated),
         None => {
             let is_choice = option.starts_with("column:") && !option.ends_with("=ignore");
-            (!is_choice && !option.starts_with("sheet=")).then_some(option)
+            (!is_choice && !option.starts_with("sheet=") && !option.starts_with("main="))
+                .then_some(option)
         }
     }
 }

@@ -35,7 +35,7 @@ pub struct Month {
     pub plans: u32,
     /// How many of them followed the simple rule.
     pub troubles: u32,
-    /// Whether the agent followed the timer because it could not expect to beat it.
+    /// Always false. Version 0.3 could defer to the timer for a month.
     pub followed_timer: bool,
     /// What outages would have come to, if a critical load was named.
     pub outages: Option<Outages>,

@@ -100,8 +100,8 @@ fn a_demand_charge_makes_the_agent_cut_the_month_s_peak() {
     assert_eq!(agent.troubles, 0);
 }
 
-/// Savings of the timer and the agent in the fifth week, and whether the agent followed the timer.
-fn against_the_timer(energy: impl Fn(i64) -> i64) -> (f64, f64, bool) {
+/// Savings of the timer and the agent in the fifth week.
+fn against_the_timer(energy: impl Fn(i64) -> i64) -> (f64, f64) {
     let load = series(JULY.plus(3 * 96), (0..35 * 96).map(energy));
     let day = prices(|hour| (if hour % 24 < 8 { 300 } else { 900 }, 0));
     let rate = |at: DeliveryInterval| day.at(JULY.plus((at.0 - JULY.0) % 96));
@@ -112,50 +112,51 @@ fn against_the_timer(energy: impl Fn(i64) -> i64) -> (f64, f64, bool) {
     let test = Backtest::new(&site, &load, &prices, &days, august..load.end());
     let [nothing, timer, agent] =
         [Strategy::Nothing, Strategy::Clock, Strategy::Agent].map(|way| test.run(way).unwrap());
-    // A live plan makes the same choice, and tells the battery the same.
-    let history = History {
-        load: &load,
-        sun: None,
-        weather: None,
-        prices: &prices,
-        days: &days,
-    };
-    let outlook = Controller::new(&site, history).outlook(august).unwrap();
-    let plan = Plan::make(
-        &site,
-        &outlook.situation(WattHours(50_000), WattHours::ZERO),
-    )
-    .unwrap();
-    assert_eq!(
-        plan.trouble == Some(Trouble::NoGain),
-        agent[0].followed_timer
-    );
-    if agent[0].followed_timer {
-        let limit = wattle_agent::peak::attainable(&site, &load, None, august);
-        assert_eq!(plan.steps[0].setpoint.import_most, Some(limit));
-    }
     let saved = |months: &[Month]| cost(&nothing) - cost(months);
-    (saved(&timer), saved(&agent), agent[0].followed_timer)
+    (saved(&timer), saved(&agent))
 }
 
 #[test]
-fn the_agent_follows_a_timer_that_it_cannot_expect_to_beat() {
-    // Steady sites with some noise, whose load stays, falls or rises after the four weeks.
-    for percent in [100, 70, 130] {
-        let (timer, agent, followed) = against_the_timer(|at| {
+fn the_agent_saves_more_than_the_timer_over_steady_sites_together() {
+    // Their load stays, falls or rises after the four weeks.
+    let savings = [100, 70, 130].map(|percent| {
+        against_the_timer(|at| {
             let energy = if at % 96 < 32 { 20_000 } else { 40_000 } + at * at * 37 % 101 * 5;
             energy * if at < 28 * 96 { 100 } else { percent } / 100
-        });
-        assert!(followed);
-        assert_eq!(agent, timer);
-    }
+        })
+    });
+    assert!(
+        savings
+            .iter()
+            .map(|(timer, agent)| agent - timer)
+            .sum::<f64>()
+            > 0.0,
+        "{savings:?}"
+    );
+}
+
+#[test]
+fn solar_without_a_battery_backs_up_nothing() {
+    let [load, sun] = [1_000, 9_000].map(|energy| series(JULY, (0..96).map(|_| energy)));
+    let (site, days, prices) = (site(), days(), prices(|_| (900, 0)));
+    let mut test = Backtest::new(&site, &load, &prices, &days, JULY..load.end());
+    (test.sun, test.critical) = (
+        Some(&sun),
+        Some(Critical {
+            share: 0.2,
+            hours: 8,
+        }),
+    );
+    let served = |strategy| test.run(strategy).unwrap()[0].outages.unwrap().share();
+    assert_eq!(
+        [Strategy::Nothing, Strategy::Greedy].map(served),
+        [0.0, 1.0]
+    );
 }
 
 #[test]
 fn the_agent_optimizes_where_the_timer_is_empty_before_each_peak() {
-    let (timer, agent, followed) =
-        against_the_timer(|at| if at % 96 / 4 == 20 { 40_000 } else { 20_000 });
-    assert!(!followed);
+    let (timer, agent) = against_the_timer(|at| if at % 96 / 4 == 20 { 40_000 } else { 20_000 });
     assert!(agent > 1.2 * timer, "{agent} {timer}");
 }
 

@@ -1,7 +1,6 @@
 //! Settles the park as a default park with a main meter and no orders, and sums each party's costs.
 //!
-//! The pool, the grid-only baseline and the demand charge are `wattle_market`'s. Only the utility's
-//! bill is calculated here, because a real park records it instead.
+//! The pool, the grid-only baseline and the demand charge are `wattle_market`'s.
 
 use std::cmp::Reverse;
 use std::iter::Sum;
@@ -9,19 +8,22 @@ use std::ops::{AddAssign, Range};
 
 use serde::Serialize;
 use tr::tr;
-use wattle_market::interval::{DeliveryInterval, LocalMonth, LocalQuarter};
-use wattle_market::invoice::MonthPrices;
+use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::settlement::{
     ForwardPosition, MeteredEnergy, ParkTerms, PointInput, PointSettlement, PointTerms,
 };
-use wattle_market::units::{Price, WattHours};
+use wattle_market::units::{Money, Price, WattHours};
 use wattle_market::{BuildingId, PointId, Points, PoolRule, Settlement, settle_by};
 
-use super::park::{LANDLORD, Park, Point, Reading};
+use super::park::{LANDLORD, Park};
+use super::point::{Point, Reading};
 use super::prices::Prices;
 use super::progress::Progress;
+use super::utility::{self, Exchange, UtilityMonth, demand_charge};
 use crate::client::failure::{Exit, Failure};
 
+/// A smaller gain or loss does not show on a bill.
+pub(super) const NOTICEABLE: i128 = Money::FEN.0 as i128;
 /// The pool of a default park with a main meter, in which every point takes part.
 const POOL: PoolRule = PoolRule::Metered {
     has_one_connection: true,
@@ -34,6 +36,8 @@ pub(super) struct Accounts {
     /// In the order of [`Park::parties`].
     pub(super) parties: Vec<Account>,
     pub(super) utility: Vec<UtilityMonth>,
+    /// Each interval at the main meter.
+    pub(super) exchanges: Vec<Exchange>,
     /// The party and building of each point, in the order of settlement.
     pub(super) points: Vec<(usize, String)>,
 }
@@ -75,17 +79,6 @@ pub(super) struct Costs {
     pub(super) separate_accounts: i128,
 }
 
-/// A month at the main meter.
-#[derive(Debug, Clone, Copy, Serialize)]
-pub(super) struct UtilityMonth {
-    pub(super) month: LocalMonth,
-    pub(super) imported: i64,
-    pub(super) exported: i64,
-    pub(super) demand_charge: i128,
-    /// Energy and demand charges, less the revenue of exports.
-    pub(super) bill: i128,
-}
-
 /// The part of a point's settlement that depends on its neighbors.
 #[derive(Debug, Clone, Copy)]
 struct PoolShare {
@@ -96,7 +89,7 @@ struct PoolShare {
 
 /// What stays the same from month to month.
 struct Settler<'a> {
-    first: DeliveryInterval,
+    park: &'a Park,
     prices: &'a Prices,
     charges: Vec<Price>,
     points: Vec<&'a Point>,
@@ -121,6 +114,7 @@ impl Accounts {
         let mut accounts = Accounts {
             parties: vec![account; park.parties.len()],
             utility: Vec::new(),
+            exchanges: Vec::new(),
             points: points.map(|it| (it.party, it.building.clone())).collect(),
         };
         let label = match changed {
@@ -138,6 +132,10 @@ impl Accounts {
 
     pub(super) fn utility_bill(&self) -> i128 {
         self.utility.iter().map(|month| month.bill).sum()
+    }
+
+    pub(super) fn energy(&self) -> Energy {
+        self.parties.iter().flat_map(|it| it.hours).sum()
     }
 
     pub(super) fn imported(&self) -> i64 {
@@ -160,20 +158,25 @@ impl<'a> Settler<'a> {
         let is_kept = |point: &&Point| {
             changed.is_none_or(|new| (new.party, &new.building) != (point.party, &point.building))
         };
-        let mut points: Vec<&Point> = park.points.iter().filter(is_kept).chain(changed).collect();
+        let points = park.points.iter().filter(is_kept).chain(changed);
+        let mut points = Vec::from_iter(points.map(|it| (Reverse(it.consumption(park.len())), it)));
         // The order decides who gets an odd watt-hour, so it must not depend on names.
-        points.sort_by_cached_key(|point| (Reverse(point.consumption()), &point.readings));
+        let order = |a: &(Reverse<i64>, &Point), b: &(Reverse<i64>, &Point)| {
+            a.0.cmp(&b.0)
+                .then_with(|| a.1.readings(park.len()).cmp(b.1.readings(park.len())))
+        };
+        points.sort_by(order);
         let mut end = 0;
-        let runs = points.chunk_by(|a, b| a.readings == b.readings).map(|run| {
+        let runs = points.chunk_by(|a, b| order(a, b).is_eq()).map(|run| {
             end += run.len();
             end - run.len()..end
         });
         Settler {
-            first: park.period.start,
+            park,
             prices,
             charges: prices.wheeling_charges(),
             twins: runs.filter(|run| run.len() > 1).collect(),
-            points,
+            points: points.iter().map(|it| it.1).collect(),
         }
     }
 
@@ -193,15 +196,17 @@ impl<'a> Settler<'a> {
                 costs,
             });
         }
-        let (mut imported, mut exported, mut bill) = (0, 0, 0);
-        let (mut park_peak, mut peaks) = (0, vec![0; self.points.len()]);
+        let (first, mut peaks) = (accounts.exchanges.len(), vec![0; self.points.len()]);
         for at in intervals {
-            let (index, retail) = ((at.0 - self.first.0) as usize, prices.retail(*at));
+            let (index, retail) = (
+                (at.0 - self.park.period.start.0) as usize,
+                prices.retail(*at),
+            );
             let terms = prices.terms.without_pump([retail], false);
             let readings = self
                 .points
                 .iter()
-                .map(|it| input(it.readings[index], retail));
+                .map(|it| input(it.reading(index), retail));
             let inputs: Points<PointInput> = (1..).map(PointId).zip(readings).collect();
             let settled = settle(&terms, &inputs)?;
             let shares = self.shares(&settled);
@@ -220,13 +225,8 @@ impl<'a> Settler<'a> {
                 peaks[place] = peaks[place].max(line.need.0);
                 (net, solar) = (net + line.net.0, solar + line.green.surplus.0);
             }
-            let (import, export) = ((-net).max(0), net.max(0));
-            (imported, exported) = (imported + import, exported + export);
-            park_peak = park_peak.max(import);
-            // Exports earn the feed-in price up to the points' solar surplus.
-            bill += cost(import, retail)
-                - cost(export.min(solar), terms.feed_in)
-                - cost(export - export.min(solar), terms.export);
+            let import = -net - self.park.excess.reading(index).load;
+            accounts.exchanges.push(Exchange { import, solar });
             let lines = || settled.points.values();
             if lines().any(|it| it.surplus.0 > 0) && lines().any(|it| it.need.0 > 0) {
                 self.compare_wheeling(&terms, &inputs, &settled, parties)?;
@@ -243,16 +243,9 @@ impl<'a> Settler<'a> {
                 separate_accounts: charge(prices.demand, peak),
             };
         }
-        let demand_charge = charge(prices.demand, park_peak);
-        let bill = bill + demand_charge;
-        close_month(parties, bill);
-        accounts.utility.push(UtilityMonth {
-            month,
-            imported,
-            exported,
-            demand_charge,
-            bill,
-        });
+        let utility = utility::month(intervals, &accounts.exchanges[first..], prices);
+        close_month(parties, utility.bill);
+        accounts.utility.push(utility);
         Ok(())
     }
 
@@ -344,21 +337,6 @@ fn input(reading: Reading, retail: Price) -> PointInput {
             actual: false,
         },
     }
-}
-
-fn cost(watt_hours: i64, price: Price) -> i128 {
-    i128::from(watt_hours) * i128::from(price.0)
-}
-
-/// A part of a month is charged pro rata, as on a bill.
-fn demand_charge(price: Price, peak_wh: i64, intervals: &[DeliveryInterval], offset: i16) -> i128 {
-    let prices = MonthPrices {
-        demand: price.0,
-        ..MonthPrices::default()
-    };
-    let days = LocalQuarter::of(intervals[0].last_of_month(offset), offset).day;
-    let whole = i128::from(days) * i128::from(DeliveryInterval::PER_DAY);
-    prices.demand_charge(WattHours(peak_wh)) * intervals.len() as i128 / whole
 }
 
 impl Energy {

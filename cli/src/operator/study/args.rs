@@ -3,8 +3,11 @@
 use std::path::PathBuf;
 
 use clap::{ArgGroup, Args as ClapArgs};
+use tr::tr;
 use wattle_defaults::park;
+use wattle_formats::metering::LoadProfile;
 use wattle_market::units::{Money, Price, WattHours};
+use wattle_office::values::profile;
 use wattle_words::amount;
 
 use crate::client::values;
@@ -13,9 +16,10 @@ use crate::client::values;
 #[derive(Debug, ClapArgs)]
 #[command(group = ArgGroup::new("tariff"))]
 pub(crate) struct StudyArgs {
-    /// Meter readings file
-    pub(crate) file: PathBuf,
-    /// File format hint, such as kWh, end or zone=Europe/Vienna; repeatable
+    /// Files of curves, monthly totals or readings
+    #[arg(value_name = "FILE", required = true)]
+    pub(crate) files: Vec<PathBuf>,
+    /// File format hint, such as kWh or end, or a role such as main=NAME; repeatable
     #[arg(long = "as", value_name = "WORD")]
     pub(crate) words: Vec<String>,
     /// Participant in the file whose meters are the landlord's own [default: park-operator]
@@ -51,6 +55,16 @@ pub(crate) struct StudyArgs {
     #[arg(long, value_name = "MINUTES", allow_hyphen_values = true,
         value_parser = clap::value_parser!(i16).range(-720..=840))]
     utc_offset_minutes: Option<i16>,
+    /// Load profile for monthly figures without the main meter's curve: flat, day-shift or
+    /// night-shift
+    #[arg(long, value_name = "PROFILE", default_value = "day-shift", value_parser = profile)]
+    pub(crate) profile: LoadProfile,
+    /// Grid emission factor, in kg of CO2 per kWh [default: 0.42, Shanghai's]
+    #[arg(long, value_name = "KG", value_parser = carbon_factor)]
+    pub(crate) carbon_factor: Option<u32>,
+    /// Extra cost of purchased green power, in CNY/kWh
+    #[arg(long, value_name = "PRICE", value_parser = amount::price, default_value = "0.03")]
+    pub(crate) green_premium: Price,
     #[command(flatten)]
     pub(crate) investment: InvestmentArgs,
     /// File for the report; an earlier report is replaced
@@ -71,10 +85,9 @@ pub(crate) struct InvestmentArgs {
     /// Add a solar plant of this peak power, such as 300kW
     #[arg(long, value_name = "POWER", value_parser = amount::power, group = "equipment")]
     pub(crate) solar: Option<u32>,
-    /// Annual output of the new plant, in kWh per kW
-    #[arg(long, value_name = "KWH", default_value_t = 1_050, requires = "solar",
-        value_parser = clap::value_parser!(u16).range(300..=2_200))]
-    pub(crate) solar_yield: u16,
+    /// Annual output of new solar, in kWh per kW [default: 1050, Shanghai's]
+    #[arg(long, value_name = "KWH", value_parser = solar_yield)]
+    pub(crate) solar_yield: Option<u16>,
     /// Add a battery of this usable capacity, such as 400kWh
     #[arg(long, value_name = "ENERGY", value_parser = amount::energy, group = "equipment",
         requires = "power")]
@@ -97,10 +110,41 @@ pub(crate) struct InvestmentArgs {
     #[arg(long, value_name = "YEARS", requires = "equipment",
         value_parser = clap::value_parser!(u8).range(1..=50))]
     pub(crate) life: Option<u8>,
+    /// Annual interest at which future gains are discounted
+    #[arg(long, value_name = "PERCENT", value_parser = rate, default_value = "6%")]
+    pub(crate) discount_rate: u32,
+    /// Annual upkeep, as a share of the cost [default: 1% for solar, 2% for a battery]
+    #[arg(long, value_name = "PERCENT", value_parser = rate)]
+    pub(crate) upkeep: Option<u32>,
+    /// Annual fall in the gain [default: 0.5% for solar, 2% for a battery]
+    #[arg(long, value_name = "PERCENT", value_parser = rate)]
+    pub(crate) aging: Option<u32>,
+    /// Load that must continue in an outage, such as 100kW [default: a fifth of the mean load]
+    #[arg(long, value_name = "POWER", value_parser = amount::power)]
+    pub(crate) critical_load: Option<u32>,
 }
 
 impl StudyArgs {
     pub(super) fn offset(&self) -> i16 {
         self.utc_offset_minutes.unwrap_or(park::UTC_OFFSET_MINUTES)
     }
+}
+
+pub(super) fn solar_yield(text: &str) -> Result<u16, String> {
+    let value = text.parse().ok().filter(|it| (300..=2_200).contains(it));
+    value.ok_or_else(|| tr!("expected {0} to {1}", 300, 2_200))
+}
+
+pub(super) fn carbon_factor(text: &str) -> Result<u32, String> {
+    let value = Some(amount::carbon(text)?).filter(|it| *it <= 1_500_000);
+    value.ok_or_else(|| tr!("expected {0} to {1}", 0, 1.5))
+}
+
+/// In basis points. A number below one needs its percent sign, because 0.06 may mean 6%.
+fn rate(text: &str) -> Result<u32, String> {
+    let is_clear =
+        |it: &u32| *it <= 5_000 && (text.ends_with(['%', '％']) || !(1..100).contains(it));
+    Some(amount::percent(text)?)
+        .filter(is_clear)
+        .ok_or_else(|| tr!("expected {0} to {1}", "0%", "50%"))
 }

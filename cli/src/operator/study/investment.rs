@@ -7,13 +7,17 @@ use wattle_office::plan::Doubt;
 use wattle_office::plan::prices::review_cost;
 
 use super::args::InvestmentArgs;
-use super::park::{self, LANDLORD, Park, Point};
+use super::finance::Terms;
+use super::locality::Locality;
+use super::park::{self, COMMON, LANDLORD, Park};
+use super::point::{Point, Reading};
 use super::prices::Prices;
 use super::{battery, solar};
 use crate::client::failure::Failure;
 
-const SOLAR_LIFE_YEARS: u8 = 20;
-const BATTERY_LIFE_YEARS: u8 = 10;
+/// Assumed prices in CNY per W and per Wh. They divide a joint cost, and price unquoted solar.
+pub(super) const SOLAR_PRICE: f64 = 3.0;
+const BATTERY_PRICE: f64 = 0.9;
 
 #[derive(Debug, Clone, Serialize)]
 pub(super) struct Investment {
@@ -22,7 +26,20 @@ pub(super) struct Investment {
     pub(super) solar: Option<Plant>,
     pub(super) battery: Option<Battery>,
     pub(super) cost: Money,
-    pub(super) life_years: u8,
+    #[serde(flatten)]
+    pub(super) terms: Terms,
+    /// Whether the battery was left idle, because its meter has no curve.
+    pub(super) needs_curve: bool,
+    pub(super) backup: Option<Backup>,
+}
+
+/// How long the battery alone supplies a critical load, if it can run as an island.
+#[derive(Debug, Clone, Copy, Serialize)]
+pub(super) struct Backup {
+    pub(super) critical_w: u32,
+    /// Zero if the load exceeds its power.
+    pub(super) minutes_when_full: i64,
+    pub(super) minutes_at_mean_charge: Option<i64>,
 }
 
 #[derive(Debug, Clone, Copy, Serialize)]
@@ -45,6 +62,7 @@ impl Investment {
     /// The investment that the arguments describe, if any, and its point.
     pub(super) fn of(
         args: &InvestmentArgs,
+        local: &Locality,
         park: &Park,
         prices: &Prices,
     ) -> Result<Option<(Investment, Point)>, Failure> {
@@ -52,10 +70,19 @@ impl Investment {
             return Ok(None);
         };
         let mut point = site(args.at.as_deref(), park)?;
-        let solar = args.solar.map(|power_w| Plant {
-            power_w,
-            yield_kwh_per_kw: args.solar_yield,
-            modeled_months: solar::add(&mut point, (power_w, args.solar_yield), park, prices),
+        point.added = vec![Reading::default(); park.len()];
+        let solar = args.solar.map(|power_w| {
+            let plant = solar::new_plant(local.yield_kwh_per_kw, park, prices);
+            point
+                .added
+                .iter_mut()
+                .zip(plant.of(power_w))
+                .for_each(|(it, energy)| it.generation = energy);
+            Plant {
+                power_w,
+                yield_kwh_per_kw: local.yield_kwh_per_kw,
+                modeled_months: plant.modeled_months,
+            }
         });
         let battery = args.battery.zip(args.power);
         let battery = battery.map(|(capacity, power_w)| Battery {
@@ -63,24 +90,90 @@ impl Investment {
             power_w,
             efficiency_bp: args.efficiency,
         });
+        let (has_curve, demand) = match point.party {
+            LANDLORD => (park.has_curve, prices.demand),
+            _ => (point.has_curve(), prices.tenant_demand),
+        };
+        let mut backup = None;
         if let Some(battery) = battery {
-            battery::add(&mut point, battery, park, prices)?;
+            let served = served(&point, park);
+            let dispatch = has_curve
+                .then(|| battery::run(battery, &served, demand, park, prices))
+                .transpose()?;
+            for (reading, flow) in point
+                .added
+                .iter_mut()
+                .zip(dispatch.iter().flat_map(|it| &it.flows))
+            {
+                (reading.charge, reading.discharge) = (*flow.max(&0), -flow.min(&0));
+            }
+            let mean_w = 4 * served.iter().map(|it| it.load).sum::<i64>() / park.len() as i64;
+            let critical_w = args
+                .critical_load
+                .unwrap_or((mean_w / 5_000).max(1) as u32 * 1_000);
+            backup = Some(Backup {
+                critical_w,
+                minutes_when_full: battery.minutes(battery.capacity, critical_w),
+                minutes_at_mean_charge: dispatch
+                    .map(|it| battery.minutes(it.mean_charge, critical_w)),
+            });
         }
-        let usual_life = battery.map_or(SOLAR_LIFE_YEARS, |_| BATTERY_LIFE_YEARS);
         let investment = Investment {
             owner: point.party,
             solar,
             battery,
             cost,
-            life_years: args.life.unwrap_or(usual_life),
+            terms: Terms::new(args, battery_share(args)),
+            needs_curve: battery.is_some() && !has_curve,
+            backup,
         };
         Ok(Some((investment, point)))
     }
 
     /// The cost spread evenly over the service life, in nano-yuan.
     pub(super) fn annual_cost(&self) -> i128 {
-        i128::from(self.cost.0) / i128::from(self.life_years)
+        i128::from(self.cost.0) / i128::from(self.terms.life_years)
     }
+}
+
+impl Battery {
+    fn minutes(self, charge: WattHours, load_w: u32) -> i64 {
+        let usable = charge.0 as f64 * (f64::from(self.efficiency_bp) / 1e4).sqrt();
+        if load_w > self.power_w {
+            0
+        } else {
+            (60.0 * usable / f64::from(load_w.max(1))).round() as i64
+        }
+    }
+}
+
+/// The part of the cost that is the battery's.
+pub(super) fn battery_share(args: &InvestmentArgs) -> f64 {
+    let battery = BATTERY_PRICE * args.battery.unwrap_or_default().0 as f64;
+    battery / (battery + SOLAR_PRICE * f64::from(args.solar.unwrap_or(0))).max(f64::MIN_POSITIVE)
+}
+
+/// The energy behind the meter that a battery at this point serves. The landlord's is the main one.
+pub(super) fn served(point: &Point, park: &Park) -> Vec<Reading> {
+    let mut sums = Vec::from_iter(point.readings(park.len()));
+    let is_other = |it: &&Point| (it.party, &it.building) != (point.party, &point.building);
+    for (index, sum) in sums
+        .iter_mut()
+        .enumerate()
+        .filter(|_| point.party == LANDLORD)
+    {
+        for reading in park
+            .points
+            .iter()
+            .filter(is_other)
+            .map(|it| it.reading(index))
+        {
+            sum.load += reading.taken();
+            sum.generation += reading.given();
+        }
+        sum.load = (sum.load - park.excess.reading(index).load).max(0);
+    }
+    sums
 }
 
 /// Checks the cost against the size of the equipment.
@@ -100,7 +193,15 @@ fn site(name: Option<&str>, park: &Park) -> Result<Point, Failure> {
     };
     match park.points.iter().filter(is_named).collect::<Vec<_>>()[..] {
         [point] => Ok(point.clone()),
-        [] if party == Some(LANDLORD) => Ok(Point::empty(LANDLORD, name, park.len())),
+        [.., common]
+            if park.has_main_meter && party == Some(LANDLORD) && common.building == COMMON =>
+        {
+            Ok(common.clone())
+        }
+        [] if party == Some(LANDLORD) => Ok(Point {
+            building: name.to_owned(),
+            ..Point::default()
+        }),
         [] => Err(park::unknown(name, &park.parties)),
         ref several => {
             let names: Vec<String> = several.iter().map(|point| full_name(point)).collect();

@@ -30,6 +30,8 @@ pub(super) enum NoteKind {
     Missing { intervals: usize },
     /// Readings that are further apart than an interval.
     Spread { minutes: u64 },
+    /// Totals that are divided by a load profile, or else by the main meter's curve.
+    Shaped { profile: Option<String> },
     /// A connection meter beside a complete set of other meters.
     Skipped,
     /// An export meter without a generation meter.
@@ -74,6 +76,17 @@ impl Note {
                 "Readings are {} minutes apart and are spread evenly, which understates peak \
                  demand.",
                 minutes
+            ),
+            NoteKind::Shaped { profile: None } => tr!(
+                "Daily or monthly totals are shaped by the main meter's curve, so each tenant's \
+                 result is an estimate."
+            ),
+            NoteKind::Shaped {
+                profile: Some(name),
+            } => tr!(
+                "Daily or monthly totals are shaped by an assumed load profile (--profile {}). The \
+                 bill, peak demand and use of solar are rough estimates.",
+                name
             ),
             NoteKind::Skipped => tr!("Not used, because the point also has a load meter."),
             NoteKind::ExportIsSolar => tr!(

@@ -1,6 +1,9 @@
 //! The park of a meter file: its parties, and each metering point's energy in every interval.
 
+mod input;
+mod main_meter;
 mod meters;
+pub(super) mod year;
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -8,115 +11,164 @@ use std::ops::Range;
 
 use tr::tr;
 use wattle_defaults::park::{OPERATOR_NAME, OPERATOR_NAMES};
-use wattle_files::{FileDays, FlagKind, MeterFile, Series, Values, Zone};
+use wattle_files::{
+    FileDays, FileError, FlagKind, MeterFile, Placement, ReadOptions, Reason, Series, Values,
+};
 use wattle_market::interval::DeliveryInterval;
-use wattle_words::shown;
+use wattle_office::layout::Attempt;
 
 use super::args::StudyArgs;
 use super::notes::{Note, NoteKind};
-use crate::client::failure::{Exit, Failure};
-use crate::client::meter_file;
+use super::point::{Point, Shape, net_sum};
+use super::prices::Prices;
+use super::solar;
+use crate::client::failure::Failure;
+pub(super) use input::read;
+use main_meter::imported;
+use meters::{Builder, is_curve};
 
+/// The building of the landlord's point for what only the main meter measures.
+pub(super) const COMMON: &str = "common";
 /// The landlord's index among the parties.
 pub(super) const LANDLORD: usize = 0;
 /// Three years. A longer file is rejected.
 const DAYS_MAX: usize = 3 * 366;
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Park {
     /// Whole days.
     pub(super) period: Range<DeliveryInterval>,
     /// The landlord, and then the tenants by falling consumption.
     pub(super) parties: Vec<String>,
     pub(super) points: Vec<Point>,
+    /// Its load is what the points have beyond the main meter, which the utility does not bill.
+    pub(super) excess: Point,
+    pub(super) has_main_meter: bool,
+    /// Whether the park's load is known at least hourly, for the most part.
+    pub(super) has_curve: bool,
     pub(super) notes: Vec<Note>,
     /// What the reader found odd, with the participant whose meter it concerns.
     pub(super) warnings: Vec<(Option<String>, String)>,
 }
 
-#[derive(Debug, Clone)]
-pub(super) struct Point {
-    /// An index into [`Park::parties`].
-    pub(super) party: usize,
-    pub(super) building: String,
-    /// One for each interval of the period.
-    pub(super) readings: Vec<Reading>,
-    /// Whether each interval's load was measured, at least hourly.
-    pub(super) has_load: Vec<bool>,
-    /// Whether each interval's generation was measured by a meter of its own, at least hourly.
-    pub(super) has_generation: Vec<bool>,
-}
-
-/// A point's energy in one interval, in watt-hours.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Reading {
-    pub(super) load: i64,
-    pub(super) generation: i64,
-    pub(super) charge: i64,
-    pub(super) discharge: i64,
-}
-
-impl Reading {
-    pub(super) fn taken(&self) -> i64 {
-        self.load + self.charge
-    }
-
-    pub(super) fn given(&self) -> i64 {
-        self.generation + self.discharge
-    }
-}
-
-impl Point {
-    /// A new connection without any energy.
-    pub(super) fn empty(party: usize, building: &str, intervals: usize) -> Point {
-        Point {
-            party,
-            building: building.to_owned(),
-            readings: vec![Reading::default(); intervals],
-            has_load: vec![false; intervals],
-            has_generation: vec![false; intervals],
-        }
-    }
-
-    pub(super) fn consumption(&self) -> i64 {
-        self.readings.iter().map(|it| it.load).sum()
-    }
-}
-
 impl Park {
-    pub(super) fn read(args: &StudyArgs) -> Result<Park, Failure> {
-        // Inverters report nothing at night, which is no gap.
-        let words = [&["nights=zero".to_owned()], &args.words[..]].concat();
-        let mut options = meter_file::options(&words)?;
-        options.default_zone = Some(Zone::fixed(args.offset()));
-        let file = meter_file::read(&args.file, &options)?;
-        meter_file::show(&file.how);
-        let days =
-            FileDays::of(&file, DAYS_MAX).map_err(|error| Failure::of(Exit::Usage, &error, ""))?;
-
-        let mut meters: BTreeMap<(&str, &str), Vec<&Series>> = BTreeMap::new();
+    /// The park of some series, with a line for the role of each point and any open question.
+    fn of(
+        file: &MeterFile,
+        options: &ReadOptions,
+        args: &StudyArgs,
+        prices: &Prices,
+    ) -> Result<Attempt<Park>, FileError> {
+        let mut builder = builder(file, options, args, prices)?;
+        let mut groups: BTreeMap<_, Vec<&Series>> = BTreeMap::new();
+        let placement = |series: &Series| {
+            let stated = options
+                .placements
+                .iter()
+                .rfind(|(name, _)| is_named(series, name));
+            let is_own = args
+                .landlord
+                .as_deref()
+                .map_or(OPERATOR_NAMES.contains(&series.point().0), |it| {
+                    it == series.point().0
+                });
+            stated
+                .map(|it| it.1)
+                .or(is_own.then_some(Placement::Landlord))
+        };
         for series in &file.series {
-            meters.entry(series.point()).or_default().push(series);
+            groups
+                .entry((placement(series) == Some(Placement::Main), series.point()))
+                .or_default()
+                .push(series);
+        }
+        let (mut how, mut mains, mut points, mut owners) =
+            (file.how.clone(), Vec::new(), Vec::new(), Vec::new());
+        let mut is_open = Vec::new();
+        for ((is_main, (name, _)), series) in &groups {
+            let placed = series.iter().find_map(|it| placement(it));
+            let role = match placed {
+                Some(Placement::Main) => tr!("Main meter"),
+                Some(Placement::Landlord) => tr!("Landlord"),
+                _ => tr!("Tenant"),
+            };
+            how.push(tr!("{0}: {1}", role, name));
+            if *is_main { &mut mains } else { &mut points }.push(builder.point(series)?);
+            if !is_main {
+                owners.push((*name, placed == Some(Placement::Landlord)));
+                is_open.push(
+                    !options
+                        .placements
+                        .iter()
+                        .any(|(name, _)| series.iter().any(|it| is_named(it, name))),
+                );
+            }
+        }
+        let (count, mut open) = (builder.is_read.len(), Vec::new());
+        if !args.yes {
+            check_coverage(&builder.is_read)?;
+            let suspects = main_meter::suspects(&points, &mains, &is_open, count);
+            open.extend(
+                suspects
+                    .iter()
+                    .filter_map(|it| groups.values().nth(*it))
+                    .map(|it| role_question(it[0], file)),
+            );
+            if open.is_empty()
+                && !mains.is_empty()
+                && imported(&net_sum(&points, count)) > 1.25 * imported(&net_sum(&mains, count))
+            {
+                open.push(
+                    Reason::Header(tr!(
+                        "the other meters add up to much more than the main meter; check its ratio \
+                     and unit, add any missing solar plant, or use --yes"
+                    ))
+                    .into(),
+                );
+            }
         }
         let mut park = Park {
-            period: period(&file, &days),
+            period: builder.period,
             parties: Vec::new(),
-            points: Vec::new(),
-            notes: general_notes(&file, &days, args.offset()),
-            warnings: warnings(&file),
+            points,
+            excess: Point::default(),
+            has_main_meter: !mains.is_empty(),
+            has_curve: false,
+            notes: builder.notes,
+            warnings: warnings(file),
         };
-        let mut is_read = vec![false; park.len()];
-        for series in meters.values() {
-            let point = meters::point(series, &mut park, options.spread, &mut is_read)?;
-            park.points.push(point);
+        park.name_parties(&owners);
+        park.fit_to(mains, args);
+        let mut attempt = Attempt::new(how, park);
+        attempt.unresolved = open;
+        Ok(attempt)
+    }
+
+    /// Takes the park's total from its main meters, if it has any.
+    fn fit_to(&mut self, mut mains: Vec<Point>, args: &StudyArgs) {
+        let (count, has_main_curve) = (
+            self.len(),
+            !mains.is_empty() && mains.iter().all(Point::has_curve),
+        );
+        let (curves, totals): (Vec<_>, Vec<_>) = self.points.iter().partition(|it| it.has_curve());
+        let used = |points: &[&Point]| points.iter().map(|it| it.consumption(count)).sum::<i64>();
+        self.has_curve = has_main_curve
+            || !curves.is_empty() && (totals.is_empty() || used(&curves) > used(&totals));
+        if !totals.is_empty() || !self.has_curve {
+            let profile = (!has_main_curve).then(|| args.profile.name.clone());
+            self.notes.push(Note::general(NoteKind::Shaped { profile }));
         }
-        if !args.yes {
-            check_coverage(&is_read)?;
-            check_main_meter(&park.points, meters.values())?;
+        if !mains.is_empty() {
+            let mut remainder = main_meter::reconcile(&mut self.points, &mut mains, count);
+            COMMON.clone_into(&mut remainder.common.building);
+            self.points.push(remainder.common);
+            self.excess = remainder.excess;
         }
-        let owners: Vec<&str> = meters.keys().map(|(owner, _)| *owner).collect();
-        park.name_parties(&owners, args.landlord.as_deref())?;
-        Ok(park)
+    }
+
+    /// Scales an amount of the period to 365 days.
+    pub(super) fn per_year(&self, amount: impl Into<i128>) -> i128 {
+        amount.into() * 365 * i128::from(DeliveryInterval::PER_DAY) / self.len() as i128
     }
 
     /// The number of intervals.
@@ -140,27 +192,26 @@ impl Park {
         tenant.ok_or_else(|| unknown(name, &self.parties[LANDLORD + 1..]))
     }
 
-    /// Assigns the points, whose owners have these names, to parties.
-    fn name_parties(&mut self, owners: &[&str], landlord: Option<&str>) -> Result<(), Failure> {
+    /// Assigns the points to parties, by each owner's name and whether that is the landlord.
+    fn name_parties(&mut self, owners: &[(&str, bool)]) {
         let mut used: BTreeMap<&str, i64> = BTreeMap::new();
-        for (owner, point) in owners.iter().zip(&self.points) {
-            *used.entry(owner).or_default() += point.consumption();
+        for ((owner, _), point) in owners.iter().zip(&self.points).filter(|(it, _)| !it.1) {
+            *used.entry(owner).or_default() += point.consumption(self.len());
         }
         let mut names: Vec<&str> = used.keys().copied().collect();
-        let usual = OPERATOR_NAMES.into_iter().find(|it| names.contains(it));
-        let landlord = match landlord {
-            Some(name) if !names.contains(&name) => return Err(unknown(name, &names)),
-            _ => landlord.or(usual).unwrap_or(OPERATOR_NAME),
-        };
-        names.retain(|name| *name != landlord);
         names.sort_by_key(|name| Reverse(used[name]));
-        names.insert(LANDLORD, landlord);
-        for (owner, point) in owners.iter().zip(&mut self.points) {
-            let party = names.iter().position(|name| name == owner);
-            point.party = party.expect("every owner is a party");
+        for ((owner, is_landlord), point) in owners.iter().zip(&mut self.points) {
+            let tenant = names.iter().position(|name| name == owner && !is_landlord);
+            point.party = tenant.map_or(LANDLORD, |it| it + 1);
         }
+        names.insert(
+            LANDLORD,
+            owners
+                .iter()
+                .find(|it| it.1)
+                .map_or(OPERATOR_NAME, |it| it.0),
+        );
         self.parties = names.into_iter().map(str::to_owned).collect();
-        Ok(())
     }
 }
 
@@ -173,16 +224,105 @@ pub(super) fn unknown(name: &str, choices: &[impl AsRef<str>]) -> Failure {
     )
 }
 
-/// The days from the first energy on. An opening register at midnight only ends the day before.
-fn period(file: &MeterFile, days: &FileDays) -> Range<DeliveryInterval> {
+fn is_named(series: &Series, name: &str) -> bool {
+    series.point().0 == name || series.is_named(name)
+}
+
+fn role_question(series: &Series, file: &MeterFile) -> FileError {
+    let (name, title) = (series.point().0, series.title());
+    let is_shared = file
+        .series
+        .iter()
+        .any(|it| it.point().0 == name && it.point() != series.point());
+    let name = if is_shared { &title } else { name };
+    let what = tr!(
+        "{} looks like the main meter, because it measures the sum of the others",
+        name
+    );
+    input::question(
+        what,
+        &[
+            format!("main={name}"),
+            format!("tenant={name}"),
+            format!("landlord={name}"),
+            format!("skip={title}"),
+        ],
+    )
+}
+
+fn builder(
+    file: &MeterFile,
+    options: &ReadOptions,
+    args: &StudyArgs,
+    prices: &Prices,
+) -> Result<Builder, FileError> {
+    let (period, notes) = period(file, prices)?;
+    let (count, curves) = (
+        (period.end.0 - period.start.0) as usize,
+        file.series.iter().filter(|it| is_curve(it)).count(),
+    );
+    if !args.yes && count * curves > 2 * input::READINGS_MAX {
+        return Err(input::too_large());
+    }
+    let intervals = || (period.start.0..period.end.0).map(DeliveryInterval);
+    let weight = |at| {
+        let day = if prices.is_workday(at) {
+            &args.profile.workday
+        } else {
+            &args.profile.rest_day
+        };
+        1_000 * i64::from(day[prices.days.quarter(at) / 4])
+    };
+    Ok(Builder {
+        load_shape: Shape::new(intervals().map(weight)),
+        solar_shape: Shape::new(intervals().map(|at| (1e6 * solar::modeled(at, prices)) as i64)),
+        period,
+        may_spread: options.spread,
+        notes,
+        is_read: vec![false; count],
+    })
+}
+
+/// The whole days that the curves cover, or else the totals.
+fn period(
+    file: &MeterFile,
+    prices: &Prices,
+) -> Result<(Range<DeliveryInterval>, Vec<Note>), FileError> {
+    let days = FileDays::of(file, DAYS_MAX).map_err(|it| Reason::Header(it.to_string()))?;
+    let has_curves = file.series.iter().any(is_curve);
+    let deciding = || file.series.iter().filter(|it| is_curve(it) == has_curves);
+    // An opening register at midnight only ends the day before.
     let first = |series: &Series| match &series.values {
         Values::Energy(readings) => readings.first(),
         Values::Register(readings) => readings.first().map(DeliveryInterval::next),
     };
-    let (first, all) = (file.series.iter().filter_map(first).min(), days.period());
-    let starts = days.bounds().iter().copied();
-    let mut starts = starts.filter(|start| Some(*start) <= first && *start < all.end);
-    starts.next_back().unwrap_or(all.start)..all.end
+    let (first, last) = (
+        deciding().filter_map(first).min(),
+        deciding()
+            .filter_map(|it| it.values.readings().last())
+            .max(),
+    );
+    let (all, bounds) = (days.period(), || days.bounds().iter().copied());
+    let start = bounds()
+        .rfind(|it| Some(*it) <= first && *it < all.end)
+        .unwrap_or(all.start);
+    Ok(match last {
+        Some(last) if !has_curves => (
+            start
+                ..file
+                    .clock
+                    .day_start(last.next())
+                    .max(file.clock.next_day(start)),
+            Vec::new(),
+        ),
+        _ => (
+            start
+                ..bounds()
+                    .find(|it| Some(*it) > last && *it > start)
+                    .unwrap_or(all.end),
+            general_notes(file, &days, prices.offset()),
+        ),
+    })
 }
 
 fn general_notes(file: &MeterFile, days: &FileDays, offset_minutes: i16) -> Vec<Note> {
@@ -200,7 +340,9 @@ fn general_notes(file: &MeterFile, days: &FileDays, offset_minutes: i16) -> Vec<
 fn warnings(file: &MeterFile) -> Vec<(Option<String>, String)> {
     let is_interpolated = file.series.iter().any(|it| !it.interpolated.is_empty());
     let flags = file.flags.iter();
-    let flags = flags.filter(|flag| flag.kind != FlagKind::Filled || is_interpolated);
+    let flags = flags.filter(|flag| {
+        flag.kind != FlagKind::Total && (flag.kind != FlagKind::Filled || is_interpolated)
+    });
     let owner = |index: usize| Some(file.series.get(index)?.point().0.to_owned());
     flags
         .map(|flag| (flag.series.and_then(owner), flag.to_string()))
@@ -208,52 +350,18 @@ fn warnings(file: &MeterFile) -> Vec<(Option<String>, String)> {
 }
 
 /// A mistyped date, or a missing month, would distort every annual figure.
-fn check_coverage(is_read: &[bool]) -> Result<(), Failure> {
+fn check_coverage(is_read: &[bool]) -> Result<(), Reason> {
     let missing = is_read.iter().filter(|is_read| !**is_read).count();
     match missing * 10 > is_read.len() {
-        true => Err(Failure::usage(
+        true => Err(Reason::Header(format!(
+            "{}; {}",
             tr!(
                 "no meter has a reading in {0} of the file's {1} intervals",
                 missing,
                 is_read.len()
             ),
-            tr!("check the dates and add the missing readings, or estimate them with --yes"),
-        )),
+            tr!("check the dates and add the missing readings, or estimate them with --yes")
+        ))),
         false => Ok(()),
     }
-}
-
-/// A main meter would count the park's energy twice. It imports what all other points do together,
-/// give or take a tenth for losses and unmetered loads.
-fn check_main_meter<'a>(
-    points: &[Point],
-    meters: impl Iterator<Item = &'a Vec<&'a Series>>,
-) -> Result<(), Failure> {
-    let net = |reading: &Reading| reading.taken() - reading.given();
-    let import = |point: &Point| point.readings.iter().map(|it| net(it).max(0)).sum::<i64>();
-    let mut all: Vec<_> = points.iter().map(import).zip(points).zip(meters).collect();
-    all.sort_by_key(|((import, _), _)| Reverse(*import));
-    // With solar in the park, its largest tenant can import more than the main meter does.
-    for ((import, candidate), meters) in all.iter().take(3).filter(|_| all.len() > 2) {
-        let difference = candidate.readings.iter().enumerate().map(|(index, own)| {
-            let park: i64 = points.iter().map(|it| net(&it.readings[index])).sum();
-            ((park - net(own)).max(0) - net(own).max(0)).abs()
-        });
-        if difference.sum::<i64>() * 10 < *import {
-            let skip =
-                |it: &&Series| format!("--as {}", shown::argument(format!("skip={}", it.title())));
-            let skips: Vec<String> = meters.iter().map(skip).collect();
-            return Err(Failure::usage(
-                tr!(
-                    "{} looks like the main meter, because it measures the sum of the others",
-                    meters[0].title()
-                ),
-                tr!(
-                    "leave it out with {}, or use --yes if it is a tenant",
-                    skips.join(" ")
-                ),
-            ));
-        }
-    }
-    Ok(())
 }

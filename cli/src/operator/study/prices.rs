@@ -4,7 +4,7 @@ use serde::Serialize;
 use tr::tr;
 use wattle_checks::price_change::PriceChange;
 use wattle_defaults::park::{self, TERMS};
-use wattle_market::calendar::Calendar;
+use wattle_market::calendar::{Calendar, DayKind};
 use wattle_market::days::Days;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::invoice::DEMAND_PRICE_MAX;
@@ -17,6 +17,7 @@ use wattle_office::plan::prices::implausible;
 use wattle_words::shown;
 
 use super::args::StudyArgs;
+use super::locality::Locality;
 use crate::client::failure::{Exit, Failure};
 use crate::client::{published, tariff_file};
 
@@ -45,11 +46,11 @@ pub(super) struct Prices {
 }
 
 impl Prices {
-    pub(super) fn of(args: &StudyArgs) -> Result<Prices, Failure> {
+    pub(super) fn of(args: &StudyArgs, local: &Locality) -> Result<Prices, Failure> {
         let (tariff, rates, calendars, demand) = tariff(args)?;
-        let feed_in = args.feed_in.unwrap_or(TERMS.feed_in);
+        let feed_in = local.feed_in;
         let wheeling = args.wheeling.unwrap_or(TERMS.wheeling);
-        let demand = args.demand.or(demand).unwrap_or_default();
+        let demand = local.demand.or(demand).unwrap_or_default();
         let tenant_demand = args.tenant_demand.unwrap_or(demand);
         for (flag, price, most) in [
             ("--uniform", args.uniform.unwrap_or_default(), PRICE_MAX),
@@ -85,6 +86,13 @@ impl Prices {
 
     pub(super) fn retail(&self, at: DeliveryInterval) -> Price {
         self.rates.price(at, self.offset(), self.days.kind(at))
+    }
+
+    pub(super) fn is_workday(&self, at: DeliveryInterval) -> bool {
+        matches!(
+            self.days.kind(at),
+            DayKind::Workday | DayKind::WorkedWeekend
+        )
     }
 
     /// Checks for typing errors, as `wattle park init` does.

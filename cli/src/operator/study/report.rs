@@ -1,14 +1,17 @@
-//! Lays out a study: two parts for the landlord, and then one page for each tenant.
+//! Lays out a study: the pages for the landlord, and then one page for each tenant.
 
 mod assumptions;
 mod charts;
+mod decision;
 mod details;
 mod figures;
 mod overview;
 mod tenant_page;
+mod zero_carbon;
 
 use std::io;
 
+use tr::tr;
 use wattle_pages::assets::CHART_STYLE;
 use wattle_words::document::Document;
 
@@ -20,7 +23,7 @@ const STYLE: &str = include_str!("report/study.css");
 
 /// Every page.
 pub(super) fn whole(study: &Study) -> Document {
-    let mut document = overview::overview(study);
+    let mut document = findings(study);
     document.sheet(details::details(study));
     for party in LANDLORD + 1..study.parties.len() {
         document.sheet(tenant(study, party));
@@ -28,9 +31,9 @@ pub(super) fn whole(study: &Study) -> Document {
     document
 }
 
-/// The first page and the gaps in the data, for a terminal.
+/// The findings and the gaps in the data, for a terminal.
 pub(super) fn summary(study: &Study) -> Document {
-    let mut document = overview::overview(study);
+    let mut document = findings(study);
     assumptions::add_gaps(&mut document, study, None);
     document
 }
@@ -41,4 +44,30 @@ pub(super) fn html(document: &Document) -> io::Result<String> {
     document.write_html(&mut page)?;
     let styles = format!("{}{STYLE}</style>", CHART_STYLE.text);
     Ok(String::from_utf8_lossy(&page).replacen("</style>", &styles, 1))
+}
+
+/// The decision comes first, if there is one to make.
+fn findings(study: &Study) -> Document {
+    let mut document = Document::new(tr!("Feasibility study"));
+    document.notes([tr!(
+        "{0} · Tenants: {1} · Tariff: {2}",
+        figures::period(study),
+        study.tenants().len(),
+        study.prices.tariff
+    )]);
+    match &study.investment {
+        Some(appraisal) => {
+            decision::add(&mut document, study, appraisal);
+            let mut next = Document::new(tr!("The way to zero carbon"));
+            zero_carbon::add(&mut next, study);
+            document.sheet(next);
+        }
+        None => {
+            document.heading(tr!("The way to zero carbon"));
+            zero_carbon::add(&mut document, study);
+            assumptions::add_basis(&mut document, study);
+        }
+    }
+    document.sheet(overview::overview(study));
+    document
 }

@@ -5,18 +5,18 @@
 
 use serde::Serialize;
 use wattle_market::interval::{DeliveryInterval, LocalQuarter};
-use wattle_market::units::{Money, Price};
+use wattle_market::units::Price;
 
-use super::accounts::{Account, Accounts, Costs, Energy, Month, UtilityMonth};
+use super::accounts::{Account, Accounts, Costs, Energy, Month, NOTICEABLE};
+use super::appraisal::{Appraisal, Invested};
 use super::args::StudyArgs;
-use super::investment::Investment;
+use super::locality::Locality;
 use super::notes::{Note, NoteKind};
 use super::park::{LANDLORD, Park};
+use super::pathway::{Baseline, Pathway};
 use super::prices::Prices;
+use super::utility::UtilityMonth;
 use super::waste::Waste;
-
-/// A smaller gain or loss does not show on a bill.
-pub(super) const NOTICEABLE: i128 = Money::FEN.0 as i128;
 
 #[derive(Debug, Serialize)]
 pub(super) struct Study {
@@ -35,6 +35,11 @@ pub(super) struct Study {
     pub(super) real_gain: Gain,
     pub(super) wheeling: Vec<WheelingCase>,
     pub(super) investment: Option<Appraisal>,
+    pub(super) zero_carbon: Pathway,
+    pub(super) locality: Locality,
+    pub(super) has_main_meter: bool,
+    #[serde(skip)]
+    pub(super) has_trades: bool,
     pub(super) waste: Waste,
     pub(super) notes: Vec<Note>,
     /// The reader's warnings, which are translated, with the participant that each concerns.
@@ -88,40 +93,26 @@ pub(super) struct Outcome {
     pub(super) benefits_all: bool,
 }
 
-/// What an investment yields per year, against Wattle alone.
-#[derive(Debug, Serialize)]
-pub(super) struct Appraisal {
-    #[serde(flatten)]
-    pub(super) investment: Investment,
-    pub(super) annual_cost: i128,
-    /// The fall in the utility's bill.
-    pub(super) annual_gain: i128,
-    pub(super) owner_annual_gain: i128,
-    /// Null if it never pays back.
-    pub(super) payback_months: Option<i128>,
-    pub(super) owner_payback_months: Option<i128>,
-    /// The emissions of the grid imports that it replaces. A battery's losses can make it negative.
-    pub(super) annual_co2_avoided_kg: i128,
-}
-
 impl Study {
     pub(super) fn new(
         args: &StudyArgs,
         park: &Park,
-        prices: &Prices,
-        measured: Accounts,
-        invested: Option<(Investment, Accounts)>,
+        measured: &Accounts,
+        base: &Baseline<'_>,
+        invested: Option<&Invested>,
+        zero_carbon: Pathway,
     ) -> Study {
+        let prices = base.prices;
         let waste = Waste::of_parties(park, prices);
         let party = |(index, account): (usize, &Account)| Party {
             name: park.parties[index].clone(),
             energy: account.months.iter().map(|month| month.energy).sum(),
             costs: account.costs(),
             gain: Gain::of(account.costs()),
-            investment_gain: invested.as_ref().map(|(_, with)| {
-                per_year(
-                    account.costs().wattle - with.parties[index].costs().wattle,
-                    park,
+            investment_gain: invested.map(|it| {
+                base.park.per_year(
+                    base.accounts.parties[index].costs().wattle
+                        - it.accounts.parties[index].costs().wattle,
                 )
             }),
             waste: waste[index],
@@ -139,24 +130,30 @@ impl Study {
         let years = (year(from)..=year(until.minus(1))).filter(is_unknown);
         let calendars = years.map(|year| Note::general(NoteKind::NoCalendar { year }));
         Study {
-            file: args
-                .file
-                .file_name()
-                .unwrap_or_default()
-                .display()
-                .to_string(),
+            file: Vec::from_iter(
+                args.files
+                    .iter()
+                    .map(|it| it.file_name().unwrap_or_default().to_string_lossy()),
+            )
+            .join(", "),
+            zero_carbon,
+            locality: base.local.clone(),
+            has_main_meter: park.has_main_meter,
+            has_trades: parties
+                .iter()
+                .any(|it| it.energy.from_park > 0 || it.gain.against_resale != 0),
             from,
             until,
             days: (until.0 - from.0 + DeliveryInterval::PER_DAY / 2) / DeliveryInterval::PER_DAY,
             prices: prices.clone(),
             points: measured.points.iter().map(point).collect(),
             real_gain: Gain::of(parties.iter().map(|party| party.costs).sum()),
-            wheeling: wheeling_cases(park, prices, &measured, invested.as_ref()),
-            investment: invested.map(|invested| Appraisal::new(invested, &measured, park)),
+            wheeling: wheeling_cases(measured, base, invested),
+            investment: invested.map(|invested| Appraisal::new(invested, base)),
             waste: waste.iter().copied().sum(),
             notes: calendars.chain(park.notes.iter().cloned()).collect(),
             warnings: park.warnings.clone(),
-            utility: measured.utility,
+            utility: measured.utility.clone(),
             parties,
         }
     }
@@ -187,45 +184,30 @@ impl Outcome {
     }
 }
 
-impl Appraisal {
-    fn new((investment, with): (Investment, Accounts), without: &Accounts, park: &Park) -> Self {
-        let owner_cost = |accounts: &Accounts| accounts.parties[investment.owner].costs().wattle;
-        let annual_gain = per_year(without.utility_bill() - with.utility_bill(), park);
-        let owner_annual_gain = per_year(owner_cost(without) - owner_cost(&with), park);
-        let cost = i128::from(investment.cost.0);
-        let payback = |gain: i128| (gain >= NOTICEABLE).then(|| (12 * cost + gain - 1) / gain);
-        let avoided_wh = per_year((without.imported() - with.imported()).into(), park);
-        let factor = wattle_defaults::park::carbon_factor().milligrams_per_kwh;
-        Appraisal {
-            annual_cost: investment.annual_cost(),
-            annual_gain,
-            owner_annual_gain,
-            payback_months: payback(annual_gain),
-            owner_payback_months: payback(owner_annual_gain),
-            annual_co2_avoided_kg: avoided_wh * i128::from(factor) / 1_000_000_000,
-            investment,
-        }
-    }
-}
-
 fn wheeling_cases(
-    park: &Park,
-    prices: &Prices,
     measured: &Accounts,
-    invested: Option<&(Investment, Accounts)>,
+    base: &Baseline<'_>,
+    invested: Option<&Invested>,
 ) -> Vec<WheelingCase> {
+    let Baseline { park, prices, .. } = base;
     let case = |(index, wheeling): (usize, Price)| {
         let against = |baseline: fn(Costs) -> i128| {
             let accounts = measured.parties.iter();
             Outcome::of(accounts.map(|it| baseline(it.costs()) - it.by_wheeling[index]))
         };
-        let with_investment = invested.map(|(investment, with)| {
-            Outcome::of((0..park.parties.len()).map(|party| {
-                let resale = measured.parties[party].costs().resale;
-                let gain = per_year(resale - with.parties[party].by_wheeling[index], park);
-                gain - investment.annual_cost() * i128::from(party == investment.owner)
-            }))
-        });
+        let with_investment = invested.map(
+            |Invested {
+                 investment,
+                 accounts: with,
+                 ..
+             }| {
+                Outcome::of((0..park.parties.len()).map(|party| {
+                    let resale = base.accounts.parties[party].costs().resale;
+                    let gain = park.per_year(resale - with.parties[party].by_wheeling[index]);
+                    gain - investment.annual_cost() * i128::from(party == investment.owner)
+                }))
+            },
+        );
         WheelingCase {
             wheeling,
             against_resale: against(|costs| costs.resale),
@@ -235,9 +217,4 @@ fn wheeling_cases(
     };
     let charges = prices.wheeling_charges().into_iter();
     charges.enumerate().map(case).collect()
-}
-
-/// Scales an amount of the study's period to 365 days.
-fn per_year(amount: i128, park: &Park) -> i128 {
-    amount * 365 * i128::from(DeliveryInterval::PER_DAY) / park.len() as i128
 }

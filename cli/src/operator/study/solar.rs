@@ -7,9 +7,10 @@
 use std::f64::consts::TAU;
 
 use wattle_efficiency::date::Date;
+use wattle_formats::registration::MeterKind;
 use wattle_market::interval::DeliveryInterval;
 
-use super::park::{Park, Point};
+use super::park::Park;
 use super::prices::Prices;
 
 const LATITUDE_DEGREES: f64 = 31.0;
@@ -17,18 +18,41 @@ const LATITUDE_DEGREES: f64 = 31.0;
 /// weekday gets every kind of weather.
 const WEATHER: [f64; 9] = [1.5, 1.3, 0.3, 1.1, 0.2, 1.4, 0.8, 1.5, 0.9];
 
-/// Adds a plant of this power and annual yield. Returns how many months have modeled weather.
-pub(super) fn add(
-    point: &mut Point,
-    (power_w, yield_kwh_per_kw): (u32, u16),
-    park: &Park,
-    prices: &Prices,
-) -> usize {
+/// A plant's output in Wh per watt of its power.
+pub(super) struct Yield {
+    per_watt: Vec<f64>,
+    /// The months in which the file has no plant to follow.
+    pub(super) modeled_months: usize,
+}
+
+impl Yield {
+    pub(super) fn of(&self, power_w: u32) -> impl Iterator<Item = i64> {
+        self.per_watt
+            .iter()
+            .map(move |it| (it * f64::from(power_w)).round() as i64)
+    }
+}
+
+/// The relative output under the modeled weather.
+pub(super) fn modeled(at: DeliveryInterval, prices: &Prices) -> f64 {
+    let date = Date::of(at, prices.offset());
+    sunlight(date, prices.days.quarter(at)) * WEATHER[date.0 as usize % WEATHER.len()]
+}
+
+/// The relative output of a clear day.
+pub(super) fn daily_sunlight(at: DeliveryInterval, prices: &Prices) -> f64 {
+    (0..96)
+        .map(|quarter| sunlight(Date::of(at, prices.offset()), quarter))
+        .sum()
+}
+
+pub(super) fn new_plant(yield_kwh_per_kw: u16, park: &Park, prices: &Prices) -> Yield {
+    let mut per_watt = Vec::new();
     let year = (0..365).flat_map(|day| (0..96).map(move |quarter| sunlight(Date(day), quarter)));
-    let wh_per_sunlight = f64::from(power_w) * f64::from(yield_kwh_per_kw) / year.sum::<f64>();
+    let wh_per_sunlight = f64::from(yield_kwh_per_kw) / year.sum::<f64>();
     let date = |at: &DeliveryInterval| Date::of(*at, prices.offset());
     let clear = |at: &DeliveryInterval| sunlight(date(at), prices.days.quarter(*at));
-    let cloudy = |at: &DeliveryInterval| clear(at) * WEATHER[date(at).0 as usize % WEATHER.len()];
+    let cloudy = |at: &DeliveryInterval| modeled(*at, prices);
 
     let (mut first, mut modeled_months) = (0, 0);
     let intervals: Vec<DeliveryInterval> = park.intervals().collect();
@@ -36,11 +60,23 @@ pub(super) fn add(
         let range = first..first + month.len();
         first = range.end;
         let mut shape = vec![0.0; month.len()];
-        for plant in &park.points {
-            let is_measured = plant.has_generation[range.clone()].iter();
+        for plant in park
+            .points
+            .iter()
+            .filter(|it| it.has(MeterKind::Generation))
+        {
             // The hours that a plant missed would be dark for the new one too.
-            if is_measured.filter(|it| !**it).count() * 20 <= month.len() {
-                for (sum, reading) in shape.iter_mut().zip(&plant.readings[range.clone()]) {
+            if range
+                .clone()
+                .filter(|it| !plant.has_generation(*it))
+                .count()
+                * 20
+                <= month.len()
+            {
+                for (sum, reading) in shape
+                    .iter_mut()
+                    .zip(range.clone().map(|it| plant.reading(it)))
+                {
                     *sum += reading.generation as f64;
                 }
             }
@@ -53,11 +89,12 @@ pub(super) fn add(
         }
         let energy = wh_per_sunlight * month.iter().map(clear).sum::<f64>();
         let scale = energy / shape.iter().sum::<f64>().max(f64::MIN_POSITIVE);
-        for (reading, share) in point.readings[range].iter_mut().zip(shape) {
-            reading.generation += (share * scale).min(f64::from(power_w) / 4.0).round() as i64;
-        }
+        per_watt.extend(shape.iter().map(|share| (share * scale).min(0.25)));
     }
-    modeled_months
+    Yield {
+        per_watt,
+        modeled_months,
+    }
 }
 
 /// The relative irradiance under a clear sky, with solar noon at 12:00.

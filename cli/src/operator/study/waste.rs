@@ -5,11 +5,12 @@ use std::iter::Sum;
 use serde::Serialize;
 use wattle_efficiency::date::Date;
 use wattle_efficiency::day::{Day, Sample};
+use wattle_efficiency::findings::closed_use;
 use wattle_efficiency::inputs::Inputs;
 use wattle_efficiency::report::{EfficiencyReport, Site};
-use wattle_market::calendar::DayKind;
 
-use super::park::{Park, Point};
+use super::park::Park;
+use super::point::Point;
 use super::prices::Prices;
 
 /// A point with fewer fully measured days is not examined.
@@ -25,6 +26,9 @@ pub(super) struct Waste {
     pub(super) identified_value_per_year: i128,
     /// A tenth of the consumption.
     pub(super) goal_wh_per_year: i64,
+    /// All consumption in closed hours, whether avoidable or not, and its cost in nano-yuan.
+    pub(super) closed_wh_per_year: i64,
+    pub(super) closed_cost_per_year: i128,
 }
 
 impl Waste {
@@ -38,33 +42,43 @@ impl Waste {
         };
         let blanks: Vec<Sample> = park.intervals().map(blank).collect();
         let of_party = |party| {
-            let points = park.points.iter().filter(|point| point.party == party);
+            let points = park
+                .points
+                .iter()
+                .filter(|it| it.party == party && it.has_curve());
             points.map(|it| Waste::of_point(it, &blanks, prices)).sum()
         };
         (0..park.parties.len()).map(of_party).collect()
     }
 
     fn of_point(point: &Point, blanks: &[Sample], prices: &Prices) -> Waste {
-        let measured = (0..blanks.len()).filter(|index| point.has_load[*index]);
+        let measured = (0..blanks.len()).filter(|index| point.has_load(*index));
         let samples = measured.map(|index| Sample {
-            kwh: point.readings[index].load as f64 / 1e3,
+            kwh: point.reading(index).load as f64 / 1e3,
             ..blanks[index]
         });
         let mut days = Day::complete(&samples.collect::<Vec<_>>());
         for day in &mut days {
-            let kind = prices.days.kind(day.date.first(prices.offset()));
-            day.is_workday = matches!(kind, DayKind::Workday | DayKind::WorkedWeekend);
+            day.is_workday = prices.is_workday(day.date.first(prices.offset()));
         }
         let site = Site {
-            days,
+            days: days.clone(),
             ..Site::default()
         };
         let report = EfficiencyReport::new(site, &Inputs::default());
         if report.measured_days < DAYS_MIN {
             return Waste::default();
         }
+        days.retain(|day| day.total() > 0.0);
+        let year = &days[days.len() - report.measured_days..];
+        let (kwh, cny) = report
+            .schedule
+            .map(|it| closed_use(year, &it))
+            .unwrap_or_default();
         let progress = report.progress;
         Waste {
+            closed_wh_per_year: (kwh * 1e3).round() as i64,
+            closed_cost_per_year: (cny * 1e9).round() as i128,
             examined_points: 1,
             identified_wh_per_year: (progress.identified_kwh_per_year * 1e3).round() as i64,
             identified_value_per_year: (progress.identified_cny_per_year * 1e9).round() as i128,
@@ -76,6 +90,8 @@ impl Waste {
 impl Sum for Waste {
     fn sum<I: Iterator<Item = Waste>>(parts: I) -> Waste {
         parts.fold(Waste::default(), |sum, part| Waste {
+            closed_wh_per_year: sum.closed_wh_per_year + part.closed_wh_per_year,
+            closed_cost_per_year: sum.closed_cost_per_year + part.closed_cost_per_year,
             examined_points: sum.examined_points + part.examined_points,
             identified_wh_per_year: sum.identified_wh_per_year + part.identified_wh_per_year,
             identified_value_per_year: sum.identified_value_per_year

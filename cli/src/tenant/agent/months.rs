@@ -164,15 +164,6 @@ pub(super) fn sums(ways: &[Way], own: &str) -> Vec<String> {
         let most = less(rule.cost() - foresight.cost(), None);
         sentences.push(tr!("With perfect foresight: {} than that baseline.", most));
     }
-    let followed = own.months.iter().filter(|month| month.followed_timer);
-    if let followed @ 1.. = followed.count() {
-        sentences.push(tr!(
-            "In {0} of {1} months, the optimizer followed the timer because it could not expect \
-             to beat it.",
-            followed,
-            own.months.len()
-        ));
-    }
     let saving = Saving::between(&nothing.months, &own.months);
     let bought = saving.bought_margin;
     sentences.push(tr!(
@@ -189,6 +180,9 @@ pub(super) fn sums(ways: &[Way], own: &str) -> Vec<String> {
             less(own.cost() - reserve.cost(), None),
             served,
             own.served().unwrap_or_default()
+        ));
+        sentences.push(tr!(
+            "Backup needs an inverter and switchgear that can run as an island."
         ));
     }
     if saving.money_margin.is_some() {

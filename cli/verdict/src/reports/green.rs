@@ -1,7 +1,7 @@
 //! Green energy allocated by consumption, and the compliance indicators that follow from it.
 
 mod document;
-mod indicator;
+pub mod indicator;
 
 use serde::{Serialize, Serializer};
 use tr::tr;

@@ -173,3 +173,48 @@ fn regular_waste_does_not_hide_occasional_waste() {
     near(potential(20.0, 0.0) - occasional, 20.0 * 8.0 * 365.0, 0.05);
     near(potential(0.0, 20.0), occasional, 1e-9);
 }
+
+#[test]
+fn waste_that_continues_stays_a_finding_until_it_is_acknowledged() {
+    // From day 140, 60 kW stays on in the 113 closed hours of each week, at 0.50 CNY/kWh.
+    let day = |number: i32| {
+        let is_open = |hour| Date(number).weekday() < 5 && (8..19).contains(&hour);
+        let closed = if number < 140 { 140.0 } else { 200.0 };
+        let kwh = (0..24).map(|hour| if is_open(hour) { 400.0 } else { closed });
+        Day {
+            prices: vec![0.5; 24],
+            ..Day::new(Date(number), kwh.collect())
+        }
+    };
+    for weeks in [30, 60] {
+        let site = Site {
+            days: (0..140 + 7 * weeks).map(day).collect(),
+            ..Site::default()
+        };
+        let report = EfficiencyReport::new(site.clone(), &Inputs::default());
+        let share = report.progress.identified_kwh_per_year / (60.0 * 113.0 * 365.0 / 7.0);
+        assert!(
+            report.alerts[0].active && (share - 1.0).abs() < 0.01,
+            "{share}"
+        );
+        let mut page = Vec::new();
+        report.document().write_html(&mut page).unwrap();
+        assert!(
+            weeks > 30
+                || String::from_utf8(page)
+                    .unwrap()
+                    .contains("cost 101,700 CNY")
+        );
+
+        let measures = vec![format!("acknowledged={}", Date(200)).parse().unwrap()];
+        let report = EfficiencyReport::new(
+            site,
+            &Inputs {
+                measures,
+                ..Inputs::default()
+            },
+        );
+        assert!(!report.alerts[0].active && report.measures.is_empty());
+        assert_eq!(report.progress.identified_kwh_per_year, 0.0);
+    }
+}

@@ -124,6 +124,10 @@ pub fn label(option: &str) -> Option<String> {
         "encoding" => tr!("Text encoding"),
         "periods" => tr!("Periods per day"),
         "only" => tr!("Row filter (heading=value)"),
+        "main" => tr!("Main meter"),
+        "tenant" => tr!("Tenant"),
+        "landlord" => tr!("Landlord"),
+        "year" => tr!("Year"),
         "skip" => tr!("Do not import"),
         _ => return None,
     };

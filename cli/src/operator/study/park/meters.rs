@@ -1,75 +1,140 @@
-//! Combines the meters of one point into its load, generation and battery flows.
+//! Turns the series of one point into its curves.
+
+use std::ops::Range;
 
 use tr::tr;
-use wattle_files::{Readings, Series};
-use wattle_formats::registration::MeterKind::{
-    self, Charge, Discharge, Export, Generation, Import, Load,
-};
+use wattle_files::{FileError, Readings, Series};
+use wattle_formats::registration::MeterKind::{self, Discharge, Export, Generation, Import, Load};
+use wattle_formats::registration::Ratio;
 use wattle_market::interval::DeliveryInterval;
-use wattle_words::shown;
 
-use super::{LANDLORD, Park, Point};
-use crate::client::failure::Failure;
-use crate::client::meter_file;
+use super::input::question;
 use crate::operator::study::notes::{MeterName, Note, NoteKind};
+use crate::operator::study::point::{Curve, Point, Shape, narrow};
 
-/// Adds the point's notes to the park's, and marks the intervals in which any meter was read.
-pub(super) fn point(
-    meters: &[&Series],
-    park: &mut Park,
-    may_spread: bool,
-    is_read: &mut [bool],
-) -> Result<Point, Failure> {
-    let has = |kind| meters.iter().any(|series| kind_of(series) == kind);
-    // A load meter beside an export meter alone counts what the point imports.
-    let is_connection = match has(Load) {
-        true => has(Export) && !has(Generation),
-        false => has(Import) || has(Export),
-    };
-    let mut point = Point::empty(LANDLORD, meters[0].point().1, park.len());
-    let hides_solar = is_connection && has(Export) && !has(Generation);
-    point
-        .has_load
-        .fill((has(Load) || has(Import)) && !hides_solar);
-    point.has_generation.fill(has(Generation));
+/// Builds points, and collects what is known about their gaps.
+pub(super) struct Builder {
+    pub(super) period: Range<DeliveryInterval>,
+    pub(super) may_spread: bool,
+    /// How totals of consumption and of generation are divided.
+    pub(super) load_shape: Shape,
+    pub(super) solar_shape: Shape,
+    pub(super) notes: Vec<Note>,
+    /// Whether any meter was read in each interval.
+    pub(super) is_read: Vec<bool>,
+}
 
-    for series in meters {
-        let kind = kind_of(series);
-        let is_skipped = match kind {
-            Import => has(Load),
-            Export => !is_connection,
-            _ => false,
+/// Whether a series has a value at least hourly.
+pub(super) fn is_curve(series: &Series) -> bool {
+    series.values.usual_step() <= DeliveryInterval::PER_HOUR
+}
+
+impl Builder {
+    pub(super) fn point(&mut self, meters: &[&Series]) -> Result<Point, FileError> {
+        let has = |kind| meters.iter().any(|series| kind_of(series) == kind);
+        // A load meter beside an export meter alone counts what the point imports.
+        let is_connection = match has(Load) {
+            true => has(Export) && !has(Generation),
+            false => has(Import) || has(Export),
         };
-        if is_skipped {
-            park.notes.push(note(series, NoteKind::Skipped));
-            continue;
-        }
-        if kind == Export && hides_solar {
-            park.notes.push(note(series, NoteKind::ExportIsSolar));
-        } else if kind == Import && has(Generation) && !has(Export) {
-            park.notes.push(note(series, NoteKind::NoExportMeter));
-        }
-        let (energies, is_measured) = energies(series, park, may_spread, is_read)?;
-        for (index, reading) in point.readings.iter_mut().enumerate() {
-            let energy = energies[index];
-            match kind {
-                Load | Import => reading.load += energy,
-                Export => reading.load -= energy,
-                Generation => reading.generation += energy,
-                Charge => reading.charge += energy,
-                Discharge => reading.discharge += energy,
+        let mut point = Point {
+            building: meters[0].point().1.to_owned(),
+            is_connection,
+            ..Point::default()
+        };
+        for series in meters {
+            let kind = kind_of(series);
+            if kind == Import && has(Load) || kind == Export && !is_connection {
+                self.notes.push(note(series, NoteKind::Skipped));
+                continue;
             }
-            point.has_load[index] &= is_measured[index] || !(is_connection || kind == Load);
-            point.has_generation[index] &= is_measured[index] || kind != Generation;
+            if kind == Export && !has(Generation) {
+                self.notes.push(note(series, NoteKind::ExportIsSolar));
+            } else if kind == Import && has(Generation) && !has(Export) {
+                self.notes.push(note(series, NoteKind::NoExportMeter));
+            }
+            let curve = match is_curve(series) {
+                true => self.intervals(series)?,
+                false => self.totals(series),
+            };
+            point.meters.push((kind, curve));
         }
+        Ok(point)
     }
-    // Until here, a connection's load is its net import. The net energy stays as it was metered.
-    for reading in point.readings.iter_mut().filter(|_| is_connection) {
-        let load = reading.load + reading.given() - reading.charge;
-        reading.load = load.max(0);
-        reading.generation -= load.min(0);
+
+    fn intervals(&mut self, series: &Series) -> Result<Curve, FileError> {
+        let energies = series.energies()?;
+        let step = match series.values.usual_step() {
+            1 if self.may_spread => spread_step(&energies),
+            step => step,
+        };
+        if step > 1 {
+            let minutes = step * DeliveryInterval::LENGTH_MINUTES;
+            if !self.may_spread {
+                let what = tr!(
+                    "{0} has a reading every {1} minutes",
+                    series.shown_title(),
+                    minutes
+                );
+                return Err(question(what, &["spread".to_owned()]));
+            }
+            self.notes.push(note(series, NoteKind::Spread { minutes }));
+        }
+        let readings = energies.iter().filter(|(at, _)| self.period.contains(at));
+        let readings: Vec<_> = readings.map(|(at, energy)| (at, energy.0)).collect();
+        let mut is_measured = vec![false; self.is_read.len()];
+        for (at, _) in &readings {
+            let index = self.index(*at);
+            (is_measured[index], self.is_read[index]) = (step <= DeliveryInterval::PER_HOUR, true);
+        }
+        match (self.is_read.len() - readings.len(), kind_of(series)) {
+            (0, _) => {}
+            (intervals, Generation | Discharge | Export) => self
+                .notes
+                .push(note(series, NoteKind::Missing { intervals })),
+            (intervals, _) => self
+                .notes
+                .push(note(series, NoteKind::Estimated { intervals })),
+        }
+        let filled = wattle_files::with_estimates(kind_of(series), &readings, self.period.clone());
+        Ok(Curve::Intervals(
+            filled.iter().map(|it| narrow(it.0)).collect(),
+            is_measured.into(),
+        ))
     }
-    Ok(point)
+
+    /// A span that reaches beyond the period counts pro rata.
+    fn totals(&mut self, series: &Series) -> Curve {
+        let (registers, ratio) = (
+            series.values.readings(),
+            series.multiplier.unwrap_or(Ratio::ONE),
+        );
+        let (mut spans, mut intervals) = (Vec::new(), self.is_read.len());
+        for ((from, before), (until, after)) in registers.iter().zip(registers.iter().skip(1)) {
+            let span = self.index(from.next())..self.index(until.next());
+            if before < after && !span.is_empty() {
+                let energy = i128::from(after.0 - before.0)
+                    * i128::from(ratio.numerator)
+                    * span.len() as i128;
+                let energy =
+                    energy / (i128::from(ratio.denominator) * i128::from(until.0 - from.0));
+                self.is_read[span.clone()].fill(true);
+                intervals -= span.len();
+                spans.push((span, energy.min(1 << 46) as i64));
+            }
+        }
+        self.notes
+            .extend((intervals > 0).then(|| note(series, NoteKind::Missing { intervals })));
+        let shape = match kind_of(series) {
+            Generation | Export => &self.solar_shape,
+            _ => &self.load_shape,
+        };
+        Curve::Totals(spans.into(), shape.clone())
+    }
+
+    fn index(&self, at: DeliveryInterval) -> usize {
+        (at.clamp(self.period.start, self.period.end).0 - self.period.start.0) as usize
+    }
 }
 
 fn kind_of(series: &Series) -> MeterKind {
@@ -84,63 +149,6 @@ fn note(series: &Series, kind: NoteKind) -> Note {
         measures: kind_of(series),
     });
     Note { meter, kind }
-}
-
-/// A meter's energy in each interval, and whether that was measured at least hourly.
-fn energies(
-    series: &Series,
-    park: &mut Park,
-    may_spread: bool,
-    is_read: &mut [bool],
-) -> Result<(Vec<i64>, Vec<bool>), Failure> {
-    let energies = series.energies().map_err(meter_file::failure)?;
-    let step = match series.values.usual_step() {
-        1 if may_spread => spread_step(&energies),
-        step => step,
-    };
-    let is_hourly = step <= DeliveryInterval::PER_HOUR;
-    let is_credit = matches!(kind_of(series), Generation | Discharge | Export);
-    if step > 1 {
-        let minutes = step * DeliveryInterval::LENGTH_MINUTES;
-        let what = tr!(
-            "{0} has a reading every {1} minutes",
-            series.title(),
-            minutes
-        );
-        // Spread evenly, its energy would be traded at night.
-        if is_credit && !is_hourly {
-            let skip = shown::argument(format!("skip={}", series.title()));
-            let next = tr!(
-                "provide hourly readings, or leave it out with --as {}",
-                skip
-            );
-            return Err(Failure::usage(what, next));
-        }
-        if !may_spread {
-            let next = tr!("use --as spread to divide the energy evenly among intervals");
-            return Err(Failure::usage(what, next));
-        }
-        park.notes.push(note(series, NoteKind::Spread { minutes }));
-    }
-
-    let readings = energies.iter().filter(|(at, _)| park.period.contains(at));
-    let readings: Vec<_> = readings.map(|(at, energy)| (at, energy.0)).collect();
-    let mut is_measured = vec![false; park.len()];
-    for (at, _) in &readings {
-        let index = (at.0 - park.period.start.0) as usize;
-        (is_measured[index], is_read[index]) = (is_hourly, true);
-    }
-    match (park.len() - readings.len(), is_credit) {
-        (0, _) => {}
-        (intervals, true) => park
-            .notes
-            .push(note(series, NoteKind::Missing { intervals })),
-        (intervals, false) => park
-            .notes
-            .push(note(series, NoteKind::Estimated { intervals })),
-    }
-    let filled = wattle_files::with_estimates(kind_of(series), &readings, park.period.clone());
-    Ok((filled.into_iter().map(|it| it.0).collect(), is_measured))
 }
 
 /// The intervals over which the reader has divided each value: a day, an hour, half an hour or one.

@@ -4,12 +4,12 @@ use tr::tr;
 use wattle_words::document::Document;
 use wattle_words::shown;
 
-use super::figures::{kilo, money, price};
+use super::figures::{kilo, money, price, rate};
+use crate::operator::study::finance::Terms;
+use crate::operator::study::notes::NoteKind;
+use crate::operator::study::park::year::DAYS_MIN;
 use crate::operator::study::results::Study;
 use crate::operator::study::waste::Waste;
-
-/// A shorter period misses a part of the seasons.
-const YEAR_DAYS_MIN: u64 = 350;
 
 pub(super) fn baselines() -> String {
     tr!(
@@ -19,7 +19,14 @@ pub(super) fn baselines() -> String {
 }
 
 pub(super) fn short_period(study: &Study) -> Option<String> {
-    (study.days < YEAR_DAYS_MIN).then(|| {
+    if (DAYS_MIN as u64..365).contains(&study.days) {
+        return Some(tr!(
+            "Annual figures repeat the load of these {} days under the whole year's sun and \
+             tariff. Heating and cooling in other seasons are unknown.",
+            study.days
+        ));
+    }
+    (study.days < DAYS_MIN as u64).then(|| {
         tr!(
             "Annual figures are scaled up from {} day, and other seasons may differ widely."
                 | "Annual figures are scaled up from {} days, and other seasons may differ widely."
@@ -36,15 +43,27 @@ pub(super) fn waste(waste: Waste) -> String {
         );
     }
     let (identified, goal) = (waste.identified_wh_per_year, waste.goal_wh_per_year);
-    if identified == 0 && waste.identified_value_per_year == 0 {
-        return tr!(
-            "No waste stands out from ordinary variation, against a goal of 10% ({} kWh a year). \
-             The opening hours were inferred; stating them in an efficiency report can reveal \
-             more.",
+    let closed = tr!(
+        "Closed hours, as inferred from the load, take {0} kWh and cost {1} a year.",
+        kilo(waste.closed_wh_per_year),
+        money(waste.closed_cost_per_year)
+    );
+    let needed = match share_to_cut(waste) {
+        Some(share) => tr!(
+            "Cutting {0} of that would meet the 10% goal ({1} kWh a year), but readings cannot \
+             show how much is avoidable.",
+            share,
             kilo(goal)
-        );
+        ),
+        None => tr!(
+            "That alone cannot meet the 10% goal ({} kWh a year).",
+            kilo(goal)
+        ),
+    };
+    if identified == 0 && waste.identified_value_per_year == 0 {
+        return format!("{closed} {needed}");
     }
-    tr!(
+    let identified = tr!(
         "Identified waste is {0} kWh a year, worth {1}. That is {2}% of consumption, against a \
          goal of 10% ({3} kWh). It is a potential: nothing is saved until a measure is taken and \
          verified.",
@@ -52,7 +71,64 @@ pub(super) fn waste(waste: Waste) -> String {
         money(waste.identified_value_per_year),
         shown::decimal(10 * i128::from(identified), goal.max(1).into(), 1),
         kilo(goal)
+    );
+    format!("{closed} {needed} {identified}")
+}
+
+/// The share of the closed hours' consumption that equals the goal, if they have that much.
+pub(super) fn share_to_cut(waste: Waste) -> Option<String> {
+    let share = shown::share(
+        waste.goal_wh_per_year.into(),
+        waste.closed_wh_per_year.into(),
+    )?;
+    (share <= 10_000).then(|| format!("{}%", shown::decimal(share, 100, 0)))
+}
+
+pub(super) fn of_terms(terms: Terms) -> String {
+    tr!(
+        "The life is {0} years. Per year, the discount rate is {1}, upkeep {2} of the cost, and \
+         aging {3} of the gain.",
+        terms.life_years,
+        rate(terms.discount_bp),
+        rate(terms.upkeep_bp),
+        rate(terms.aging_bp)
     )
+}
+
+/// What limits the first page's figures, and every value that they assume.
+pub(super) fn add_basis(document: &mut Document, study: &Study) {
+    document.heading(tr!("Assumptions"));
+    let shaped = study
+        .notes
+        .iter()
+        .filter(|it| matches!(it.kind, NoteKind::Shaped { .. }));
+    for warning in shaped
+        .map(|it| it.text())
+        .chain(short_period(study))
+        .chain(study.locality.warning())
+    {
+        document.text(warning);
+    }
+    let [prices, demand, _] = of_park(study);
+    let local = tr!(
+        "New solar yields {0} kWh per kW a year, and grid power emits {1} kg of CO₂ per kWh. \
+         Prices stay constant and include VAT. Income tax, loans and subsidies are left out.",
+        shown::grouped(study.locality.yield_kwh_per_kw.into()),
+        f64::from(study.locality.carbon_mg_per_kwh) / 1e6
+    );
+    let investment = study.investment.as_ref().map(|it| &it.investment);
+    let efficiency = investment.and_then(|it| it.battery).map(|it| {
+        tr!(
+            "The battery's round-trip efficiency is {}.",
+            rate(it.efficiency_bp.into())
+        )
+    });
+    let sentences = investment
+        .map(|it| of_terms(it.terms))
+        .into_iter()
+        .chain(efficiency)
+        .chain([local, prices, demand]);
+    document.notes([Vec::from_iter(sentences).join(" ")]);
 }
 
 /// What every party may read.
@@ -83,10 +159,22 @@ pub(super) fn of_park(study: &Study) -> [String; 3] {
 
 /// What concerns only the landlord, or the investment.
 pub(super) fn of_landlord(study: &Study) -> Vec<String> {
-    let mut sentences = vec![tr!(
-        "The park has one utility connection, whose bill is calculated from the sum of all meters."
-    )];
-    let Some(investment) = study.investment.as_ref().map(|it| &it.investment) else {
+    let mut sentences = vec![if study.has_main_meter {
+        tr!(
+            "The utility bill is calculated from the main meter. What it has beyond the other \
+             meters is the landlord's common load."
+        )
+    } else {
+        tr!(
+            "The park has one utility connection, whose bill is calculated from the sum of \
+             all meters."
+        )
+    }];
+    let Some((investment, months)) = study
+        .investment
+        .as_ref()
+        .map(|it| (&it.investment, it.months.len()))
+    else {
         return sentences;
     };
     if let Some(plant) = investment.solar {
@@ -94,7 +182,7 @@ pub(super) fn of_landlord(study: &Study) -> Vec<String> {
             "The new plant yields {0} kWh per kW a year, with Shanghai's seasons. It follows the \
              park's own plants in {1} months, and modeled weather in {2}.",
             shown::grouped(plant.yield_kwh_per_kw.into()),
-            study.utility.len() - plant.modeled_months,
+            months - plant.modeled_months,
             plant.modeled_months
         ));
     }
@@ -106,13 +194,6 @@ pub(super) fn of_landlord(study: &Study) -> Vec<String> {
             shown::decimal(battery.efficiency_bp.into(), 100, 0)
         ));
     }
-    let factor = wattle_defaults::park::carbon_factor();
-    sentences.push(tr!(
-        "The investment is compared with Wattle alone, without interest, maintenance, aging or \
-         subsidies. Avoided CO₂ counts only lower grid imports, at {0} kg/kWh ({1}).",
-        shown::decimal(factor.milligrams_per_kwh.into(), 1_000_000, 2),
-        factor.source
-    ));
     sentences
 }
 

@@ -7,6 +7,7 @@ use wattle_reports::daily::Measure;
 use wattle_words::document::Block;
 
 use crate::operator::study::accounts::Energy;
+use crate::operator::study::appraisal::{Appraisal, Supply};
 use crate::operator::study::results::{Party, Study};
 
 /// The most labels that fit below half a page.
@@ -62,5 +63,49 @@ fn chart(title: String, (unit, divisor): (Unit, i64), parts: Vec<(Slot, Energy)>
         .with(bars("grid", Measure::Grid.label(), |it| it.from_grid))
         .with(bars("shared", tr!("Sold in the park"), |it| it.sold_park).below())
         .with(bars("sold", tr!("Sold to the grid"), |it| it.sold_grid).below());
+    html! { div { h2 { (title) } (plot.draw()) } }
+}
+
+/// The park's supply with the investment, beside today's grid import.
+pub(super) fn with_investment(appraisal: &Appraisal) -> Block {
+    let hours = (0..24).map(|hour: usize| slot(format!("{hour:02}:00"), hour.is_multiple_of(6)));
+    let every = appraisal.months.len().div_ceil(MONTH_TICKS_MAX);
+    let months = appraisal.utility.iter().enumerate();
+    let months = months.map(|(index, it)| slot(it.month.to_string(), index.is_multiple_of(every)));
+    let day = supply(
+        tr!("Typical day (mean of all days)"),
+        Unit::Power,
+        hours.collect(),
+        &appraisal.hours,
+    );
+    let year = supply(
+        tr!("Months"),
+        Unit::Energy,
+        months.collect(),
+        &appraisal.months,
+    );
+    Block::Html(html! { div.charts { (day) (year) } })
+}
+
+fn supply(title: String, unit: Unit, slots: Vec<Slot>, parts: &[Supply]) -> Markup {
+    let bars = |color, name, of: fn(&Supply) -> i64| {
+        let is_visible = parts.iter().any(|it| of(it) > it.import_before / 500);
+        Series::bars(
+            color,
+            name,
+            parts.iter().map(|it| is_visible.then(|| of(it))),
+        )
+    };
+    let plot = Plot::new(title.clone(), unit, slots)
+        .with(bars("grid", Measure::Grid.label(), |it| it.import))
+        .with(bars("sun", tr!("New solar"), |it| it.solar))
+        .with(bars("park", tr!("Battery discharge"), |it| it.discharge))
+        .with(bars("shared", tr!("Battery charge"), |it| it.charge).below())
+        .with(bars("sold", tr!("Sold to the grid"), |it| it.export).below())
+        .with(Series::dashed(
+            "before",
+            tr!("Grid import today"),
+            parts.iter().map(|it| Some(it.import_before)),
+        ));
     html! { div { h2 { (title) } (plot.draw()) } }
 }

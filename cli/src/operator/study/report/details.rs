@@ -18,14 +18,25 @@ pub(super) fn details(study: &Study) -> Document {
     )]);
     document.heading(tr!("Each party, in CNY and kWh"));
     document.table(parties(study));
-    document.heading(tr!("Other wheeling charges, in CNY"));
-    document.table(wheeling(study));
-    document.notes(study.investment.as_ref().map(|_| {
-        tr!(
-            "The last two columns compare Wattle and the investment with resale, per year and \
-             after the owner has paid its annual cost."
-        )
-    }));
+    if study.waste.examined_points > 0 {
+        document.heading(tr!("Closed hours per year, in CNY and kWh"));
+        document.table(closed_hours(study));
+    }
+    if study.has_trades
+        || study
+            .investment
+            .as_ref()
+            .is_some_and(|it| it.returns.is_some())
+    {
+        document.heading(tr!("Other wheeling charges, in CNY"));
+        document.table(wheeling(study));
+        document.notes(study.investment.as_ref().map(|_| {
+            tr!(
+                "The last two columns compare Wattle and the investment with resale, per year and \
+                 after the cost divided by the life, without interest or upkeep."
+            )
+        }));
+    }
     document.heading(tr!("Assumptions"));
     document.notes(assumptions::of_park(study));
     document.notes(assumptions::of_landlord(study));
@@ -34,22 +45,21 @@ pub(super) fn details(study: &Study) -> Document {
 }
 
 fn parties(study: &Study) -> Table {
-    let has_investment = study.investment.is_some();
-    let headings = [Measure::Used.label(), tr!("Identified waste per year")]
+    let has_investment = study
+        .investment
+        .as_ref()
+        .is_some_and(|it| it.returns.is_some());
+    let headings = [Measure::Used.label()]
         .into_iter()
-        .chain(cost_headings())
+        .chain(cost_headings(study))
         .chain(has_investment.then(|| tr!("Annual gain from the investment")));
     let mut table = Table::of(header(tr!("Party"), headings));
     let cells = |parties: &[Party]| {
         let sum = |of: fn(&Party) -> i128| parties.iter().map(of).sum::<i128>();
-        let waste = match sum(|it| it.waste.examined_points as i128) {
-            0 => "–".to_owned(),
-            _ => kilo(sum(|it| it.waste.identified_wh_per_year.into())),
-        };
         let invested = sum(|it| it.investment_gain.unwrap_or_default());
-        [kilo(sum(|it| it.energy.used.into())), waste]
+        [kilo(sum(|it| it.energy.used.into()))]
             .into_iter()
-            .chain(cost_cells(parties.iter().map(|it| it.costs).sum()))
+            .chain(cost_cells(study, parties.iter().map(|it| it.costs).sum()))
             .chain(has_investment.then(|| signed(invested)))
     };
     for tenant in study.tenants().chunks(1) {
@@ -80,6 +90,38 @@ fn wheeling(study: &Study) -> Table {
         let outcomes = outcomes.into_iter().chain(case.with_investment);
         let cells = |it: Outcome| [signed(it.landlord_gain), it.losers.to_string()];
         table.labeled(label, outcomes.flat_map(cells));
+    }
+    table
+}
+
+fn closed_hours(study: &Study) -> Table {
+    let has_waste = study.waste.identified_wh_per_year > 0;
+    let headings = [
+        Measure::Used.label(),
+        tr!("Cost"),
+        tr!("Share to cut for the 10% goal"),
+    ];
+    let headings = headings
+        .into_iter()
+        .chain(has_waste.then(|| tr!("Identified waste per year")));
+    let mut table = Table::of(header(tr!("Party"), headings));
+    for Party { name, waste, .. } in study
+        .parties
+        .iter()
+        .filter(|it| it.waste.examined_points > 0)
+    {
+        let share = assumptions::share_to_cut(*waste).unwrap_or_else(|| "–".to_owned());
+        let cells = [
+            kilo(waste.closed_wh_per_year),
+            figures::yuan(waste.closed_cost_per_year),
+            share,
+        ];
+        table.labeled(
+            name.clone(),
+            cells
+                .into_iter()
+                .chain(has_waste.then(|| kilo(waste.identified_wh_per_year))),
+        );
     }
     table
 }

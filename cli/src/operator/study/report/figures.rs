@@ -40,7 +40,7 @@ pub(super) fn price(price: Price) -> String {
 pub(super) fn payback(months: Option<i128>) -> String {
     match months {
         Some(months) => tr!("{} years", shown::decimal(months, 12, 1)),
-        None => tr!("Never"),
+        None => tr!("Not within its life"),
     }
 }
 
@@ -73,21 +73,27 @@ pub(super) fn equipment(investment: &Investment) -> String {
 }
 
 /// The headings of [`cost_cells`].
-pub(super) fn cost_headings() -> [String; 3] {
-    [
-        tr!("Cost with Wattle"),
-        tr!("Gain against resale"),
-        tr!("Gain against separate accounts"),
-    ]
+pub(super) fn cost_headings(study: &Study) -> Vec<String> {
+    relevant(
+        study,
+        [
+            tr!("Cost with Wattle"),
+            tr!("Gain against resale"),
+            tr!("Gain against separate accounts"),
+        ],
+    )
 }
 
-pub(super) fn cost_cells(costs: Costs) -> [String; 3] {
+pub(super) fn cost_cells(study: &Study, costs: Costs) -> Vec<String> {
     let gain = Gain::of(costs);
-    [
-        yuan(costs.wattle),
-        signed(gain.against_resale),
-        signed(gain.against_separate_accounts),
-    ]
+    relevant(
+        study,
+        [
+            yuan(costs.wattle),
+            signed(gain.against_resale),
+            signed(gain.against_separate_accounts),
+        ],
+    )
 }
 
 /// The header of a table with a label and these columns of numbers.
@@ -97,4 +103,22 @@ pub(super) fn header(
 ) -> impl Iterator<Item = String> {
     let numbers = numbers.into_iter().map(|heading| format!(">{heading}"));
     [label].into_iter().chain(numbers)
+}
+
+/// Drops the gain against resale where nobody trades.
+pub(super) fn relevant(study: &Study, cells: [String; 3]) -> Vec<String> {
+    let [cost, resale, separate] = cells;
+    [
+        Some(cost),
+        study.has_trades.then_some(resale),
+        Some(separate),
+    ]
+    .into_iter()
+    .flatten()
+    .collect()
+}
+
+/// Basis points without trailing zeros.
+pub(super) fn rate(basis_points: u32) -> String {
+    format!("{}%", f64::from(basis_points) / 100.0)
 }

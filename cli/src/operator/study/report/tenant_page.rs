@@ -19,7 +19,9 @@ pub(in crate::operator::study) fn tenant(study: &Study, index: usize) -> Documen
         party.gain.against_resale,
         party.gain.against_separate_accounts,
     ];
-    let labeled = cost_headings().into_iter().zip(gains.map(money));
+    let labeled = cost_headings(study)
+        .into_iter()
+        .zip(figures::relevant(study, gains.map(money)));
     document.push(Block::Figures(labeled.collect()));
     document.notes([
         assumptions::baselines(),
@@ -30,7 +32,7 @@ pub(in crate::operator::study) fn tenant(study: &Study, index: usize) -> Documen
     ]);
     document.push(charts::charts(study, std::slice::from_ref(party)));
     document.heading(tr!("Your months, in CNY and kWh"));
-    document.table(months(party));
+    document.table(months(study, party));
     add_investment(&mut document, study, index);
     document.heading(tr!("Waste and the 10% goal"));
     document.text(assumptions::waste(party.waste));
@@ -40,17 +42,23 @@ pub(in crate::operator::study) fn tenant(study: &Study, index: usize) -> Documen
     document
 }
 
-fn months(party: &Party) -> Table {
+fn months(study: &Study, party: &Party) -> Table {
     let energies = [
         Measure::Used.label(),
         Measure::Park.label(),
         tr!("Sold in the park"),
     ];
-    let headings = energies.into_iter().chain(cost_headings());
+    let headings = energies
+        .into_iter()
+        .take(if study.has_trades { 3 } else { 1 })
+        .chain(cost_headings(study));
     let mut table = Table::of(header(tr!("Month"), headings));
     let cells = |energy: Energy, costs: Costs| {
         let energies = [energy.used, energy.from_park, energy.sold_park].map(kilo);
-        energies.into_iter().chain(cost_cells(costs))
+        energies
+            .into_iter()
+            .take(if study.has_trades { 3 } else { 1 })
+            .chain(cost_cells(study, costs))
     };
     for month in &party.months {
         table.labeled(month.month.to_string(), cells(month.energy, month.costs));
@@ -69,15 +77,21 @@ fn add_investment(document: &mut Document, study: &Study, index: usize) {
     else {
         return;
     };
-    let investment = &appraisal.investment;
+    let Some(returns) = appraisal.returns else {
+        return;
+    };
+    let (investment, own) = (&appraisal.investment, returns.owner_with_trading);
     document.heading(tr!("Investment"));
     document.text(match (investment.owner == index, gain >= 0) {
         (true, _) => tr!(
-            "If you install {0} for {1}, you gain a further {2} a year. Payback: {3}.",
+            "If you install {0} for {1}, you gain {2} in the first year after upkeep. Payback: \
+             {3}. Net present value: {4}. {5}",
             figures::equipment(investment),
             money(investment.cost.0.into()),
-            money(gain),
-            figures::payback(appraisal.owner_payback_months)
+            money(own.first_year_gain),
+            figures::payback(own.payback_months),
+            money(own.net_present_value),
+            assumptions::of_terms(investment.terms)
         ),
         (false, true) => tr!(
             "If the investment under study is made elsewhere in the park, you gain a further {} a \

@@ -44,7 +44,7 @@ pub(super) enum Unit {
 
 /// An indicator's value and result.
 #[derive(Debug, Clone, Serialize)]
-pub(super) struct Figure {
+pub struct Figure {
     pub(super) name: &'static str,
     #[serde(flatten)]
     pub(super) rule: &'static Rule,
@@ -56,11 +56,15 @@ pub(super) struct Figure {
     pub(super) value: Option<i128>,
     pub(super) is_upper_bound: bool,
     /// `None` if the result cannot be determined.
-    pub(super) is_met: Option<bool>,
+    pub is_met: Option<bool>,
 }
 
 impl Figure {
-    pub(super) fn new(name: &'static str, year: u32, value: Option<i128>) -> Figure {
+    /// Judges a value by the threshold of a year.
+    ///
+    /// # Panics
+    /// If the file of indicators lacks this name.
+    pub fn new(name: &'static str, year: u32, value: Option<i128>) -> Figure {
         let rule = &RULES[name];
         let threshold = rule.thresholds.iter().rfind(|it| it.from_year <= year);
         let threshold = threshold.copied().unwrap_or_default();
@@ -111,18 +115,21 @@ impl Figure {
         }
     }
 
-    pub(super) fn title(&self) -> String {
+    /// The indicator's name.
+    pub fn title(&self) -> String {
         translated(&self.rule.title)
     }
 
-    pub(super) fn text(&self) -> String {
+    /// The value with its unit.
+    pub fn text(&self) -> String {
         match self.value.map(|value| self.amount(value)) {
             Some(value) if self.is_upper_bound => tr!("at most {}", value),
             value => value.unwrap_or_else(|| "–".to_owned()),
         }
     }
 
-    pub(super) fn requirement(&self) -> String {
+    /// The threshold, and any target.
+    pub fn requirement(&self) -> String {
         let limit = match (self.threshold.at_least, self.threshold.at_most) {
             (Some(least), _) => format!("≥ {}", self.amount(least)),
             (_, Some(most)) => format!("≤ {}", self.amount(most)),

@@ -1,4 +1,4 @@
-//! Battery savings from July to October, against the timer and the monthly optimum.
+//! Battery savings after four weeks of training, against the timer and the monthly optimum.
 
 use std::io::Write;
 use std::path::Path;
@@ -8,34 +8,37 @@ use wattle_agent::prelude::*;
 use wattle_defaults::park;
 
 use super::data::{self, OFFSET, Sheet};
-use super::{header, mean, verdict};
+use super::{header, mean};
 
 pub(super) fn demand(directory: &Path, sites: usize, out: &mut dyn Write) -> Result<()> {
     header(
         out,
-        "site | kWh/kW | timer, CNY | optimizer | optimum | of timer (target 99%) | of \
-         optimum | target",
+        "site | kWh/kW | solar, kW | days | timer, CNY | optimizer | optimum | of timer | of \
+         optimum",
     )?;
-    let mut row = |name: &str, [timer, agent, best]: [f64; 3], size: String, target: f64| {
-        let (of_timer, of_best) = (100.0 * agent / timer, 100.0 * agent / best);
-        let (first, second) = (
-            verdict(agent >= timer - 0.01 * timer.abs()),
-            verdict(of_best >= target),
-        );
-        writeln!(
-            out,
-            "| {name} | {size} | {timer:.0} | {agent:.0} | {best:.0} | {of_timer:.1}%, \
-             {first} | {of_best:.1}% | {target}%, {second} |"
-        )
-    };
-    let savings = |load: &Series, kw: u32| {
+    let plants = Sheet::all(&directory.join("pvod"))?;
+    let mut rows = Vec::new();
+    // Each site runs without solar, and with the next plant at four times the battery's power.
+    let mut add = |name: &str, load: &Series, kw: u32| -> Result<()> {
         let mut site = site(2 * kw, kw);
         site.demand_charge = park::tariff().demand.map(|price| Money(price.0 * 1_000));
-        savings(
-            &site,
-            (load, None, None),
-            [Strategy::Clock, Strategy::Agent, Strategy::Foresight],
-        )
+        let plant = plants.iter().cycle().nth(rows.len() / 2);
+        let sun = plant
+            .map(|it| in_year_of(load, &generation(it, 4 * kw)?))
+            .transpose()?;
+        for sun in [None].into_iter().chain(sun.as_ref().map(Some)) {
+            let strategies = [Strategy::Clock, Strategy::Agent, Strategy::Foresight];
+            let (solar, days) = (
+                sun.map_or(0, |_| 4 * kw),
+                (load.end().0 - load.first().0) / 96 - 28,
+            );
+            let saved = savings(&site, (load, sun, None), 0..12, strategies)?;
+            rows.push((
+                format!("{name} | {}/{kw} | {solar} | {days}", 2 * kw),
+                saved,
+            ));
+        }
+        Ok(())
     };
     let buildings = data::buildings(directory)?;
     let step = 4 * (buildings.len() / 4 / sites.max(1)).max(1);
@@ -44,27 +47,52 @@ pub(super) fn demand(directory: &Path, sites: usize, out: &mut dyn Write) -> Res
     } else {
         (3, step)
     };
-    let mut total = [0.0; 3];
     for building in buildings.iter().skip(first).step_by(step).take(sites) {
         // A two-hour battery with half of the mean load as its power.
         let kw =
             (mean(building.kwh.iter().copied().filter(|kwh| kwh.is_finite())) / 2.0).ceil() as u32;
-        let saved = savings(&series(&building.times, &building.kwh, 4, 250.0)?, kw)?;
-        total = [0, 1, 2].map(|at| total[at] + saved[at]);
-        row(&building.name, saved, format!("{}/{kw}", 2 * kw), 90.0)?;
-    }
-    if total[2] > 0.0 {
-        row("these buildings together", total, String::new(), 90.0)?;
+        add(
+            &building.name,
+            &series(&building.times, &building.kwh, 4, 250.0)?,
+            kw,
+        )?;
     }
     for sheet in Sheet::all(&directory.join("steel"))? {
-        row(
-            &sheet.name(),
-            savings(&load(&sheet)?, 200)?,
-            "400/200".to_owned(),
-            60.0,
+        add(&sheet.name(), &load(&sheet)?, 200)?;
+    }
+    let total = [0, 1, 2].map(|at| rows.iter().map(|(_, saved)| saved[at]).sum());
+    // The worst site against the timer comes first.
+    rows.sort_by(|(_, a), (_, b)| (a[1] / a[0]).total_cmp(&(b[1] / b[0])));
+    rows.push(("all together | | |".to_owned(), total));
+    for (site, [timer, agent, best]) in rows {
+        let (of_timer, of_best) = (100.0 * agent / timer, 100.0 * agent / best);
+        writeln!(
+            out,
+            "| {site} | {timer:.0} | {agent:.0} | {best:.0} | {of_timer:.1}% | {of_best:.1}% |"
         )?;
     }
     Ok(())
+}
+
+/// A plant's output, scaled to this peak power.
+fn generation(plant: &Sheet, peak_kw: u32) -> Result<Series> {
+    let kw = plant.numbers("pv_kw")?;
+    let scale = 250.0 * f64::from(peak_kw) / kw.iter().copied().fold(0.0, f64::max);
+    series(&plant.times()?, &kw, 1, scale)
+}
+
+/// Moves a plant's output to the dates of a load. A date that the plant lacks takes the output of
+/// a multiple of four weeks earlier.
+fn in_year_of(load: &Series, sun: &Series) -> Result<Series> {
+    const YEAR: i64 = 365 * 96;
+    let energy = |at: u64| {
+        let mut distances = (0..13).map(|back| at as i64 - sun.first().0 as i64 - back * 28 * 96);
+        distances.find_map(|it| sun.get(sun.first().plus(it.rem_euclid(YEAR) as u64)))
+    };
+    Ok(Series::new(
+        load.first(),
+        (load.first().0..load.end().0).map(energy).collect(),
+    )?)
 }
 
 /// The first industrial load with each plant scaled to 700 kW, without a demand charge.
@@ -82,13 +110,7 @@ pub(super) fn weather(directory: &Path, out: &mut dyn Write) -> Result<()> {
          | optimum",
     )?;
     for plant in Sheet::all(&directory.join("pvod"))? {
-        let (times, kw) = (plant.times()?, plant.numbers("pv_kw")?);
-        let sun = series(
-            &times,
-            &kw,
-            1,
-            250.0 * 700.0 / kw.iter().copied().fold(0.0, f64::max),
-        )?;
+        let (times, sun) = (plant.times()?, generation(&plant, 700)?);
         let weather = Weather::new(
             &times
                 .into_iter()
@@ -99,11 +121,13 @@ pub(super) fn weather(directory: &Path, out: &mut dyn Write) -> Result<()> {
         let [timer, agent, best] = savings(
             &site,
             (&load, Some(&sun), None),
+            6..10,
             [Strategy::Clock, Strategy::Agent, Strategy::Foresight],
         )?;
         let [informed] = savings(
             &site,
             (&load, Some(&sun), Some(&weather)),
+            6..10,
             [Strategy::Agent],
         )?;
         let (name, without, with) = (
@@ -141,6 +165,7 @@ fn error(sun: &Series, weather: Option<&Weather>) -> Result<f64> {
 fn savings<const N: usize>(
     site: &Site,
     (load, sun, weather): (&Series, Option<&Series>, Option<&Weather>),
+    months: std::ops::Range<u32>,
     strategies: [Strategy; N],
 ) -> Result<[f64; N]> {
     let (days, tariff) = (Days::new(OFFSET, Vec::new())?, &park::tariff().prices);
@@ -151,11 +176,11 @@ fn savings<const N: usize>(
         })
     })?;
     let trained = sun.unwrap_or(load).first().max(load.first()).plus(28 * 96);
-    let is_judged = |at: &DeliveryInterval| (6..10).contains(&(days.month(*at).0 % 12));
+    let is_judged = |at: &DeliveryInterval| months.contains(&(days.month(*at).0 % 12));
     let mut intervals = (trained.0..load.end().0).map(DeliveryInterval);
     let from = intervals
         .find(is_judged)
-        .context("the readings do not cover July to October")?;
+        .context("the readings do not cover the judged months")?;
     let until = intervals.find(|at| !is_judged(at)).unwrap_or(load.end());
     let mut test = Backtest::new(site, load, &prices, &days, from..until);
     (test.sun, test.weather) = (sun, weather);

@@ -1,0 +1,128 @@
+//! The value of an investment over its life, at constant prices and before taxes. The cost is paid
+//! at the start, and each year's gain and upkeep at that year's end.
+
+use serde::Serialize;
+
+use super::args::InvestmentArgs;
+
+/// Rates are annual, in basis points.
+#[derive(Debug, Clone, Copy, Serialize)]
+pub(super) struct Terms {
+    pub(super) life_years: u8,
+    pub(super) discount_bp: u32,
+    /// A share of the cost.
+    pub(super) upkeep_bp: u32,
+    /// The fall in the gain.
+    pub(super) aging_bp: u32,
+}
+
+/// What one party gets for the cost. Money is in nano-yuan.
+#[derive(Debug, Clone, Copy, Serialize)]
+pub(super) struct Return {
+    /// After upkeep.
+    pub(super) first_year_gain: i128,
+    /// Without interest. Null if it exceeds the life.
+    pub(super) payback_months: Option<i128>,
+    pub(super) net_present_value: i128,
+    /// The internal rate of return. Null if it is not between -50% and 1,000%.
+    pub(super) rate_of_return_bp: Option<i128>,
+}
+
+impl Terms {
+    /// The stated terms, or the defaults for equipment with this share of its cost in a battery.
+    pub(super) fn new(args: &InvestmentArgs, battery_share: f64) -> Terms {
+        let blend =
+            |solar: f64, battery: f64| (solar + (battery - solar) * battery_share).round() as u32;
+        Terms {
+            life_years: args
+                .life
+                .unwrap_or(if battery_share > 0.0 { 10 } else { 20 }),
+            discount_bp: args.discount_rate,
+            upkeep_bp: args.upkeep.unwrap_or(blend(100.0, 200.0)),
+            aging_bp: args.aging.unwrap_or(blend(50.0, 200.0)),
+        }
+    }
+
+    /// `gain` is that of the first year, before upkeep.
+    pub(super) fn evaluate(self, cost: i128, gain: i128) -> Return {
+        let (cost, upkeep) = (cost as f64, cost as f64 * fraction(self.upkeep_bp));
+        let flows = Vec::from_iter(self.aging().map(|left| gain as f64 * left - upkeep));
+        let value = |rate: f64| discounted(flows.iter().copied(), rate) - cost;
+        let mut owed = cost;
+        let payback = flows.iter().zip(0..).find_map(|(flow, year)| {
+            owed -= flow;
+            (owed <= 0.0 && *flow > 0.0)
+                .then(|| (12.0 * (f64::from(year + 1) + owed / flow)).ceil() as i128)
+        });
+        let lowest = [0.0, -0.5]
+            .into_iter()
+            .find(|it| value(*it) > 0.0 && value(10.0) < 0.0);
+        let halve = |[low, high]: [f64; 2], _| match low.midpoint(high) {
+            middle if value(middle) > 0.0 => [middle, high],
+            middle => [low, middle],
+        };
+        Return {
+            first_year_gain: flows[0] as i128,
+            payback_months: payback,
+            net_present_value: value(fraction(self.discount_bp)) as i128,
+            rate_of_return_bp: lowest
+                .map(|low| (1e4 * (0..40).fold([low, 10.0], halve)[0]).round() as i128),
+        }
+    }
+
+    /// The present value of an output that is one in the first year, and ages.
+    pub(super) fn lifetime_output(self) -> f64 {
+        discounted(self.aging(), fraction(self.discount_bp))
+    }
+
+    fn aging(self) -> impl Iterator<Item = f64> {
+        (0..self.life_years).map(move |year| (1.0 - fraction(self.aging_bp)).powi(year.into()))
+    }
+}
+
+fn discounted(flows: impl Iterator<Item = f64>, rate: f64) -> f64 {
+    flows
+        .zip(1..)
+        .map(|(flow, year)| flow / (1.0 + rate).powi(year))
+        .sum()
+}
+
+fn fraction(basis_points: u32) -> f64 {
+    f64::from(basis_points) / 1e4
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_level_gain_has_the_value_of_an_annuity() {
+        // The annuity factor for ten years is 7.36009 at 6%, and 5 at 15.10%.
+        let terms = Terms {
+            life_years: 10,
+            discount_bp: 600,
+            upkeep_bp: 200,
+            aging_bp: 0,
+        };
+        let result = terms.evaluate(100_000, 22_000);
+        assert_eq!(
+            (
+                result.net_present_value,
+                result.rate_of_return_bp,
+                result.payback_months
+            ),
+            (47_201, Some(1_510), Some(60))
+        );
+        let aged = Terms {
+            life_years: 2,
+            discount_bp: 0,
+            aging_bp: 5_000,
+            ..terms
+        }
+        .evaluate(100_000, 22_000);
+        assert_eq!(
+            (aged.net_present_value, aged.payback_months),
+            (20_000 + 9_000 - 100_000, None)
+        );
+    }
+}

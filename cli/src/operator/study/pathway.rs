@@ -1,0 +1,231 @@
+//! The way to zero carbon: today, three sizes of solar with and without the battery, and the green
+//! power that remains to be bought. It covers electricity, at the main meter and per year.
+
+use serde::Serialize;
+use wattle_market::interval::LocalQuarter;
+use wattle_market::units::{Money, Price};
+use wattle_verdict::reports::green::indicator::Figure;
+use wattle_words::shown::share;
+
+use super::accounts::Accounts;
+use super::args::StudyArgs;
+use super::finance::Terms;
+use super::investment::{self, Investment, SOLAR_PRICE};
+use super::locality::Locality;
+use super::park::Park;
+use super::point::Point;
+use super::prices::Prices;
+use super::utility::{self, Exchange};
+use super::{battery, solar};
+use crate::client::failure::Failure;
+
+#[derive(Debug, Serialize)]
+pub(super) struct Pathway {
+    /// Today first, and then by rising size.
+    pub(super) scenarios: Vec<Scenario>,
+    /// Their tonnes add up to today's emissions.
+    pub(super) steps: Vec<Step>,
+    pub(super) solar_cost_per_kw: i128,
+    pub(super) solar_terms: Terms,
+    pub(super) battery_cost: i128,
+    pub(super) battery_terms: Terms,
+    pub(super) green_premium: Price,
+}
+
+#[derive(Debug, Serialize)]
+pub(super) struct Scenario {
+    pub(super) new_solar_w: u32,
+    pub(super) has_battery: bool,
+    pub(super) bill: i128,
+    /// The grid's energy, which would have to be bought as green power.
+    pub(super) imported: i128,
+    pub(super) co2_kg: i128,
+    /// The share of the park's use that it generates itself.
+    pub(super) green_share_bp: Option<i128>,
+    pub(super) indicators: [Figure; 4],
+}
+
+#[derive(Debug, Serialize)]
+pub(super) struct Step {
+    #[serde(flatten)]
+    pub(super) kind: StepKind,
+    pub(super) removed_kg: i128,
+    /// Discounted over its life, and negative if the step pays. Null if it removes nothing.
+    pub(super) cost_per_tonne: Option<i128>,
+}
+
+#[derive(Debug, Clone, Copy, Serialize)]
+#[serde(tag = "kind", rename_all = "snake_case")]
+pub(super) enum StepKind {
+    Solar { total_w: u32 },
+    Battery,
+    GreenPower,
+}
+
+/// The year against which new equipment is judged.
+pub(super) struct Baseline<'a> {
+    pub(super) park: &'a Park,
+    pub(super) accounts: &'a Accounts,
+    pub(super) prices: &'a Prices,
+    pub(super) local: &'a Locality,
+}
+
+impl Pathway {
+    pub(super) fn new(
+        args: &StudyArgs,
+        proposed: Option<&Investment>,
+        base: &Baseline<'_>,
+    ) -> Result<Pathway, Failure> {
+        let (cost, plant) = (
+            proposed.map_or(0, |it| i128::from(it.cost.0)),
+            args.investment.solar.filter(|it| *it > 0),
+        );
+        let battery_cost = (cost as f64 * investment::battery_share(&args.investment)) as i128;
+        let usual = (1e3 * SOLAR_PRICE) as i128 * i128::from(Money::YUAN.0);
+        let mut pathway = Pathway {
+            scenarios: base.scenarios(plant.unwrap_or_else(|| base.usual_size()), proposed)?,
+            steps: Vec::new(),
+            solar_cost_per_kw: plant.map_or(usual, |watts| {
+                1_000 * (cost - battery_cost) / i128::from(watts)
+            }),
+            solar_terms: Terms::new(&args.investment, 0.0),
+            battery_cost,
+            battery_terms: Terms::new(&args.investment, 1.0),
+            green_premium: args.green_premium,
+        };
+        pathway.steps = pathway.steps();
+        Ok(pathway)
+    }
+
+    /// Solar grows to the largest size, and the battery comes after it.
+    fn steps(&self) -> Vec<Step> {
+        let last = &self.scenarios[self.scenarios.len() - 1];
+        let stages = Vec::from_iter(
+            self.scenarios
+                .iter()
+                .filter(|it| !it.has_battery || it.new_solar_w == last.new_solar_w),
+        );
+        let step = |kind, removed_kg: i128, annual_cost: i128| Step {
+            kind,
+            removed_kg,
+            cost_per_tonne: (removed_kg > 0).then(|| 1_000 * annual_cost / removed_kg),
+        };
+        let built = stages.iter().zip(&stages[1..]).map(|(before, after)| {
+            let added = i128::from(after.new_solar_w - before.new_solar_w);
+            let (kind, cost, terms) = match after.has_battery {
+                true => (StepKind::Battery, self.battery_cost, self.battery_terms),
+                false => (
+                    StepKind::Solar {
+                        total_w: after.new_solar_w,
+                    },
+                    added * self.solar_cost_per_kw / 1_000,
+                    self.solar_terms,
+                ),
+            };
+            let value = terms
+                .evaluate(cost, before.bill - after.bill)
+                .net_present_value;
+            step(
+                kind,
+                before.co2_kg - after.co2_kg,
+                (-value as f64 / terms.lifetime_output()) as i128,
+            )
+        });
+        let premium = last.imported * i128::from(self.green_premium.0);
+        built
+            .chain([step(StepKind::GreenPower, last.co2_kg, premium)])
+            .collect()
+    }
+}
+
+impl Baseline<'_> {
+    /// The plant that generates 30% of what the park imports, to two digits.
+    fn usual_size(&self) -> u32 {
+        let watts = self.park.per_year(self.accounts.imported()) * 3
+            / 10
+            / i128::from(self.local.yield_kwh_per_kw);
+        let watts = watts.clamp(2_000, 1_000_000_000) as u32;
+        watts - watts % 10_u32.pow(watts.ilog10() - 1).max(2_000)
+    }
+
+    fn scenarios(
+        &self,
+        middle_w: u32,
+        proposed: Option<&Investment>,
+    ) -> Result<Vec<Scenario>, Failure> {
+        let (park, prices) = (self.park, self.prices);
+        let plant = solar::new_plant(self.local.yield_kwh_per_kw, park, prices);
+        let battery = proposed
+            .and_then(|it| it.battery)
+            .filter(|_| park.has_curve);
+        let battery = battery.map(|it| (it, investment::served(&Point::default(), park)));
+        let mut all = Vec::new();
+        for watts in [0, middle_w / 2, middle_w, middle_w.saturating_mul(2)] {
+            let with_plant = |(it, energy): (&Exchange, i64)| Exchange {
+                import: it.import - energy,
+                solar: it.solar + energy,
+            };
+            let mut exchanges = Vec::from_iter(
+                self.accounts
+                    .exchanges
+                    .iter()
+                    .zip(plant.of(watts))
+                    .map(with_plant),
+            );
+            let generated = self.accounts.energy().generated + plant.of(watts).sum::<i64>();
+            all.push(self.scenario(watts, generated, &exchanges));
+            if let Some((battery, mut served)) = battery.clone().filter(|_| watts > 0) {
+                served
+                    .iter_mut()
+                    .zip(plant.of(watts))
+                    .for_each(|(it, energy)| it.generation += energy);
+                let flows = battery::run(battery, &served, prices.demand, park, prices)?.flows;
+                exchanges
+                    .iter_mut()
+                    .zip(flows)
+                    .for_each(|(it, flow)| it.import += flow);
+                all.push(Scenario {
+                    has_battery: true,
+                    ..self.scenario(watts, generated, &exchanges)
+                });
+            }
+        }
+        Ok(all)
+    }
+
+    fn scenario(&self, new_solar_w: u32, generated: i64, exchanges: &[Exchange]) -> Scenario {
+        let (park, months) = (
+            self.park,
+            utility::months(exchanges, self.park, self.prices),
+        );
+        let imported = park.per_year(months.iter().map(|it| it.imported).sum::<i64>());
+        let exported = park.per_year(
+            months
+                .iter()
+                .map(|it| it.exported)
+                .sum::<i64>()
+                .min(generated),
+        );
+        let (generated, year) = (
+            park.per_year(generated),
+            LocalQuarter::of(park.period.end, self.prices.offset()).year,
+        );
+        let used = generated - exported;
+        let green_share_bp = share(used, used + imported);
+        let indicators = [
+            ("physical_share", green_share_bp),
+            ("self_use_of_use", green_share_bp),
+            ("self_use_of_generation", share(used, generated)),
+            ("export_of_generation", share(exported, generated)),
+        ];
+        Scenario {
+            new_solar_w,
+            has_battery: false,
+            bill: park.per_year(months.iter().map(|it| it.bill).sum::<i128>()),
+            imported,
+            co2_kg: self.local.kilograms(imported),
+            green_share_bp,
+            indicators: indicators.map(|(name, value)| Figure::new(name, year as u32, value)),
+        }
+    }
+}

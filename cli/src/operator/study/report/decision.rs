@@ -1,0 +1,182 @@
+//! The first page of a study with an investment: whether it pays, and for whom.
+
+use tr::tr;
+use wattle_words::document::{Block, Document};
+use wattle_words::shown;
+use wattle_words::table::Table;
+
+use super::figures::{self, header, kilo, money, payback, rate, signed, yuan};
+use super::{assumptions, charts};
+use crate::operator::study::appraisal::{Appraisal, Returns};
+use crate::operator::study::finance::Return;
+use crate::operator::study::investment::Backup;
+use crate::operator::study::park::LANDLORD;
+use crate::operator::study::results::Study;
+
+pub(super) fn add(document: &mut Document, study: &Study, appraisal: &Appraisal) {
+    let investment = &appraisal.investment;
+    let owner = match investment.owner {
+        LANDLORD => tr!("the landlord"),
+        tenant => study.parties[tenant].name.clone(),
+    };
+    document.heading(tr!(
+        "Investment by {0}: {1} for {2}",
+        owner,
+        figures::equipment(investment),
+        money(investment.cost.0.into())
+    ));
+    match appraisal.returns {
+        Some(returns) => {
+            document.push(verdict(returns, &rate(investment.terms.discount_bp)));
+            document.table(table(returns));
+            document.notes([tr!(
+                "With resale, tenants pay the tariff, and the landlord keeps what the shared \
+                 connection saves. With trading, the pool shares the gain with the buyers."
+            )]);
+            document.push(Block::Figures(effects(appraisal)));
+            document.push(charts::with_investment(appraisal));
+        }
+        None => document.push(Block::Banner(
+            tr!(
+                "No payback is given, because a battery's gain depends on the load curve of its \
+                 meter. Ask the utility for the 15-minute curve, or study solar alone."
+            ),
+            false,
+        )),
+    }
+    document.heading(tr!("Supply in bad weather"));
+    document.text(backup(investment.backup));
+    assumptions::add_basis(document, study);
+}
+
+fn verdict(returns: Returns, rate: &str) -> Block {
+    let pays = [
+        returns.owner_with_resale,
+        returns.owner_with_trading,
+        returns.park,
+    ]
+    .map(|it| it.net_present_value > 0);
+    let text = match pays {
+        [true, true, true] => tr!("It pays for the owner, with resale or with trading."),
+        [true, false, true] => tr!("It pays for the owner with resale, but not with trading."),
+        [false, true, true] => tr!("It pays for the owner with trading, but not with resale."),
+        [false, false, true] => tr!("It pays for the park, but not for the owner alone."),
+        [false, false, false] => tr!("It does not pay for the park or the owner."),
+        [.., false] => {
+            tr!("It does not pay for the park. The owner can gain only at the others' expense.")
+        }
+    };
+    Block::Banner(
+        tr!(
+            "{0} This is after upkeep, aging and {1} interest.",
+            text,
+            rate
+        ),
+        pays == [true; 3],
+    )
+}
+
+fn table(returns: Returns) -> Table {
+    let mut table = Table::of(header(
+        tr!("Result"),
+        [
+            tr!("Owner, with resale"),
+            tr!("Owner, with trading"),
+            tr!("Whole park"),
+        ],
+    ));
+    let mut row = |label, cell: fn(Return) -> String| {
+        table.labeled(
+            label,
+            [
+                returns.owner_with_resale,
+                returns.owner_with_trading,
+                returns.park,
+            ]
+            .map(cell),
+        );
+    };
+    row(tr!("First year's gain, CNY"), |it| yuan(it.first_year_gain));
+    row(tr!("Payback"), |it| payback(it.payback_months));
+    row(tr!("Net present value, CNY"), |it| {
+        signed(it.net_present_value)
+    });
+    row(tr!("Rate of return"), |it| {
+        it.rate_of_return_bp
+            .map_or("–".to_owned(), |bp| shown::decimal(bp, 100, 1) + "%")
+    });
+    table
+}
+
+/// The savings less the upkeep are the park's first gain.
+fn effects(appraisal: &Appraisal) -> Vec<(String, String)> {
+    let (generated, demand) = (appraisal.annual_generation, appraisal.annual_demand_gain);
+    let upkeep = appraisal
+        .returns
+        .map_or(0, |it| appraisal.annual_gain - it.park.first_year_gain);
+    let used = shown::share(
+        (generated - appraisal.annual_export).min(generated),
+        generated,
+    );
+    let figures = [
+        Some((
+            tr!("Annual energy savings and sales"),
+            money(appraisal.annual_gain - demand),
+        )),
+        (demand != 0).then(|| (tr!("Annual demand savings"), money(demand))),
+        Some((tr!("Annual upkeep"), money(upkeep))),
+        used.map(|it| {
+            (
+                tr!(
+                    "Annual output, {}% used in the park",
+                    shown::decimal(it, 100, 0)
+                ),
+                tr!("{} kWh", kilo(generated)),
+            )
+        }),
+        Some((
+            tr!("CO₂ avoided per year"),
+            tr!(
+                "{} t",
+                shown::decimal(appraisal.annual_co2_avoided_kg, 1_000, 1)
+            ),
+        )),
+    ];
+    figures.into_iter().flatten().collect()
+}
+
+fn backup(backup: Option<Backup>) -> String {
+    let Some(backup) = backup else {
+        return tr!(
+            "Solar without a battery backs up nothing, because it shuts down with the grid."
+        );
+    };
+    let (hours, load) = (
+        |minutes: i64| shown::decimal(minutes.into(), 60, 1),
+        kilo(backup.critical_w),
+    );
+    let sentences = match backup.minutes_when_full {
+        0 => [
+            Some(tr!(
+                "The battery's power is too low for a critical load of {} kW.",
+                load
+            )),
+            None,
+        ],
+        full => [
+            Some(tr!(
+                "Without sun, the full battery supplies a critical load of {0} kW for {1} hours.",
+                load,
+                hours(full)
+            )),
+            backup.minutes_at_mean_charge.map(|it| {
+                tr!(
+                    "It keeps no reserve here, and its average charge lasts {} hours.",
+                    hours(it)
+                )
+            }),
+        ],
+    };
+    let island = tr!("Backup needs an inverter and switchgear that can run as an island.");
+    Vec::from_iter(sentences.into_iter().flatten().chain([island])).join(" ")
+}

@@ -1,0 +1,145 @@
+//! The page on the way to zero carbon.
+
+use maud::{Markup, html};
+use tr::tr;
+use wattle_words::document::{Block, Document};
+use wattle_words::shown;
+use wattle_words::table::Table;
+
+use super::assumptions::of_terms;
+use super::figures::{header, kilo, money, price, signed};
+use crate::operator::study::pathway::{Pathway, Scenario, Step, StepKind};
+use crate::operator::study::results::Study;
+
+pub(super) fn add(document: &mut Document, study: &Study) {
+    let (pathway, today) = (&study.zero_carbon, &study.zero_carbon.scenarios[0]);
+    document.push(Block::Figures(vec![
+        (
+            tr!("Annual CO₂ from electricity today"),
+            tr!("{} t", kilo(today.co2_kg)),
+        ),
+        (
+            tr!("Green share today"),
+            shown::percent(today.green_share_bp),
+        ),
+        (
+            tr!("Annual grid import today"),
+            tr!("{} kWh", kilo(today.imported)),
+        ),
+    ]));
+    document.heading(tr!("What each step removes, and its cost"));
+    document.push(Block::Html(chart(&pathway.steps)));
+    let mut steps = Table::of(header(
+        tr!("Step"),
+        [tr!("t of CO₂ a year"), tr!("CNY per t")],
+    ));
+    pathway.steps.iter().map(cells).for_each(|it| steps.row(it));
+    document.push(Block::Terminal(Box::new(Block::Table(steps))));
+    let battery = match pathway.scenarios.iter().any(|it| it.has_battery) {
+        true => tr!(
+            "The battery costs {0}, and serves the main meter. {1}",
+            money(pathway.battery_cost),
+            of_terms(pathway.battery_terms)
+        ),
+        false => tr!("With a load curve, --battery adds a battery to each size."),
+    };
+    document.notes([tr!(
+        "A step with a negative cost pays for itself. Green power costs {0} CNY/kWh extra, and \
+         solar {1} per kW. {2} {3}",
+        price(pathway.green_premium),
+        money(pathway.solar_cost_per_kw),
+        of_terms(pathway.solar_terms),
+        battery
+    )]);
+    document.heading(tr!("Against the zero-carbon indicators"));
+    document.table(scenarios(pathway));
+    let limits = today
+        .indicators
+        .iter()
+        .map(|it| tr!("{0}: {1}", it.title(), it.requirement()));
+    document.notes([tr!(
+        "✓ meets the threshold ({}). The first is for zero-carbon factories, and the others are \
+         for direct green power connections. Exports offset no emissions. Fuel, heat, roof area \
+         and existing green contracts are not considered.",
+        Vec::from_iter(limits).join("; ")
+    )]);
+}
+
+fn cells(step: &Step) -> [String; 3] {
+    let name = match step.kind {
+        StepKind::Solar { total_w } => tr!("New solar up to {} kW", kilo(total_w)),
+        StepKind::Battery => tr!("Then the battery"),
+        StepKind::GreenPower => tr!("Green power for the rest"),
+    };
+    [
+        name,
+        kilo(step.removed_kg),
+        step.cost_per_tonne.map_or("–".to_owned(), signed),
+    ]
+}
+
+/// A waterfall from today's emissions to zero. A battery's losses can make its step go back.
+fn chart(steps: &[Step]) -> Markup {
+    let total = steps.iter().map(|it| it.removed_kg).sum::<i128>().max(1);
+    let percent = |kg: i128| format!("{}%", shown::decimal(100 * kg.clamp(0, total), total, 2));
+    let starts = steps.iter().scan(0, |done, it| {
+        *done += it.removed_kg;
+        Some(*done - it.removed_kg.max(0))
+    });
+    let color = |kind| match kind {
+        StepKind::Solar { .. } => "sun",
+        StepKind::Battery => "park",
+        StepKind::GreenPower => "grid",
+    };
+    html! {
+        table.steps {
+            thead { tr {
+                th { (tr!("Step")) } th { (tr!("From today's emissions to zero")) }
+                th { (tr!("t of CO₂ a year")) } th { (tr!("CNY per t")) }
+            } }
+            @for (step, start) in steps.iter().zip(starts) {
+                @let [name, tonnes, cost] = cells(step);
+                tr {
+                    td { (name) }
+                    td { svg aria-hidden="true" {
+                        rect.(color(step.kind)) x=(percent(start)) height="100%"
+                            width=(percent(step.removed_kg.abs())) {}
+                    } }
+                    td { (tonnes) } td { (cost) }
+                }
+            }
+        }
+    }
+}
+
+fn scenarios(pathway: &Pathway) -> Table {
+    let titles = pathway.scenarios[0].indicators.iter().map(|it| it.title());
+    let headings = [tr!("t of CO₂ a year"), tr!("Green power to buy, kWh")]
+        .into_iter()
+        .chain(titles);
+    let mut table = Table::of(header(tr!("New solar"), headings));
+    for Scenario {
+        new_solar_w,
+        has_battery,
+        co2_kg,
+        imported,
+        indicators,
+        ..
+    } in &pathway.scenarios
+    {
+        let name = match (*new_solar_w, has_battery) {
+            (0, _) => tr!("None (today)"),
+            (watts, false) => format!("{} kW", kilo(watts)),
+            (watts, true) => tr!("{} kW and battery", kilo(watts)),
+        };
+        let mark = |is_met| if is_met { " ✓" } else { " ✗" };
+        let marked = indicators
+            .iter()
+            .map(|it| it.text() + it.is_met.map_or("", mark));
+        table.labeled(
+            name,
+            [kilo(*co2_kg), kilo(*imported)].into_iter().chain(marked),
+        );
+    }
+    table
+}

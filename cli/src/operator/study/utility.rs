@@ -1,0 +1,91 @@
+//! The utility's bill at the main meter. A real park records it, so only a study calculates it.
+
+use serde::Serialize;
+use wattle_market::interval::{DeliveryInterval, LocalMonth, LocalQuarter};
+use wattle_market::invoice::MonthPrices;
+use wattle_market::units::{Price, WattHours};
+
+use super::park::Park;
+use super::prices::Prices;
+
+/// One interval at the main meter, in watt-hours.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Exchange {
+    /// Negative for an export.
+    pub(super) import: i64,
+    /// The points' solar surplus, up to which exports earn the feed-in price.
+    pub(super) solar: i64,
+}
+
+/// A month at the main meter.
+#[derive(Debug, Clone, Copy, Serialize)]
+pub(super) struct UtilityMonth {
+    pub(super) month: LocalMonth,
+    pub(super) imported: i64,
+    pub(super) exported: i64,
+    pub(super) demand_charge: i128,
+    /// Energy and demand charges, less the revenue of exports.
+    pub(super) bill: i128,
+}
+
+pub(super) fn months(
+    mut exchanges: &[Exchange],
+    park: &Park,
+    prices: &Prices,
+) -> Vec<UtilityMonth> {
+    let intervals = Vec::from_iter(park.intervals());
+    let months = intervals.chunk_by(|a, b| prices.days.month(*a) == prices.days.month(*b));
+    months
+        .filter_map(|it| Some(month(it, exchanges.split_off(..it.len())?, prices)))
+        .collect()
+}
+
+pub(super) fn month(
+    intervals: &[DeliveryInterval],
+    exchanges: &[Exchange],
+    prices: &Prices,
+) -> UtilityMonth {
+    let (mut imported, mut exported, mut bill, mut peak) = (0, 0, 0, 0);
+    for (at, exchange) in intervals.iter().zip(exchanges) {
+        let (import, export, retail) = (
+            exchange.import.max(0),
+            (-exchange.import).max(0),
+            prices.retail(*at),
+        );
+        let (terms, solar) = (
+            prices.terms.without_pump([retail], false),
+            export.min(exchange.solar),
+        );
+        (imported, exported, peak) = (imported + import, exported + export, peak.max(import));
+        bill +=
+            cost(import, retail) - cost(solar, terms.feed_in) - cost(export - solar, terms.export);
+    }
+    let demand_charge = demand_charge(prices.demand, peak, intervals, prices.offset());
+    UtilityMonth {
+        month: prices.days.month(intervals[0]),
+        imported,
+        exported,
+        demand_charge,
+        bill: bill + demand_charge,
+    }
+}
+
+fn cost(watt_hours: i64, price: Price) -> i128 {
+    i128::from(watt_hours) * i128::from(price.0)
+}
+
+/// A part of a month is charged pro rata, as on a bill.
+pub(super) fn demand_charge(
+    price: Price,
+    peak_wh: i64,
+    intervals: &[DeliveryInterval],
+    offset: i16,
+) -> i128 {
+    let prices = MonthPrices {
+        demand: price.0,
+        ..MonthPrices::default()
+    };
+    let days = LocalQuarter::of(intervals[0].last_of_month(offset), offset).day;
+    let whole = i128::from(days) * i128::from(DeliveryInterval::PER_DAY);
+    prices.demand_charge(WattHours(peak_wh)) * intervals.len() as i128 / whole
+}

@@ -1,0 +1,77 @@
+//! A rise of the load in closed hours, which stays a finding for as long as its alert is active.
+
+use super::{Finding, FindingKind};
+use crate::alerts::{NIGHT_HOURS, WasteAlert, WasteKind};
+use crate::chart::{Chart, Quantity};
+use crate::day::{Day, between};
+use crate::hours::Schedule;
+use crate::statistics::mean;
+
+/// A shorter rise may be a spell of weather or overtime.
+const DAYS_MIN: i32 = 28;
+
+/// The oldest rise that has lasted, and continues.
+pub(crate) fn lasting(alerts: &[WasteAlert]) -> Option<&WasteAlert> {
+    let rises = alerts
+        .iter()
+        .filter(|it| it.active && it.kind == WasteKind::NightLoad);
+    rises
+        .filter(|it| it.from.plus(DAYS_MIN) <= it.to)
+        .min_by_key(|it| it.from)
+}
+
+/// Takes the added load out of `year`, so that no other finding counts it again.
+pub(crate) fn extract(
+    alert: &WasteAlert,
+    all: &[Day],
+    year: &mut [Day],
+    schedule: &Schedule,
+) -> Finding {
+    let before = between(all, alert.from.plus(-42), alert.from);
+    let first = year.partition_point(|day| day.date < alert.from);
+    let after = &mut year[first..];
+    let measured: Vec<f64> = after.iter().map(Day::total).collect();
+    // Only the nights are adjusted for the weather, so no other hour counts with more.
+    let night_kw = alert.kwh_per_day.max(0.0) / NIGHT_HOURS.len() as f64;
+    let (mut kwh, mut cny) = (0.0, 0.0);
+    for (is_workday, hour) in (0..48).map(|it| (it < 24, it % 24)) {
+        let is_closed = |day: &Day| day.is_workday == is_workday && schedule.is_closed(day, hour);
+        let level = |days: &[Day]| {
+            mean(
+                days.iter()
+                    .filter(|it| is_closed(it))
+                    .map(|it| it.kwh[hour]),
+            )
+        };
+        let added = (level(after) - level(before)).clamp(0.0, night_kw);
+        for day in after.iter_mut().filter(|it| is_closed(it)) {
+            let added = added.min(day.kwh[hour]);
+            day.kwh[hour] -= added;
+            (kwh, cny) = (kwh + added, cny + added * day.prices[hour]);
+        }
+    }
+    let weeks = after
+        .chunks_exact(7)
+        .zip(measured.chunks(7))
+        .map(|(days, measured)| {
+            (
+                days[0].date.to_string(),
+                mean(measured.iter().copied()),
+                mean(days.iter().map(Day::total)),
+            )
+        });
+    let per_year = 365.0 / after.len() as f64;
+    Finding {
+        kind: FindingKind::OutOfHours,
+        kwh_per_year: kwh * per_year,
+        cny_per_year: cny * per_year,
+        chart: Chart::new(Quantity::DailyConsumption, weeks.collect()),
+    }
+}
+
+impl Finding {
+    /// The kinds are fixed, so a rise differs from other out-of-hours load by its evidence.
+    pub(crate) fn is_rise(&self) -> bool {
+        self.kind == FindingKind::OutOfHours && self.chart.quantity == Quantity::DailyConsumption
+    }
+}
