@@ -30,6 +30,7 @@ use crate::api::{
     Registry, SessionTicket, Statement, Status, Trades, UnconfirmedDeposits, reference_hash,
 };
 use crate::request::Credentials;
+use crate::retry_after::Pause;
 use crate::trust::Trust;
 use serde::de::DeserializeOwned;
 use std::cell::{Cell, RefCell};
@@ -79,6 +80,7 @@ pub struct Client {
     /// When a search of all nodes last found only stale ones.
     searched: Cell<Option<Instant>>,
     last_good: Cell<usize>,
+    pause: std::sync::Arc<Pause>,
     fence: RefCell<Option<fence::Fence>>,
     park_time: RefCell<Option<(Instant, Timestamp)>>,
 }
@@ -107,6 +109,7 @@ impl Client {
             on_stale: |_, _| {},
             stale_ms: Cell::new(None),
             searched: Cell::new(None),
+            pause: Pause::default().into(),
             last_good: Cell::new(0),
             fence: RefCell::new(None),
             park_time: RefCell::new(None),

@@ -74,6 +74,7 @@ pub mod receipts;
 #[cfg(not(target_arch = "wasm32"))]
 pub mod request;
 #[cfg(not(target_arch = "wasm32"))]
+pub mod retry_after;
 pub mod roster;
 #[cfg(not(target_arch = "wasm32"))]
 pub mod sender;

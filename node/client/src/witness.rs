@@ -11,6 +11,7 @@ use wattle_formats::log::witness::{AddCheckpoint, RequestError, log_id};
 
 use crate::api::WitnessStatus;
 use crate::client::{ClientError, Proxy, agent, base_url};
+use crate::retry_after::Pause;
 use crate::trust::{Trust, trouble};
 
 /// An answer is at most this long; a longer one is malformed.
@@ -78,6 +79,7 @@ pub enum WitnessError {
 pub struct WitnessClient {
     url: String,
     agent: ureq::Agent,
+    pause: Pause,
 }
 
 struct Answer {
@@ -124,6 +126,7 @@ impl WitnessClient {
             .timeout_global(Some(timeout));
         Ok(WitnessClient {
             agent: config.build().new_agent(),
+            pause: Pause::default(),
             url,
         })
     }
@@ -151,7 +154,8 @@ impl WitnessClient {
             request.proof =
                 prove(old, size).map_err(|reason| WitnessError::Proof { old, reason })?;
             let body = request.to_string();
-            let answer = self.answer(self.agent.post(self.path("add-checkpoint")).send(&body))?;
+            let answer =
+                self.answer(|| self.agent.post(self.path("add-checkpoint")).send(&body))?;
             match answer.status {
                 200 => return self.line_of(vkey, note, &answer.body),
                 409 => {
@@ -205,7 +209,7 @@ impl WitnessClient {
     }
 
     fn get(&self, path: &str) -> Result<Answer, WitnessError> {
-        self.answer(self.agent.get(self.path(path)).call())
+        self.answer(|| self.agent.get(self.path(path)).call())
     }
 
     fn path(&self, path: &str) -> String {
@@ -214,13 +218,13 @@ impl WitnessClient {
 
     fn answer(
         &self,
-        result: Result<ureq::http::Response<ureq::Body>, ureq::Error>,
+        request: impl FnOnce() -> Result<ureq::http::Response<ureq::Body>, ureq::Error>,
     ) -> Result<Answer, WitnessError> {
         let unreachable = |error: ureq::Error| WitnessError::Unreachable {
             url: self.url.clone(),
             reason: trouble(&error).unwrap_or_else(|| error.to_string()),
         };
-        let mut response = result.map_err(unreachable)?;
+        let mut response = self.pause.send(request).map_err(unreachable)?;
         let content_type = response.headers().get("content-type");
         let content_type = content_type.and_then(|value| value.to_str().ok());
         let content_type = content_type.unwrap_or_default().to_owned();

@@ -128,6 +128,20 @@ pub enum DeviceError {
         /// Where it should be.
         at: String,
     },
+    /// Messages arrive, but without the field that the profile reads.
+    #[error("{}", tr!(
+        "{at}: the messages have no {expected}, but these fields: {fields}; choose another \
+         profile, or adapt one with wattle meter profile",
+        at, expected, fields
+    ))]
+    MissingField {
+        /// The device address.
+        at: String,
+        /// The path in the profile.
+        expected: String,
+        /// The paths in the latest message.
+        fields: String,
+    },
     /// The device has no time for the question.
     #[error("{}", tr!(
         "{at} is busy; reduce the number of clients polling it, or try again in a minute",

@@ -49,6 +49,9 @@ impl Drop for Listener {
 struct State {
     totals: BTreeMap<Direction, (i64, Arrival)>,
     power: Option<(i64, Instant)>,
+    ratio: Option<i64>,
+    /// The paths in the latest message, if it lacked the totals' fields.
+    other_fields: Option<String>,
     /// The publisher's status, unknown until it arrives.
     is_online: Option<bool>,
     error: Option<DeviceError>,
@@ -128,13 +131,47 @@ impl Listener {
             self.consumed = Some(*arrival);
             return Ok(report.clone());
         }
-        let unheard = || DeviceError::Unheard {
-            at: self.at.clone(),
+        let unheard = || match (
+            self.at.clone(),
+            state
+                .other_fields
+                .clone()
+                .zip(self.topics.total.values().next()),
+        ) {
+            (at, Some((fields, total))) => DeviceError::MissingField {
+                at,
+                expected: total.path.clone(),
+                fields,
+            },
+            (at, None) => DeviceError::Unheard { at },
         };
         state
             .snapshot(&self.topics)
             .ok_or_else(|| state.error.clone().unwrap_or_else(unheard))
     }
+}
+
+/// What a subscription to the topic `meter` shows after these topics and payloads.
+///
+/// # Errors
+/// If there is no such profile.
+#[cfg(any(test, feature = "simulated"))]
+pub fn published(
+    profile: &str,
+    messages: &[(&str, String)],
+) -> Result<Option<Snapshot>, DeviceError> {
+    let place = crate::DeviceAddress::new("mqtt://localhost/meter").place()?;
+    let (source, mut state) = (
+        Source::new(&place, Topics::named(&place, Some(profile))?),
+        State::default(),
+    );
+    for (topic, payload) in messages {
+        state.receive(
+            &source,
+            &Publish::new(*topic, rumqttc::QoS::AtMostOnce, payload.clone()),
+        );
+    }
+    Ok(state.snapshot(&source.topics))
 }
 
 async fn listen(broker: Broker, source: Source, sender: watch::Sender<State>) {
@@ -189,10 +226,17 @@ impl State {
             return;
         }
         let (now, json) = (Instant::now(), record::parse(&message.payload));
-        for (index, record) in record::records(&json, topics, source.zone_s)
-            .iter()
-            .enumerate()
-        {
+        let records = record::records(&json, topics, source.zone_s);
+        let has_total = |it: &Record<'_>| {
+            !it.is_valid
+                || topics
+                    .total
+                    .values()
+                    .any(|at| record::find(it.values, &at.path).is_some())
+        };
+        self.other_fields = (json.is_object() && !records.iter().any(has_total))
+            .then(|| record::paths(records.first().map_or(&json, |it| it.values)).join(", "));
+        for (index, record) in records.iter().enumerate() {
             if source.serial.is_some() && record.serial != source.serial {
                 continue;
             }
@@ -231,6 +275,12 @@ impl State {
                 self.totals.insert(*direction, (total, arrival));
             }
         }
+        let ratio = topics
+            .ratio
+            .iter()
+            .filter_map(value)
+            .reduce(i64::saturating_mul);
+        self.ratio = ratio.or(self.ratio);
         if let Some(at) = topics.power.as_ref().filter(|at| concerns(at)) {
             self.power = value(at).map(|watts| (watts, now));
         }
@@ -242,6 +292,7 @@ impl State {
             .filter(|(watts, at)| at.elapsed() <= POWER_AGE_MAX || *watts == 0 && topics.on_change);
         let mut snapshot = Snapshot {
             power_w: power.map(|(watts, _)| watts),
+            ratio: self.ratio,
             ..Snapshot::default()
         };
         snapshot.identity.serial = self.serial.clone().unwrap_or_default();

@@ -62,8 +62,11 @@ pub(crate) fn records<'a>(message: &'a Value, topics: &Topics, zone_s: i64) -> V
     records
 }
 
-/// Follows a dotted path. An empty one leads to the value itself.
+/// Follows a dotted path. An empty one leads to the value itself, and `|` separates alternatives.
 pub(crate) fn find<'a>(value: &'a Value, path: &str) -> Option<&'a Value> {
+    if path.contains('|') {
+        return path.split('|').find_map(|it| find(value, it));
+    }
     let mut steps = path.split('.').filter(|step| !step.is_empty());
     steps.try_fold(value, |value, step| match (value, step.split_once('=')) {
         (Value::Array(items), Some((name, wanted))) => items
@@ -72,6 +75,35 @@ pub(crate) fn find<'a>(value: &'a Value, path: &str) -> Option<&'a Value> {
         (Value::Array(items), None) => items.get(step.parse::<usize>().ok()?),
         _ => value.get(step),
     })
+}
+
+/// The paths of a message's values, as a profile would write them.
+pub(crate) fn paths(value: &Value) -> Vec<String> {
+    const PATHS_MAX: usize = 80;
+    let step = |(index, item): (usize, &Value)| {
+        item.get("id")
+            .and_then(text)
+            .map_or(index.to_string(), |id| format!("id={id}"))
+    };
+    let children: Vec<(String, &Value)> = match value {
+        Value::Object(items) => items
+            .iter()
+            .map(|(key, item)| (key.clone(), item))
+            .collect(),
+        Value::Array(items) => items.iter().enumerate().map(step).zip(items).collect(),
+        _ => return vec![String::new()],
+    };
+    let below = |(name, item): (String, &Value)| {
+        let name: String = name.escape_debug().take(40).collect();
+        paths(item)
+            .into_iter()
+            .map(move |rest| format!("{name}.{rest}").trim_end_matches('.').to_owned())
+    };
+    children
+        .into_iter()
+        .flat_map(below)
+        .take(PATHS_MAX)
+        .collect()
 }
 
 fn text(value: &Value) -> Option<String> {

@@ -37,6 +37,7 @@ use tokio::task::{JoinHandle, JoinSet};
 use crate::address::{DeviceAddress, meter_number};
 use crate::dlt645::number_bytes;
 use crate::error::DeviceError;
+pub use crate::mqtt::published;
 use crate::profile::Profiles;
 use crate::snapshot::{Direction, Snapshot};
 use memory::{Memory, Shape};

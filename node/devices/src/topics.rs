@@ -45,6 +45,9 @@ pub(crate) struct Topics {
     #[serde(default)]
     pub(crate) total: BTreeMap<Direction, ValueAt>,
     pub(crate) power: Option<ValueAt>,
+    /// The transformer ratios that are set in the meter.
+    #[serde(default)]
+    pub(crate) ratio: Vec<ValueAt>,
     /// The path of a list or object that holds one record for each meter or time.
     pub(crate) each: Option<String>,
     /// The path of the meter's serial number in a record, or `$key` for the record's own name.
@@ -82,7 +85,7 @@ pub(crate) struct ValueAt {
     /// The steps that lead to it in a JSON record, with dots between them: a name, a position in a
     /// list, or `id=28` for the item with that field. Without them the message is the number.
     #[serde(default)]
-    path: String,
+    pub(crate) path: String,
     #[serde(default)]
     unit: Unit,
     /// Whether it has the other sign.
@@ -139,8 +142,11 @@ impl Topics {
         EMBEDDED.map(|(name, _)| name).join(", ")
     }
 
-    /// Makes the only total one of another direction.
+    /// Makes the forward total one of another direction.
     fn count(&mut self, direction: Direction) -> Result<(), String> {
+        if self.total.contains_key(&Direction::Import) {
+            self.total.remove(&Direction::Export);
+        }
         match self.total.pop_first() {
             Some((before, total)) if self.total.is_empty() => {
                 self.total.insert(direction, total);

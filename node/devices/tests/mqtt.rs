@@ -154,3 +154,22 @@ async fn what_is_published_has_to_be_named() {
         "{error:?}"
     );
 }
+
+#[tokio::test]
+async fn messages_without_the_expected_field_have_theirs_listed() {
+    let broker = Broker::start(&[]).await;
+    let address =
+        DeviceAddress::new(&format!("{}/gw?timeout_ms=50", broker.at)).with_profile("acrel-flat");
+    let profiles = Profiles::embedded().unwrap();
+    let mut device = Device::prepare(&address, &profiles, wattle_devices::Pace::Configured)
+        .await
+        .unwrap();
+    for _ in 0..1_000 {
+        broker.send("gw", r#"{"kwh":9,"phase":{"a":1}}"#);
+        if let Err(DeviceError::MissingField { fields, .. }) = device.read().await {
+            return assert_eq!(fields, "kwh, phase.a");
+        }
+        tokio::time::sleep(Duration::from_millis(50)).await;
+    }
+    panic!("the fields were never listed");
+}

@@ -183,7 +183,13 @@ struct Layout<'a> {
 impl<'a> Layout<'a> {
     fn of(body: &mut Body<'_>, options: &'a ReadOptions) -> Result<Layout<'a>, Reason> {
         let headers = &body.headers;
-        let known = |text: &str| records::ranked_field(text, &FIELDS);
+        let known = |text: &str| {
+            // A bracket can say which way an amount went: 记账金额(收入).
+            let side = records::ranked_field(&words::split_brackets(text).1, &FIELDS);
+            let side =
+                side.filter(|it| [Role::Credit as usize, Role::Debit as usize].contains(&it.0));
+            side.or_else(|| records::ranked_field(text, &FIELDS))
+        };
         let assigned = options.assigned(headers, |at| known(&headers[at]).is_none())?;
         let (mut ranked, mut unknown) = (Vec::new(), Vec::new());
         for (at, header) in headers.iter().enumerate() {
@@ -225,7 +231,14 @@ impl<'a> Layout<'a> {
         for (_, at, field) in ranked {
             layout.columns[field].push(at);
         }
-        layout.check()?;
+        // Naming an amount's column replaces those that its headers propose.
+        for role in [Role::Credit, Role::Debit, Role::Amount] {
+            let columns = &mut layout.columns[role as usize];
+            if columns.iter().any(|at| assigned[*at].is_some()) {
+                columns.retain(|at| assigned[*at].is_some());
+            }
+        }
+        layout.check(&body.data)?;
         let mut evidence = number::Evidence::default();
         for row in &body.data {
             layout.is_signed |= layout.text(row, Role::Amount).starts_with(['-', '+', '−']);
@@ -242,7 +255,7 @@ impl<'a> Layout<'a> {
         !self.columns[role as usize].is_empty()
     }
 
-    fn check(&self) -> Result<(), Reason> {
+    fn check(&self, rows: &[&ListRow]) -> Result<(), Reason> {
         for (role, other) in [(Role::Date, Role::Date), (Role::Credit, Role::Amount)] {
             if !self.has(role) && !self.has(other) {
                 let name = FIELDS[role as usize].name;
@@ -255,7 +268,14 @@ impl<'a> Layout<'a> {
             }
         }
         for role in [Role::Credit, Role::Debit, Role::Amount] {
-            if let [_, second, ..] = self.columns[role as usize][..] {
+            let differs = |row| self.cells(row, role).any(|it| it != self.text(row, role));
+            let is_ambiguous = || match role {
+                Role::Amount => !self.has(Role::Credit),
+                _ => rows.iter().any(|row| differs(row)),
+            };
+            if let [first, second, ..] = self.columns[role as usize][..]
+                && is_ambiguous()
+            {
                 let (header, name) = (
                     format!("{:?}", self.headers[second]),
                     FIELDS[role as usize].name,
@@ -263,7 +283,9 @@ impl<'a> Layout<'a> {
                 let question = tr!("column {0} is a second {1} column", header, name);
                 return Err(Reason::choice(
                     question,
-                    column_option(&self.headers, second, "ignore"),
+                    [second, first]
+                        .map(|at| column_option(&self.headers, at, "ignore"))
+                        .join(&tr!(" or ")),
                 ));
             }
         }
@@ -406,7 +428,10 @@ impl<'a> Layout<'a> {
                 return Err(self.invalid(
                     row,
                     Role::Payer,
-                    tr!("has no amount; correct or remove the row"),
+                    tr!(
+                        "has no amount; correct the row, or name the columns with --as \
+                         'column:NAME=credit' and --as 'column:NAME=debit'"
+                    ),
                 ));
             }
             None | Some((0, _)) => return Ok(None),

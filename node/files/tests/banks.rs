@@ -173,3 +173,17 @@ fn tabs_beside_long_numbers_are_no_separator() {
         assert_eq!(credited(&file), [Some(7); 50], "{row}");
     }
 }
+
+#[test]
+fn a_bracket_gives_the_direction_and_an_empty_twin_column_asks_nothing() {
+    let file = "交易日期,交易金额(收入),交易金额(支出),记账金额(收入),记账金额(支出),对方户名\n\
+        2026-11-20,-,-,700.00,,甲\n2026-11-21,,50.00,,50.00,乙\n";
+    let read = |file: &str| wattle_files::bank_statement(file.as_bytes(), &Default::default());
+    let amounts = read(file)
+        .unwrap()
+        .transactions
+        .into_iter()
+        .map(|it| it.amount.0 / 1_000_000_000);
+    assert_eq!(Vec::from_iter(amounts), [700, -50]);
+    assert!(read(&file.replace("-,-", "100.00,")).is_err());
+}

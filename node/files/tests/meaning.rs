@@ -206,3 +206,35 @@ fn a_layout_keeps_its_key_from_month_to_month() {
     assert_eq!(key("11月抄表", "读数"), key("12月抄表", "读数"));
     assert_ne!(key("11月抄表", "读数"), key("11月抄表", "电量"));
 }
+
+#[test]
+fn a_sheet_with_unknown_headers_is_read_by_answering_its_questions() {
+    let typed_later = "表ID,上期度数,本期度数,上期读表时间,本期读表时间,创建时间\n\
+        DB-1,5120,5420,2026-11-01 00:00:00,2026-12-01 00:00:00,2026-12-02 09:11:00";
+    let with_start = "名称,电表ID,起始电表数,终止电表数,起始日期,截至日期,结算用电量\n\
+        青禾,DB-1,5120,5420,2026-11-01,2026-12-01,300";
+    let truth = readings(&read("表号,抄表日期,读数(kWh)\nDB-1,2026-12-01,5420", &[]).unwrap());
+    for (file, answers) in [
+        (typed_later, "本期读表时间=time"),
+        (
+            with_start,
+            "截至日期=time 电表ID=meter 终止电表数=register 起始电表数=ignore",
+        ),
+    ] {
+        let answers = Vec::from_iter(answers.split(' ').map(|it| format!("column:{it}")));
+        let mut words = vec!["kWh"];
+        for answer in &answers {
+            let question = read(file, &words)
+                .and_then(|it| it.check())
+                .unwrap_err()
+                .to_string();
+            assert!(question.contains(answer), "{answer}: {question}");
+            words.push(answer);
+        }
+        let file = read(file, &words).unwrap();
+        assert_eq!(
+            (file.check(), file.series.len(), readings(&file)),
+            (Ok(()), 1, truth.clone())
+        );
+    }
+}

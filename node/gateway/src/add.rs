@@ -3,17 +3,22 @@
 use crate::config::Config;
 use crate::files::Store;
 use crate::meter::MeterError;
+use crate::power::own_power;
 use crate::printed::{Printed, label, name};
-use crate::stall::own_power;
 use anyhow::{Context as _, bail, ensure};
 use clap::Args;
 use std::fmt::Write as _;
 use std::fs;
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+use tokio::time::timeout;
 use tr::tr;
 use wattle_client::{durable, keyfile};
-use wattle_devices::{Basis, Device, DeviceAddress, Direction, Snapshot};
+use wattle_devices::{Basis, Device, DeviceAddress, DeviceError, Direction, Pace, Snapshot};
+
+/// A meter that reports every 15 minutes is heard within this time.
+const REPORT_WAIT: Duration = Duration::from_secs(16 * 60);
 
 /// Arguments for adding a device.
 #[derive(Debug, Args)]
@@ -35,6 +40,12 @@ pub(crate) struct AddArgs {
     /// Accept generation that includes battery flows, if the battery was detected in error.
     #[arg(long)]
     allow_hybrid_generation: bool,
+    /// Ratio of the installed transformers, such as 80; defaults to the device's setting.
+    #[arg(long, value_parser = clap::value_parser!(i64).range(1..))]
+    ratio: Option<i64>,
+    /// Accept a load that exports or a differing ratio, and turn that check off for the device.
+    #[arg(long)]
+    force: bool,
 }
 
 fn pair(text: &str) -> Result<(Direction, u32), String> {
@@ -79,8 +90,8 @@ pub(crate) async fn run(args: &AddArgs) -> anyhow::Result<()> {
     let existing = Config::parse(&args.config, &text)?;
     let mut address = DeviceAddress::new(&args.address);
     address.profile.clone_from(&args.profile);
-    let mut device = Device::open_among(&address, &existing.profiles).await?;
-    let snapshot = device.read().await?;
+    let mut device = Device::prepare(&address, &existing.profiles, Pace::Configured).await?;
+    let snapshot = first_reading(&mut device).await?;
     let printed = Printed {
         address: device.address(),
         snapshot: Some(&snapshot),
@@ -91,7 +102,7 @@ pub(crate) async fn run(args: &AddArgs) -> anyhow::Result<()> {
         let is_zero = snapshot
             .register(*direction)
             .is_some_and(|it| it.energy.0 == 0);
-        if is_zero && own_power(&snapshot, *direction, 1).is_some_and(|watts| watts > 0) {
+        if is_zero && own_power(&snapshot, *direction).is_some_and(|watts| watts > 0) {
             eprintln!(
                 "{}",
                 tr!(
@@ -102,20 +113,26 @@ pub(crate) async fn run(args: &AddArgs) -> anyhow::Result<()> {
             );
         }
     }
-    let store = Store::new(Path::new(""), &args.config, &existing.data_dir);
-    let profile = device.address().profile.as_deref();
-    let profile = profile.map(|profile| store.profile(profile)).transpose()?;
-    let section = section(args, &store.address(&args.address)?, profile.as_deref());
-    let config = write(&args.config, &(text + &section))?;
     // Beside a plant or what goes to the grid, energy from the grid is not all that is used.
     let is_at_grid = args
         .meters
         .iter()
         .any(|(direction, _)| matches!(direction, Direction::Export | Direction::Generation));
+    let overrides = check_installation(args, &snapshot, is_at_grid)?;
+    let store = Store::new(Path::new(""), &args.config, &existing.data_dir);
+    let profile = device.address().profile.as_deref();
+    let profile = profile.map(|profile| store.profile(profile)).transpose()?;
+    let section = section(args, &store.address(&args.address)?, profile.as_deref());
+    let config = write(&args.config, &(text + &section + &overrides))?;
     let mut output = io::stdout().lock();
     for (direction, meter) in &args.meters {
         let command = registration(&config, (*direction, *meter), is_at_grid, &snapshot)?;
-        writeln!(output, "{command}")?;
+        let ratio = args
+            .ratio
+            .or(snapshot.ratio)
+            .filter(|it| *it > 1)
+            .map(|it| format!(" --ratio {it}"));
+        writeln!(output, "{command}{}", ratio.unwrap_or_default())?;
     }
     let needs_connection = args.meters.iter().any(|(direction, _)| {
         *direction == Direction::Import && is_at_grid
@@ -140,6 +157,78 @@ pub(crate) async fn run(args: &AddArgs) -> anyhow::Result<()> {
     writeln!(output, "{start}\n  wattle-gateway run --config {file}")?;
     writeln!(output, "{finish}\n  wattle meter opening --config {file}")?;
     Ok(())
+}
+
+/// Waits for a meter that reports by itself, and says meanwhile what its messages lack.
+async fn first_reading(device: &mut Device) -> Result<Snapshot, DeviceError> {
+    if device.address().bus().is_some() || device.address().at.contains("timeout_ms=") {
+        return device.read().await;
+    }
+    eprintln!(
+        "{}",
+        tr!("waiting up to 16 minutes for the meter's next report")
+    );
+    let (start, tick, mut shown) = (Instant::now(), Duration::from_secs(1), Vec::new());
+    loop {
+        match timeout(tick, device.read()).await {
+            Ok(result) if start.elapsed() > REPORT_WAIT => return result,
+            Ok(Err(error @ DeviceError::MissingField { .. })) if !shown.contains(&error) => {
+                eprintln!("{error}");
+                shown.push(error);
+            }
+            Ok(Err(DeviceError::Unheard { .. } | DeviceError::MissingField { .. })) | Err(_) => {}
+            Ok(result) => return result,
+        }
+        let _idle = timeout(tick, device.changed()).await;
+    }
+}
+
+/// Stops at the usual mistakes. With `--force`, returns the settings that accept them.
+fn check_installation(
+    args: &AddArgs,
+    snapshot: &Snapshot,
+    is_at_grid: bool,
+) -> anyhow::Result<String> {
+    let (mut overrides, is_load) = (
+        String::new(),
+        !is_at_grid && args.meters.iter().any(|it| it.0 == Direction::Import),
+    );
+    let total = |direction| snapshot.register(direction).map_or(0, |it| it.energy.0);
+    // While a load is idle, its counters still show which way it has run.
+    let exports = match own_power(snapshot, Direction::Import).unwrap_or(0) {
+        ..-5 => true,
+        6.. => false,
+        _ => total(Direction::Export) > total(Direction::Import).saturating_add(10_000),
+    };
+    if is_load && exports {
+        ensure!(
+            args.force,
+            "{}",
+            tr!(
+                "this load exports energy, so its transformers are probably reversed; correct the \
+                 wiring, add --meter export=ID if there is a plant behind it, or use --force"
+            )
+        );
+        overrides += "check_power = false\n";
+    }
+    if let Some((stated, own)) = args
+        .ratio
+        .zip(snapshot.ratio)
+        .filter(|(stated, own)| *own > 1 && stated != own)
+    {
+        ensure!(
+            args.force,
+            "{}",
+            tr!(
+                "the device is set to ratio {0}, not {1}; check the transformers' nameplates and \
+                 correct one of them, or use --force",
+                own,
+                stated
+            )
+        );
+        overrides += "check_ratio = false\n";
+    }
+    Ok(overrides)
 }
 
 /// Checks that a device has a total and that it can be billed.

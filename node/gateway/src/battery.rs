@@ -6,7 +6,7 @@ mod controller;
 
 pub(crate) use controller::{Controller, unreleased};
 
-use crate::power::GridPower;
+use crate::power::control::GridPower;
 use crate::reader::Shown;
 use serde::Deserialize;
 use std::path::Path;

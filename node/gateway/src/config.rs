@@ -71,6 +71,9 @@ pub struct DeviceConfig {
     /// Whether power and energy counters are checked against each other.
     #[serde(default = "enabled")]
     pub check_power: bool,
+    /// Whether the ratio that is set in the device must be the registered one.
+    #[serde(default = "enabled")]
+    pub check_ratio: bool,
     /// For how many seconds the value of an MQTT source that publishes only changes stays current.
     #[serde(default)]
     pub hold_s: u32,
@@ -269,6 +272,7 @@ impl DeviceConfig {
             allow_hybrid_generation: false,
             power_multiplier: None,
             check_power: true,
+            check_ratio: true,
             hold_s: 0,
             folder: PathBuf::new(),
         }

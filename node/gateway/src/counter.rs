@@ -197,6 +197,14 @@ impl Counter {
         Ok(readings)
     }
 
+    /// Forgets the samples after a time, which only repeated an outdated total.
+    pub(crate) fn forget_after(&mut self, since: Timestamp) {
+        self.pending.retain(|total| total.at <= since);
+        if let Some(last) = &mut self.last {
+            last.at = last.at.min(since);
+        }
+    }
+
     /// Whether any sample was ever confirmed.
     pub(crate) fn has_started(&self) -> bool {
         self.next.0 > 0

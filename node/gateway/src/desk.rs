@@ -25,6 +25,7 @@ use wattle_client::{Client, ClientError, Credentials, Outbox, Sender};
 use wattle_formats::event::{Action, Reading};
 use wattle_formats::keys::PublicKey;
 use wattle_formats::limits::ITEMS_MAX;
+use wattle_formats::registration::MeterKind;
 use wattle_formats::registration::{MeterId, Metering};
 use wattle_market::interval::{DeliveryInterval, Timestamp};
 
@@ -288,6 +289,7 @@ impl Desk {
             from,
             rated_w,
             ratio: self.view(meter, at.minus(2), at)?.ratio(at),
+            is_load: own.is_some_and(|one| one.kind == MeterKind::Load),
             is_load_metered: point.is_some_and(|one| one.point.metering == Metering::LoadMeter),
             billing_from: registry.billing.as_ref().map(|billing| billing.from),
             utc_offset_minutes: status.utc_offset_minutes,

@@ -20,7 +20,7 @@
 //! - [`config`]: what `gateway.toml` says
 //! - [`counter`]: which total stands for the end of an interval
 //! - [`meter`]: a meter's key and state, and all validation before signing
-//! - `clock`: agreement with the park's time; `power`, `stall`: power against energy counters
+//! - `clock`: agreement with the park's time; `power`: power against energy counters
 //! - [`reader`]: one scheduler per bus, and MQTT subscriptions
 //! - [`battery`]: a battery that other programs steer; `control`: the socket at which they do
 //! - [`desk`]: signs registers and talks to the park
@@ -54,4 +54,3 @@ mod printed;
 pub mod program;
 pub mod reader;
 mod registrar;
-mod stall;

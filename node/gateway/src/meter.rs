@@ -3,9 +3,11 @@
 //! 1. Meaning: the serial number is unchanged, and generation excludes battery flows.
 //! 2. Clock: readings are provisional until a node has verified the clock that they were taken on.
 //! 3. Plausibility and confirmation: [`crate::counter`].
-//! 4. Consistency with the ledger: `ledger`.
+//! 4. Agreement with the device's own power and ratio: `contradictions`.
+//! 5. Consistency with the ledger: `ledger`.
 
 mod compat;
+mod contradictions;
 pub(crate) mod ledger;
 #[cfg(test)]
 mod tests;
@@ -47,7 +49,7 @@ pub struct Meter {
 }
 
 /// What is on disk.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Kept {
     /// Another key is another device: the registrar gives each a key of its own.
     key: PublicKey,
@@ -70,6 +72,8 @@ pub(crate) struct Kept {
     #[serde(default)]
     stalled_at: Option<WattHours>,
     #[serde(default)]
+    contradictions: contradictions::Contradictions,
+    #[serde(default)]
     pub(crate) opening: Opening,
     #[serde(default)]
     pub(crate) reads: BTreeMap<u64, DailyRead>,
@@ -91,6 +95,8 @@ pub(crate) struct Registration {
     pub(crate) rated_w: u32,
     pub(crate) ratio: Ratio,
     pub(crate) is_load_metered: bool,
+    #[serde(default)]
+    pub(crate) is_load: bool,
     pub(crate) billing_from: Option<DeliveryInterval>,
     /// Whether the ledger knows its time-of-use program, without which bands have no meaning.
     pub(crate) has_windows: bool,
@@ -153,12 +159,32 @@ pub enum MeterError {
          meter and its profile, or set check_power = false"
     )]
     Stalled,
-    /// The counter advances while the power flows the other way.
+    /// The counter advances while the power flows the other way, or a load exports.
     #[error(
-        "import and export appear to be swapped, so readings are {HELD_NOTICE}; check the wiring, \
-         or correct the sign with power_multiplier"
+        "the power flows against the meter's direction, so readings are {HELD_NOTICE}; check for \
+         reversed transformers or swapped import and export, or set power_multiplier = -1 if only \
+         the sign is wrong"
     )]
     Swapped,
+    /// The counter advances much faster or slower than its power.
+    #[error(
+        "the energy counter runs much faster or slower than its power, so readings are \
+         {HELD_NOTICE}; compare both with the display and correct the profile, or set check_power \
+         = false if the counter is right"
+    )]
+    Scale,
+    /// The device is set to another transformer ratio than the registered one.
+    #[error(
+        "the device has ratio {device}, but {registered} is registered, so readings are \
+         {HELD_NOTICE}; correct the ratio in the tenant list, or set check_ratio = false if the \
+         device's is wrong or already applied"
+    )]
+    Ratio {
+        /// The device's setting.
+        device: i64,
+        /// The ledger's.
+        registered: f64,
+    },
     /// The generation register is not solar generation.
     #[error("{}", tr::tr!(
         "this inverter's generation register includes battery flows and cannot be billed as solar; \
@@ -222,6 +248,7 @@ impl Meter {
             needs_reset: false,
             held_from: None,
             stalled_at: None,
+            contradictions: contradictions::Contradictions::default(),
             opening: Opening::Unknown,
             reads: BTreeMap::new(),
         };
@@ -377,7 +404,9 @@ impl Meter {
 
     /// Fills a gap with a total that the device stored.
     pub(crate) fn backfill(&mut self, interval: DeliveryInterval, total: WattHours) {
-        if let Some(reading) = self.kept.counter.fill(interval, total) {
+        if self.kept.contradictions.stale_total != Some(total)
+            && let Some(reading) = self.kept.counter.fill(interval, total)
+        {
             self.enqueue(reading);
         }
     }

@@ -1,156 +1,94 @@
-//! Checks a device's grid power against its energy counters, before a battery relies on it.
+//! Compares an energy counter with its own power.
+//!
+//! [`Window`] is the one comparison. From it, `billing` decides whether the counter may be signed,
+//! and `control` whether the power may steer a battery.
 
+pub(crate) mod billing;
+pub(crate) mod control;
+
+use serde::{Deserialize, Serialize};
 use wattle_devices::{Direction, Snapshot};
-use wattle_market::interval::{DeliveryInterval, Timestamp};
+use wattle_market::interval::Timestamp;
 
 const HOUR_MS: f64 = 3_600_000.0;
-const WINDOW_MIN_MS: u64 = 10_000;
-/// Once power is verified, longer windows keep brief peaks from raising an alarm.
-const VERIFIED_WINDOW_MS: u64 = 60_000;
-const WINDOW_MAX_MS: u64 = DeliveryInterval::LENGTH_MS;
-/// Counter steps that make a comparison meaningful.
-const STEPS_MIN: f64 = 8.0;
-/// Power at the grid connection, on the primary side.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum GridPower {
-    Unknown,
-    Watts(i64),
-    Contradicted,
-}
 
-/// Verifies the sign and scale of grid power before it is used for control.
-#[derive(Debug, Default)]
-pub(crate) struct PowerCheck {
-    window: Option<Window>,
-    previous_wh: Option<i64>,
-    is_verified: bool,
-    failures: u32,
-}
-
-#[derive(Debug, Clone, Copy)]
+/// The power samples since a counter had some total.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 struct Window {
-    start: Timestamp,
-    net_wh: i64,
+    since: Timestamp,
+    until: Timestamp,
+    start_wh: i64,
     low_w: f64,
     high_w: f64,
-    /// Whether it began when the counter changed, so that its first value was current.
-    is_aligned: bool,
+    last_w: f64,
+    integral_wh: f64,
 }
 
-impl PowerCheck {
-    /// Takes the primary power and the ratio that applies to the snapshot's counters.
-    pub(crate) fn check(
-        &mut self,
-        now: Timestamp,
-        watts: i64,
-        shown: &Snapshot,
-        ratio: f64,
-    ) -> GridPower {
-        let [import, export] =
-            [Direction::Import, Direction::Export].map(|one| shown.register(one));
-        let Some(import) = import.filter(|import| import.energy.0 > 0) else {
-            return self.verdict(watts, true);
-        };
-        let net_wh = import.energy.0 - export.map_or(0, |export| export.energy.0);
-        let counted_w = if export.is_some() {
-            watts
-        } else {
-            watts.max(0)
-        } as f64
-            / ratio;
-        let step = import
-            .resolution_wh
-            .max(export.map_or(1, |one| one.resolution_wh)) as f64;
-        let has_moved = self
-            .previous_wh
-            .replace(net_wh)
-            .is_some_and(|before| before != net_wh);
-        let fresh = Window {
-            start: now,
-            net_wh,
-            low_w: counted_w,
-            high_w: counted_w,
-            is_aligned: has_moved,
-        };
-        let window = self.window.get_or_insert(fresh);
-        if now < window.start || has_moved && !window.is_aligned {
-            *window = fresh;
+/// A window's energy in watt-hours: by its counter, and by its lowest, mean and highest power.
+#[derive(Debug, Clone, Copy)]
+struct Comparison {
+    counted: f64,
+    low: f64,
+    mean: f64,
+    high: f64,
+}
+
+impl Window {
+    fn new(now: Timestamp, start_wh: i64, watts: f64) -> Window {
+        Window {
+            since: now,
+            until: now,
+            start_wh,
+            low_w: watts,
+            high_w: watts,
+            last_w: watts,
+            integral_wh: 0.0,
         }
-        (window.low_w, window.high_w) = (window.low_w.min(counted_w), window.high_w.max(counted_w));
-        let elapsed = now.0 - window.start.0;
-        let [low, high] =
-            [window.low_w, window.high_w].map(|watts| watts * elapsed as f64 / HOUR_MS);
-        let (expected, measured) = (low.abs().max(high.abs()), (net_wh - window.net_wh) as f64);
-        let is_meaningful = expected.max(measured.abs()) >= STEPS_MIN * step;
-        let length = if self.is_verified {
-            VERIFIED_WINDOW_MS
-        } else {
-            WINDOW_MIN_MS
-        };
-        if has_moved && is_meaningful && elapsed >= length || elapsed >= WINDOW_MAX_MS {
-            let margin = expected / 4.0 + step;
-            if !is_meaningful || (low - margin..=high + margin).contains(&measured) {
-                (self.is_verified, self.failures) = (true, 0);
-            } else {
-                self.failures += 1;
-                self.is_verified &= self.failures < 2;
-            }
-            *window = fresh;
-        }
-        let is_too_small = watts.unsigned_abs() as f64 / ratio / 4.0 < STEPS_MIN * step;
-        self.verdict(watts, is_too_small)
     }
 
-    fn verdict(&self, watts: i64, is_uncheckable: bool) -> GridPower {
-        match self.failures {
-            _ if self.is_verified => GridPower::Watts(watts),
-            0 if is_uncheckable => GridPower::Watts(watts),
-            0 | 1 => GridPower::Unknown,
-            _ => GridPower::Contradicted,
+    fn add(&mut self, now: Timestamp, watts: f64) {
+        let hours = now.0.saturating_sub(self.until.0) as f64 / HOUR_MS;
+        self.integral_wh += hours * self.last_w.max(0.0).midpoint(watts.max(0.0));
+        (self.low_w, self.high_w) = (self.low_w.min(watts), self.high_w.max(watts));
+        (self.until, self.last_w) = (now, watts);
+    }
+
+    fn length_ms(&self) -> u64 {
+        self.until.0.saturating_sub(self.since.0)
+    }
+
+    fn energy_at(&self, watts: f64) -> f64 {
+        watts * self.length_ms() as f64 / HOUR_MS
+    }
+
+    fn compare(&self, total_wh: i64) -> Comparison {
+        Comparison {
+            counted: total_wh.saturating_sub(self.start_wh) as f64,
+            low: self.energy_at(self.low_w),
+            mean: self.integral_wh,
+            high: self.energy_at(self.high_w),
         }
     }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use wattle_devices::Register;
-    use wattle_market::units::WattHours;
-
-    fn shown(import_wh: i64, watts: i64) -> Snapshot {
-        let mut snapshot = Snapshot::default();
-        snapshot
-            .registers
-            .push(Register::new(Direction::Import, WattHours(import_wh)));
-        snapshot.power_w = Some(watts);
-        snapshot
-    }
-
-    /// A meter behind 400/5 transformers counts 1 Wh a second, which is 288 kW.
-    fn verdicts(watts: i64, update_s: u64) -> Vec<GridPower> {
-        let mut check = PowerCheck::default();
-        let mut verdicts = Vec::new();
-        for second in (0..2_000).step_by(10) {
-            let total = 5_000 + (second / update_s * update_s).cast_signed();
-            verdicts.push(check.check(Timestamp(second * 1_000), watts, &shown(total, 0), 80.0));
+/// The power in a counter's direction, if the device measures it at the same place.
+pub(crate) fn own_power(shown: &Snapshot, direction: Direction) -> Option<i64> {
+    let has = |direction| shown.register(direction).is_some();
+    let has_battery = shown.battery.is_some() || has(Direction::Discharge);
+    // An inverter's own power says nothing about the grid connection.
+    let grid = shown
+        .grid_w
+        .or(shown.power_w.filter(|_| !has(Direction::Generation)));
+    let battery = shown.battery.and_then(|battery| battery.power_w);
+    match direction {
+        Direction::Import => grid,
+        Direction::Export => grid?.checked_neg(),
+        // An energy manager's only power is that of the grid connection.
+        Direction::Generation if !has_battery && shown.power_w != shown.grid_w => {
+            shown.power_w?.checked_neg()
         }
-        verdicts.dedup();
-        verdicts
-    }
-
-    #[test]
-    fn power_with_the_wrong_sign_or_scale_is_never_used() {
-        for update_s in [1, 300] {
-            assert_eq!(
-                verdicts(288_000, update_s),
-                [GridPower::Unknown, GridPower::Watts(288_000)]
-            );
-            for wrong in [-288_000, 3_600, 2_880_000] {
-                assert_eq!(
-                    verdicts(wrong, update_s),
-                    [GridPower::Unknown, GridPower::Contradicted]
-                );
-            }
-        }
+        Direction::Charge => battery,
+        Direction::Discharge => battery?.checked_neg(),
+        _ => None,
     }
 }

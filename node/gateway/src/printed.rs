@@ -67,6 +67,7 @@ impl Display for Printed<'_> {
             tr!("device" => "connection"),
             snapshot.grid_w.map(grid_power),
         )?;
+        line(tr!("Ratio"), snapshot.ratio.map(|it| it.to_string()))?;
         let battery = snapshot.battery.map(|battery| match battery.power_w {
             Some(watts) => format!("{} %, {}", battery.level, battery_power(watts)),
             None => format!("{} %", battery.level),

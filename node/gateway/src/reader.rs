@@ -12,8 +12,8 @@ use crate::clock::{Moment, ParkClock};
 use crate::config::DeviceConfig;
 use crate::counter::{LATE_MAX_MS, Seen, ended};
 use crate::meter::{Meter, MeterError, lock};
-use crate::power::{GridPower, PowerCheck};
-use crate::stall::{StallCheck, Verdict, own_power};
+use crate::power::control::{ControlGuard, GridPower};
+use crate::power::own_power;
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::mpsc::Sender;
@@ -59,8 +59,7 @@ pub struct Reader {
 /// What a reader remembers between responses.
 #[derive(Debug, Default)]
 pub(crate) struct Observed {
-    power: PowerCheck,
-    stall: StallCheck,
+    power: ControlGuard,
     /// Whether the device's clock was read and is accurate.
     has_good_clock: bool,
     /// The seconds by which the device's clock is ahead.
@@ -139,7 +138,7 @@ impl Reader {
         self.observed.excused.clear();
         for (direction, meter) in self.meters.clone() {
             let subject = Subject::Register(lock(&meter).id());
-            let is_working = own_power(snapshot, direction, 1).is_some_and(|watts| watts > 0);
+            let is_working = own_power(snapshot, direction).is_some_and(|watts| watts > 0);
             match snapshot.register(direction) {
                 Some(register) => self.take_total(&meter, register, snapshot, now).await,
                 None if !is_working
@@ -164,15 +163,7 @@ impl Reader {
         now: &Moment,
     ) {
         let id = lock(meter).id();
-        let sign = self
-            .config
-            .power_multiplier
-            .map_or(1, |factor| factor.get().signum().into());
-        self.observed.stall.observe(now.at, snapshot, sign);
-        let verdict = self
-            .config
-            .check_power
-            .then(|| self.observed.stall.verdict(register));
+        let (config, shown) = (self.config.clone(), (register.clone(), snapshot.clone()));
         let seen = seen(register, now.at, self.observed.has_good_clock);
         let (basis, step) = (register.basis, register.resolution_wh);
         let is_periodic = register
@@ -182,23 +173,14 @@ impl Reader {
         let result = update(meter, move |meter| {
             meter.check_basis(basis)?;
             meter.kept.counter.interpolates = is_periodic;
-            let problem = match verdict {
-                Some(Verdict::Swapped(since)) => {
-                    meter.hold(since);
-                    Some(MeterError::Swapped)
-                }
-                Some(verdict) if meter.is_stalled(seen.total, verdict == Verdict::Stalled) => {
-                    Some(MeterError::Stalled)
-                }
-                _ => None,
+            let current = meter
+                .check_clock(&moment)
+                .then(|| meter.cross_check(seen, (&shown.0, &shown.1), &config));
+            let taken = match current.flatten() {
+                Some(seen) => meter.sample(&seen, &serial, step)?,
+                None => meter.save().map(|()| 0)?,
             };
-            if let Some(problem) = problem {
-                return meter.save().and(Err(problem));
-            }
-            match meter.check_clock(&moment) {
-                true => meter.sample(&seen, &serial, step),
-                false => Ok(0),
-            }
+            meter.contradiction().map_or(Ok(taken), Err)
         })
         .await;
         if matches!(result, Ok(1..)) {
@@ -273,9 +255,9 @@ impl Reader {
             _ => return None,
         };
         let registered = self.meters.iter().find_map(|(direction, meter)| {
-            let ratio = lock(meter).kept.registration?.ratio;
-            matches!(direction, Direction::Import | Direction::Export)
-                .then(|| f64::from(ratio.numerator) / f64::from(ratio.denominator))
+            lock(meter)
+                .ratio()
+                .filter(|_| matches!(direction, Direction::Import | Direction::Export))
         });
         let configured = self
             .config

@@ -10,6 +10,7 @@ use crate::plan::{DoubtCode, Plan};
 use serde::Serialize;
 use tr::tr;
 use unicode_normalization::UnicodeNormalization as _;
+use wattle_client::api::DraftMonth;
 use wattle_files::{Objection, Transaction};
 use wattle_formats::event::Action;
 use wattle_formats::hash::sha256;
@@ -75,6 +76,20 @@ pub type Assigned = BTreeMap<u64, Option<ParticipantId>>;
 
 type Recorded<'a> = (ParticipantId, &'a Payment);
 
+/// Adds the draft bills, so that [`rows`] can compare receipts with them too.
+pub fn add_drafts(customers: &mut [Customer], months: &[DraftMonth]) {
+    for customer in customers {
+        let own = months
+            .iter()
+            .flat_map(|it| &it.bills)
+            .filter(|it| it.bill.participant == customer.id);
+        customer
+            .invoices
+            .invoices
+            .extend(own.filter_map(|it| it.invoice.clone()));
+    }
+}
+
 /// Matches each transaction, in the order of the file.
 pub fn rows(
     all: &[Transaction],
@@ -89,6 +104,7 @@ pub fn rows(
         .filter(|(_, payment)| payment.reverses.is_none())
         .collect();
     let index = Index::of(customers);
+    let opened = customers.iter().filter_map(purpose::opening_date).min();
     let mut rows = Vec::new();
     for (one, (reference, is_repeated)) in all.iter().zip(references(all)) {
         let mut row = Row {
@@ -111,7 +127,7 @@ pub fn rows(
             }
             None => {
                 row.identify(one, &index);
-                row.examine(one, customers, today);
+                row.examine(one, customers, opened, today);
             }
         }
         if (row.status == Status::New || row.held) && row.date > today {
@@ -315,7 +331,13 @@ impl Row {
     }
 
     /// Holds a receipt if the statement, or its purpose and amount, speak against it.
-    fn examine(&mut self, one: &Transaction, customers: &[Customer], today: Date) {
+    fn examine(
+        &mut self,
+        one: &Transaction,
+        customers: &[Customer],
+        opened: Option<Date>,
+        today: Date,
+    ) {
         if self.status == Status::Unmatched && one.objection.is_some() {
             self.status = Status::Ignored;
             self.remark = one.objection.as_ref().map(objection_text);
@@ -325,7 +347,7 @@ impl Row {
             return;
         };
         let objection = one.objection.as_ref().map(objection_text);
-        if let Some(remark) = objection.or_else(|| purpose::objection(one, payer, today)) {
+        if let Some(remark) = objection.or_else(|| purpose::objection(one, payer, opened, today)) {
             self.stop(remark);
             self.held = true;
         }

@@ -7,6 +7,7 @@ use hmac::{Hmac, KeyInit as _, Mac as _};
 use serde_json::{Value, json};
 use sha2::Sha256;
 use ureq::http::Response;
+use wattle_client::retry_after;
 use wattle_formats::hash::{Hash, sha256};
 use wattle_formats::registration::NodeId;
 use wattle_reports::alerts::{Alert, test_message};
@@ -227,10 +228,9 @@ pub(super) fn check(format: Format, mut response: Response<ureq::Body>) -> Resul
     let limited = |seconds| Cause::RateLimit(Duration::from_secs(seconds));
     let status = response.status().as_u16();
     if !response.status().is_success() {
-        let retry_after = response.headers().get("retry-after");
         let (cause, advice) = match (
             status,
-            retry_after.and_then(|it| it.to_str().ok()?.parse().ok()),
+            retry_after::requested(response.headers()).map(|it| it.as_secs()),
         ) {
             (300..400, _) => (
                 Cause::Other,

@@ -9,6 +9,7 @@ use std::hash::{BuildHasher as _, RandomState};
 use std::time::Duration;
 use tr::tr;
 use wattle_client::Trust;
+use wattle_client::retry_after::Pause;
 
 /// How long one transfer may take, and its signature stays valid.
 const TRANSFER_TIMEOUT: Duration = Duration::from_secs(900);
@@ -229,8 +230,9 @@ impl S3 {
         key: &str,
         request: impl Fn() -> Result<ureq::http::Response<ureq::Body>, ureq::Error>,
     ) -> Result<Response, Error> {
+        let pause = Pause::default();
         let attempt = || -> Result<Response, ureq::Error> {
-            let (head, body) = request()?.into_parts();
+            let (head, body) = pause.send(&request)?.into_parts();
             let tag = head.headers.get("etag").and_then(|tag| tag.to_str().ok());
             Ok(Response {
                 status: head.status.as_u16(),

@@ -3,6 +3,7 @@
 use super::error::Failure;
 use super::{Client, ClientError, PAUSE, Proxy};
 use crate::api::{Problem, RESTORED_HEADER, STALE_HEADER};
+use crate::retry_after;
 use crate::trust::Trust;
 use serde::de::DeserializeOwned;
 use std::cell::Cell;
@@ -21,8 +22,6 @@ const ANSWER_BYTES_MAX: u64 = 17 * 1024 * 1024;
 /// request of a command would wait for the same unreachable nodes.
 const SEARCH_PAUSE: Duration = Duration::from_secs(2);
 
-/// A longer `Retry-After` is shortened to this.
-const RETRY_AFTER_MAX: Duration = Duration::from_secs(30);
 /// A download that takes longer is given up.
 const DOWNLOAD_MAX: Duration = Duration::from_secs(3_600);
 
@@ -72,7 +71,7 @@ impl Response {
             restored: text(RESTORED_HEADER).unwrap_or_default().to_owned(),
             status: head.status.as_u16(),
             stale_ms: number(STALE_HEADER),
-            retry_after: Duration::from_secs(number("retry-after").unwrap_or(0)),
+            retry_after: retry_after::requested(&head.headers).unwrap_or_default(),
             body,
         })
     }
@@ -140,16 +139,18 @@ impl Client {
             Failure::Final(error) | Failure::Elsewhere(error) => error,
         };
         let lost = |error| failed(Failure::unreachable(url, &error, self.proxy.as_ref()));
-        let sent = self.send(url, |agent| {
-            let mut request = agent.get(format!("{url}{target}"));
-            for (name, value) in &headers {
-                request = request.header(*name, value);
-            }
-            request
-                .config()
-                .timeout_global(Some(DOWNLOAD_MAX))
-                .build()
-                .call()
+        let sent = self.pause.send(|| {
+            self.send(url, |agent| {
+                let mut request = agent.get(format!("{url}{target}"));
+                for (name, value) in &headers {
+                    request = request.header(*name, value);
+                }
+                request
+                    .config()
+                    .timeout_global(Some(DOWNLOAD_MAX))
+                    .build()
+                    .call()
+            })
         });
         match sent {
             Ok(response) if response.status() == 200 => {
@@ -207,10 +208,14 @@ impl Client {
         let is_refusal =
             |error: &ClientError| error.may_be_behind() || is_older && error.is_not_found();
         let send = |url: &str| self.send(url, |agent| send(agent, format!("{url}{target}")));
-        let pause = Cell::new(PAUSE);
+        let pause = Cell::new(Duration::ZERO);
         let ask = |url: &str| match Response::read(send(url)) {
             Ok(mut response) => {
-                pause.set(pause.get().max(response.retry_after.min(RETRY_AFTER_MAX)));
+                pause.set(
+                    pause
+                        .get()
+                        .max(response.retry_after.min(retry_after::PAUSE_MAX)),
+                );
                 let current = self.check_fence(url, &response.restored);
                 (
                     current.and_then(|()| response.interpret(url, target, parse)),
@@ -224,15 +229,17 @@ impl Client {
         };
         let start = Instant::now();
         loop {
+            self.pause.wait();
             let mut failures = Vec::new();
             if let Some(result) = self.round(ask, &mut failures) {
                 return result;
             }
-            let pause = pause.replace(PAUSE);
+            self.pause.extend(pause.get());
+            let pause = pause.take().max(PAUSE);
             if failures.iter().all(is_refusal) || start.elapsed() + pause > self.retry_for {
                 return Err(ClientError::of_all(failures));
             }
-            std::thread::sleep(pause);
+            self.pause.extend(pause);
         }
     }
 

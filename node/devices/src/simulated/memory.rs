@@ -209,7 +209,7 @@ impl Memory {
         if let Some(point) = &layout.power {
             self.write_point(point, base, snapshot.power_w);
         }
-        if let Some(point) = &layout.grid {
+        if let Some(point) = layout.grid.as_ref().filter(|_| layout.grid != layout.power) {
             self.write_point(point, base, snapshot.grid_w);
         }
         if let Some(places) = &layout.battery {

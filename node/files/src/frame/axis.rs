@@ -32,6 +32,8 @@ impl Frame {
                 .map_err(|reason| reason.at(self.head().line));
         };
         (self.when, self.stamps) = found;
+        self.check_time_column()
+            .map_err(|reason| reason.at(self.head().line))?;
         let When::Day(date) = self.when else {
             self.minutes.fill(None);
             return Ok(());
@@ -53,6 +55,34 @@ impl Frame {
             self.stamps = Some(Stamps::Start);
         }
         Ok(())
+    }
+
+    /// Among columns with different dates and unknown headers, only the user knows the right one.
+    fn check_time_column(&self) -> Result<(), Reason> {
+        let (first, is_unknown) = (&self.sample()[0], |at: &usize| self.roles[*at].is_none());
+        let dated = Vec::from_iter(
+            (0..self.roles.len())
+                .filter(is_unknown)
+                .filter(|at| first.has_date(*at)),
+        );
+        let minutes = || {
+            dated
+                .iter()
+                .filter_map(|at| first.time(*at))
+                .filter_map(|it| Some(it.day? * DAY + it.minute.unwrap_or(0)))
+        };
+        let spread = minutes()
+            .max()
+            .zip(minutes().min())
+            .map_or(0, |(late, early)| late - early);
+        if spread < DAY || !dated.iter().any(|at| self.when.uses(*at)) {
+            return Ok(());
+        }
+        let options = Vec::from_iter(dated.iter().map(|at| self.option(*at, "time")));
+        Err(Reason::choice(
+            tr!("several columns could hold the date of the current reading"),
+            options.join(&tr!(" or ")),
+        ))
     }
 
     /// A row that covers a reading period has its current register at the end of that period, and

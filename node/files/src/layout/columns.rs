@@ -4,6 +4,7 @@ use tr::tr;
 
 use super::{Layout, ValueColumn};
 use crate::error::Reason;
+use crate::frame::When;
 use crate::frame::{Frame, ROLES, Row};
 use crate::limits::METERS_MAX;
 use crate::number;
@@ -64,12 +65,45 @@ impl Layout {
                 self.values.push(value);
             }
         }
+        if !has_names && named.len() > 1 {
+            self.check_rows_are_times()?;
+        }
         self.add_named(named, has_names);
         if self.values.len() > METERS_MAX {
             return Err(Reason::TooManyMeters);
         }
+        if !options.accepts_totals {
+            self.check_sheet_has_register()?;
+        }
         self.inherit_unit();
         self.choose(options)
+    }
+
+    /// A sheet with one date and a name in each row lists its meters in rows, and not in columns.
+    fn check_rows_are_times(&self) -> Result<(), Reason> {
+        let (frame, rows) = (&self.frame, self.frame.sample());
+        let is_sheet = match frame.when {
+            When::Day(at) => {
+                rows.len() == 1 || rows.windows(2).any(|it| it[0].cell(at) == it[1].cell(at))
+            }
+            when => matches!(when, When::Fixed(_)),
+        };
+        let is_name = |at: &&usize| {
+            !rows[0].cell(**at).is_empty() && !rows[0].has_date(**at) && !frame.has_numbers(**at)
+        };
+        let options = Vec::from_iter(
+            self.unknown
+                .iter()
+                .filter(is_name)
+                .map(|at| frame.option(*at, "meter")),
+        );
+        match is_sheet && !options.is_empty() {
+            true => Err(Reason::choice(
+                tr!("no column was recognized as the meter number"),
+                options.join(&tr!(" or ")),
+            )),
+            false => Ok(()),
+        }
     }
 
     /// Decides whether headers that are not known terms are the names of meters.
@@ -99,6 +133,30 @@ impl Layout {
             }
         }
         self.values.sort_by_key(|value| value.column);
+    }
+
+    /// Beside unexplained numbers, a sheet's consumption must not be taken for its register.
+    fn check_sheet_has_register(&self) -> Result<(), Reason> {
+        let frame = &self.frame;
+        let open = Vec::from_iter(self.unknown.iter().filter(|at| frame.has_numbers(**at)));
+        let is_usage = |it: &ValueColumn| {
+            it.assigned.is_none()
+                && it.minute.is_none()
+                && it.measure.quantity.is_none()
+                && it.measure.kind.is_some()
+        };
+        if matches!(frame.when, When::Day(_) | When::Fixed(_))
+            && open.len() > 1
+            && self.values.iter().all(is_usage)
+        {
+            let options =
+                Vec::from_iter(open.iter().take(6).map(|at| frame.option(**at, "register")));
+            return Err(Reason::choice(
+                tr!("no column was recognized as the current reading"),
+                options.join(&tr!(" or ")),
+            ));
+        }
+        Ok(())
     }
 
     /// A title such as "Load curves in kWh", or the other energy columns, give a missing unit.

@@ -184,7 +184,7 @@ impl Meter {
         for index in 0..self.kept.due.len() {
             let own = self.kept.due[index].reading;
             let interval = own.interval;
-            if !range.contains(&interval) || interval.end() > now.at {
+            if !range.contains(&interval) || interval.end() > now.at || self.is_doubted(interval) {
                 continue;
             }
             if interval < ledger.open_from.max(known.from) {

@@ -1,5 +1,7 @@
 //! Validation from sample to signature, against a simulated meter and ledger.
 
+mod profiles;
+
 use super::ledger::View;
 use super::*;
 use crate::counter::tests::{START, seen};
@@ -65,6 +67,7 @@ const REGISTRATION: Registration = Registration {
     rated_w: 100_000,
     ratio: Ratio::ONE,
     is_load_metered: true,
+    is_load: true,
     billing_from: None,
     has_windows: false,
     utc_offset_minutes: 480,
@@ -133,6 +136,11 @@ impl Bench {
             };
             let _doubted = self.meter.sample(&seen, "A1", 10);
         }
+        self.sign(now);
+    }
+
+    fn sign(&mut self, now: Moment) {
+        let at = now.at;
         self.meter.check_opening(&self.ledger);
         let batch = self
             .meter

@@ -187,3 +187,39 @@ fn a_full_bus_with_dead_meters_delivers_every_boundary_and_backfills_an_outage()
         assert!((4..=32).all(|id| truth.contains(&register(id, second).unwrap())));
     }
 }
+
+#[test]
+fn adding_a_meter_stops_at_a_load_that_exports_and_at_another_ratio() {
+    let runtime = tokio::runtime::Runtime::new().unwrap();
+    // A DTSU666 with ratio 40. The first words of the floats are ±8,192 tenths of a watt.
+    for (power, flags, code, text) in [
+        (0x4600, "", 0, "--ratio 40"),
+        (0x4600, "--ratio 80", 1, "ratio 40, not 80"),
+        (0x4600, "--ratio 80 --force", 0, "--ratio 80"),
+        (0xC600, "", 1, "reversed"),
+        (0xC600, "--meter export=2", 0, "--kind export"),
+    ] {
+        let runs: [(u16, &[u16]); 4] = [
+            (6, &[40, 10]),
+            (0x2012, &[power, 0]),
+            (0x101E, &[0x4400, 0]),
+            (0x1028, &[0, 0]),
+        ];
+        let device = runtime
+            .block_on(Simulated::registers(1, &runs, Quirks::default()))
+            .unwrap();
+        let (folder, at, node) = (
+            tempfile::tempdir().unwrap(),
+            device.address(),
+            closed_port::url(),
+        );
+        let add = format!("add {at} --profile chint-dtsu666 --meter import=1 --config g.toml");
+        let output = run(folder.path(), format!("{add} --node {node} {flags}").trim());
+        let printed = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+        assert!(
+            output.status.code() == Some(code) && printed.contains(text),
+            "{flags}: {printed}"
+        );
+        assert_eq!(folder.path().join("g.toml").exists(), code == 0);
+    }
+}

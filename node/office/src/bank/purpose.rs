@@ -2,6 +2,7 @@
 
 use tr::tr;
 use wattle_files::Transaction;
+use wattle_market::units::Money;
 use wattle_reports::account::Customer;
 use wattle_reports::payment::Date;
 use wattle_reports::receivables::Receivable;
@@ -14,19 +15,42 @@ const NEUTRAL_TERMS: &str =
     "电费|电款|汇款|付款|收款|来款|存款|转款|划款|缴款|还款|欠款|缴费|交费|付费|欠费|现金|资金";
 const ENGLISH_PURPOSES: &str = "rent|rental|lease|deposit|bond|fee|fees|parking|water|loan";
 const ELECTRICITY: [&str; 4] = ["电费", "用电", "购电", "electric"];
-/// Without a purpose, a payment of this many times the debt is probably for something else.
-const ABOVE_DEBT_FACTOR: i128 = 5;
+const BILLS: [&str; 3] = ["账单", "结算单", "bill"];
+const CONJUNCTIONS: &str = "及和与加+、&";
+/// Without a purpose, a payment may cover the debt and this many usual amounts in advance.
+const ADVANCE_FACTOR: i128 = 3;
+/// Without any bill or debt to compare it with, a receipt of more than this is large.
+const LARGE: i128 = 10_000 * Money::YUAN.0 as i128;
 
-/// Why a receipt should be held, unless its amount is one that the payer owes.
-pub(super) fn objection(one: &Transaction, payer: &Customer, today: Date) -> Option<String> {
+/// Why a receipt should be held. `opened` is the date of the park's opening balances.
+pub(super) fn objection(
+    one: &Transaction,
+    payer: &Customer,
+    opened: Option<Date>,
+    today: Date,
+) -> Option<String> {
+    if let Some(opened) = opening_date(payer)
+        .or(opened)
+        .filter(|it| Date(one.date) < *it)
+    {
+        return Some(tr!(
+            "it is older than the opening balances of {}, which already reflect it",
+            opened
+        ));
+    }
     let (amount, debt) = (i128::from(one.amount.0), Receivable::of(payer, today));
-    let bills = payer
-        .invoices
-        .invoices
-        .iter()
-        .map(|bill| i128::from(bill.total().0));
-    let unpaid = bills.clone().filter(|total| *total <= debt.outstanding);
+    let totals = |is_draft: bool| {
+        let bills = payer
+            .invoices
+            .invoices
+            .iter()
+            .filter(move |it| (it.leaf == 0) == is_draft);
+        bills.map(|bill| i128::from(bill.total().0))
+    };
+    let unpaid = totals(false).filter(|total| *total <= debt.outstanding);
+    let drafted = totals(true).flat_map(|it| [it, it + debt.outstanding]);
     if unpaid
+        .chain(drafted)
         .chain([debt.outstanding, debt.overdue])
         .any(|due| due == amount)
     {
@@ -45,39 +69,118 @@ pub(super) fn objection(one: &Transaction, payer: &Customer, today: Date) -> Opt
             shown::money(debt.outstanding)
         ));
     }
-    let is_named = texts.any(|text| {
+    let numbers = payer
+        .invoices
+        .invoices
+        .iter()
+        .map(|it| super::bill_number(it.month, payer.id));
+    let terms = Vec::from_iter(
         ELECTRICITY
-            .iter()
-            .any(|it| text.to_lowercase().contains(it))
-    });
-    let usual = bills.max().unwrap_or(0).max(debt.outstanding);
-    (!is_named && !payer.is_prepaid && usual > 0 && amount >= usual * ABOVE_DEBT_FACTOR).then(
-        || {
-            tr!(
-                "it does not mention electricity, and is far above the largest bill or debt of {}",
-                shown::money(usual)
-            )
-        },
-    )
+            .into_iter()
+            .chain(BILLS)
+            .map(str::to_owned)
+            .chain(numbers),
+    );
+    if texts.any(|text| terms.iter().any(|it| text.to_lowercase().contains(it))) {
+        return None;
+    }
+    let paid = payer
+        .payments()
+        .filter(|it| !it.reversed && it.reverses.is_none())
+        .map(|it| it.amount.0.into());
+    let usual = totals(false)
+        .chain(totals(true))
+        .chain(paid)
+        .fold(0, i128::max);
+    let has_history = !payer.is_prepaid && (debt.outstanding > 0 || totals(false).any(|it| it > 0));
+    let most = debt.outstanding + debt.outstanding.max(ADVANCE_FACTOR * usual);
+    (amount > most && (has_history || amount > LARGE)).then(|| match usual.max(debt.outstanding) {
+        0 => tr!(
+            "it does not mention electricity, and there is no bill or payment to compare it with"
+        ),
+        largest => tr!(
+            "it does not mention electricity, and is far above the largest bill, payment or debt \
+             of {}",
+            shown::money(largest)
+        ),
+    })
 }
 
-/// The parties' own names, such as 华东五金, are no purpose.
+pub(super) fn opening_date(customer: &Customer) -> Option<Date> {
+    customer
+        .payments()
+        .filter(|it| it.is_opening())
+        .map(|it| it.date)
+        .min()
+}
+
+/// A purpose shows by its form: it has a charge's ending, follows a month, or is listed beside
+/// electricity. The parties' own names, such as 华东五金, are no purpose.
 fn names_other_purpose(text: &str, names: &[&String]) -> bool {
     let mut text = text.to_lowercase().replace("水电", "水费 电");
-    let names = names
-        .iter()
-        .map(|name| name.to_lowercase())
-        .filter(|name| name.len() > 3);
-    for part in names.chain(NEUTRAL_TERMS.split('|').map(str::to_owned)) {
-        text = text.replace(&part, " ");
+    for name in names.iter().filter(|name| name.len() > 3) {
+        text = text.replace(&name.to_lowercase(), " ");
     }
-    let is_break = |sign: char| !sign.is_alphabetic() || "及和与加".contains(sign);
-    let is_purpose = |word: &str| {
-        let has_ending = word.ends_with(PURPOSE_ENDINGS) || word.contains('租');
-        has_ending && word.chars().count() > 1 && !word.contains("公司")
-            || ENGLISH_PURPOSES.split('|').any(|it| it == word)
+    let is_conjunction = |sign: char| CONJUNCTIONS.contains(sign);
+    let is_listing = |part: &&str| part.contains(is_conjunction) && electricity_at(part).is_some();
+    let listed = text
+        .split_whitespace()
+        .filter(is_listing)
+        .flat_map(|it| it.split(is_conjunction));
+    let monthly = text
+        .match_indices('月')
+        .filter(|(at, _)| text[..*at].ends_with(char::is_numeric));
+    listed
+        .chain(monthly.map(|(at, _)| &text[at..]))
+        .any(is_other_subject)
+        || text
+            .split(|sign: char| !sign.is_alphabetic() || is_conjunction(sign))
+            .any(has_charge_ending)
+}
+
+fn electricity_at(text: &str) -> Option<usize> {
+    ELECTRICITY.iter().find_map(|it| text.find(it))
+}
+
+/// Whether a phrase starts with a Chinese word that has nothing to do with electricity or paying.
+fn is_other_subject(phrase: &str) -> bool {
+    let rest =
+        phrase.trim_start_matches(|sign: char| sign.is_numeric() || "年月日份度的".contains(sign));
+    let word = Vec::from_iter(
+        rest.chars()
+            .take_while(|it| it.is_alphabetic() && !it.is_ascii()),
+    );
+    let is_familiar = |sign: &char| {
+        NEUTRAL_TERMS.contains(*sign) || BILLS.concat().contains(*sign) || *sign == '充'
     };
-    text.split(is_break).any(is_purpose)
+    word.len() > 1 && !word.iter().any(is_familiar)
+}
+
+fn has_charge_ending(word: &str) -> bool {
+    // After electricity, 款 only says which of its payments this is.
+    let mut word = match electricity_at(word) {
+        Some(_) => word.trim_end_matches('款'),
+        None => word,
+    }
+    .to_owned();
+    for term in NEUTRAL_TERMS.split('|') {
+        word = word.replace(term, " ");
+    }
+    word.split(' ').any(|part| {
+        // A verb of two characters may follow, as in 保证金补缴.
+        let has_ending = |skip| {
+            part.chars()
+                .rev()
+                .nth(skip)
+                .is_some_and(|it| PURPOSE_ENDINGS.contains(&it))
+                && part.chars().count() > skip + 1
+        };
+        (has_ending(0)
+            || has_ending(2) && !part.ends_with('行')
+            || part.contains('租') && part.len() > 3)
+            && !part.contains("公司")
+            || ENGLISH_PURPOSES.split('|').any(|it| it == part)
+    })
 }
 
 #[cfg(test)]
@@ -87,13 +190,13 @@ mod tests {
     #[test]
     fn a_purpose_is_recognized_by_its_form() {
         let name = "华东五金".to_owned();
-        let other =
-            "12月房租|履约保证金|物业管理费|停车费|维修款|货款|水电费|电费及押金|租赁|Rent 01/27";
+        let other = "12月房租|履约保证金|物业管理费|停车费|维修款|货款|水电费|电费及押金|租赁|Rent 01/27|\
+            11月物业|保证金补缴|3月份保洁|电费+宽带|电费押金|押金退补";
         for text in other.split('|') {
             assert!(names_other_purpose(text, &[&name]), "{text}");
         }
-        let neutral =
-            "|电费|12月电费款|电费预付款|网银跨行汇款|转账收入|华东五金|金山支行|current bill";
+        let neutral = "|电费|12月电费款|电费预付款|网银跨行汇款|转账收入|华东五金|金山支行|current bill|\
+            电费充值款|电费尾款|11月账单|11月充值|10月和11月电费|11月5日转账|上海金桥支行";
         for text in neutral.split('|') {
             assert!(!names_other_purpose(text, &[&name]), "{text}");
         }

@@ -12,13 +12,14 @@ use crate::directory::kind_name;
 use crate::plan::tenants::{COLUMNS, heading};
 
 /// The parts of an option that the user fills in, with the text on either side.
-const PLACEHOLDERS: [(&str, &str, &str); 6] = [
+const PLACEHOLDERS: [(&str, &str, &str); 7] = [
     (":", "COLUMN=VALUE", ""),
     (":", "NAME", "="),
     ("=", "NAME", ""),
     ("=", "RATIO", ""),
     ("=", "LINE", ""),
     ("=", "YYYY-MM-DD", ""),
+    ("=", "YYYY", ""),
 ];
 
 impl Kind {

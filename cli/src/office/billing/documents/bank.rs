@@ -39,7 +39,12 @@ pub(super) fn run(
     if !args.dry_run {
         park.send_waiting(&key)?;
     }
-    let books = Books::fetch(park, key.clone())?;
+    let mut books = Books::fetch(park, key.clone())?;
+    if books.registry.billing.is_some()
+        && let Some(draft) = books.client.draft(None)?
+    {
+        bank::add_drafts(&mut books.customers, &draft.months);
+    }
     let mut assigned = Assigned::new();
     for (line, name) in &args.assign {
         if !file.iter().any(|one| one.line == *line && one.amount.0 > 0) {

@@ -335,7 +335,13 @@ pub(super) fn read(
             options.default_zone = Some(Zone::fixed(park.offset()));
             wattle_files::read(&bytes, &options).map(Attempt::from)
         },
-    )?;
+    )
+    .inspect_err(|_| {
+        meter_file::show(&[tr!(
+            "Wattle's own sheet needs no answers about its layout: wattle metering list --sheet \
+             readings.xlsx"
+        )]);
+    })?;
     let (options, map) = (meter_file::options(&words)?, profile.map.clone());
     Ok((
         file,

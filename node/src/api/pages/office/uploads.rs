@@ -12,6 +12,7 @@ use wattle_office::upload::readings::{Row, plan_of};
 use wattle_office::upload::{self, Kind, Parsed};
 use wattle_office::{Fields, directory};
 use wattle_pages::Markup;
+use wattle_pages::office::draft::Drafted;
 use wattle_pages::office::upload as pages;
 use wattle_words::language::within;
 
@@ -46,7 +47,10 @@ pub(super) async fn readings(desk: Desk, request: Request) -> Page {
 }
 
 pub(super) async fn bank(desk: Desk, request: Request) -> Page {
-    let customers = desk.customers().await?;
+    let mut customers = desk.customers().await?;
+    if let Drafted::Ready(draft) = desk.draft(10).await? {
+        wattle_office::bank::add_drafts(&mut customers, &draft.months);
+    }
     preview(desk, Kind::Bank, request, move |desk, file, fields| {
         let state = desk.ledger.state();
         let authority = state

@@ -1,0 +1,149 @@
+//! Keeps back the readings that their own device contradicts, by its power or its ratio.
+
+use serde::{Deserialize, Serialize};
+use wattle_devices::{Direction, Register, Snapshot};
+use wattle_market::interval::DeliveryInterval;
+use wattle_market::units::WattHours;
+
+use super::{Meter, MeterError};
+use crate::config::DeviceConfig;
+use crate::counter::Seen;
+use crate::power::billing::{CounterCheck, Disagreement, Sample};
+use crate::power::own_power;
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub(super) struct Contradictions {
+    counter: CounterCheck,
+    /// The configuration under which that evidence was gathered.
+    power_multiplier: Option<i32>,
+    device_ratio: Option<i64>,
+    /// The last total that lagged behind the power. The device may have stored it too.
+    pub(super) stale_total: Option<WattHours>,
+}
+
+impl Meter {
+    /// Compares a total with the rest of its snapshot. Returns it, unless it is out of date.
+    pub(crate) fn cross_check(
+        &mut self,
+        mut seen: Seen,
+        (register, snapshot): (&Register, &Snapshot),
+        config: &DeviceConfig,
+    ) -> Option<Seen> {
+        let before = (
+            self.kept.contradictions.counter.disagreeing_since(),
+            self.contradiction().is_some(),
+        );
+        let (state, multiplier) = (
+            &mut self.kept.contradictions,
+            config.power_multiplier.map(i32::from),
+        );
+        state.device_ratio = snapshot
+            .ratio
+            .or(state.device_ratio)
+            .filter(|_| config.check_ratio);
+        if std::mem::replace(&mut state.power_multiplier, multiplier) != multiplier
+            || !config.check_power
+        {
+            (state.counter, state.stale_total, self.kept.stalled_at) = Default::default();
+        }
+        let mut has_stopped = false;
+        if let Some(sample) = self
+            .power_sample(&seen, register, snapshot)
+            .filter(|_| config.check_power)
+        {
+            if let Some(since) = self.kept.contradictions.counter.observe(&sample) {
+                // The counter is right again, but only the office can say what was used meanwhile.
+                self.hold(since);
+                self.hold(seen.at);
+            }
+            let state = &mut self.kept.contradictions;
+            has_stopped = state.counter.has_stopped(&sample);
+            if state.counter.is_stale(&sample) {
+                let since = state.counter.doubted_since().unwrap_or(seen.at);
+                if state.stale_total.replace(seen.total) != Some(seen.total) {
+                    self.kept.counter.forget_after(since);
+                    self.discard(|reading| reading.interval.end() > since);
+                }
+            } else if sample.watts <= 0.0 && self.kept.stalled_at.is_none() {
+                state.stale_total.take_if(|it| *it == seen.total);
+            }
+        }
+        let (is_stalled, state) = (
+            self.is_stalled(seen.total, has_stopped),
+            &self.kept.contradictions,
+        );
+        self.is_dirty |= before
+            != (
+                state.counter.disagreeing_since(),
+                self.contradiction().is_some(),
+            );
+        seen.frozen
+            .take_if(|(_, total)| Some(*total) == state.stale_total);
+        (!is_stalled && Some(seen.total) != state.stale_total).then_some(seen)
+    }
+
+    /// The fault to report.
+    pub(crate) fn contradiction(&self) -> Option<MeterError> {
+        let counter = self
+            .kept
+            .contradictions
+            .counter
+            .fault()
+            .map(|kind| match kind {
+                Disagreement::Reversed => MeterError::Swapped,
+                Disagreement::TooFast | Disagreement::TooSlow => MeterError::Scale,
+            });
+        counter
+            .or(self.kept.stalled_at.map(|_| MeterError::Stalled))
+            .or_else(|| self.ratio_conflict())
+    }
+
+    /// Whether an interval's reading must wait.
+    pub(super) fn is_doubted(&self, interval: DeliveryInterval) -> bool {
+        let since = self.kept.contradictions.counter.doubted_since();
+        since.is_some_and(|it| it < interval.end()) || self.ratio_conflict().is_some()
+    }
+
+    /// A device's ratio of 1 is its factory setting, and contradicts nothing.
+    fn ratio_conflict(&self) -> Option<MeterError> {
+        let (device, registered) = (self.kept.contradictions.device_ratio?, self.ratio()?);
+        (device > 1 && (device as f64 - registered).abs() >= 1.0)
+            .then_some(MeterError::Ratio { device, registered })
+    }
+
+    pub(crate) fn ratio(&self) -> Option<f64> {
+        let ratio = self.kept.registration?.ratio;
+        Some(f64::from(ratio.numerator) / f64::from(ratio.denominator))
+    }
+
+    fn power_sample(
+        &self,
+        seen: &Seen,
+        register: &Register,
+        snapshot: &Snapshot,
+    ) -> Option<Sample> {
+        let opposite = match register.direction {
+            Direction::Import => Some(Direction::Export),
+            Direction::Export => Some(Direction::Import),
+            _ => None,
+        };
+        let factor = match (
+            opposite.and(self.kept.contradictions.power_multiplier),
+            self.ratio(),
+        ) {
+            (Some(multiplier @ (..-1 | 2..)), Some(ratio)) => f64::from(multiplier) / ratio,
+            (multiplier, _) => multiplier.map_or(1.0, |it| it.signum().into()),
+        };
+        Some(Sample {
+            at: seen.at,
+            total_wh: seen.total.0,
+            resolution_wh: register.resolution_wh,
+            watts: own_power(snapshot, register.direction)? as f64 * factor,
+            opposite_wh: opposite
+                .and_then(|it| snapshot.register(it))
+                .map_or(0, |it| it.energy.0),
+            ratio: self.ratio().unwrap_or(1.0),
+            is_load: self.kept.registration.is_some_and(|it| it.is_load),
+        })
+    }
+}

@@ -1,0 +1,292 @@
+//! Every fault of a counter, through every shipped profile, from the device to the ledger.
+
+use std::sync::Arc;
+
+use serde_json::json;
+use wattle_devices::simulated::{Quirks, Simulated, published};
+use wattle_devices::{Device, DeviceAddress, Direction, Profiles, Register, Snapshot};
+
+use super::*;
+
+const OPENING: i64 = 900_000;
+/// Samples come every five minutes.
+const MINUTES: i64 = 240;
+
+/// By minute: the counter's advance, that of the opposite counter, and the power in its direction.
+type Behavior = fn(i64) -> [i64; 3];
+
+/// The energy of a steady 24 kW.
+fn used(minute: i64) -> i64 {
+    400 * minute
+}
+
+const HEALTHY: [(&str, Behavior); 5] = [
+    ("steady", |it| [used(it), 0, 24_000]),
+    ("steps of 10 kWh", |it| {
+        [used(it) / 10_000 * 10_000, 0, 24_000]
+    }),
+    ("bursts that most samples miss", |it| {
+        [used(it) / 4, 0, if it % 45 == 40 { 30_000 } else { 1_200 }]
+    }),
+    ("bursts that most samples hit", |it| {
+        [used(it) / 4, 0, if it % 30 == 25 { 0 } else { 30_000 }]
+    }),
+    ("idle", |_| [0; 3]),
+];
+
+const FAULTS: [(&str, Behavior); 6] = [
+    ("stuck", |_| [0, 0, 24_000]),
+    ("ten times", |it| [10 * used(it), 0, 24_000]),
+    ("a tenth", |it| [used(it) / 10, 0, 24_000]),
+    ("wrong sign", |it| [used(it), 0, -24_000]),
+    ("swapped counters", |it| [0, used(it), 24_000]),
+    ("reversed transformers", |it| [0, used(it), -24_000]),
+];
+
+/// What a meter with this profile would publish.
+fn messages(
+    profile: &str,
+    [import, export, watts]: [i64; 3],
+) -> Option<Vec<(&'static str, String)>> {
+    let [kwh, out, kw] = [import, export, watts].map(|it| it as f64 / 1e3);
+    let points = [(13, kw), (28, kwh), (29, out)].map(|(id, val)| json!({"id": id, "val": val}));
+    let payload = match profile {
+        "acrel-flat" => json!({"wh": kwh, "wl": out, "p": kw, "ct": 1, "pt": 1}),
+        "acrel-nested" => json!({"reported": {"0_1": {"EPI": kwh, "EPE": out, "P": kw}}}),
+        "acrel-points" => json!({"data": [{"point": points}]}),
+        "evcc" => {
+            return Some(vec![
+                ("meter/energy", kwh.to_string()),
+                ("meter/power", watts.to_string()),
+            ]);
+        }
+        "home-assistant" => json!(kwh),
+        "tasmota" => json!({"ENERGY": {"Total": kwh, "Power": watts}}),
+        "zigbee2mqtt" => json!({"energy": kwh, "power": watts}),
+        _ => return None,
+    };
+    Some(vec![("meter", payload.to_string())])
+}
+
+fn state(direction: Direction, [own, opposite, watts]: [i64; 3]) -> Snapshot {
+    let (totals, power, grid) = match direction {
+        Direction::Import => ([own, opposite, OPENING], watts, watts),
+        Direction::Export => ([opposite, own, OPENING], -watts, -watts),
+        _ => ([OPENING, OPENING, own], -watts, 1),
+    };
+    let mut snapshot = Snapshot::default();
+    let directions = [Direction::Import, Direction::Export, Direction::Generation];
+    snapshot.registers.extend(
+        directions
+            .into_iter()
+            .zip(totals)
+            .map(|(it, wh)| Register::new(it, WattHours(wh))),
+    );
+    (snapshot.power_w, snapshot.grid_w) = (Some(power), Some(grid));
+    snapshot
+}
+
+/// What the profile reads at each sample.
+async fn read(profile: &str, direction: Direction, behavior: Behavior) -> Vec<Snapshot> {
+    let values = (0..=MINUTES + 5).step_by(5).map(behavior);
+    let states =
+        values.map(|[own, other, watts]| state(direction, [OPENING + own, OPENING + other, watts]));
+    if messages(profile, [0; 3]).is_some() {
+        let sent = states.map(|it| {
+            [
+                it.registers[0].energy.0,
+                it.registers[1].energy.0,
+                it.power_w.unwrap(),
+            ]
+        });
+        return sent
+            .map(|it| {
+                published(profile, &messages(profile, it).unwrap())
+                    .unwrap()
+                    .unwrap()
+            })
+            .collect();
+    }
+    let (current, quirks) = (
+        Arc::new(Mutex::new(state(direction, [OPENING; 3]))),
+        Quirks::default(),
+    );
+    let shared = current.clone();
+    let shown = move || shared.lock().unwrap().clone();
+    let simulated = match (profile, direction) {
+        ("dlt645", _) => Simulated::dlt645("000000000001", quirks, shown).await,
+        ("sunspec", Direction::Generation) => Simulated::sunspec(&[103], quirks, shown).await,
+        ("sunspec", _) => Simulated::sunspec(&[203], quirks, shown).await,
+        _ => Simulated::profile(profile, quirks, shown).await,
+    }
+    .unwrap();
+    let address = DeviceAddress::new(&format!(
+        "{}?settle_ms=0&pause_ms=0",
+        simulated.address().at
+    ));
+    let (mut device, mut all) = (
+        Device::open(&address.with_profile(profile)).await.unwrap(),
+        Vec::new(),
+    );
+    for state in states {
+        *current.lock().unwrap() = state;
+        all.push(device.read().await.unwrap());
+    }
+    all
+}
+
+struct Outcome {
+    bench: Bench,
+    was_reported: bool,
+}
+
+impl Outcome {
+    fn of(snapshots: &[Snapshot], direction: Direction) -> Outcome {
+        let (mut bench, mut was_reported) = (Bench::new(OPENING), false);
+        bench.meter.register(Registration {
+            rated_w: 500_000,
+            is_load: direction == Direction::Import,
+            ..REGISTRATION
+        });
+        let config = toml::from_str("at = 'tcp://meter/1'").unwrap();
+        for (snapshot, second) in snapshots.iter().zip((0..).step_by(300)) {
+            let register = snapshot.register(direction).unwrap();
+            let seen = seen(second, register.energy.0);
+            if let Some(seen) = bench.meter.cross_check(seen, (register, snapshot), &config) {
+                bench
+                    .meter
+                    .sample(&seen, "", register.resolution_wh)
+                    .unwrap();
+            }
+            bench.meter.save().unwrap();
+            was_reported |= bench.meter.contradiction().is_some();
+            bench.sign(moment(seen.at));
+        }
+        Outcome {
+            bench,
+            was_reported,
+        }
+    }
+
+    /// The minute and advance of each signed reading.
+    fn signed(&self) -> Vec<(i64, i64)> {
+        let registers = self.bench.ledger.registers.range(START..);
+        registers
+            .map(|(at, wh)| (15 * (at.0 - START.0 + 1) as i64, wh.0 - OPENING))
+            .collect()
+    }
+}
+
+fn moment(at: Timestamp) -> Moment {
+    Moment {
+        at,
+        epoch: Epoch {
+            boot: String::new(),
+            offset_ms: 0,
+        },
+        agreement: Agreement::Agrees,
+    }
+}
+
+async fn check(profile: &str, direction: Direction) {
+    let run = async |behavior| Outcome::of(&read(profile, direction, behavior).await, direction);
+    for (name, behavior) in HEALTHY {
+        let outcome = run(behavior).await;
+        assert!(
+            !outcome.was_reported && outcome.signed().len() >= 15,
+            "{profile} {direction:?}, {name}: {:?}",
+            outcome.signed()
+        );
+    }
+    // Only a load is known never to run the other way.
+    for (name, behavior) in &FAULTS[..5 + usize::from(direction == Direction::Import)] {
+        let outcome = run(*behavior).await;
+        let stored = open(outcome.bench.folder.path(), 1);
+        assert!(
+            stored.contradiction().is_some() && outcome.signed().is_empty(),
+            "{profile} {direction:?}, {name}: {:?}",
+            outcome.signed()
+        );
+    }
+    let caught_up = run(|it| {
+        [
+            used(if (60..120).contains(&it) { 60 } else { it }),
+            0,
+            24_000,
+        ]
+    })
+    .await
+    .signed();
+    assert_eq!(
+        caught_up.last(),
+        Some(&(MINUTES, used(MINUTES))),
+        "{profile}"
+    );
+    assert!(
+        caught_up.iter().all(|(minute, wh)| *wh == used(*minute)),
+        "{profile}: {caught_up:?}"
+    );
+}
+
+#[tokio::test]
+async fn every_profile_holds_each_fault_or_is_documented_as_unchecked() {
+    let reference = include_str!("../../../../../docs/reference/devices.md");
+    let unchecked = reference.split_once("cannot be checked").unwrap().1;
+    let mut checks = tokio::task::JoinSet::new();
+    for profile in Profiles::files()
+        .map(|it| it.0)
+        .chain(["sunspec", "dlt645"])
+    {
+        for direction in [Direction::Import, Direction::Export, Direction::Generation] {
+            checks.spawn(async move {
+                let first = &read(profile, direction, HEALTHY[0].1).await[0];
+                let is_listed = unchecked.lines().any(|it| {
+                    it.contains(&format!("`{profile}`"))
+                        && it.contains(crate::printed::name(direction))
+                });
+                if first.register(direction).is_some() {
+                    assert_eq!(
+                        crate::power::own_power(first, direction).is_none(),
+                        is_listed,
+                        "{profile} {direction:?}"
+                    );
+                    if !is_listed {
+                        check(profile, direction).await;
+                    }
+                }
+            });
+        }
+    }
+    checks.join_all().await;
+}
+
+#[tokio::test]
+async fn a_repaired_counter_waits_for_the_office() {
+    let behavior: Behavior = |it| [used(it) + 9 * used(it.clamp(60, 150) - 60), 0, 24_000];
+    let outcome = Outcome::of(
+        &read("tasmota", Direction::Import, behavior).await,
+        Direction::Import,
+    );
+    assert_eq!(outcome.signed().last(), Some(&(60, used(60))));
+    assert!(outcome.bench.meter.kept.held_from.is_some());
+}
+
+#[tokio::test]
+async fn readings_wait_until_the_devices_ratio_is_registered() {
+    let mut snapshots = read("acrel-flat", Direction::Import, |it| {
+        [used(it) / 40, 0, 600]
+    })
+    .await;
+    snapshots.iter_mut().for_each(|it| it.ratio = Some(40));
+    let mut outcome = Outcome::of(&snapshots, Direction::Import);
+    assert!(outcome.was_reported && outcome.signed().is_empty());
+    outcome.bench.meter.register(Registration {
+        ratio: Ratio {
+            numerator: 200,
+            denominator: 5,
+        },
+        ..REGISTRATION
+    });
+    outcome.bench.sign(moment(START.plus(20).end()));
+    assert_eq!(outcome.signed().len(), 16);
+}
