@@ -40,6 +40,10 @@ fn the_commands_of_both_guides_work() {
     let [english, chinese] = guides.each_ref().map(|guide| commands(guide));
     assert!(english.len() >= 5 && english.len() == chinese.len());
     assert_eq!(english[0], chinese[0]);
+    let readme = include_str!("../../README.md")
+        .replace("cargo run --bin wattle --", "wattle")
+        .replace("cargo run --bin wattle-testnet --", "wattle-testnet");
+    assert!(readme.contains(&english[..2].join("\n")));
     typed(english[0], directory);
 
     let (summary, progress) = typed(english[1], directory);
@@ -48,11 +52,11 @@ fn the_commands_of_both_guides_work() {
     let quoted = quoted.split("```").next().unwrap();
     assert!(summary.contains(quoted), "{summary}");
 
-    // A week is enough for the other commands.
+    // Six days are enough for the other commands, and are not extended to a year.
     let file = directory.join("park.csv");
     let year = fs::read_to_string(&file).unwrap();
-    let week: Vec<&str> = year.lines().take(1 + 7 * 96).collect();
-    fs::write(&file, week.join("\n")).unwrap();
+    let days: Vec<&str> = year.lines().take(1 + 6 * 96).collect();
+    fs::write(&file, days.join("\n")).unwrap();
     for (lines, language) in [(&english[2..], "en"), (&chinese[1..], "zh-CN")] {
         for line in lines {
             typed(line, directory);

@@ -3,8 +3,6 @@
 //! For a given import limit, dynamic programming ([`Worth`]) solves the dispatch exactly. The total
 //! cost is convex in that limit, so a golden-section search finds the optimum.
 
-use wattle_market::units::WattHours;
-
 use crate::peak;
 use crate::prices::{Rate, yuan};
 use crate::series::watt_hours;
@@ -80,22 +78,15 @@ impl Period<'_> {
     /// The cost of the optimal dispatch under an import limit, all of which is charged for.
     pub(crate) fn cost_at(&self, limit: f64, cny_per_kw: f64) -> f64 {
         let setpoints = self.setpoints(Some(limit));
-        let (energy, peak) = self.dispatch(|at, _| setpoints[at]);
+        let (energy, peak) = self.dispatch(&setpoints);
         energy + 4.0 * cny_per_kw * peak.max(limit)
     }
 
-    /// The cost of following the setpoints that a rule gives for an index and the peak so far.
-    pub(crate) fn cost(&self, cny_per_kw: f64, rule: impl Fn(usize, WattHours) -> Setpoint) -> f64 {
-        let (energy, peak) = self.dispatch(rule);
-        energy + 4.0 * cny_per_kw * peak
-    }
-
-    /// The energy cost and the peak import that a rule leads to.
-    fn dispatch(&self, rule: impl Fn(usize, WattHours) -> Setpoint) -> (f64, f64) {
-        let (mut held, mut cost, mut peak) = (self.held, 0.0, 0.0);
-        for (at, known) in self.intervals.iter().enumerate() {
-            let setpoint = rule(at, watt_hours(peak));
-            let flow = self.site.follow(&setpoint, held, known.net, 0.0);
+    /// The energy cost and the peak import that these setpoints lead to.
+    fn dispatch(&self, setpoints: &[Setpoint]) -> (f64, f64) {
+        let (mut held, mut cost, mut peak) = (self.held, 0.0, 0.0_f64);
+        for (known, setpoint) in self.intervals.iter().zip(setpoints) {
+            let flow = self.site.follow(setpoint, held, known.net, 0.0);
             cost += yuan(known.rate.buy) * flow.bought - yuan(known.rate.sell) * flow.sold;
             cost += yuan(self.site.battery.wear) * flow.given;
             (held, peak) = (flow.held, peak.max(flow.bought));

@@ -1,5 +1,8 @@
 //! `wattle study`, on small files whose results can be calculated by hand.
 
+mod investments;
+mod landlord_files;
+
 use std::fs;
 
 use serde_json::Value;
@@ -182,8 +185,8 @@ fn solar_gains_what_it_takes_off_the_utility_bill() {
     let investment = &study["investment"];
     let kwh = yuan(&investment["annual_gain"]) / 0.8;
     assert!(
-        (120_000.0..145_000.0).contains(&kwh),
-        "June is sunnier than the mean: {kwh}"
+        (kwh / 105_000.0 - 1.0).abs() < 0.005,
+        "June must not stand for the year: {kwh}"
     );
     let kilograms = investment["annual_co2_avoided_kg"].as_f64().unwrap();
     assert!((kilograms - 0.42 * kwh).abs() < 1.0);
@@ -211,11 +214,11 @@ fn new_solar_follows_the_plants_of_the_park() {
 
 #[test]
 fn a_battery_earns_the_spread_of_the_tariff_less_its_losses() {
-    let desk = Desk::new(10, &[("mill load", |_, _| 100.0)]);
+    let desk = Desk::new(5, &[("mill load", |_, _| 100.0)]);
     let tariff = "[[days]]\n[days.prices]\n\"00:00\" = \"0.3\"\n\"08:00\" = \"1.0\"\n";
     fs::write(desk.0.path().join("tariff.toml"), tariff).unwrap();
-    // On nine of ten days, it buys 111 kWh at 0.30 and replaces 90 kWh at 1.00.
-    let expected = 0.9 * 365.0 * (90.0 - 0.3 * 100.0 / 0.9);
+    // On four of five days, it buys 111 kWh at 0.30 and replaces 90 kWh at 1.00.
+    let expected = 0.8 * 365.0 * (90.0 - 0.3 * 100.0 / 0.9);
     for (at, owner) in [("mill", 1), ("park-operator", 0)] {
         let battery = "--battery 100kWh --power 50kW --efficiency 0.81 --cost 90000";
         let ended = desk.run(&format!("--days tariff.toml {battery} --at {at} --json"));
@@ -247,7 +250,7 @@ fn a_tenants_page_is_escaped_and_shows_nothing_of_the_neighbors() {
         let whole = desk.read("study.html");
         assert!(!whole.contains("<b>mill") && !whole.contains("<script"));
         let sheets: Vec<&str> = whole.split("<section").collect();
-        let [_, details, mill, bakery, roof] = sheets[..] else {
+        let [_, _, _, details, mill, bakery, roof] = sheets[..] else {
             panic!("{whole}");
         };
         assert!(details.contains("bakery") && mill.contains("&lt;b&gt;mill"));
@@ -374,7 +377,7 @@ fn a_park_without_waste_gets_its_goal_and_no_row_of_zeros() {
     assert_eq!(desk.json(FLAT)["waste"]["identified_wh_per_year"], 0);
     let report = desk.read("study.html");
     // A tenth of 100 kW for 8,760 hours.
-    assert!(report.contains("No waste stands out") && report.contains("87,600 kWh a year"));
+    assert!(report.contains("Closed hours") && report.contains("87,600 kWh a year"));
     assert!(!report.contains("Identified waste is"));
 }
 
@@ -441,7 +444,10 @@ fn a_main_meter_is_not_taken_for_a_tenant() {
     ];
     let desk = Desk::new(1, &columns);
     let error = desk.refused("", "skip=");
-    let skip = error.split('\'').nth(1).unwrap();
+    let skip = error
+        .split('\'')
+        .find(|it| it.starts_with("skip="))
+        .unwrap();
     let mut wattle = command(desk.0.path());
     wattle.current_dir(desk.0.path());
     wattle.args(["--json", "study", "park.csv", "--as", skip]);

@@ -73,7 +73,7 @@ fn a_node_starts_from_its_snapshot_and_keeps_no_older_entries() {
     });
     let snapshot = before.snapshot.unwrap();
     assert!(snapshot.index > before.compacted && snapshot.size > 200 && snapshot.bytes > 0);
-        // A third file exists between the write of a snapshot and the removal of the oldest one.
+    // A third file exists between the write of a snapshot and the removal of the oldest one.
     wait_for("the oldest snapshot to be removed", || {
         (files(&park, 1).len() <= 2).then_some(())
     });

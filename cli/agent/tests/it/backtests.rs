@@ -2,7 +2,6 @@ use super::*;
 use proptest::prelude::{prop, prop_assert, proptest};
 use wattle_agent::backtest::BacktestError;
 use wattle_agent::controller::{Controller, History};
-use wattle_agent::plan::Trouble;
 
 fn cost(months: &[Month]) -> f64 {
     months.iter().map(|month| month.cost().0 as f64 / 1e9).sum()

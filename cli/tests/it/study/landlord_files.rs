@@ -1,0 +1,90 @@
+//! One park in the files that landlords have: monthly figures, and main meters.
+
+use std::fs;
+
+use super::{Column, Desk, FLAT, yuan};
+
+const MONTHLY: [&str; 5] = [
+    "月份,户名,用电量(kWh)\n2026-06,甲,300000\n2026-06,乙,24000\n2026-07,甲,310000\n2026-07,乙,1000",
+    "月份,甲(kWh),乙(kWh)\n2026年6月,300000,24000\n2026年7月,310000,1000",
+    "2026年电量(kWh)\n户名,6月,7月,8月,合计\n甲,300000,310000,,610000\n乙,24000,1000,,25000",
+    "日期,甲(kWh),乙(kWh)\n2026-06-30,300000,24000\n2026-07-31,310000,1000",
+    "抄表日期,户名,表底读数(kWh),倍率\n2026-06-01,甲,5,100\n2026-07-01,甲,3005,100\n\
+     2026-08-01,甲,6105,100\n2026-06-01,乙,0,1\n2026-07-01,乙,24000,1\n2026-08-01,乙,25000,1",
+];
+
+#[test]
+fn monthly_figures_give_their_energy_and_no_battery_payback() {
+    let desk = Desk::new(0, &[]);
+    for file in MONTHLY {
+        fs::write(desk.0.path().join("park.csv"), file).unwrap();
+        let study = desk.json(FLAT);
+        let bills = study["utility"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .map(|it| yuan(&it["bill"]));
+        assert_eq!(Vec::from_iter(bills), [259_200.0, 248_800.0], "{file}");
+    }
+    let investment = &desk.json("--battery 100kWh --power 50kW --cost 90000")["investment"];
+    assert!(investment["returns"].is_null() && investment["owner_payback_months"].is_null());
+    assert!(desk.read("study.html").contains("No payback is given"));
+}
+
+#[test]
+fn the_bill_comes_from_the_main_meters_curve() {
+    // 360,000 kWh with a peak of 800 kW, of which the tenants use 90%.
+    let desk = Desk::new(
+        30,
+        &[("M1 load", |_, hour| if hour < 12 { 50.0 } else { 200.0 })],
+    );
+    fs::write(desk.0.path().join("tenants.csv"), MONTHLY[0]).unwrap();
+    desk.refused("tenants.csv", "main=M1");
+    desk.refused("tenants.csv --as kW", "park.csv:kW");
+    let study = desk.json(&format!("tenants.csv --as main=M1 {FLAT} --demand 30"));
+    assert_eq!(yuan(&study["utility"][0]["bill"]), 288_000.0 + 24_000.0);
+    assert_eq!(study["parties"][0]["energy"]["used"], 36_000_000);
+    let largest = yuan(&study["parties"][1]["costs"]["resale"]);
+    assert!(
+        (largest - 312_000.0 * 300.0 / 360.0).abs() < 1.0,
+        "{largest}"
+    );
+}
+
+/// Tenants with the same shift, and fluctuations of their own.
+fn load(tenant: usize, day: usize, hour: usize) -> f64 {
+    let chance = (((tenant * 1_000 + day * 24 + hour) as f64).sin() * 1e5).fract();
+    (if (8..18).contains(&hour) { 60.0 } else { 20.0 }) * (1.0 + 0.1 * chance)
+}
+
+#[test]
+fn sums_are_questioned_and_similar_neighbors_are_not() {
+    let tenants: [Column; 4] = [
+        ("north load", |day, hour| load(0, day, hour)),
+        ("south load", |day, hour| load(1, day, hour)),
+        ("east load", |day, hour| load(2, day, hour)),
+        ("west load", |day, hour| load(3, day, hour)),
+    ];
+    let upstream: [Column; 3] = [
+        ("M1 load", |day, hour| {
+            50.0 + (0..4).map(|it| load(it, day, hour)).sum::<f64>()
+        }),
+        ("T1 load", |day, hour| {
+            load(0, day, hour) + load(1, day, hour)
+        }),
+        ("T2 load", |day, hour| {
+            load(2, day, hour) + load(3, day, hour)
+        }),
+    ];
+    let bill =
+        |desk: Desk, roles| yuan(&desk.json(&format!("{FLAT} {roles}"))["utility"][0]["bill"]);
+    let alone = bill(Desk::new(6, &tenants), "");
+    for (meters, roles, more) in [
+        (&upstream[..1], "--as main=M1", 50.0 * 96.0 * 6.0 * 0.8),
+        (&upstream[1..], "--as main=T1 --as main=T2", 0.0),
+    ] {
+        let desk = Desk::new(6, &[&tenants, meters].concat());
+        desk.refused("", "main=");
+        assert!((bill(desk, roles) - alone - more).abs() < 1.0, "{roles}");
+    }
+}
