@@ -65,10 +65,39 @@ pub fn meters(park: Park<'_>, records: &dyn Records) -> BTreeMap<MeterId, Listed
     all.collect()
 }
 
+/// The meters that a person reads.
+pub(crate) fn hand_read(park: Park<'_>, records: &dyn Records) -> Vec<Listed> {
+    meters(park, records)
+        .into_values()
+        .filter(|it| it.is_manual)
+        .collect()
+}
+
+/// The first of the month that is nearest to today, which month-end readings are dated on.
+pub(crate) fn nearest_month_start(park: Park<'_>) -> DeliveryInterval {
+    of_month(park.today().plus(15).month(), park.offset()).map_or(park.now, |(first, _)| first)
+}
+
 /// The meters of a point in an interval.
 pub fn meters_of(point: PointId, at: DeliveryInterval, park: Park<'_>) -> Vec<MeterId> {
     let is_here = |id: &MeterId| point_at(*id, at, park).is_some_and(|it| it.point.id == point);
     devices(park).map(|it| it.0).filter(is_here).collect()
+}
+
+/// The IDs and asset numbers of every meter that has served a point, for a search.
+pub fn meter_numbers(point: PointId, park: Park<'_>) -> Vec<String> {
+    let installed = park.registry.billing.iter().flat_map(|it| &it.meters);
+    let installed = installed.filter(|it| it.points.iter().any(|row| row.1 == point));
+    let registered = devices(park)
+        .filter(|it| it.2 == Some(point))
+        .map(|it| it.0);
+    let ids = registered.chain(installed.clone().map(|it| it.meter));
+    let assets = installed
+        .flat_map(|it| &it.setups)
+        .filter_map(|it| it.1.asset.clone());
+    ids.flat_map(|id| [id.to_string(), format!("#{id}")])
+        .chain(assets)
+        .collect()
 }
 
 /// A point's building and ID.

@@ -5,6 +5,7 @@ mod compat;
 pub mod demand;
 pub mod payment;
 pub mod read;
+pub mod round;
 pub mod tariff;
 pub mod task;
 pub mod utility_bill;
@@ -175,8 +176,14 @@ pub(crate) fn rejected(rejection: Rejection) -> String {
              use the displayed value without the ratio."
         ),
         Rejection::AfterFinal | Rejection::MonthLocked => frozen(),
+        Rejection::IdTaken => already_entered(),
         other => translated(other.sentence()),
     }
+}
+
+/// What a taken ID means on a page, which chooses IDs itself.
+pub fn already_entered() -> String {
+    tr!("This may have been entered already. Reload the page and check before you repeat it.")
 }
 
 pub(crate) fn frozen() -> String {

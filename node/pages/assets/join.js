@@ -137,7 +137,7 @@
       );
       if (participants.length === 1) id = (await response.json()).id;
     }
-    location.assign(`?id=${id}`);
+    location.assign(`/office/invitations?id=${id}`);
   });
 
   const form = document.querySelector("form[data-join]");

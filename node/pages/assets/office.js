@@ -1,4 +1,14 @@
 // Uploads and batch printing. The file stays in the browser and is sent again with each answer.
+
+/** Requests a preview. @param {string} target @param {BodyInit} body */
+async function fetchFragment(target, body) {
+  // An event whose response was lost must be settled first, or it would be planned again.
+  const key = await browserKey();
+  await inTurn("signing", () => jobFor(key, []));
+  const response = await checked(await signedFetch(target, body));
+  return document.createRange().createContextualFragment(await response.text());
+}
+
 {
   const picker = document.querySelector("form[data-upload]");
   const preview = document.getElementById("preview");
@@ -37,16 +47,12 @@
         throw new Problem({ name: "upload_too_large", detail: tooLarge });
       }
       content ??= await file?.arrayBuffer();
-      // An event whose response was lost must be settled first, or it would be planned again.
-      const key = await browserKey();
-      await inTurn("signing", () => jobFor(key, []));
       const form = preview.querySelector("form[data-answers]");
       const fields = form instanceof HTMLFormElement ? [...new FormData(form)] : saved;
       const answers = fields.map(([name, value]) => [name, `${value}`]).filter(([, text]) => text);
       const body = new Blob([`${new URLSearchParams(answers)}\n`, content ?? ""]);
       const target = `${upload}?lang=${document.documentElement.lang}`;
-      const response = await checked(await signedFetch(target, body));
-      return document.createRange().createContextualFragment(await response.text());
+      return fetchFragment(target, body);
     }
 
     onSubmit("form[data-upload]", async () => {

@@ -101,7 +101,10 @@ pub fn signer_frame() -> String {
 
 /// An asset's media type and content by its name.
 pub fn find(name: &str) -> Option<(&'static str, &'static [u8])> {
-    let text = ALL.iter().chain([&SIGNER]).find(|asset| asset.name == name);
+    let text = ALL
+        .iter()
+        .chain([&SIGNER, &crate::office::round::SCRIPT])
+        .find(|asset| asset.name == name);
     let module = (name == SIGNER_MODULE.0).then_some(("application/wasm", SIGNER_MODULE.1));
     text.map(|asset| (asset.media, asset.text.as_bytes()))
         .or(module)

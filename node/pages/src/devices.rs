@@ -71,7 +71,7 @@ pub fn expiry_warning(
 ) -> Markup {
     let text = html! { p id="expiring" {
         (tr!("This device's access expires on {}.", date(expires, utc_offset_minutes))) " "
-        @if is_office { (tr!("To renew it, run:")) " " code { "wattle invite --office" } }
+        @if is_office { (tr!("The registrar renews it with a new invitation.")) }
         @else { (tr!("Ask the park office for a new invitation.")) }
     } };
     let is_due = is_expiring(expires, is_office, now);

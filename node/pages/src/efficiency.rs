@@ -88,8 +88,8 @@ pub fn efficiency(page: &EfficiencyPage) -> Content {
             (tr!("For example: Mon-Fri 08:00-18:00; Sat 08:00-12:00. Enter auto to infer them."))
         }
         p.soft {
-            (tr!("To add temperatures, production volumes or shutdown days, run:")) " "
-            code { "wattle efficiency record --point " (page.point.0) " --conditions days.csv" }
+            (tr!("To add temperatures, production volumes or shutdown days, see:")) " "
+            code { "wattle help efficiency record" }
         }
     };
     Content {
@@ -129,18 +129,11 @@ fn draw(document: &mut Document, chart: &Chart) {
 }
 
 fn save(preview: &Preview, point: PointId, base: &str) -> Markup {
-    let (title, button, flag, value) = match preview.opening_hours {
-        None => (
-            tr!("This measure is not saved yet"),
-            tr!("Save measure"),
-            "--measure",
-            preview.measure.clone(),
-        ),
-        Some(hours) => (
+    let (title, button) = match preview.opening_hours {
+        None => (tr!("This measure is not saved yet"), tr!("Save measure")),
+        Some(_) => (
             tr!("These opening hours are not saved yet"),
             tr!("Save opening hours"),
-            "--opening-hours",
-            hours.to_string(),
         ),
     };
     html! { section {
@@ -150,12 +143,7 @@ fn save(preview: &Preview, point: PointId, base: &str) -> Markup {
             button { (button) } " " (crate::sign::status())
         }
         p {
-            a href={ (base) "/devices" } { (tr!("Saving requires an authorized browser.")) } " "
-            (tr!("You can also run:")) " "
-            code {
-                "wattle efficiency record --point " (point.0)
-                " " (flag) " " (shown::argument(&value))
-            }
+            a href={ (base) "/devices" } { (tr!("Saving requires an authorized browser.")) }
         }
     } }
 }

@@ -116,12 +116,9 @@ fn of_point(point: &Point, billing: &Billing, offset: i16) -> Markup {
             // A drafted result has no ledger entry yet.
             @if let Some(run) = line.last().filter(|run| run.leaf > 0) { details {
                 summary { (tr!("Ledger entry {}.", run.leaf)) }
-                p.soft { (tr!("To see the full calculation and signed source records, run:")) }
-                code {
-                    "wattle statement explain --point " (line.point.0)
-                    " --interval '" (moment::plain_text(line.interval, offset)) "'"
-                }
-            } }
+                p.soft { (tr!("The command line shows the full calculation and its signed sources:")) }
+                code { "wattle help statement explain" }
+                } }
         }
         section.meters {
             h2 { (tr!("Meter readings")) }

@@ -110,32 +110,25 @@ pub fn page_for(viewer: Viewer, frame: &Frame<'_>, content: &Content) -> String 
     page.into_string()
 }
 
-/// The addresses and names of the office pages.
-fn office_tabs() -> Vec<(&'static str, String)> {
-    vec![
-        ("/office", tr!("Month end")),
-        ("/office/readings", tr!("Readings")),
-        ("/office/payments", tr!("Payments")),
-        ("/office/bills", tr!("Bills")),
-        ("/office/arrears", tr!("Arrears")),
-        ("/office/meters", tr!("Meters")),
-        ("/office/tenants", tr!("Tenants")),
-        ("/office/corrections", tr!("Corrections")),
-        ("/office/waiting", tr!("To sign")),
-        ("/office/invitations", tr!("Invitations")),
-    ]
-}
-
+/// The office's five tabs. Every other page belongs to one of them.
 fn office(path: &str) -> Markup {
-    let tabs = office_tabs();
-    let current = tabs
-        .iter()
-        .rposition(|(address, _)| path.starts_with(address));
-    html! { nav.subtabs aria-label=(tr!("Office")) {
-        @for (index, (address, name)) in tabs.iter().enumerate() {
-            a href=(address) aria-current=[(current == Some(index)).then_some("page")] { (name) }
-        }
-    } }
+    let tabs = [
+        ("", tr!("Month end")),
+        ("/meters", tr!("Readings")),
+        ("/payments", tr!("Payments")),
+        ("/bills", tr!("Bills")),
+        ("/tenants", tr!("Tenants")),
+    ];
+    let current = match path.split('/').nth(2).unwrap_or_default() {
+        "meters" | "readings" => "/meters",
+        "payments" => "/payments",
+        "bills" | "corrections" | "disputes" => "/bills",
+        "tenants" | "arrears" | "invitations" => "/tenants",
+        _ => "",
+    };
+    html! { nav.subtabs aria-label=(tr!("Office")) { @for (page, name) in tabs {
+        a href={ "/office" (page) } aria-current=[(page == current).then_some("page")] { (name) }
+    } } }
 }
 
 fn link(address: &str, symbol: Icon, name: &str, is_current: bool) -> Markup {
@@ -177,9 +170,7 @@ fn tabs(viewer: Viewer, part: Part, path: &str) -> Markup {
             }
         } @else {
             (link("/", Icon::Park, &tr!("Park"), part == Part::Park))
-            @if viewer == Viewer::Office {
-                (link("/mine", Icon::User, &tr!("Participants"), path == "/mine"))
-            } @else {
+            @if viewer != Viewer::Office {
                 (link("/mine", Icon::User, &tr!("My account"), part == Part::Mine))
             }
             (link("/verify", Icon::Shield, &tr!("Verify"), part == Part::Verify))

@@ -242,8 +242,5 @@ fn closed() -> String {
 }
 
 fn not_allowed() -> String {
-    tr!(
-        "This browser cannot invite tenants. The registrar can set it up with: {}",
-        "wattle invite --office"
-    )
+    tr!("This browser cannot invite tenants. Ask the registrar for an office invitation.")
 }

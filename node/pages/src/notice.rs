@@ -14,7 +14,7 @@ use crate::sign;
 use crate::ui::{Icon, icon};
 
 #[allow(deprecated)]
-pub use compat::{Request, sign_in};
+pub use compat::{Request, participants, sign_in};
 
 /// Puts a warning above `body` if the node's data has been stale `since` a time.
 pub fn dated(
@@ -45,7 +45,7 @@ pub fn signed_out(url: &str) -> Content {
         p.soft { (tr!("If you have joined before, use the same browser and address.")) }
         details {
             summary { (tr!("Sign in with a key file")) }
-            p { code { "wattle --url " (url) " open" } }
+            p { code { "wattle login " (url) } br; code { "wattle open" } }
             p.soft { (tr!("The session is read-only and lasts one hour.")) }
         }
     } });
@@ -77,21 +77,4 @@ pub fn failed(status: u16, detail: &str) -> Content {
         a.button.secondary.block href="/" { (tr!("Back to park overview")) }
     } });
     Content { title, body }
-}
-
-/// For offices, who may look at everybody's.
-pub fn participants(all: &[(u32, String)]) -> Content {
-    let body = html! {
-        h1 { (tr!("Participants")) }
-        ul.names { @for (id, name) in all {
-            li {
-                a href={ "/participants/" (id) } { bdi { (wattle_words::text::one_line(name)) } }
-                " " span.soft { "#" (id) }
-            }
-        } }
-    };
-    Content {
-        title: tr!("Participants"),
-        body,
-    }
 }

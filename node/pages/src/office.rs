@@ -3,12 +3,16 @@
 pub mod bills;
 pub mod checklist;
 mod compat;
+mod corrections;
 pub mod disputes;
 pub mod draft;
 pub mod entry;
 pub mod meters;
 pub mod payments;
 mod reconciliation;
+pub mod reminders;
+pub mod round;
+pub mod tenant;
 pub mod tenants;
 pub mod upload;
 pub mod waiting;
@@ -37,6 +41,9 @@ pub(crate) const SCRIPT: Asset = Asset {
     text: include_str!("../assets/office.js"),
 };
 
+/// The address of the forms that change tenants, leases and meters.
+const TASK: &str = "/office/tenants/task";
+
 /// Rows on one page of a list.
 const PAGE_ROWS: usize = 50;
 
@@ -62,9 +69,17 @@ fn name(text: &str) -> Markup {
     html! { bdi { (one_line(text)) } }
 }
 
-/// Starts a shared message with a capital letter.
+/// Adapts a message that the commands share. It gets a capital letter, and loses its hints for the
+/// command line, which are always in parentheses.
 fn sentence(text: &str) -> String {
     let mut text = one_line(text);
+    for opening in [" (--", " (wattle ", "（--", "（wattle "] {
+        while let Some((before, hint)) = text.split_once(opening)
+            && let Some((_, after)) = hint.split_once([')', '）'])
+        {
+            text = format!("{before}{after}");
+        }
+    }
     if let Some(first) = text.get_mut(..1) {
         first.make_ascii_uppercase();
     }
@@ -115,6 +130,13 @@ fn counter((address, symbol, label, count): &(&str, Icon, String, usize)) -> Mar
     } } }
 }
 
+/// A choice of views, each with its address, its label and whether it is shown.
+fn segments(title: &str, views: &[(String, String, bool)]) -> Markup {
+    html! { nav.segments aria-label=(title) { @for (address, label, is_shown) in views {
+        a href=(address) aria-current=[is_shown.then_some("page")] { (label) }
+    } } }
+}
+
 fn hidden(fields: &Fields) -> Markup {
     html! { @for (name, value) in fields.prefixed("") {
         input type="hidden" name=(name) value=(value);
@@ -133,6 +155,25 @@ fn folded(items: &[Markup], shown: usize) -> Markup {
     }
 }
 
+/// The rows whose `text` contains the field `q`. Each line after the first is an identifier, and an
+/// exact match of one excludes the partial matches.
+fn matching<'a, T: 'a>(
+    all: impl IntoIterator<Item = &'a T>,
+    fields: &Fields,
+    text: impl Fn(&T) -> String,
+) -> Vec<&'a T> {
+    let folded = |text: &str| plain(text).to_lowercase();
+    let Some(wanted) = fields.get("q").map(folded) else {
+        return all.into_iter().collect();
+    };
+    let containing = all
+        .into_iter()
+        .filter(|row| folded(&text(row)).contains(&wanted));
+    let is_exact = |row: &&T| text(row).lines().skip(1).any(|line| folded(line) == wanted);
+    let (exact, others): (Vec<_>, Vec<_>) = containing.partition(is_exact);
+    if exact.is_empty() { others } else { exact }
+}
+
 /// One page of a list, with a search over each row's `text`.
 fn listing<'a, T: 'a>(
     all: impl IntoIterator<Item = &'a T>,
@@ -140,13 +181,7 @@ fn listing<'a, T: 'a>(
     text: impl Fn(&T) -> String,
     render: impl FnOnce(&[&T]) -> Markup,
 ) -> Markup {
-    let wanted = fields.get("q").map(|text| plain(text).to_lowercase());
-    let is_found = |row: &&T| {
-        wanted
-            .as_ref()
-            .is_none_or(|it| plain(&text(row)).to_lowercase().contains(it))
-    };
-    let rows: Vec<_> = all.into_iter().filter(is_found).collect();
+    let (wanted, rows) = (fields.get("q"), matching(all, fields, text));
     let pages = rows.len().div_ceil(PAGE_ROWS).max(1);
     let current = fields.parse("page").unwrap_or(1).clamp(1, pages);
     let kept = fields.clone().with("saved", "").with("page", "");

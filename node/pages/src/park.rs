@@ -166,10 +166,11 @@ fn alarms(all: &[Problem]) -> Markup {
                 h2 { (tr!("Alerts")) }
                 ul {
                     @for problem in all.iter().take(ALARMS_MAX) {
-                        li { (one_line(&problem.what)) br; code { (one_line(&problem.mend)) } }
+                        li { (one_line(&problem.what)) }
                     }
                 }
                 @if more > 0 { p { (tr!("{} more. To see all, run: wattle doctor", more)) } }
+                @else { p { (tr!("The operator finds each remedy with wattle doctor.")) } }
             }
         }
     }

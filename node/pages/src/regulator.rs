@@ -36,8 +36,8 @@ pub fn regulator(status: &Status) -> Content {
         section.card {
             h2 { (tr!("On the command line")) }
             p.soft { (tr!("Recommended for daily checks and for ledgers larger than 1 GB. Later runs transfer and verify only new entries.")) }
-            p { code { "wattle log export --out EXPORT" } }
-            p { code { "wattle verify EXPORT --policy POLICY --resume STATE" } }
+            p { code { "wattle help log export" } }
+            p { code { "wattle help verify" } }
         }
         section {
             h2 { (tr!("Ledger status reported by this node")) }

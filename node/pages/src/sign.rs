@@ -154,6 +154,8 @@ pub fn reason(name: &str, code: u16) -> Option<String> {
             "This device's access has expired or was revoked. Ask the park office for a new \
              invitation."
         ),
+        "id_taken" => wattle_office::entry::already_entered(),
+        "nothing_ready" => tr!("Nothing was saved. Type, correct or confirm a reading first."),
         "invalid_label" => tr!("Enter a short device name without special characters."),
         "too_many_invitations" => tr!("Too many invitations are open. Use or cancel one first."),
         "invitation_unavailable" => {

@@ -5,7 +5,8 @@ pub(crate) mod charts;
 pub mod energy;
 pub mod home;
 pub mod line;
-mod payment;
+pub mod measured;
+pub(crate) mod payment;
 
 use maud::{Markup, html};
 use tr::tr;
@@ -87,7 +88,7 @@ pub fn preparing() -> Content {
     Content { title, body }
 }
 
-fn pending() -> Markup {
+pub(crate) fn pending() -> Markup {
     let text = tr!("Unbilled charges are still being calculated. Reload the page in a moment.");
     notice(Tone::Neutral, html! { p id="pending" { (text) } })
 }
@@ -104,7 +105,7 @@ pub(crate) fn back(address: &str, name: &str) -> Markup {
 }
 
 /// The main amount of a card.
-fn amount(nano: i128) -> Markup {
+pub(crate) fn amount(nano: i128) -> Markup {
     html! { p.amount { span { (shown::yuan(nano)) } " " small { (tr!("CNY")) } } }
 }
 

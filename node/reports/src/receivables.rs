@@ -103,6 +103,13 @@ pub(crate) fn unpaid(customer: &Customer, date: Date) -> (Vec<(&Entry, i128)>, i
     (debts, prepaid)
 }
 
+/// The documents that are past their due date, oldest first, with what remains to be paid.
+pub fn overdue(customer: &Customer, date: Date) -> Vec<(&Entry, i128)> {
+    let (mut debts, _) = unpaid(customer, date);
+    debts.retain(|(debt, unpaid)| !customer.is_landlord && debt.due < date && *unpaid > 0);
+    debts
+}
+
 /// Pays debts in order, and returns the unused credit.
 fn settle<'a>(debts: impl Iterator<Item = &'a mut i128>, credit: i128) -> i128 {
     debts.fold(credit, |credit, unpaid| {

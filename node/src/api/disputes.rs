@@ -35,6 +35,15 @@ pub(super) async fn threads(
     api: &Api,
     only: Option<ParticipantId>,
 ) -> Result<Vec<DisputeThread>, Failure> {
+    with_answers_since(api, only, 0).await
+}
+
+/// The same, without the answers before the entry `first`.
+pub(super) async fn with_answers_since(
+    api: &Api,
+    only: Option<ParticipantId>,
+    first: u64,
+) -> Result<Vec<DisputeThread>, Failure> {
     let filed = fold_monthly_facts(api, only, |all: &mut Vec<DisputeThread>, _, fact| {
         if let Fact::Billing(BillingFact::Disputed(dispute)) = fact {
             all.push(dispute.into());
@@ -43,7 +52,9 @@ pub(super) async fn threads(
     let mut all = filed.await?;
     let find = move |view: &View| view.index.answers(only);
     api.read(find, move |found, log| {
-        for leaf in log.leaves(&indexed(found.leaves())?)? {
+        let mut entries = indexed(found.leaves())?;
+        entries.retain(|it| *it >= first);
+        for leaf in log.leaves(&entries)? {
             if let Some((tenant, answer)) = record_in(&leaf).and_then(|it| it.answer())
                 && let Ok(at) = all.binary_search_by_key(&answer.dispute, |it| it.dispute.event)
                 && all[at].dispute.participant == tenant

@@ -92,7 +92,7 @@ fn a_browser_sees_the_park_and_after_a_ticket_its_own_pages_alone() {
         (303, "/mine")
     );
     let cookie = &opened.headers["set-cookie"];
-    assert!(cookie.contains("HttpOnly; SameSite=Strict"), "{cookie}");
+    assert!(cookie.contains("HttpOnly; SameSite=Lax"), "{cookie}");
     let session = cookie.split(';').next().unwrap();
     assert_eq!(look(&node, &open, "").status, 403, "a ticket is good once");
 

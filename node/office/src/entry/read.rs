@@ -35,6 +35,34 @@ impl<'a> MeterRead<'a> {
         })
     }
 
+    /// Looks up only the reading at the end of one interval, which is enough for a round's row.
+    pub(super) fn at(
+        meter: &'a Listed,
+        at: DeliveryInterval,
+        park: Park<'a>,
+        records: &dyn Records,
+    ) -> Option<Self> {
+        let history = History {
+            known: records.registers(meter.id, (at, at))?,
+        };
+        Some(MeterRead {
+            meter,
+            history,
+            park,
+        })
+    }
+
+    /// The inputs for the registers of the next reading.
+    pub(super) fn next_registers(&self) -> Vec<Input> {
+        let mut inputs = self.inputs(
+            self.park.now,
+            self.history.recorded(self.meter.latest.interval),
+            None,
+        );
+        inputs.retain(|it| it.kind == InputKind::Number);
+        inputs
+    }
+
     /// The readings, newest first, and whether each can still be corrected.
     pub fn history(&self) -> impl Iterator<Item = (Reading, bool)> {
         self.history
@@ -49,7 +77,7 @@ impl<'a> MeterRead<'a> {
     pub fn check(&self, fields: &Fields, records: &mut dyn Records) -> CheckedForm {
         let time = fields
             .get("at")
-            .and_then(|text| self.time(text).ok())
+            .and_then(|text| reading_time(text, self.park).ok())
             .unwrap_or(self.park.now);
         let at = time.minus(1);
         let previous = self.history.before(at);
@@ -152,7 +180,7 @@ impl<'a> MeterRead<'a> {
         is_correction: bool,
         records: &mut dyn Records,
     ) -> Result<Plan, String> {
-        let time = form.required("at", |text| self.time(text))?;
+        let time = form.required("at", |text| reading_time(text, self.park))?;
         let is_removed = form
             .optional("remove", text)?
             .and(self.history.recorded(time.minus(1)))
@@ -168,17 +196,21 @@ impl<'a> MeterRead<'a> {
         (request.is_correction, request.reason) = (is_correction, form.optional("reason", text)?);
         let plan = reading::enter(&request, self.park, records).map_err(|it| it.what)?;
         if plan.actions.is_empty() {
-            return Err(tr!("This reading is already recorded."));
+            return Err(already_recorded());
         }
         Ok(plan)
     }
+}
 
-    /// Rounds down to the start of an interval.
-    fn time(&self, text: &str) -> Result<DeliveryInterval, String> {
-        match self.park.interval(text)? {
-            at if at > self.park.now => Err(tr!("{} is in the future", self.park.time(at))),
-            at if at <= self.park.now.minus(HISTORY) => Err(rejected(Rejection::ReadingTooOld)),
-            at => Ok(at),
-        }
+/// Rounds down to the start of an interval.
+pub(super) fn reading_time(text: &str, park: Park<'_>) -> Result<DeliveryInterval, String> {
+    match park.interval(text)? {
+        at if at > park.now => Err(tr!("{} is in the future", park.time(at))),
+        at if at <= park.now.minus(HISTORY) => Err(rejected(Rejection::ReadingTooOld)),
+        at => Ok(at),
     }
+}
+
+pub(super) fn already_recorded() -> String {
+    tr!("This reading is already recorded.")
 }

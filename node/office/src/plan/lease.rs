@@ -276,7 +276,7 @@ impl<'a> LeasePlanner<'a> {
                     plan.doubts
                         .extend(prices::review_uplift(uplift, UPLIFT_BP_MAX));
                     plan.notes.extend(pays_demand.then(|| {
-                        tr!("Record each utility bill with its charges for energy: --energy-charge")
+                        tr!("Record each utility bill with its charges for energy (--energy-charge).")
                     }));
                     id
                 });

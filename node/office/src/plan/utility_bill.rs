@@ -440,7 +440,7 @@ pub(crate) fn assess(
     {
         let command = format!("wattle billing correct utility-bill --month {month} --reason TEXT");
         assessed.warnings.push(tr!(
-            "the month closed without this bill; settle the difference with: {}",
+            "the month closed without this bill; the treasurer must settle the difference ({})",
             command
         ));
     }

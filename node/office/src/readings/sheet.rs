@@ -1,10 +1,8 @@
 //! The sheet that a meter reader fills in, and that then imports without questions.
 
-use wattle_market::interval::DeliveryInterval;
 use wattle_reports::payment::Date;
 use wattle_reports::sheet::{Cell, Sheet};
 use wattle_words::language::{self, Language};
-use wattle_words::moment::of_month;
 
 use crate::{Park, Records, directory};
 
@@ -24,13 +22,15 @@ const HEADINGS: [[&str; 2]; 11] = [
     [">Deep valley register (kWh)", ">深谷读数(kWh)"],
 ];
 const BANDS: usize = 5;
+/// It comes last, so that the other columns keep their positions.
+const DEMAND_HEADING: [&str; 2] = [">Maximum demand (kW)", ">最大需量(kW)"];
 
 /// One row for each meter that is read by hand, dated on the nearest first of a month.
 pub fn blank(park: Park<'_>, records: &dyn Records) -> Sheet {
-    let month = of_month(park.today().plus(15).month(), park.offset());
-    let due: DeliveryInterval = month.map_or(park.now, |(first, _)| first);
-    let mut meters: Vec<_> = directory::meters(park, records).into_values().collect();
-    meters.retain(|meter| meter.is_manual);
+    let (due, meters) = (
+        directory::nearest_month_start(park),
+        directory::hand_read(park, records),
+    );
     let setup = |id| park.installed(id).map(|it| it.setup(park.now));
     let has_bands = meters
         .iter()
@@ -48,7 +48,7 @@ pub fn blank(park: Park<'_>, records: &dyn Records) -> Sheet {
             Cell::Date(date),
             Cell::Number(meter.latest.register.0.into(), 3),
         ];
-        row.resize(width, Cell::Text(String::new()));
+        row.resize(width + 1, Cell::Text(String::new()));
         row
     });
     let column = usize::from(language::spoken() == Language::Chinese);
@@ -56,6 +56,7 @@ pub fn blank(park: Park<'_>, records: &dyn Records) -> Sheet {
         title: tr::tr!("Readings"),
         header: HEADINGS[..width]
             .iter()
+            .chain([&DEMAND_HEADING])
             .map(|names| names[column].to_owned())
             .collect(),
         rows: rows.collect(),

@@ -211,7 +211,7 @@ impl Examiner<'_> {
         if let Some((billing, (first, _))) = billing.zip(moment::of_month(month, offset)) {
             let first = time_argument(first.max(billing.from), offset);
             self.note(tr!(
-                "To change {0} too, use --from {1} --reason TEXT.",
+                "To change {0} too, start at {1} and give a reason (--from, --reason).",
                 month,
                 first
             ));

@@ -1,4 +1,7 @@
-//! Deprecated sign-in page, kept for programs written against earlier releases.
+//! Deprecated pages, kept for programs written against earlier releases.
+
+use maud::html;
+use tr::tr;
 
 use super::signed_out;
 use crate::frame::Content;
@@ -16,4 +19,22 @@ pub struct Request {
 #[deprecated(since = "0.2.0", note = "use `signed_out`")]
 pub fn sign_in(_: &Request, url: &str) -> Content {
     signed_out(url)
+}
+
+/// Links to all participants.
+#[deprecated(note = "use `office::tenants::list`")]
+pub fn participants(all: &[(u32, String)]) -> Content {
+    let body = html! {
+        h1 { (tr!("Participants")) }
+        ul.names { @for (id, name) in all {
+            li {
+                a href={ "/participants/" (id) } { bdi { (wattle_words::text::one_line(name)) } }
+                " " span.soft { "#" (id) }
+            }
+        } }
+    };
+    Content {
+        title: tr!("Participants"),
+        body,
+    }
 }

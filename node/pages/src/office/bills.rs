@@ -1,17 +1,18 @@
-//! All bills of a month, their downloads, and the arrears.
+//! All bills of a month, and their downloads.
 
 use maud::{Markup, html};
 use tr::tr;
 use wattle_market::interval::LocalMonth;
 use wattle_office::Fields;
 use wattle_office::bills::{BillList, BillRow};
-use wattle_reports::alerts::Alert;
-use wattle_reports::receivables::{Receivable, Receivables};
 use wattle_words::shown;
 
 use super::{amount, listing, name, page};
 use crate::frame::Content;
 use crate::ui::{self, Icon};
+
+#[allow(deprecated)]
+pub use super::compat::arrears;
 
 /// A closed month's bills, with a choice of the `closed` months and links to the `drafts`.
 pub fn list(
@@ -22,6 +23,7 @@ pub fn list(
 ) -> Content {
     let title = list.map_or_else(|| tr!("Bills"), |it| tr!("Bills for {}", it.month));
     let months = html! {
+        a.button.secondary href="/office/corrections" { (tr!("Corrections")) }
         @for month in drafts {
             a.button.plain href={ "/office/draft?month=" (month) } { (tr!("Draft {}", month)) }
         }
@@ -97,63 +99,11 @@ pub(super) fn table(list: &BillList, fields: &Fields) -> Markup {
     } }
 }
 
-/// Unpaid bills by age, and `alerts` about balances that include unbilled charges.
-pub fn arrears(all: &Receivables, alerts: &[Alert], fields: &Fields) -> Content {
-    let [outstanding, overdue, prepaid] = all.totals();
-    let ages = [
-        tr!(">1-30 days"),
-        tr!(">31-60 days"),
-        tr!(">61-90 days"),
-        tr!(">Over 90"),
-    ];
-    let yuan = |nano| {
-        if nano == 0 {
-            "–".to_owned()
-        } else {
-            shown::yuan(nano)
-        }
-    };
-    let rows = |rows: &[&Receivable]| {
-        html! { div.wide tabindex="0" { table {
-            thead { tr {
-                th { (tr!("Tenant")) }
-                th.number { (tr!("Unpaid bills")) } th.number { (tr!("Overdue")) }
-                @for age in &ages { th.number.desktop { (age.trim_start_matches('>')) } }
-            } }
-            tbody { @for row in rows { tr data-participant=(row.participant) {
-                td { a href={ "/participants/" (row.participant) "/bills" } { (name(&row.name)) } }
-                td.number { b { (yuan(row.outstanding)) } }
-                td.number.text-bad[row.overdue > 0] { (yuan(row.overdue)) }
-                @for nano in &row.ageing[1..] { td.number.desktop { (yuan(*nano)) } }
-            } } }
-        } } }
-    };
-    let debtors = all.accounts.iter().filter(|it| it.outstanding > 0);
-    let subtitle = tr!(
-        "As of {}, without charges that are not yet billed.",
-        all.date
-    );
-    let body = html! {
-        (ui::heading(&tr!("Arrears"), &subtitle, downloads("receivables", all.date.month())))
-        div.stats {
-            (amount(Icon::Bill, "grid", &tr!("Unpaid bills"), outstanding))
-            (amount(Icon::Alert, "storage", &tr!("Overdue"), overdue))
-            (amount(Icon::Wallet, "park", &tr!("Prepaid or owed to sellers"), prepaid))
-        }
-        section #debtors {
-            @if outstanding == 0 { (ui::empty(Icon::Check, &tr!("All bills are paid."))) }
-            @else { (listing(debtors, fields, |it| it.name.clone(), rows)) }
-        }
-        (crate::alerts::office(alerts))
-    };
-    page(tr!("Arrears"), body)
-}
-
 fn address(file: &str, month: LocalMonth) -> String {
     format!("/office/bills/download?month={month}&file={file}")
 }
 
-fn downloads(file: &str, month: LocalMonth) -> Markup {
+pub(super) fn downloads(file: &str, month: LocalMonth) -> Markup {
     html! { @for (extension, label) in [("xlsx", "Excel"), ("csv", "CSV")] {
         a.button.secondary.small href=(address(&format!("{file}.{extension}"), month)) {
             (ui::icon(Icon::Download)) (label)

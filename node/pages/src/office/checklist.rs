@@ -81,6 +81,8 @@ impl Checklist<'_> {
              them again."
         );
         let steps = self.steps();
+        // Until the readings or the utility bill are in, it would compare estimates with nothing.
+        let has_figures = steps[0].is_done || month.utility_bill().is_some();
         let review = Review {
             reconciliation: reconciled,
             edition: 0,
@@ -91,6 +93,7 @@ impl Checklist<'_> {
         let body = html! {
             (ui::heading(&title, &stage, html! {}))
             (saved(fields))
+            @if let Some(index) = current { (steps[index].banner()) }
             section data-discarded hidden {
                 h2 { (tr!("Entries lost in a restore")) }
                 p { (discarded) }
@@ -100,7 +103,6 @@ impl Checklist<'_> {
             @for alert in self.alerts.iter().filter(|it| it.unsigned_month().is_some()) {
                 div data-unsigned { (super::message(Tone::Warn, &alert.text())) }
             }
-            @if let Some(month) = reconciled { (reconciliation::card(month, park)) }
             div.cards.uneven {
                 section { ol.checklist.tasks { @for (index, step) in steps.iter().enumerate() {
                     (step.item(current == Some(index)))
@@ -117,12 +119,15 @@ impl Checklist<'_> {
                     (self.renewal())
                 }
             }
-            @if let Some(problem) = inactive(park.registry) { (ui::notice(Tone::Neutral, html! {
-                p { (tr!("Drafts and approval need the billing rules.")) }
-                details {
-                    summary { (tr!("Command for the registrar")) } code { (problem.mend) }
-                }
-            })) }
+            @if let Some(month) = reconciled.filter(|_| has_figures) {
+                (reconciliation::card(month, park))
+            }
+            @if inactive(park.registry).is_some() {
+                (ui::notice(Tone::Neutral, html! {
+                    p { (tr!("Drafts and approval need the billing rules.")) }
+                    p { (tr!("The operator finds each remedy with wattle doctor.")) }
+                }))
+            }
         };
         super::page(title, body)
     }
@@ -130,8 +135,7 @@ impl Checklist<'_> {
     /// Every page also warns shortly before this date.
     fn renewal(&self) -> Markup {
         html! { @if let Some(expires) = self.key_expires { p.soft data-renewal {
-            (tr!("This device's access expires on {}.", Date::of(expires, self.park.offset()))) " "
-            (tr!("To renew it, run:")) " " code { "wattle invite --office" }
+            (tr!("This device's access expires on {}.", Date::of(expires, self.park.offset()))) " " (tr!("The registrar renews it with a new invitation."))
         } } }
     }
 
@@ -223,8 +227,8 @@ impl Checklist<'_> {
         });
         let is_frozen = self.month.is_frozen();
         let links = vec![
+            ("/office/meters".to_owned(), tr!("Enter the readings")),
             ("/office/readings".to_owned(), tr!("Upload readings")),
-            ("/office/meters".to_owned(), tr!("Enter a reading")),
         ];
         Step {
             id: "readings",
@@ -328,18 +332,36 @@ impl Checklist<'_> {
         html! { section {
                     h2 { (tr!("Follow up")) }
                     ul.rows { @for row in &rows { (super::counter(row)) } }
+            div.actions {
+                a.button.secondary.small href="/office/corrections" { (tr!("Corrections")) }
+                a.button.secondary.small href=(super::disputes::HERE) { (tr!("Disputes")) }
+            }
         } }
     }
 }
 
 impl Step {
+    /// The step at the top of the page.
+    fn banner(&self) -> Markup {
+        html! { section.next-step data-next=(self.id) {
+            div {
+                span.soft { (tr!("Next step")) }
+                h2 { (self.title) }
+                p { (sentence(&self.text)) }
+            }
+            div.actions { @for (index, (address, label)) in self.links.iter().enumerate() {
+                a.button.secondary[index > 0] href=(address) { (label) }
+            } }
+        } }
+    }
+
     fn item(&self, is_current: bool) -> Markup {
         html! { li.done[self.is_done].current[is_current] id=(self.id) { div {
             b { (self.title) }
             p.soft { (sentence(&self.text)) }
             @if !self.links.is_empty() { div.actions {
-                @for (index, (address, label)) in self.links.iter().enumerate() {
-                    a.button.small.secondary[!is_current || index > 0] href=(address) { (label) }
+                @for (address, label) in &self.links {
+                    a.button.small.secondary href=(address) { (label) }
                 }
             } }
         } } }

@@ -39,10 +39,10 @@ pub fn list(all: &[DisputeThread], fields: &Fields, park: Park<'_>) -> Content {
     page(tr!("Disputes"), body)
 }
 
-fn card(one: &DisputeThread, tenant: &str) -> Markup {
+pub(super) fn card(one: &DisputeThread, title: &str) -> Markup {
     let (month, entry) = (one.dispute.month, one.dispute.event);
     html! { section data-dispute=(entry) {
-        div.card-head { h2 { (name(tenant)) } (status(one)) }
+        div.card-head { h2 { (name(title)) } (status(one)) }
         p { a href=(Links(one.dispute.participant).bill(month)) { (month_name(month)) } }
         (thread(one))
         form.form data-direct action=(HERE) {

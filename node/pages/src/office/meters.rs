@@ -36,10 +36,13 @@ pub fn list(mut meters: Vec<Listed>, fields: &Fields, park: Park<'_>) -> Content
             } }
         } } }
     };
+    let view = if is_all { View::All } else { View::Round };
+    let list = listing(&meters, fields, Listed::label, rows);
+    let hint = tr!("Choose a meter to enter or correct a reading.");
     frame(
-        is_all.into(),
+        view,
         fields,
-        &listing(&meters, fields, Listed::label, rows),
+        &html! { section { p.soft { (hint) } (list) } },
     )
 }
 
@@ -60,7 +63,7 @@ pub fn offline(alerts: &[Alert], fields: &Fields) -> Content {
         [] => ui::empty(Icon::Check, &tr!("No meter is offline.")),
         _ => listing(alerts, fields, |it| owner(it) + &it.text(), rows),
     };
-    frame(2, fields, &body)
+    frame(View::Offline, fields, &html! { section { (body) } })
 }
 
 /// A meter's last readings, each with a link to its correction.
@@ -85,26 +88,25 @@ pub(super) fn address(meter: MeterId, at: DeliveryInterval, park: Park<'_>) -> S
         .address("/office/meters/read")
 }
 
-fn frame(current: usize, fields: &Fields, body: &Markup) -> Content {
+/// The pages of the Readings tab.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum View {
+    Round,
+    Upload,
+    All,
+    Offline,
+}
+
+pub(super) fn frame(current: View, fields: &Fields, body: &Markup) -> Content {
     let views = [
-        ("?show=manual", tr!("Read by hand")),
-        ("?show=all", tr!("All meters")),
-        ("/offline", tr!("Offline")),
+        (View::Round, "meters?show=manual", tr!("By hand")),
+        (View::Upload, "readings", tr!("From a file")),
+        (View::All, "meters?show=all", tr!("All meters")),
+        (View::Offline, "meters/offline", tr!("Offline")),
     ];
-    let views = html! { nav.segments aria-label=(tr!("Meters")) {
-        @for (index, (path, label)) in views.iter().enumerate() {
-            a href={ "/office/meters" (path) } aria-current=[(index == current).then_some("page")] {
-                (label)
-            }
-        }
-    } };
-    let heading = ui::heading(
-        &tr!("Meters"),
-        &tr!("Choose a meter to enter or correct a reading."),
-        views,
-    );
-    page(
-        tr!("Meters"),
-        html! { (heading) (saved(fields)) section { (body) } },
-    )
+    let views =
+        views.map(|(view, path, label)| (format!("/office/{path}"), label, view == current));
+    let title = tr!("Readings");
+    let heading = ui::heading(&title, "", super::segments(&title, &views));
+    page(title, html! { (heading) (saved(fields)) (body) })
 }

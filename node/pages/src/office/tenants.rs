@@ -1,174 +1,237 @@
-//! The tenants with their points and meters, and the ways to the forms that change them.
+//! The one list of tenants, with what each owes.
 
 use maud::{Markup, html};
 use tr::tr;
 use wattle_client::api::RegisteredPoint;
-use wattle_formats::registration::Participant;
-use wattle_market::interval::LocalMonth;
+use wattle_formats::registration::{Participant, ParticipantId};
 use wattle_office::{Fields, Park, directory};
-use wattle_reports::leases::describe;
+use wattle_reports::account::Customer;
+use wattle_reports::alerts::Alert;
+use wattle_reports::labels::building_name;
+use wattle_reports::receivables::{Receivable, Receivables};
+use wattle_words::shown;
 
-use super::{listing, name, saved};
+use super::tenant::points;
+use super::{TASK, amount, bills, listing, name, saved, segments};
 use crate::frame::Content;
 use crate::ui::{self, Icon, Tone};
 
-const TASK: &str = "/office/tenants/task";
+#[allow(deprecated)]
+pub use super::compat::tenant_page as page;
+pub use super::corrections::corrections;
 
-/// All tenants, or the one in the field `participant`.
-pub fn page(fields: &Fields, park: Park<'_>) -> Content {
-    let all = &park.registry.participants;
-    if let Some(tenant) = all
+const HERE: &str = "/office/tenants";
+
+/// A row of the list.
+pub(super) struct TenantRow<'a> {
+    id: ParticipantId,
+    name: &'a str,
+    /// The landlord has none.
+    account: Option<&'a Receivable>,
+    points: Vec<&'a RegisteredPoint>,
+    /// The IDs and asset numbers of its meters.
+    meters: Vec<String>,
+    has_left: bool,
+}
+
+/// All tenants. The fields `show`, `sort` and `q` filter, order and search them. The `alerts` are
+/// about balances that include unbilled charges.
+pub fn list(customers: &[Customer], alerts: &[Alert], fields: &Fields, park: Park<'_>) -> Content {
+    let all = Receivables::of(customers, park.today());
+    let account = |id| all.accounts.iter().find(|it| it.participant == id);
+    let rows = park
+        .registry
+        .participants
         .iter()
-        .find(|it| Some(it.id.0) == fields.parse("participant"))
-    {
-        return account(tenant, park);
+        .map(|it| TenantRow::registered(it, account(it.id), park));
+    render(rows.collect(), &all, alerts, fields)
+}
+
+impl<'a> TenantRow<'a> {
+    pub(super) fn of_account(account: &'a Receivable) -> Self {
+        TenantRow {
+            id: account.participant,
+            name: &account.name,
+            account: Some(account),
+            points: Vec::new(),
+            meters: Vec::new(),
+            has_left: false,
+        }
     }
-    let mut sorted = Vec::from_iter(all);
-    sorted.sort_by_key(|it| &it.name);
-    let has_ended = |it: &&RegisteredPoint| it.until.is_some_and(|end| end <= park.now);
-    let rows = |rows: &[&Participant]| {
-        html! { ul.rows { @for tenant in rows {
-            @let own = Vec::from_iter(points(tenant, park));
-            li { a href={ "?participant=" (tenant.id) } {
-                div {
-                    b { (name(&tenant.name)) } " "
-                    @if !own.is_empty() && own.iter().all(has_ended) {
-                        (ui::badge(Tone::Neutral, &tr!("Moved out")))
-                    }
-                    @let places = own.iter().map(|it| directory::place(&it.point));
-                    span.soft { (Vec::from_iter(places).join(" · ")) }
-                }
-                (ui::icon(Icon::Right))
-            } }
-        } } }
-    };
+
+    fn registered(
+        tenant: &'a Participant,
+        account: Option<&'a Receivable>,
+        park: Park<'a>,
+    ) -> Self {
+        let points = Vec::from_iter(points(tenant.id, park));
+        let has_ended = |it: &&RegisteredPoint| it.until.is_some_and(|end| end <= park.now);
+        TenantRow {
+            id: tenant.id,
+            name: &tenant.name,
+            account,
+            meters: points
+                .iter()
+                .flat_map(|it| directory::meter_numbers(it.point.id, park))
+                .collect(),
+            has_left: !points.is_empty() && points.iter().all(has_ended),
+            points,
+        }
+    }
+
+    fn owes(&self) -> i128 {
+        self.account.map_or(0, |it| it.outstanding)
+    }
+
+    fn overdue(&self) -> i128 {
+        self.account.map_or(0, |it| it.overdue)
+    }
+
+    fn legal_name(&self) -> &str {
+        self.account.map_or(self.name, |it| &it.name)
+    }
+
+    fn buildings(&self) -> Vec<String> {
+        let mut names = Vec::from_iter(
+            self.points
+                .iter()
+                .map(|it| building_name(it.point.building)),
+        );
+        names.dedup();
+        names
+    }
+
+    fn search_text(&self) -> String {
+        let mut lines = vec![format!(
+            "{} {}\n{id}\n#{id}",
+            self.name,
+            self.legal_name(),
+            id = self.id
+        )];
+        lines.extend(
+            self.buildings()
+                .into_iter()
+                .flat_map(|it| [tr!("Building {}", it), it]),
+        );
+        lines.extend(self.meters.iter().cloned());
+        lines.join("\n")
+    }
+}
+
+pub(super) fn render(
+    mut rows: Vec<TenantRow<'_>>,
+    all: &Receivables,
+    alerts: &[Alert],
+    fields: &Fields,
+) -> Content {
+    let (show, [outstanding, overdue, prepaid]) =
+        (fields.get("show").unwrap_or_default(), all.totals());
+    let order = fields
+        .get("sort")
+        .unwrap_or(if show.is_empty() { "name" } else { "overdue" });
+    rows.retain(|it| match show {
+        "unpaid" => it.owes() > 0,
+        "overdue" => it.overdue() > 0,
+        _ => true,
+    });
+    rows.sort_by_cached_key(|it| it.name.to_lowercase());
+    match order {
+        "building" => rows.sort_by_key(|it| it.points.first().map(|row| row.point.building)),
+        "unpaid" => rows.sort_by_key(|it| -it.owes()),
+        "overdue" => rows.sort_by_key(|it| (-it.overdue(), -it.owes())),
+        _ => {}
+    }
+    let kept = fields.clone().with("saved", "").with("page", "");
+    let filters = [
+        ("", tr!("All tenants")),
+        ("unpaid", tr!("Unpaid")),
+        ("overdue", tr!("Overdue")),
+    ];
+    let filters = filters.map(|(value, label)| {
+        (
+            kept.clone().with("show", value).address(HERE),
+            label,
+            value == show,
+        )
+    });
     let actions = html! {
         a.button href={ (TASK) "?form=tenant" } { (tr!("Add a tenant")) }
         a.button.secondary href="/office/tenants/import" { (tr!("Import a tenant list")) }
+        a.button.secondary href="/office/invitations" { (tr!("Invitations")) }
     };
-    let subtitle = tr!("Choose a tenant to change their lease, meters or account.");
+    let subtitle = tr!(
+        "As of {}, without charges that are not yet billed.",
+        all.date
+    );
     let body = html! {
         (ui::heading(&tr!("Tenants"), &subtitle, actions))
         (saved(fields))
-        section { (listing(sorted, fields, |it| it.name.clone(), rows)) }
+        @if !all.accounts.is_empty() { div.stats {
+            (amount(Icon::Bill, "grid", &tr!("Unpaid bills"), outstanding))
+            (amount(Icon::Alert, "storage", &tr!("Overdue"), overdue))
+            (amount(Icon::Wallet, "park", &tr!("Prepaid or owed to sellers"), prepaid))
+        } }
+        section #tenants {
+            div.list-tools {
+                (segments(&tr!("Arrears"), &filters))
+                div.actions {
+                    @if overdue > 0 { a.button.secondary.small href={ (HERE) "/reminders" } {
+                        (ui::icon(Icon::Print)) (tr!("All reminders"))
+                    } }
+                    (bills::downloads("receivables", all.date.month()))
+                }
+            }
+            (listing(&rows, fields, TenantRow::search_text, |rows| table(rows, order, &kept)))
+        }
+        (crate::alerts::office(alerts))
     };
     super::page(tr!("Tenants"), body)
 }
 
-/// Where each kind of mistake is corrected. `open` is the oldest unclosed month.
-pub fn corrections(open: Option<LocalMonth>) -> Content {
-    let task = |form| format!("{TASK}?form={form}");
-    let prices = Fields::default().with("month", open.map(|it| it.to_string()).unwrap_or_default());
-    let rows = [
-        (
-            "/office/tenants/import".to_owned(),
-            Icon::Building,
-            tr!("Something in the tenant list"),
-        ),
-        (
-            "/office/readings".to_owned(),
-            Icon::Meter,
-            tr!("Something in a reading sheet"),
-        ),
-        (
-            "/office/meters".to_owned(),
-            Icon::Meter,
-            tr!("A reading in an open month"),
-        ),
-        (
-            task("reading"),
-            Icon::Meter,
-            tr!("A reading that was billed"),
-        ),
-        (task("ratio"), Icon::Bolt, tr!("A transformer ratio")),
-        (
-            task("move-out"),
-            Icon::Building,
-            tr!("The date of a move-out"),
-        ),
-        (task("lease"), Icon::User, tr!("The terms of a lease")),
-        (
-            prices.address("/office/tariffs"),
-            Icon::Chart,
-            tr!("The prices of an open month"),
-        ),
-        (
-            "/office/payments".to_owned(),
-            Icon::Wallet,
-            tr!("A payment that is not confirmed yet"),
-        ),
-        (
-            task("note"),
-            Icon::Bill,
-            tr!("Something else, with a debit or credit note"),
-        ),
+fn table(rows: &[&TenantRow<'_>], order: &str, fields: &Fields) -> Markup {
+    let columns = [
+        ("name", "", "ascending", tr!("Tenant")),
+        ("building", "desktop", "ascending", tr!("Building")),
+        ("unpaid", "number", "descending", tr!("Unpaid")),
+        ("overdue", "number", "descending", tr!("Overdue")),
     ];
-    let subtitle =
-        tr!("Open months change directly. Closed months get notes, which wait for a signature.");
-    let body = html! { div.narrow {
-        (ui::heading(&tr!("What was wrong?"), &subtitle, html! {}))
-        section { ul.rows { @for (address, symbol, label) in rows {
-            li { a href=(address) { (ui::icon(symbol)) div { (label) } (ui::icon(Icon::Right)) } }
-        } } }
-    } };
-    super::page(tr!("Corrections"), body)
-}
-
-fn points<'a>(tenant: &Participant, park: Park<'a>) -> impl Iterator<Item = &'a RegisteredPoint> {
-    park.registry
-        .points
-        .iter()
-        .filter(|it| it.point.participant == tenant.id && it.until != Some(it.point.from))
-}
-
-fn account(tenant: &Participant, park: Park<'_>) -> Content {
-    let forms = [
-        ("details", tr!("Billing details")),
-        ("credit", tr!("Credit limit")),
-        ("payout", tr!("Payout or refund")),
-        ("note", tr!("Debit or credit note")),
+    let ages = [
+        tr!(">1-30 days"),
+        tr!(">31-60 days"),
+        tr!(">61-90 days"),
+        tr!(">Over 90"),
     ];
-    let bills = html! {
-        a.button.secondary href={ "/participants/" (tenant.id) "/bills" } { (tr!("Bills")) }
-    };
-    let body = html! {
-        (ui::heading(&tenant.name, "", bills))
-        section { h2 { (tr!("Account")) } (links(("participant", tenant.id.0), &forms)) }
-        @for row in points(tenant, park) { (point(row, park)) }
-    };
-    super::page(tenant.name.clone(), body)
-}
-
-fn point(row: &RegisteredPoint, park: Park<'_>) -> Markup {
-    let (point, registry) = (&row.point, park.registry);
-    let at = park.now.max(point.from);
-    let period = match row.until {
-        Some(until) => tr!("From {0} to {1}", park.time(point.from), park.time(until)),
-        None => tr!("Since {}", park.time(point.from)),
-    };
-    let forms = [
-        ("replacement", tr!("Replace")),
-        ("handover", tr!("Hand over")),
-        ("ratio", tr!("Correct the ratio")),
-    ];
-    let terms = [("lease", tr!("Lease")), ("move-out", tr!("Move out"))];
-    html! { section data-point=(point.id.0) {
-        div.card-head {
-            h2 { (directory::place(point)) }
-            (links(("point", point.id.0), &terms))
+    let yuan = |nano| {
+        if nano == 0 {
+            "–".to_owned()
+        } else {
+            shown::yuan(nano)
         }
-        p.soft { (period) " · " (describe(&registry.lease(point, at), None, (registry, at))) }
-        ul.rows.wrapping { @for meter in directory::meters_of(point.id, at, park) {
-            li data-meter=(meter) {
-                (ui::icon(Icon::Meter)) div { (name(&directory::details(meter, at, park))) }
-                (links(("meter", meter.0), &forms))
+    };
+    html! { div.wide tabindex="0" { table {
+        thead { tr {
+            @for (key, class, direction, label) in columns {
+                th class=(class) aria-sort=[(key == order).then_some(direction)] {
+                    a href=(fields.clone().with("sort", key).address(HERE)) { (label) }
+                }
             }
+            @for age in &ages { th.number.desktop { (age.trim_start_matches('>')) } }
         } }
-    } }
-}
-
-fn links((field, id): (&str, u32), forms: &[(&str, String)]) -> Markup {
-    html! { div.actions { @for (form, label) in forms {
-        a.button.secondary.small href={ (TASK) "?form=" (form) "&" (field) "=" (id) } { (label) }
+        tbody { @for row in rows { tr data-participant=(row.id) {
+            td {
+                a href={ (HERE) "?participant=" (row.id) } { (name(row.name)) } " "
+                @if row.has_left { (ui::badge(Tone::Neutral, &tr!("Moved out"))) }
+                div.soft {
+                    "#" (row.id)
+                    @if row.legal_name() != row.name { " · " (name(row.legal_name())) }
+                }
+            }
+            td.desktop { (row.buildings().join(", ")) }
+            td.number { b { (yuan(row.owes())) } }
+            td.number.text-bad[row.overdue() > 0] { (yuan(row.overdue())) }
+            @for nano in &row.account.map_or([0; 5], |it| it.ageing)[1..] {
+                td.number.desktop { (yuan(*nano)) }
+            }
+        } } }
     } } }
 }

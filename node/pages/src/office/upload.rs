@@ -27,16 +27,14 @@ pub use readings::reviewed_readings;
 /// The page for files of readings.
 pub fn page(fields: &Fields) -> Content {
     let subtitle = tr!("Reading sheets, load curves and inverter exports.");
-    let manual = html! { a.button.secondary href="/office/meters" { (tr!("Enter a reading")) } };
     let sheet = tr!("Download a reading sheet");
     let hint = tr!("It lists the meters that are read by hand, with their last readings.");
     let body = html! {
-        (ui::heading(&tr!("Readings"), &subtitle, manual))
-        (saved(fields))
+        p.soft { (subtitle) }
         (picker("/office/readings/preview", &tr!("Upload readings")))
         p.soft { a href="/office/bills/download?file=readings.xlsx" download { (sheet) } " " (hint) }
     };
-    super::page(tr!("Readings"), body)
+    super::meters::frame(super::meters::View::Upload, fields, &body)
 }
 
 /// The page for tenant lists.

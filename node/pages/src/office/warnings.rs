@@ -2,7 +2,7 @@
 
 use maud::{Markup, html};
 use tr::tr;
-use wattle_checks::billing::{describe, remedy};
+use wattle_checks::billing::describe;
 use wattle_client::api::{DraftMonth, Flag, FlagKind, MonthState};
 use wattle_formats::books::Reconciliation;
 use wattle_market::interval::LocalMonth;
@@ -71,9 +71,8 @@ fn item(flag: &Flag, draft: &DraftMonth, park: Park<'_>) -> Markup {
             p { (sentence(&describe(flag.kind, park.offset()))) }
             @if draft.status.state != MonthState::Locked {
                 @if let Some((address, label)) = &link { a href=(address) { (label) } }
-                @if needs_registrar || link.is_none() { details {
-                    summary { (tr!("Command for the registrar")) }
-                    code { (remedy(flag.kind, &draft.status, park.offset())) }
+                @if needs_registrar || link.is_none() { p.soft {
+                    (tr!("The registrar finds the remedy with wattle billing draft."))
                 } }
             }
         }

@@ -47,18 +47,6 @@ pub struct Bills<'a> {
 /// Renders the account with its bills, notes and payments.
 pub fn overview(page: &Bills<'_>) -> Content {
     let (customer, links) = (page.customer, Links(page.customer.id));
-    let billed = page
-        .months
-        .iter()
-        .map(|it| (it.month, month_row(it, links)));
-    let unbilled = page.unbilled.iter().map(|period| {
-        let label =
-            html! { div { b { (period.name()) } } (badge(Tone::Neutral, &tr!("Not billed"))) };
-        (period.month(), row(&links.energy(*period), &label))
-    });
-    let mut months: Vec<_> = billed.chain(unbilled).collect();
-    months.sort_by_key(|(month, _)| *month);
-    let payments: Vec<_> = customer.payments().map(payment_row).collect();
     let body = html! {
         (heading(&tr!("Bills"), &customer.name, html! {}))
         @if page.is_pending { (pending()) }
@@ -68,17 +56,7 @@ pub fn overview(page: &Bills<'_>) -> Content {
                 (payment::instructions(customer, &page.dues, page.dues.outstanding > 0))
             } }
             div {
-                section id="months" {
-                    h2 { (tr!("Monthly bills")) }
-                    @if months.is_empty() { (empty(Icon::Bill, &tr!("You have no bills yet."))) }
-                    (rows(months.into_iter().rev().map(|(_, row)| row)))
-                }
-                (notes(adjustments(customer), links))
-                section id="payments" {
-                    h2 { (tr!("Deposits and payouts")) }
-                    @if payments.is_empty() { p.soft { (tr!("No payments are recorded yet.")) } }
-                    (rows(payments.into_iter().rev()))
-                }
+                (history(page))
                 section id="offline" {
                     h2 { (tr!("Check your bills offline")) }
                     p.soft { (tr!(
@@ -96,6 +74,36 @@ pub fn overview(page: &Bills<'_>) -> Content {
         }
     };
     content(tr!("Bills"), &body)
+}
+
+/// The monthly bills, notes and payments, newest first.
+pub(crate) fn history(page: &Bills<'_>) -> Markup {
+    let (customer, links) = (page.customer, Links(page.customer.id));
+    let billed = page
+        .months
+        .iter()
+        .map(|it| (it.month, month_row(it, links)));
+    let unbilled = page.unbilled.iter().map(|period| {
+        let label =
+            html! { div { b { (period.name()) } } (badge(Tone::Neutral, &tr!("Not billed"))) };
+        (period.month(), row(&links.energy(*period), &label))
+    });
+    let mut months: Vec<_> = billed.chain(unbilled).collect();
+    months.sort_by_key(|(month, _)| *month);
+    let payments: Vec<_> = customer.payments().map(payment_row).collect();
+    html! {
+        section id="months" {
+            h2 { (tr!("Monthly bills")) }
+            @if months.is_empty() { (empty(Icon::Bill, &tr!("There are no bills yet."))) }
+            (rows(months.into_iter().rev().map(|(_, row)| row)))
+        }
+        (notes(adjustments(customer), links))
+        section id="payments" {
+            h2 { (tr!("Deposits and payouts")) }
+            @if payments.is_empty() { p.soft { (tr!("No payments are recorded yet.")) } }
+            (rows(payments.into_iter().rev()))
+        }
+    }
 }
 
 /// Renders a month's bill, or states that there is none.
@@ -194,7 +202,7 @@ pub(super) fn row(address: &str, content: &Markup) -> Markup {
     html! { li { a href=(address) { (content) (icon(Icon::Right)) } } }
 }
 
-fn rows(mut rows: impl Iterator<Item = Markup>) -> Markup {
+pub(super) fn rows(mut rows: impl Iterator<Item = Markup>) -> Markup {
     html! {
         ul.rows { @for row in rows.by_ref().take(UNFOLDED) { (row) } }
         @let rest = rows.collect::<Vec<_>>();
@@ -219,7 +227,7 @@ fn status_badge(status: Status) -> Markup {
     badge(tone, &text)
 }
 
-fn month_row(month: &BilledMonth, links: Links) -> Markup {
+pub(super) fn month_row(month: &BilledMonth, links: Links) -> Markup {
     let detail = match month.status {
         Status::Due(_, date) | Status::Overdue(_, date) => tr!("Due {}", date),
         Status::Running | Status::Draft | Status::Locked => tr!("Provisional"),

@@ -2,16 +2,17 @@
 
 use maud::{Markup, html};
 use tr::tr;
-use wattle_client::api::MeasuredInterval;
+use wattle_client::api::{DisputeThread, MeasuredInterval};
 use wattle_reports::account::Customer;
 use wattle_reports::alerts::{Alert, Credit, Kind};
 use wattle_reports::balance::AccountSummary;
 use wattle_reports::daily::Measure;
 use wattle_reports::overview::{Dues, MonthCost};
 use wattle_reports::trading;
-use wattle_reports::usage::{Period, Span, Usage};
+use wattle_reports::usage::{Period, Span, Usage, month_name};
 use wattle_words::shown;
 
+use super::measured::HandReadings;
 use super::{Links, Stage, amount, card_head, charts, content, payment, pending};
 use crate::flow::{self, Flows};
 use crate::frame::Content;
@@ -52,8 +53,13 @@ pub struct Home {
     pub can_enroll: bool,
 }
 
-/// Renders the page.
+/// Renders the page of a tenant with interval meters and no answered dispute.
 pub fn home(page: &Home) -> Content {
+    render(page, None, &[])
+}
+
+/// Renders the page with the office's recent answers. `readings` replace the estimated figures.
+pub fn render(page: &Home, readings: Option<&HandReadings>, answered: &[DisputeThread]) -> Content {
     let (customer, links) = (&page.customer, Links(page.customer.id));
     let legal_name = Some(&*customer.party.legal_name).filter(|name| *name != customer.name);
     let alerts = page.alerts.iter().filter(|it| it.kind() != Kind::Arrears);
@@ -68,13 +74,21 @@ pub fn home(page: &Home) -> Content {
             }
             a.button href=(links.page("trade")) { (tr!("Set up")) }
         } }
+        @for one in answered.iter().rev() { section data-dispute=(one.dispute.event) {
+            @let title = tr!("Your objection to {} is answered", month_name(one.dispute.month));
+            (card_head(&title, &links.bill(one.dispute.month), &tr!("View bill")))
+            (crate::dispute::thread(one))
+        } }
         div.cards.home {
-            (account(page, links))
-            (latest(page))
-            (cost(page, links))
+            (account(page, links, readings.is_some()))
+            @match readings {
+                Some(readings) => (readings.cards(links)),
+                None => { (latest(page)) (cost(page, links)) }
+            }
         }
         (crate::alerts::tenant(&alerts.cloned().collect::<Vec<_>>()))
-        @if page.day.total.intervals > 0 {
+        @if let Some(readings) = readings { (readings.billed_readings()) }
+        @else if page.day.total.intervals > 0 {
             section.main-chart {
                 (card_head(&page.day.period.name(), &links.energy(page.day.period), &tr!("Energy")))
                 (charts::energy(&page.day, links))
@@ -87,7 +101,7 @@ pub fn home(page: &Home) -> Content {
     content(tr!("Home"), &body)
 }
 
-fn account(page: &Home, links: Links) -> Markup {
+fn account(page: &Home, links: Links, is_hand_read: bool) -> Markup {
     let (credit, summary) = (&page.credit, &page.summary);
     let has_credit = summary.is_prepaid && !page.customer.is_landlord && summary.shortfall() == 0;
     let is_low = page.alerts.iter().any(|it| it.kind() == Kind::LowBalance);
@@ -103,6 +117,7 @@ fn account(page: &Home, links: Links) -> Markup {
     html! { section id="account" {
         (payment::account(summary, |label| card_head(label, &links.page("bills"), &tr!("Bills"))))
         p.soft { @match page.stage {
+            _ if is_hand_read => (tr!("The balance includes an estimate since the last reading.")),
             Stage::Initial if !page.has_bill => {
                 (tr!("The balance excludes this month's demand charge and fees."))
             }
@@ -111,7 +126,7 @@ fn account(page: &Home, links: Links) -> Markup {
         @if let Some(days) = days {
             p id="days-left" { (badge(if is_low { Tone::Warn } else { Tone::Good }, &days)) }
         }
-        @if credit.daily_cost.0 > 0 && !page.is_pending { dl.facts {
+        @if credit.daily_cost.0 > 0 && !is_hand_read && !page.is_pending { dl.facts {
             dt { (tr!("Average daily cost")) } dd { (shown::amount(credit.daily_cost)) }
         } }
         (payment::instructions(&page.customer, &page.dues, false))

@@ -30,22 +30,28 @@ pub(super) fn account(summary: &AccountSummary, head: impl FnOnce(&str) -> Marku
 
 pub(super) fn instructions(customer: &Customer, dues: &Dues, is_open: bool) -> Markup {
     let payee = &customer.landlord;
-    let rows = [
-        (tr!("Payee"), &payee.legal_name),
-        (tr!("Bank"), &payee.bank),
-        (tr!("Bank account"), &payee.bank_account),
-        (tr!("Payment reference"), &dues.reference),
-    ];
     html! { @if !customer.is_landlord { details.pay open[is_open] {
         summary { (tr!("How to pay")) }
-        dl.facts { @for (label, value) in rows.iter().filter(|(_, value)| !value.is_empty()) {
-            dt { (label) } dd { bdi { (one_line(value)) } }
-        } }
+        (payee_details(customer, dues))
         p.soft {
             @if payee.bank_account.is_empty() {
                 (tr!("Ask the park office for its bank details.")) " "
             }
             (tr!("A transfer appears here once the office has recorded it."))
         }
+    } } }
+}
+
+/// Where to pay, and the reference to quote.
+pub(crate) fn payee_details(customer: &Customer, dues: &Dues) -> Markup {
+    let payee = &customer.landlord;
+    let rows = [
+        (tr!("Payee"), &payee.legal_name),
+        (tr!("Bank"), &payee.bank),
+        (tr!("Bank account"), &payee.bank_account),
+        (tr!("Payment reference"), &dues.reference),
+    ];
+    html! { dl.facts { @for (label, value) in rows.iter().filter(|(_, value)| !value.is_empty()) {
+        dt { (label) } dd { bdi { (one_line(value)) } }
     } } }
 }

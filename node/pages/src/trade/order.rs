@@ -294,8 +294,8 @@ fn explained(refusal: &Refusal) -> String {
         Some(remedy) if remedy.contains("wattle ") => {
             sentence((what, tr!("check your open orders")))
         }
-        Some(remedy) => sentence((what, remedy)),
-        None => what,
+        Some(remedy) if !remedy.contains("--") => sentence((what, remedy)),
+        _ => what,
     }
 }
 

@@ -3,17 +3,16 @@
 mod desk;
 mod downloads;
 mod entries;
+mod round;
+mod tenant_pages;
 mod uploads;
 
 use axum::response::Response;
 use axum::routing::{MethodRouter, get, post};
 use wattle_office::bills::BillList;
-use wattle_office::directory;
 use wattle_office::entry::task;
 use wattle_pages::office::checklist::Checklist;
 use wattle_pages::office::{bills, disputes, draft, meters, payments, tenants, upload, waiting};
-use wattle_reports::alerts::Kind;
-use wattle_reports::receivables::Receivables;
 
 use crate::api::failure::Failure;
 use crate::api::{Api, alerts, backup, faults, requests};
@@ -32,7 +31,8 @@ pub(super) fn routes() -> Vec<(&'static str, String, MethodRouter<Api>)> {
         ("get", "/tariffs", get(entries::tariff)),
         ("get", "/readings", get(readings)),
         ("post", "/readings/preview", post(uploads::readings)),
-        ("get", "/meters", get(meter_list)),
+        ("get", "/meters", get(round::page)),
+        ("post", "/meters/preview", post(round::preview)),
         ("get", "/meters/read", get(entries::read)),
         ("get", "/meters/demand", get(entries::demand)),
         ("get", "/meters/offline", get(offline)),
@@ -41,9 +41,10 @@ pub(super) fn routes() -> Vec<(&'static str, String, MethodRouter<Api>)> {
         ("get", "/payments/new", get(entries::payment)),
         ("get", "/bills", get(bill_list)),
         ("get", "/bills/download", get(downloads::download)),
-        ("get", "/arrears", get(arrears)),
+        ("get", "/arrears", get(tenant_pages::arrears)),
         ("get", "/disputes", get(dispute_list)),
-        ("get", "/tenants", get(tenant_list)),
+        ("get", "/tenants", get(tenant_pages::page)),
+        ("get", "/tenants/reminders", get(tenant_pages::reminders)),
         ("get", "/tenants/task", get(entries::task)),
         ("get", "/tenants/import", get(tenant_import)),
         ("post", "/tenants/preview", post(uploads::tenants)),
@@ -110,18 +111,6 @@ async fn readings(desk: Desk) -> Page {
     desk.page(|desk| Some(upload::page(&desk.fields))).await
 }
 
-async fn meter_list(desk: Desk) -> Page {
-    desk.page(|desk| {
-        let all = directory::meters(desk.park(), &desk.records());
-        Some(meters::list(
-            all.into_values().collect(),
-            &desk.fields,
-            desk.park(),
-        ))
-    })
-    .await
-}
-
 async fn offline(desk: Desk) -> Page {
     let alerts = alerts::offline_meters(&desk.api).await?;
     desk.page(move |desk| Some(meters::offline(&alerts, &desk.fields)))
@@ -158,11 +147,6 @@ async fn dispute_list(desk: Desk) -> Page {
         .await
 }
 
-async fn tenant_list(desk: Desk) -> Page {
-    desk.page(|desk| Some(tenants::page(&desk.fields, desk.park())))
-        .await
-}
-
 async fn tenant_import(desk: Desk) -> Page {
     desk.page(|_| Some(upload::tenant_page())).await
 }
@@ -190,19 +174,6 @@ async fn waiting_list(desk: Desk) -> Page {
             desk.status.pending_notes.len(),
         );
         Some(waiting::page(&all, &reopen, others, &desk.fields))
-    })
-    .await
-}
-
-async fn arrears(desk: Desk) -> Page {
-    let (customers, mut alerts) = (desk.customers().await?, alerts::of_office(&desk.api).await?);
-    alerts.retain(|alert| matches!(alert.kind(), Kind::Arrears | Kind::LowBalance));
-    desk.page(move |desk| {
-        Some(bills::arrears(
-            &Receivables::of(&customers, desk.park().today()),
-            &alerts,
-            &desk.fields,
-        ))
     })
     .await
 }

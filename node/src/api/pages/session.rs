@@ -7,7 +7,7 @@ use crate::sessions;
 use axum::Json;
 use axum::extract::{Query, State};
 use axum::http::{HeaderMap, StatusCode, header};
-use axum::response::{IntoResponse, Response};
+use axum::response::{IntoResponse, Redirect, Response};
 use serde::Deserialize;
 use wattle_client::api::SessionTicket;
 use wattle_formats::keys::PublicKey;
@@ -38,7 +38,13 @@ pub(super) struct Opened {
 pub(super) async fn open(
     State(api): State<Api>,
     Query(opened): Query<Opened>,
+    headers: HeaderMap,
 ) -> Result<Response, Failure> {
+    // Another site must not replace the visitor's session with one of its own choice.
+    let current = cookie(&headers, &api.sessions.cookie).and_then(|it| api.sessions.key(it));
+    if current.is_some() && is_from_elsewhere(&headers) {
+        return Ok(Redirect::to("/mine").into_response());
+    }
     let session = api.sessions.open(&opened.ticket).ok_or_else(|| {
         let detail =
             "this sign-in link has been used or is more than a minute old; get a new one: wattle \
@@ -46,9 +52,12 @@ pub(super) async fn open(
         Failure::new(StatusCode::FORBIDDEN, "used_ticket", detail)
     })?;
     // The key may have ended since it requested the ticket.
-    let mut seconds = sessions::SESSION.as_secs();
-    if let Some(key) = api.sessions.key(&session)
-        && let Reader::Tenant(_) = reader(&api, key).await?
+    let (key, mut seconds) = (api.sessions.key(&session), sessions::SESSION.as_secs());
+    let is_tenant = match key {
+        Some(key) => matches!(reader(&api, key).await?, Reader::Tenant(_)),
+        None => false,
+    };
+    if let Some(key) = key.filter(|_| is_tenant)
         && let Some(life @ (now, expires)) = browser_life(&api, key).await?
     {
         let (api, session) = (api.clone(), session.clone());
@@ -56,9 +65,11 @@ pub(super) async fn open(
         stored.await.map_err(|_| Failure::stopping())?;
         seconds = seconds.max(expires.0.saturating_sub(now.0) / 1_000);
     }
+    // A tenant follows links from chat apps. That is safe, because a cookie only authorizes reading.
+    let same_site = if is_tenant { "Lax" } else { "Strict" };
     let secure = if api.tls.is_some() { "; Secure" } else { "" };
     let cookie = format!(
-        "{}={session}; Path=/; Max-Age={seconds}; HttpOnly; SameSite=Strict{secure}",
+        "{}={session}; Path=/; Max-Age={seconds}; HttpOnly; SameSite={same_site}{secure}",
         api.sessions.cookie
     );
     let to = opened.to.filter(|to| is_own(to));
@@ -86,15 +97,25 @@ fn is_own(address: &str) -> bool {
 
 /// `POST /close`: the session ends.
 pub(super) async fn close(State(api): State<Api>, headers: HeaderMap) -> Response {
-    if let Some(session) = cookie(&headers, &api.sessions.cookie) {
-        let (api, session) = (api.clone(), session.to_owned());
-        let _ = tokio::task::spawn_blocking(move || api.sessions.close(&session)).await;
-    }
+    let Some(session) =
+        cookie(&headers, &api.sessions.cookie).filter(|_| !is_from_elsewhere(&headers))
+    else {
+        return Redirect::to("/").into_response();
+    };
+    let (node, session) = (api.clone(), session.to_owned());
+    let _ = tokio::task::spawn_blocking(move || node.sessions.close(&session)).await;
     let gone = format!(
         "{}=; Path=/; Max-Age=0; HttpOnly; SameSite=Strict",
         api.sessions.cookie
     );
     go("/", gone)
+}
+
+/// Whether the browser says that a page of another origin caused the request.
+fn is_from_elsewhere(headers: &HeaderMap) -> bool {
+    headers
+        .get("sec-fetch-site")
+        .is_some_and(|it| it == "cross-site" || it == "same-site")
 }
 
 fn go(to: &str, cookie: String) -> Response {

@@ -4,6 +4,7 @@ pub(super) mod account;
 pub(super) mod bills;
 pub(super) mod energy;
 pub(super) mod home;
+mod measured;
 
 use super::super::Api;
 use super::super::access::Reader;
@@ -12,9 +13,8 @@ use super::super::history::indexed;
 
 use super::{Asked, framed};
 use crate::event_loop::View;
-use axum::extract::State;
 use axum::http::{StatusCode, header};
-use axum::response::{IntoResponse, Response};
+use axum::response::{IntoResponse, Redirect, Response};
 use serde::Deserialize;
 use wattle_client::api::RegisteredPoint;
 use wattle_formats::registration::ParticipantId;
@@ -23,31 +23,15 @@ use wattle_market::units::Price;
 use wattle_office::records::point_of;
 use wattle_pages::frame::Part;
 use wattle_pages::market::Ahead;
-use wattle_pages::{notice, tenant};
+use wattle_pages::tenant;
 use wattle_reports::usage::Period;
 use wattle_words::language::within;
 
-/// `GET /mine`: a tenant's own page, or everybody's for offices.
-pub(super) async fn mine(
-    State(api): State<Api>,
-    reader: Reader,
-    asked: Asked,
-) -> Result<Response, Failure> {
+/// `GET /mine`: a tenant's own page, or the office's list of tenants.
+pub(super) async fn mine(reader: Reader) -> Result<Response, Failure> {
     match reader {
-        Reader::Tenant(own) => {
-            let to = [(header::LOCATION, format!("/participants/{own}"))];
-            Ok((StatusCode::SEE_OTHER, to).into_response())
-        }
-        Reader::Office => {
-            let all = api.ask(|view| {
-                let all = view.ledger().state().registry.participants().iter();
-                let all = all.map(|(id, row)| (id.0, row.name.clone()));
-                all.collect::<Vec<_>>()
-            });
-            let all = all.await?;
-            let content = || notice::participants(&all);
-            Ok(framed(&api, &asked, Part::Mine, content))
-        }
+        Reader::Tenant(own) => Ok(Redirect::to(&format!("/participants/{own}")).into_response()),
+        Reader::Office => Ok(Redirect::to("/office/tenants").into_response()),
         Reader::Meter(_) => Err(Failure::forbidden(
             "a meter key cannot access account pages",
         )),

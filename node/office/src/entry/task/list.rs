@@ -185,7 +185,7 @@ pub(super) fn details(task: Task<'_>) -> Built {
     let inputs = [
         input("legal name", InputKind::Text, tr!("Legal name")).value(Some(old.legal_name)),
         input("tax id", InputKind::Text, tr!("Tax ID")).value(Some(old.tax_id)),
-        input("address", InputKind::Text, tr!("Address")).value(Some(old.address)),
+        input("address", InputKind::Text, tr!("Address and phone")).value(Some(old.address)),
         input("bank", InputKind::Text, tr!("Bank")).value(Some(old.bank)),
         input("bank account", InputKind::Text, tr!("Account number")).value(Some(old.bank_account)),
         input("payment days", InputKind::Number, tr!("Days to pay"))

@@ -152,7 +152,8 @@ pub(crate) fn unpriced(month: &UnclosedMonth, park: Park<'_>) -> Option<String> 
     let points = Vec::from_iter(points).join(", ");
     (!all.is_empty()).then(|| {
         tr!(
-            "the average price of points {0} is still provisional. Run: {1}",
+            "the average price of points {0} is still provisional, until the utility bill and its \
+             price are recorded ({1})",
             points,
             command
         )

@@ -2,7 +2,7 @@
 
 use axum::extract::Request;
 use axum::http::StatusCode;
-use axum::response::IntoResponse as _;
+use axum::response::{IntoResponse as _, Response};
 use tokio::sync::Semaphore;
 use wattle_formats::browser::Permission;
 use wattle_office::entry::task::list_fields;
@@ -92,6 +92,24 @@ async fn preview(
     request: Request,
     render: impl FnOnce(&Desk, Parsed, &Fields) -> Markup + Send + 'static,
 ) -> Page {
+    let turn = TURN.acquire().await;
+    let bytes = read_body(&desk, request, UPLOAD_BYTES_MAX).await?;
+    desk.work(move |desk| {
+        let file = upload_parser::parse(kind, &bytes, desk.park().offset())
+            .map_err(|error| Failure::internal("start the file parser", &error))?;
+        let preview = render(desk, file, &upload::split(&bytes).0);
+        drop(turn);
+        Ok(fragment(preview))
+    })
+    .await
+}
+
+/// The body of a request for a preview.
+pub(super) async fn read_body(
+    desk: &Desk,
+    request: Request,
+    bytes_max: usize,
+) -> Result<Vec<u8>, Failure> {
     // A node that is behind would offer to record payments again.
     if desk.api.handle.stale_since().is_some() {
         return Err(Failure::new(
@@ -100,25 +118,18 @@ async fn preview(
             "this node is behind; try another node",
         ));
     }
-    let turn = TURN.acquire().await;
-    let bytes = body::read(request, UPLOAD_BYTES_MAX)
-        .await?
-        .ok_or_else(|| {
-            Failure::new(
-                StatusCode::PAYLOAD_TOO_LARGE,
-                "upload_too_large",
-                within(desk.asked.language, pages::too_large),
-            )
-        })?;
-    desk.work(move |desk| {
-        let file = upload_parser::parse(kind, &bytes, desk.park().offset())
-            .map_err(|error| Failure::internal("start the file parser", &error))?;
-        let mut response = render(desk, file, &upload::split(&bytes).0)
-            .0
-            .into_response();
-        drop(turn);
-        guard(response.headers_mut());
-        Ok(response)
+    body::read(request, bytes_max).await?.ok_or_else(|| {
+        Failure::new(
+            StatusCode::PAYLOAD_TOO_LARGE,
+            "upload_too_large",
+            within(desk.asked.language, pages::too_large),
+        )
     })
-    .await
+}
+
+/// A preview, which a script inserts into its page.
+pub(super) fn fragment(preview: Markup) -> Response {
+    let mut response = preview.into_string().into_response();
+    guard(response.headers_mut());
+    response
 }

@@ -102,7 +102,7 @@ pub(in crate::api::pages) async fn page(
     })
 }
 
-async fn all(account: &Account) -> Result<Bills<'_>, Failure> {
+pub(in crate::api::pages) async fn all(account: &Account) -> Result<Bills<'_>, Failure> {
     let summary = account.summary().await?;
     let months = overview::months(&account.customer, account.draft.as_ref(), account.today);
     let (first, last) = account.tenancy();

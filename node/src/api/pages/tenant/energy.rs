@@ -45,6 +45,14 @@ pub(in crate::api::pages) async fn page(
             usage.write_csv(file)
         });
     }
+    // The office still sees the estimate, with which it explains a bill's split between prices.
+    if matches!(reader, Reader::Tenant(_))
+        && let Some(readings) = super::measured::load(&account, &usage, &asked).await?
+    {
+        return Ok(framed(&api, &asked, Part::Mine, || {
+            readings.page(&name, Links(id))
+        }));
+    }
     let factor = api.ask(move |view| {
         view.ledger()
             .state()

@@ -6,7 +6,7 @@ use wattle_client::api::MeasuredInterval;
 use wattle_formats::registration::{MeterKind, Point};
 use wattle_pages::frame::Part;
 use wattle_pages::tenant::Links;
-use wattle_pages::tenant::home::{Home, home};
+use wattle_pages::tenant::home::{Home, render};
 use wattle_reports::overview::{Dues, MonthCost};
 use wattle_reports::usage::Span;
 use wattle_state::State as LedgerState;
@@ -16,6 +16,7 @@ use super::{Options, participant, period, preparing};
 use crate::api::Api;
 use crate::api::access::Reader;
 use crate::api::alerts::{credit_of, of_tenant};
+use crate::api::disputes::with_answers_since;
 use crate::api::failure::Failure;
 use crate::api::pages::{Asked, framed};
 use crate::api::profile::recorded;
@@ -61,6 +62,17 @@ pub(in crate::api::pages) async fn page(
     });
     let (kinds, measured) = meters.await?;
     let dated = account.dated();
+    let readings = super::measured::load(&account, &month, &asked).await?;
+    // An answer stays until two more bills are issued, which takes at least a month.
+    let since = account
+        .customer
+        .invoices
+        .invoices
+        .iter()
+        .nth_back(1)
+        .map_or(0, |it| it.leaf);
+    let mut answered = with_answers_since(&api, Some(id), since).await?;
+    answered.retain(|it| !it.answers.is_empty());
     let page = Home {
         summary: account.summary().await?,
         dues: Dues::of(&account.customer, account.today),
@@ -83,7 +95,9 @@ pub(in crate::api::pages) async fn page(
             .any(|it| !it.enrolled && it.scheduled.is_none()),
         customer: account.customer,
     };
-    Ok(framed(&api, &asked, Part::Mine, || dated(home(&page))))
+    Ok(framed(&api, &asked, Part::Mine, || {
+        dated(render(&page, readings.as_ref(), &answered))
+    }))
 }
 
 fn meter_kinds(state: &LedgerState, points: &[Point]) -> Vec<MeterKind> {

@@ -1,0 +1,72 @@
+//! What a tenant with hand-read meters sees in place of curves, peaks and trends.
+
+use maud::{Markup, html};
+use tr::tr;
+use wattle_formats::event::Reading;
+use wattle_reports::invoice::Bill;
+use wattle_reports::overview::{BilledMonth, Status};
+use wattle_words::text::one_line;
+use wattle_words::{moment, shown};
+
+use super::{Links, bills, content};
+use crate::frame::Content;
+use crate::ui::{Icon, empty, heading};
+
+/// The readings and bills of a tenant whose meters are all read by hand.
+#[derive(Debug, Default)]
+#[non_exhaustive]
+pub struct HandReadings {
+    /// Each meter's description and last reading.
+    pub meters: Vec<(String, Reading)>,
+    /// The bills and drafts, oldest first.
+    pub months: Vec<BilledMonth>,
+    /// The issued bill whose readings are listed.
+    pub bill: Option<Bill>,
+    /// The park's time zone.
+    pub utc_offset_minutes: i16,
+}
+
+impl HandReadings {
+    /// Renders the Energy page.
+    pub fn page(&self, tenant: &str, links: Links) -> Content {
+        let body = html! {
+            (heading(&tr!("Energy"), tenant, html! {}))
+            div.cards { (self.cards(links)) }
+            (self.billed_readings())
+        };
+        content(tr!("Energy"), &body)
+    }
+
+    pub(super) fn cards(&self, links: Links) -> Markup {
+        let ended = Vec::from_iter(
+            self.months
+                .iter()
+                .rev()
+                .filter(|it| it.status != Status::Running),
+        );
+        let time =
+            |it: &Reading| moment::minute_text(it.interval.next().start(), self.utc_offset_minutes);
+        html! {
+            section id="last-reading" {
+                h2 { (tr!("Last meter reading")) }
+                @for (meter, reading) in &self.meters {
+                    p.amount { span { (shown::kwh(reading.register.0.into())) } " " small { "kWh" } }
+                    p { (time(reading)) br; span.soft { bdi { (one_line(meter)) } } }
+                }
+                p.soft { (tr!(
+                    "This is the meter's display, without its ratio. The meter is read by hand, so \
+                     your use since then is not known yet."
+                )) }
+            }
+            section id="months" {
+                h2 { (tr!("Monthly bills")) }
+                @if ended.is_empty() { (empty(Icon::Bill, &tr!("There are no bills yet."))) }
+                (bills::rows(ended.iter().map(|it| bills::month_row(it, links))))
+            }
+        }
+    }
+
+    pub(super) fn billed_readings(&self) -> Markup {
+        self.bill.as_ref().map(bills::readings).unwrap_or_default()
+    }
+}
