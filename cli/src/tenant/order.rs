@@ -99,14 +99,14 @@ pub(crate) fn trade(
     place(&items, &args.options, (&park, &registry), output)
 }
 
-/// An event of orders, with the names that its orders have from now on.
+/// The outcome of an order event, with the IDs assigned to its orders.
 #[derive(Debug, Serialize)]
 struct Placed<'a> {
     #[serde(flatten)]
     outcome: &'a EventOutcome,
-    /// In the order of the outcome's items; none where the item was refused.
+    /// One ID per submitted order; `None` if that order was rejected.
     orders: Vec<Option<String>>,
-    /// What immediate orders traded; none: they are no such orders.
+    /// The trades of immediate orders; `None` if no immediate order was accepted.
     #[serde(skip_serializing_if = "Option::is_none")]
     trades: Option<Vec<Trade>>,
 }
@@ -120,7 +120,8 @@ fn place(
     let key = order_key(args.dry_run, park)?;
     let participant = match &key {
         Some(key) if args.dry_run => park.holder(&key.public()).ok(),
-        // A program gets the ledger's own outcome for an unknown key.
+        // JSON mode skips this lookup, so that scripts get the ledger's rejection of an unknown
+        // key.
         Some(key) if !output.is_json() => Some(park.holder(&key.public())?),
         _ => None,
     };
@@ -165,7 +166,7 @@ fn report(
         sequence,
         item: u16::try_from(item).expect("at most 768 orders are typed at once"),
     });
-    // An action that was refused whole has one outcome for all its items.
+    // An action rejected as a whole has a single outcome for all its items.
     let told = |place: usize| outcome.items.get(place).or(outcome.items.first());
     let is_accepted = |place| told(place).is_some_and(ItemOutcome::is_accepted);
     let orders: Vec<Option<String>> = ids
@@ -302,7 +303,7 @@ pub(crate) fn cancel(
     let orders = args.orders.iter();
     let orders = orders.map(|name| name.resolve(&own, || open_orders(park, &key)));
     let orders = orders.collect::<Result<Vec<OrderId>, _>>()?;
-    // A program gets the ledger's own outcome, refused or not, and so does a key that may not read.
+    // Skip this check in JSON mode, or if the orders cannot be read, and let the ledger decide.
     if let Some(open) = open_orders(park, &key).ok().filter(|_| !output.is_json()) {
         for (name, order) in args.orders.iter().zip(&orders) {
             let text = order.to_string();
@@ -316,7 +317,6 @@ pub(crate) fn cancel(
         .say(&done, output)
 }
 
-/// The failure of somebody who means an order that is not there.
 fn not_open(name: &str) -> Failure {
     Failure::usage(
         tr!("open order {} was not found", name),
