@@ -1,10 +1,10 @@
 //! The one thread that owns the replica, the store and the history.
 //!
-//! Everything comes in through one bounded queue, in which each kind of message has places of its
-//! own, so that neither clients nor peers can crowd out the other. A round takes what is there,
-//! lets the replica handle it, and performs the outputs in order. Writes of one round are made
-//! durable together before anything else of the round is performed: to the replica this is the
-//! same as if its inputs had come a little later.
+//! All input arrives through one bounded queue with separate capacity for each kind of message, so
+//! that clients and peers cannot starve each other. Each round passes queued messages to the
+//! replica and performs its outputs in order. A round's writes are synced together before any of
+//! its other outputs (group commit). To the replica, this is the same as its inputs arriving
+//! slightly later.
 
 mod gate;
 mod round;
@@ -43,9 +43,9 @@ use wattle_replica::message::PeerMessage;
 use wattle_replica::output::{Finding, Output};
 use wattle_replica::replica::Replica;
 
-/// How often clients that hung up are looked for.
+/// How often to check for disconnected clients.
 const SWEEP: Duration = Duration::from_secs(1);
-/// After a stall, at most this many ticks are made up for; the others did not happen.
+/// The most missed ticks to catch up on after a stall. The rest are dropped.
 const TICKS_BEHIND_MAX: u32 = 3;
 
 /// The clock, shared with the API.
@@ -61,12 +61,12 @@ pub(crate) fn lock(clock: &SharedClock) -> MutexGuard<'_, Clock> {
     clock.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Milliseconds of park time in one of real time, as the clock goes now.
+/// The clock's current speed, in milliseconds of park time per real millisecond.
 pub fn speed(clock: &SharedClock) -> u32 {
     lock(clock).speed()
 }
 
-/// Why the loop ended, if nobody asked it to.
+/// A fatal error in the event loop.
 #[derive(Debug, thiserror::Error)]
 pub enum LoopError {
     /// The store failed.
@@ -75,7 +75,7 @@ pub enum LoopError {
     /// The history failed.
     #[error(transparent)]
     History(#[from] HistoryError),
-    /// Evidence cannot be kept.
+    /// Evidence could not be stored.
     #[error(transparent)]
     Evidence(#[from] EvidenceFolderError),
     /// The index failed.
@@ -84,10 +84,10 @@ pub enum LoopError {
     /// A snapshot could not be written.
     #[error(transparent)]
     Snapshot(#[from] SnapshotError),
-    /// The replica asked for it.
+    /// The replica requested a stop.
     #[error("the node stopped to protect ledger consistency: {reason}")]
     Stopped {
-        /// What was found and what to do.
+        /// The cause and its remedy.
         reason: String,
     },
 }
@@ -101,10 +101,10 @@ pub struct EventLoop {
     snapshots: Snapshots,
     index: Index,
     clock: SharedClock,
-    /// Park time in real time, when it was last looked at.
+    /// The clock's speed at the last tick.
     speed: u32,
     network: Option<Outbound>,
-    /// Whom the network lets in.
+    /// The nodes that the network accepts as peers.
     peers: Vec<NodeRecord>,
     tick: Duration,
     waiters: Map<ClientId, Waiter>,
@@ -117,9 +117,9 @@ pub struct EventLoop {
 }
 
 impl EventLoop {
-    /// Performs what a replica wants done at its start: the log after the snapshot is appended to
-    /// the history again, and compared with what is there. What lies before it is not read, but
-    /// for the leaves that the index does not have yet.
+    /// Performs the replica's startup outputs, which append the leaves after the snapshot to the
+    /// history again and compare them with the stored ones. Earlier leaves are read only if the
+    /// index lacks them.
     ///
     /// # Errors
     /// Any [`LoopError`].
@@ -161,7 +161,8 @@ impl EventLoop {
         Ok(event_loop)
     }
 
-    /// Looks up what the market came to lately. Where the index cannot be read, only figures lack.
+    /// Loads the past week's clearing results for monitoring. An index error is ignored, because it
+    /// affects only statistics.
     fn remember(&mut self) {
         let next = self.replica.ledger().state().clock().next_gate;
         let week = next.minus(DeliveryInterval::PER_WEEK);
@@ -182,8 +183,8 @@ impl EventLoop {
         self.history.reader()
     }
 
-    /// Runs until it is asked to stop or cannot go on. Before this there is no network, so that
-    /// nothing is said before what is durable was read.
+    /// Runs until a stop request or a fatal error. The network is attached only here, so that
+    /// nothing is sent before the durable state has been recovered.
     ///
     /// # Errors
     /// Any [`LoopError`].
@@ -300,7 +301,7 @@ impl EventLoop {
         }
     }
 
-    /// Performs the outputs of a round in order, after what must be durable is.
+    /// Syncs a round's writes, then performs its other outputs in order.
     fn perform(&mut self, mut outputs: Vec<Output>) -> Result<(), LoopError> {
         for output in &mut outputs {
             if let Output::Persist(batch) = output {
@@ -373,7 +374,7 @@ impl EventLoop {
         Ok(())
     }
 
-    /// Indexes leaves, and lets the operator know of them, unless the start replays them.
+    /// Indexes leaves and, except during the startup replay, passes them to monitoring.
     fn append(&mut self, first: u64, leaves: &[Vec<u8>]) -> Result<(), IndexError> {
         if self.network.is_none() {
             return self.index.append(first, leaves);
@@ -408,7 +409,7 @@ impl EventLoop {
         }
     }
 
-    /// Keeps what contradicts itself as evidence, and tells the operator of it once.
+    /// Stores evidence of double-signing, and alerts the operator unless it is a duplicate.
     fn keep(&mut self, finding: Finding) -> Result<(), LoopError> {
         let found = self
             .evidence
@@ -417,7 +418,7 @@ impl EventLoop {
             Ok(Some(evidence)) => evidence,
             Ok(None) => return Ok(()),
             Err(error) => {
-                // Nothing that was promised depends on it, so the node goes on.
+                // No receipt depends on this evidence, so the node keeps running.
                 self.counters.alarms += 1;
                 tracing::error!(
                     %error,
@@ -431,8 +432,8 @@ impl EventLoop {
         Ok(())
     }
 
-    /// Keeps evidence that clients bring, where the ledger would record it or has recorded the
-    /// same: nobody fills the folder with what proves nothing here.
+    /// Stores evidence submitted by clients only if the ledger would accept it, so that invalid
+    /// evidence cannot fill the folder. Evidence already in the ledger is reported as known.
     fn keep_gifts(&mut self, round: &mut Round) -> Result<(), LoopError> {
         for Gift { evidence, reply } in std::mem::take(&mut round.gifts) {
             let ledger = self.replica.ledger();
@@ -444,7 +445,7 @@ impl EventLoop {
                 Err(Rejection::EvidenceKnown) => Ok(Recorded::Known),
                 Err(refusal) => Err(refusal),
             };
-            // Whoever brought it may have hung up.
+            // The client may have disconnected.
             let _ = reply.send(answer);
         }
         Ok(())
@@ -474,7 +475,6 @@ impl EventLoop {
         Ok(recorded)
     }
 
-    /// Answers queries.
     fn answer(&mut self, round: &mut Round) {
         let queries = std::mem::take(&mut round.queries);
         if queries.is_empty() {
@@ -504,7 +504,7 @@ impl EventLoop {
         }
     }
 
-    /// Forgets clients that hung up; their events are carried on.
+    /// Updates monitoring and drops disconnected clients. Their events stay pending.
     fn sweep(&mut self, round: &mut Round) {
         let sealing = sealing(&self.view());
         self.watch.look(&self.replica, &sealing, now(&self.clock));

@@ -1,8 +1,8 @@
-//! What a node must never lose: Raft entries, votes, the last signed checkpoint, promised events.
+//! A node's durable state: Raft entries, votes, the last signed checkpoint and pending events.
 //!
-//! All of it stands in a write-ahead log of our own, `DATA/wal`: `change` is what a record says,
-//! `wal` the files, `record` the bytes. A data folder of the first release held it in sled, and
-//! `released` moves it over. sled keeps `sums`, which can be made again.
+//! It is stored in a write-ahead log, `DATA/wal`. `change` defines the contents of a record,
+//! `record` its framing and `wal` the files. `released` migrates data folders from the first
+//! release's sled store. Only `sums`, which can be rebuilt, is kept in sled.
 
 mod change;
 mod error;
@@ -24,7 +24,7 @@ use wattle_formats::hash::Hash;
 use wattle_formats::registration::NodeId;
 use wattle_replica::output::{Durable, WriteBatch};
 
-/// Bytes of an old store's entries that go into one record.
+/// During migration, a record is synced once this many bytes are buffered.
 const MOVED_TOGETHER: usize = 1024 * 1024;
 
 /// The open log of one node.
@@ -32,15 +32,15 @@ const MOVED_TOGETHER: usize = 1024 * 1024;
 pub struct Storage {
     wal: Wal,
     known: Known,
-    /// What was written since the last sync, and the highest index of an entry in it.
+    /// Encoded changes since the last sync. `last_entry` is the highest Raft index among them.
     waiting: Vec<u8>,
     last_entry: u64,
     syncs: u64,
-    /// Held while the log is open; closing the file releases it.
+    /// Held while the log is open, and released on drop.
     _lock: Lock,
 }
 
-/// Whose data a folder holds: a park's id and a node's.
+/// The park and node that a data folder belongs to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, bincode::Encode, bincode::Decode)]
 pub struct Identity {
     /// The park.
@@ -72,8 +72,8 @@ impl Storage {
         Storage::open_with(data_dir, identity, true)
     }
 
-    /// Opens the log of a node that has run before: one that is empty now has forgotten its votes,
-    /// and is refused without a trace.
+    /// Opens the log of a node that has run before. An empty log means that the node has lost its
+    /// votes, so this fails instead of creating a new one.
     ///
     /// # Errors
     /// Any [`StorageError`]; each says what to do.
@@ -95,7 +95,7 @@ impl Storage {
         let lock = lock(&data_dir.join("wal.lock"), &folder)?;
         let old = Move::of(data_dir);
         if let Some(durable) = old.begin(identity, folder.exists())? {
-            // Whatever is there was cut off while it was written, and nobody relied on it.
+            // An existing log is left over from an interrupted migration and was never used.
             if folder.exists() {
                 fs::remove_dir_all(&folder).map_err(failed)?;
             }
@@ -138,7 +138,7 @@ impl Storage {
         folder::create(folder).map_err(failed)?;
         let known = Known::of(identity);
         let mut storage = Storage::with(Wal::create(folder)?, known, lock);
-        // The first record says whose the log is, even if nothing else is to be said.
+        // Buffer a change so that the first record, which holds the identity, is always written.
         Change::HardState(Default::default()).write(&mut storage.waiting);
         Ok(storage)
     }
@@ -154,7 +154,7 @@ impl Storage {
         }
     }
 
-    /// Writes what an old store held.
+    /// Copies the contents of a sled store into the log.
     fn take_over(&mut self, durable: &Durable) -> Result<(), StorageError> {
         self.write(WriteBatch {
             restarted: Some(durable.start),
@@ -179,8 +179,7 @@ impl Storage {
         self.sync()
     }
 
-    /// Takes a batch in. It is durable after [`Storage::sync`], together with all others since the
-    /// last one: all of them or none.
+    /// Buffers a batch. [`Storage::sync`] makes all buffered batches durable atomically.
     ///
     /// # Panics
     /// If an entry would leave a gap, which Raft never does.
@@ -201,7 +200,7 @@ impl Storage {
     /// Makes all that was written durable.
     ///
     /// # Errors
-    /// Any [`StorageError`]; the process must then end, since what was written is not known.
+    /// Any [`StorageError`]. The process must then exit, because the state on disk is unknown.
     pub fn sync(&mut self) -> Result<(), StorageError> {
         if self.waiting.is_empty() {
             return Ok(());
@@ -215,12 +214,12 @@ impl Storage {
         self.wal.forget(self.known.start())
     }
 
-    /// Whether an event is promised to a client and not known to be applied.
+    /// Whether an event is stored as pending and not yet recorded as applied.
     pub fn is_promised(&self, event: &Hash) -> bool {
         self.known.is_promised(event)
     }
 
-    /// How often the disk was waited for.
+    /// The number of disk syncs since the log was opened.
     pub fn syncs(&self) -> u64 {
         self.syncs
     }

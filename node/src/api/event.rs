@@ -1,4 +1,4 @@
-//! Events in, and what became of them.
+//! Endpoints for submitting events and looking up their outcomes and receipts.
 
 use super::extent::extent;
 use super::failure::Failure;
@@ -65,8 +65,7 @@ pub(super) async fn submit(
     }
 }
 
-/// The node's receipt, where it promised, and the answer within the time; `None` if until then
-/// there is only the promise.
+/// Returns the node's receipt, if it issued one, and the response, if it arrives within `wait`.
 async fn outcome(
     submission: &mut Submission,
     wait: Duration,
@@ -78,7 +77,7 @@ async fn outcome(
     };
     match tokio::time::timeout(wait, submission.next()).await {
         Ok(Some(Progress::Answered(answer, log))) => Ok((receipt, Some((answer, log)))),
-        // The promise outlives the node's process, so the event is pending still.
+        // An event with a receipt survives a restart, so it is still pending.
         Ok(_) | Err(_) => Ok((receipt, None)),
     }
 }
@@ -120,7 +119,7 @@ fn answered(answer: Answer, log: &Extent, receipt: Option<String>) -> Result<Res
     }
 }
 
-/// A refusal, so that a client does not keep the event and goes on with others.
+/// Reported as a rejection, so that the client discards the event and sends its next one.
 fn too_old(nodes: &[NodeId]) -> Failure {
     let names: Vec<String> = nodes.iter().map(NodeId::to_string).collect();
     let detail = format!(
@@ -176,8 +175,8 @@ pub(super) async fn state_of(api: &Api, event: Hash) -> Result<EventState, Failu
     )))
 }
 
-/// `GET /v1/events/{hash}/receipts`: the receipts for an event that this node carries, or carried
-/// until it was applied and no seal covers yet.
+/// `GET /v1/events/{hash}/receipts`: the receipts this node holds for an event that is pending, or
+/// applied but not yet sealed.
 pub(super) async fn receipts(
     State(api): State<Api>,
     Named(hash): Named,
