@@ -1,8 +1,8 @@
 //! Who signed what: signatures, sequences and the validity of keys, read from the leaves alone.
 //!
-//! The state machine decides the same. This is on purpose a second and much smaller reading, so
-//! that a mistake in one of them shows against the other. Sequences and the ends of keys are its
-//! own; who holds which key it takes from [`Holders`], which the state machine does not use.
+//! This deliberately duplicates the state machine's checks in a much smaller implementation, so
+//! that a bug in either shows up as a disagreement. It tracks sequence numbers and revocations
+//! itself, and takes key ownership from [`Holders`], which the state machine does not use.
 
 mod browsers;
 
@@ -31,19 +31,19 @@ struct Author {
     decoded: Option<DecodedKey>,
 }
 
-/// The keys of a park as the leaves so far tell them.
+/// A park's keys, according to the leaves read so far.
 #[derive(Debug)]
 pub(crate) struct Authors {
     genesis: Genesis,
-    /// Keys and names. Where the reading began with a state, points and meters from before are
+    /// Key owners and names. If verification starts from a state, earlier points and meters are
     /// missing.
     holders: Holders,
     authors: Map<PublicKey, Author>,
     /// The nodes' batch keys.
     leaders: Map<NodeId, DecodedKey>,
-    /// Who votes, as the last leaf on voters says.
+    /// The current voters.
     voters: Set<NodeId>,
-    /// Delegated keys, each with the tenant's key that answers for it.
+    /// Maps each delegated key to the tenant key responsible for it.
     delegated: Map<PublicKey, PublicKey>,
     browsers: Browsers,
     recovery: Vec<Record>,
@@ -80,16 +80,15 @@ impl Authors {
         &self.holders
     }
 
-    /// Takes the events of a key before a sequence as there, where not all leaves are. One that
-    /// goes back is still found.
+    /// Permits a gap in a key's sequence numbers before `sequence`, for exports that omit leaves. A
+    /// sequence number that goes backwards is still detected.
     pub(crate) fn skip_to(&mut self, key: &PublicKey, sequence: u64) {
         if let Some(author) = self.authors.get_mut(key) {
             author.sequence = author.sequence.max(sequence.saturating_sub(1));
         }
     }
 
-    /// The keys as a state has them: what this reading goes on from where it did not see how they
-    /// came about.
+    /// Loads the keys from a state, for verification that starts partway through the log.
     pub(crate) fn continued(genesis: &Genesis, state: &State) -> Authors {
         let mut authors = Authors::found(genesis);
         for (key, record) in state.registry.keys().iter() {
@@ -118,7 +117,7 @@ impl Authors {
         authors
     }
 
-    /// Takes in one leaf. Its signature is to be checked; a malformed one fails `form`.
+    /// Processes one leaf and returns its signature check, if any. A malformed leaf fails `form`.
     pub(crate) fn leaf(
         &mut self,
         index: u64,
@@ -240,7 +239,7 @@ impl Authors {
         })
     }
 
-    /// Takes in an accepted action. Keys end before the new one is registered.
+    /// Applies an accepted action. Old keys are revoked before the new one is registered.
     fn follow(&mut self, index: u64, signer: PublicKey, action: &Action) {
         match action {
             Action::RegisterNode(record) => {
@@ -334,7 +333,7 @@ impl Authors {
         });
     }
 
-    /// Ends keys and the browser keys that they granted, unless they have already ended.
+    /// Revokes keys and the browser keys that they granted, keeping any earlier revocation.
     fn end(&mut self, index: u64, keys: &[PublicKey]) {
         for key in keys.iter().chain(&self.browsers.granted_by(keys)) {
             if let Some(author) = self.authors.get_mut(key) {

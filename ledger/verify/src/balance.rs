@@ -1,4 +1,4 @@
-//! What must hold within every interval, checked on the leaves with nothing but sums.
+//! Checks that money, energy and certificates balance in each interval by summing the leaves.
 //!
 //! A replay already shows that the leaves follow from the events. These checks are independent of
 //! the state machine: were its arithmetic wrong, they would show it.
@@ -24,15 +24,16 @@ struct Sums {
     sold: i128,
     bought: i128,
     volume: Option<i128>,
-    /// Orders that the auction left out for their minimum.
+    /// Orders excluded from the auction because their minimum quantity was not met.
     missed: Set<OrderId>,
     postings: i128,
     imbalance: i128,
     settled: bool,
-    /// Twice what each point sent and cancelled, less each of the two leaves of each delivery.
+    /// Twice the quantity each point sent (or, below, cancelled), minus its delivery leaves. Each
+    /// delivery has two leaves, so the result must be zero.
     sent: Map<PointId, i128>,
     cancelled: Map<PointId, i128>,
-    /// With the entry that says so.
+    /// The entry index and issued quantity for each point.
     issued: Map<PointId, (u64, i128)>,
     certified: Map<PointId, i128>,
 }
@@ -60,7 +61,7 @@ pub(crate) fn check_batch(leaves: &[Leaf], findings: &mut Findings) {
             Topic::Trades => sums.trade(leaf.index, fact, findings),
             Topic::Settlement => sums.settlement(leaf.index, fact, findings),
             Topic::Certificates => sums.certificate(leaf.index, fact, findings),
-            // Their sums are those of months, or they have none.
+            // These topics have no per-interval sums.
             Topic::Money | Topic::Readings | Topic::Contradictions => {}
         }
     }
@@ -70,7 +71,8 @@ pub(crate) fn check_batch(leaves: &[Leaf], findings: &mut Findings) {
     joint::check_batch(leaves, findings);
 }
 
-/// Volumes add up, and the price of both lies between those of auction and pool.
+/// Whether a daily price index's volumes add up, and its combined price lies between the auction
+/// and pool prices.
 fn is_index_sound(fact: &Fact) -> bool {
     let Fact::DayPriced {
         auction,
@@ -91,7 +93,7 @@ fn is_index_sound(fact: &Fact) -> bool {
             .all(|average| (average.volume.0 > 0) == average.price.is_some())
 }
 
-/// What became of an order at its gate.
+/// An order's result at gate closure.
 struct Closed<'a> {
     order: &'a OrderId,
     item: &'a OrderItem,
@@ -111,10 +113,10 @@ impl Closed<'_> {
     }
 }
 
-/// What a run found for a point, and what it posted for that.
+/// A point's result and postings from one settlement run.
 struct Settled<'a> {
     point: PointId,
-    /// What the run before found. Only the difference is posted and summed.
+    /// The previous run's result. Only the difference is posted and summed.
     before: Option<&'a PointSettlement>,
     line: &'a PointSettlement,
     postings: &'a [(PostingKind, Money)],
@@ -218,7 +220,7 @@ impl Sums {
                 self.postings += amounts.sum::<i128>();
                 return;
             }
-            // An interval that is held has no sums.
+            // An interval on hold has no sums.
             _ => return,
         };
         settled.check(index, findings);
@@ -230,8 +232,7 @@ impl Sums {
         }
     }
 
-    /// Counts a point's line with a sign: what a later run found counts once, and what it
-    /// replaces is taken off.
+    /// Adds a point's settlement line to the sums. `sign` is -1 to reverse a superseded line.
     fn line(&mut self, point: PointId, line: &PointSettlement, sign: i128) {
         self.imbalance += sign * (wide(line.net) - unmatched(line));
         let green = line.certified();
@@ -297,7 +298,7 @@ impl Sums {
     }
 }
 
-/// In 128 bits: a leaf may hold any numbers.
+/// Widens to 128 bits, so that summing untrusted values cannot overflow.
 fn wide(energy: WattHours) -> i128 {
     i128::from(energy.0)
 }

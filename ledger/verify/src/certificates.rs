@@ -1,8 +1,9 @@
-//! The books of certificates, kept a second time from the leaves alone.
+//! Independent certificate accounting, computed from the leaves alone.
 //!
-//! A replay shows that the leaves follow from the events. These books know nothing of the state
-//! machine: they add up what was released, moved, used and ended, and fail where a watt-hour would
-//! be in two places or in none. They begin with the activation, so other logs cost nothing.
+//! A replay shows that the leaves follow from the events. This check does not use the state
+//! machine: it sums releases, transfers, cancellations and retirements, and fails if a watt-hour is
+//! counted twice or lost. It starts when the certificate rules are activated, so logs without them
+//! skip the work.
 
 mod continued;
 
@@ -20,7 +21,7 @@ use wattle_market::settlement::PointSettlement;
 use wattle_market::units::WattHours;
 use wattle_ordered::{Map, Set};
 
-/// One certificate: what was held, who holds it, and how much has ended.
+/// A certificate's initial quantity, current holdings and quantity taken out of circulation.
 #[derive(Debug, Default)]
 struct Shares {
     held: i128,
@@ -28,19 +29,18 @@ struct Shares {
     gone: i128,
 }
 
-/// What certificates may still cover of a point's use.
+/// A point's consumption that certificates may still cover.
 #[derive(Debug, Clone, Copy, Default)]
 struct Uses {
-    /// Own use beyond own generation.
+    /// Consumption not covered by the point's own generation.
     own: i128,
-    /// What was taken from outside the point and no delivery covers.
+    /// Net demand not covered by delivered certificates.
     taken: i128,
 }
 
-/// A place of metering in time.
 type Place = (DeliveryInterval, PointId);
 
-/// The books.
+/// Running certificate balances.
 #[derive(Debug, Default)]
 pub(crate) struct Books {
     is_open: bool,
@@ -48,9 +48,9 @@ pub(crate) struct Books {
     bundles: Map<Place, (i128, i128)>,
     uses: Map<Place, Uses>,
     shares: Map<CertificateId, Shares>,
-    /// Green that is still in a storage.
+    /// Green energy remaining in batteries, by charging interval and point.
     lots: Map<Place, i128>,
-    /// Released since the point's last roll-up, and left over from it.
+    /// The quantity released since each point's last roll-up, and the remainder carried forward.
     months: Map<PointId, (i128, i128)>,
     /// Certificates that this batch touched.
     touched: Set<CertificateId>,
@@ -65,7 +65,7 @@ impl Books {
         }
     }
 
-    /// Takes in one complete batch.
+    /// Applies and checks one complete batch.
     pub(crate) fn batch(&mut self, leaves: &[Leaf], findings: &mut Findings) {
         for leaf in leaves {
             match &leaf.entry {
@@ -95,7 +95,7 @@ impl Books {
         self.forget();
     }
 
-    /// Drops what is too old to be named again: certificates are valid for 24 months.
+    /// Prunes records too old to be referenced: certificates are valid for 24 months.
     fn forget(&mut self) {
         let Some(((newest, _), _)) = self.uses.last_key_value() else {
             return;
@@ -182,7 +182,8 @@ impl Books {
                 to,
                 quantity,
             } => {
-                // Two leaves tell one transfer: who gave loses in his, who got gains in his.
+                // A transfer has two leaves: one debits the sender and the other credits the
+                // recipient.
                 let quantity = i128::from(quantity.0);
                 let gained = if whom == *to { quantity } else { -quantity };
                 if quantity <= 0 || from == to || (whom != *from && whom != *to) {
@@ -278,7 +279,7 @@ impl Books {
         self.add(certificate, whom, quantity)
     }
 
-    /// A certificate begins; it does so once.
+    /// Creates a certificate, rejecting duplicates.
     fn add(
         &mut self,
         certificate: CertificateId,
@@ -377,7 +378,7 @@ impl Books {
         Ok(())
     }
 
-    /// Units leave with the producer's own certificates of the point, oldest first.
+    /// Deducts linked units from the producer's direct certificates for the point, oldest first.
     fn linked(&mut self, point: PointId, whom: ParticipantId, units: i128) -> Result<(), String> {
         let mut left = units;
         let own = |(id, shares): (&CertificateId, &Shares)| {
@@ -399,10 +400,10 @@ impl Books {
     }
 }
 
-/// More than 24 months and the month in which they begin.
+/// Exceeds a certificate's 24 months of validity by more than a month.
 const REMEMBERED_INTERVALS: u64 = 800 * DeliveryInterval::PER_DAY;
 
-/// How long a signed ActivateRules is: only those are read, since a log has many events.
+/// The length of a signed `ActivateRules` event. For speed, only events of this length are parsed.
 pub(super) const ACTIVATION_BYTES: usize = 1 + 32 + 8 + 8 + 4 + 4 + 8 + 64;
 
 /// Watt-hours of one unit.

@@ -1,4 +1,4 @@
-//! The state machine run again, leaf against leaf.
+//! Replays the log through the state machine and compares the result with the recorded leaves.
 
 use crate::claim::{Claim, Findings};
 use crate::reason::{Reason, reason};
@@ -45,7 +45,7 @@ impl Replay {
         }
     }
 
-    /// Goes on from a ledger whose last leaf is a seal.
+    /// Resumes from a ledger whose last leaf is a seal.
     pub(crate) fn continued(ledger: Ledger) -> Replay {
         Replay {
             ledger,
@@ -132,7 +132,7 @@ impl Replay {
     }
 }
 
-/// Why a batch cannot be replayed. The entry is named beside it.
+/// Why a batch cannot be replayed. The caller supplies the entry's index.
 fn reason_of(error: &LeavesError) -> Reason {
     match error {
         LeavesError::NoBatch { .. } => "the entry is not part of a batch".into(),
@@ -155,7 +155,7 @@ fn claim_on(entry: &Entry) -> Option<Claim> {
         Topic::Settlement => Some(Claim::Settlement),
         Topic::Certificates => Some(Claim::Certificates),
         Topic::Money => Some(Claim::Journal),
-        // Only the replay shows what became of readings and what evidence proves.
+        // Only the replay checks these topics.
         Topic::Readings | Topic::Contradictions => None,
     }
 }
