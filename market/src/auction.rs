@@ -1,4 +1,4 @@
-//! The call auction: one price for everyone, the greatest volume, the better limits first.
+//! The uniform-price call auction, which maximizes volume and fills orders by price priority.
 //!
 //! Used twice: at gate closure over the orders of the book, and in the surplus pool over what
 //! the meters show (rules.md, section 6).
@@ -13,9 +13,9 @@ use crate::units::{Price, WattHours};
 /// already worked into it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Quote<K> {
-    /// Names the order, and decides who gets the odd watt-hour. Distinct within a side.
+    /// Identifies the order and breaks rounding ties. Unique within a side.
     pub key: K,
-    /// How much is wanted or offered. A quote of nothing takes no part.
+    /// The quantity bid or offered. Quotes without a positive quantity are ignored.
     pub quantity: WattHours,
     /// The worst price that its author accepts.
     pub limit: Price,
@@ -34,7 +34,7 @@ pub struct Clearing<K> {
     pub bids: Vec<(K, WattHours)>,
 }
 
-/// Clears `asks` against `bids`. The order in which either list stands has no influence.
+/// Clears `asks` against `bids`. The result does not depend on the order of either list.
 ///
 /// # Panics
 /// If the filled energy does not fit in `i64`, which [`crate::limits`] excludes, or a key that
@@ -63,7 +63,7 @@ pub(crate) fn price<K>(asks: &[Quote<K>], bids: &[Quote<K>]) -> Option<Price> {
     Some(midway(marginal.ask, marginal.bid))
 }
 
-/// A number that is smaller the better a limit is for the other side.
+/// A sort key that puts the most competitive limit first.
 fn rank(limit: Price, side: Side) -> u64 {
     // Shifts the integers so that the least becomes zero.
     let ascending = (limit.0 as u64) ^ (1 << 63);
@@ -82,10 +82,10 @@ fn limit(rank: u64, side: Side) -> Price {
     Price((ascending ^ (1 << 63)) as i64)
 }
 
-/// The quotes that take part, as limits and quantities alone, best first.
+/// The limits and quantities of all quotes with a positive quantity, best first.
 ///
-/// Plain numbers are what sorts fastest: the rank of the limit above the quantity, in one word
-/// where they fit, as they do within [`crate::limits`], and in two otherwise.
+/// Integers sort fastest, so each quote is packed with its rank in the high bits and its quantity
+/// in the low bits. A `u64` suffices within [`crate::limits`]; the fallback is a `u128`.
 pub(crate) fn best_first<K>(quotes: &[Quote<K>], side: Side) -> Vec<(Price, i64)> {
     let taking_part = || {
         let quotes = quotes.iter().filter(|quote| quote.quantity.0 > 0);
@@ -128,7 +128,7 @@ pub(crate) fn midway(ask: Price, bid: Price) -> Price {
         "the last ask filled costs no more than the last bid pays"
     );
     let distance = i128::from(bid.0) - i128::from(ask.0);
-    // It lies between two prices that fit.
+    // The midpoint of two `i64` values fits in `i64`.
     Price((i128::from(ask.0) + distance / 2) as i64)
 }
 
@@ -164,8 +164,8 @@ fn volume_max(asks: &[(Price, i64)], bids: &[(Price, i64)]) -> Option<Marginal> 
     })
 }
 
-/// Gives `volume` to one side: whole to every quote better than the marginal limit, shared among
-/// those at it. Answers with the fills above zero, sorted by key.
+/// Allocates `volume` to one side. Quotes better than the marginal limit fill completely, and those
+/// at it share the rest pro rata. Returns the nonzero fills, sorted by key.
 pub(crate) fn fill<K: Ord + Clone>(
     volume: WattHours,
     quotes: &[Quote<K>],
@@ -191,7 +191,7 @@ pub(crate) fn fill<K: Ord + Clone>(
     let left = i64::try_from(left).expect("better quotes hold less than the volume");
     let shared = share(WattHours(left), &at_margin);
     fills.extend(shared.into_iter().filter(|(_, quantity)| quantity.0 > 0));
-    // Two runs, each sorted already where the quotes are.
+    // If the quotes were sorted by key, this only merges two sorted runs.
     fills.sort_by(|(one, _), (other, _)| one.cmp(other));
     assert!(
         fills.windows(2).all(|pair| pair[0].0 < pair[1].0),

@@ -55,13 +55,13 @@ use orders::{NONE, Orders, Resting};
 /// Greatest number of orders that may rest in one book: 2²². An order that might have to rest is
 /// refused beyond it, with [`Refusal::BookFull`]; all others are served.
 ///
-/// It takes in every order of the largest auction four times over
-/// ([`limits::AUCTION_ORDERS_MAX`]), at 64 bytes each in a quarter of a gibibyte.
+/// This is four times the largest auction ([`limits::AUCTION_ORDERS_MAX`]), or 256 MiB at 64 bytes
+/// per order.
 pub const ORDERS_MAX: u32 = 1 << 22;
 
 // Prices and quantities fit in 32 bits, and offers and bids do not share a rank.
 const _: () = assert!(limits::PRICE_MAX < 1 << 31 && limits::ENERGY_MAX_WH < 1 << 31);
-// A place in a slab is never taken for `NONE`, and id cells have a power of two above the count.
+// No slab index can equal `NONE`, and the ID table has room to round up to a power of two.
 const _: () = assert!((ORDERS_MAX as usize) < NONE as usize / 4);
 // The energy on one side of a full book fits in u64.
 const _: () = assert!((ORDERS_MAX as u128) * (limits::ENERGY_MAX_WH as u128) < 1 << 64);
@@ -69,7 +69,7 @@ const _: () = assert!((ORDERS_MAX as u128) * (limits::ENERGY_MAX_WH as u128) < 1
 /// What happens to an order that would trade with one of its own account.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SelfTrade {
-    /// It is refused. An order that is used up before it gets to its own account's is not.
+    /// The order is rejected, unless it fills completely before reaching its own account's order.
     Refused,
     /// It trades. For comparisons with engines that know no accounts.
     Allowed,
@@ -86,7 +86,7 @@ pub struct OpenOrder {
     pub side: Side,
     /// Its limit.
     pub price: Price,
-    /// What is still open of it.
+    /// The unfilled quantity.
     pub quantity: WattHours,
 }
 
@@ -101,8 +101,8 @@ pub struct Book {
     ladders: [Ladder; 2],
 }
 
-/// Side and price as one number, greater for whoever is served first. Bids have the lower half,
-/// offers the upper one, so that the rank tells the side.
+/// Encodes side and price as one number, greater for higher priority. Bids use the lower half of
+/// the range and offers the upper half, so the top bit gives the side.
 #[inline]
 fn rank(side: Side, price: u32) -> u32 {
     match side {
@@ -111,7 +111,7 @@ fn rank(side: Side, price: u32) -> u32 {
     }
 }
 
-/// Where the ladder of a rank's side stands.
+/// The index in `ladders` of a rank's side.
 #[inline]
 fn ladder_of(rank: u32) -> usize {
     (rank >> 31) as usize
@@ -147,7 +147,7 @@ fn quantity_in_range(quantity: WattHours) -> Result<u32, Refusal> {
     }
 }
 
-/// What may trade, and with whom.
+/// A validated incoming order.
 #[derive(Clone, Copy)]
 struct Taker {
     id: u32,
@@ -180,8 +180,8 @@ impl Book {
         }
     }
 
-    /// Takes an order in. Answers through `sink`: refused; or accepted, then its fills, then
-    /// cancelled where something is left that may not rest.
+    /// Submits an order. `sink` receives either `Refused`, or `Accepted` followed by any fills and
+    /// by `Cancelled` if there is a remainder that may not rest.
     pub fn submit(&mut self, order: &NewOrder, sink: &mut impl FnMut(Event)) {
         let id = order.id;
         let taker = match self.check(order) {
@@ -209,7 +209,7 @@ impl Book {
         });
     }
 
-    /// Takes in what rests from now on, behind the others of its rank.
+    /// Adds a resting order at the back of its price level.
     #[inline]
     fn rest(&mut self, order: Resting) {
         let slot = self.orders.add(order);
@@ -217,7 +217,7 @@ impl Book {
         self.push(slot);
     }
 
-    /// Every reason to refuse an order, in the order of [`Refusal`].
+    /// Validates an order. The checks run in the order of the variants of [`Refusal`].
     #[inline(always)]
     fn check(&self, order: &NewOrder) -> Result<Taker, Refusal> {
         let price = price_in_range(order.price)?;
@@ -240,17 +240,17 @@ impl Book {
         };
         let minimum = match order.lifetime {
             Lifetime::FillOrKill => quantity,
-            // It was found to be no more than the quantity.
+            // The cast is safe: the minimum was checked against the quantity above.
             _ => order.minimum.0 as u32,
         };
         self.check_trades(taker, minimum)?;
         Ok(taker)
     }
 
-    /// Whether an order's trades would be allowed and enough, found without trading.
+    /// Checks self-trade prevention and the minimum quantity, without trading.
     #[inline(always)]
     fn check_trades(&self, taker: Taker, minimum: u32) -> Result<(), Refusal> {
-        // Most orders reach nobody, and then there is nothing to be found.
+        // Most orders do not cross the spread, so the scan can usually be skipped.
         let reaches = self.ladders[ladder_of(!taker.rank)].may_reach(!taker.rank);
         let matters = minimum > 0 || reaches && self.self_trade == SelfTrade::Refused;
         if matters {
@@ -260,7 +260,7 @@ impl Book {
         }
     }
 
-    /// Walks along the orders that one would trade with, without trading.
+    /// Scans the resting orders that `taker` would match, without trading.
     #[inline(never)]
     fn foresee(&self, taker: Taker, minimum: u32) -> Result<(), Refusal> {
         let reach = !taker.rank;
@@ -283,7 +283,7 @@ impl Book {
         }
     }
 
-    /// Trades with the other side as far as the limit allows, and says what is left.
+    /// Matches against the opposite side up to the limit price, and returns the unfilled quantity.
     #[inline(always)]
     fn trade(&mut self, taker: Taker, sink: &mut impl FnMut(Event)) -> u32 {
         let reach = !taker.rank;
@@ -323,21 +323,21 @@ impl Book {
         left
     }
 
-    /// Lets an order wait behind the others of its rank.
+    /// Appends an order to its price level.
     #[inline]
     fn push(&mut self, slot: u32) {
         let ladder = ladder_of(self.orders.get(slot).rank);
         self.ladders[ladder].push(slot, &mut self.orders);
     }
 
-    /// Takes an order from its place among those of its rank.
+    /// Removes an order from its price level without freeing its slot.
     #[inline]
     fn unlink(&mut self, slot: u32) {
         let ladder = ladder_of(self.orders.get(slot).rank);
         self.ladders[ladder].unlink(slot, &mut self.orders);
     }
 
-    /// Closes an open order. Answers cancelled or refused.
+    /// Cancels an open order. `sink` receives `Cancelled` or `Refused`.
     pub fn cancel(&mut self, id: u32, sink: &mut impl FnMut(Event)) {
         let Some(slot) = self.ids.get(id, &self.orders) else {
             let refusal = Refusal::UnknownOrder;
@@ -361,8 +361,8 @@ impl Book {
         }
     }
 
-    /// Gives an open order this price and this open quantity; see the rule of priority in
-    /// [`self`]. Answers refused; or changed, then its fills.
+    /// Amends an order's price and open quantity; see the priority rule in [`self`]. `sink`
+    /// receives either `Refused`, or `Changed` followed by any fills.
     pub fn change(
         &mut self,
         id: u32,
@@ -405,7 +405,7 @@ impl Book {
         }
     }
 
-    /// Takes an order from its place and lets it come in again as `taker`.
+    /// Resubmits a resting order as `taker`, losing its time priority.
     #[inline]
     fn reenter(&mut self, slot: u32, taker: Taker, sink: &mut impl FnMut(Event)) {
         sink(Event::Changed {
@@ -466,7 +466,7 @@ impl Book {
         Some(self.open_order(self.orders.get(slot)))
     }
 
-    /// The open orders of a side, first to be served first.
+    /// The open orders of a side, in price-time priority.
     pub fn orders(&self, side: Side) -> impl Iterator<Item = OpenOrder> {
         let ladder = &self.ladders[ladder_of(rank(side, 0))];
         let orders = ladder

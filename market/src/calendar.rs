@@ -1,7 +1,7 @@
 //! Kinds of days, by which tariffs differ: working days, weekends and holidays.
 //!
-//! A calendar is signed for each year, since a government names holidays, and the weekends that are
-//! worked for them, only months before. In a year without one, weekdays alone decide.
+//! A calendar is signed for each year, because the government announces holidays and make-up
+//! working days only months ahead. Without a calendar, the day of the week decides.
 
 use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
@@ -115,7 +115,7 @@ pub enum CalendarError {
         /// Its day.
         day: u8,
     },
-    /// Days in disorder, or one twice.
+    /// A date is out of order or duplicated.
     #[error("{month}-{day} is duplicated or out of order; list each date once, in order")]
     NotInOrder {
         /// Its month.
@@ -134,7 +134,7 @@ pub enum CalendarError {
 }
 
 impl Calendar {
-    /// Whether each day is one of the year, stands once and in order, and in one of the lists.
+    /// Checks that all dates exist in the year, are sorted and appear only once across both lists.
     ///
     /// # Errors
     /// [`CalendarError`].
@@ -159,7 +159,7 @@ impl Calendar {
         }
     }
 
-    /// How many days a month of the year has; none has the thirteenth.
+    /// The number of days in a month, or zero for an invalid month.
     fn days_of(&self, month: u8) -> u8 {
         let year = self.year;
         let is_leap =

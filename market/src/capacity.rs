@@ -1,5 +1,4 @@
-//! The monthly charge of a connection's capacity, and who bears which part of it (rules.md, section
-//! 18).
+//! The grid connection's monthly capacity charge and its allocation (rules.md, section 18).
 
 use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
@@ -12,7 +11,7 @@ use crate::units::{Money, Price, WattHours};
 
 /// Hours of a month, as the charge counts them.
 const HOURS: i64 = 730;
-/// What a watt above the contract weighs, against one within it.
+/// The weight of a watt of overrun, relative to a contracted watt.
 const OVERRUN: i64 = 3;
 
 /// The utility's monthly capacity charge parameters, including VAT.
@@ -46,7 +45,7 @@ impl CapacityPrices {
         self.capacity + (self.grid_fee.0 * hours).div_euclid(10_000)
     }
 
-    /// The month's bill: watts times micro-yuan per kW are nano-yuan. None where it does not fit.
+    /// The monthly charge, or `None` on overflow. Watts times micro-yuan per kW gives nano-yuan.
     pub fn bill(&self) -> Option<Money> {
         i64::from(self.connected_w)
             .checked_mul(self.rate())
@@ -54,19 +53,20 @@ impl CapacityPrices {
     }
 }
 
-/// A point in a month.
+/// A point's contracted power and peak demand for one month.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Contracted {
     /// Intervals in which it took part.
     pub intervals: u64,
     /// Its contracted power.
     pub contracted_w: u32,
-    /// Its greatest import of a quarter of an hour.
+    /// The peak import in one interval.
     pub need: WattHours,
 }
 
 impl Contracted {
-    /// Contracted power times time, and what was taken beyond 105 % of it three times.
+    /// Active intervals times the sum of contracted power and three times any peak above 105% of
+    /// it.
     fn weight(&self) -> WattHours {
         let contracted = i64::from(self.contracted_w);
         let free = (105 * contracted).div_euclid(100);
@@ -76,8 +76,8 @@ impl Contracted {
     }
 }
 
-/// Shares a month's bill among points, in their order, and what is connected and not contracted:
-/// that last part is for who lets the buildings.
+/// Allocates a month's capacity charge. Returns the points' shares, in input order, and the
+/// landlord's share for uncontracted capacity.
 pub fn share_bill(
     bill: Money,
     (connected_w, intervals): (u32, u64),
@@ -91,13 +91,13 @@ pub fn share_bill(
     let weights = points
         .iter()
         .map(|(point, one)| (Some(*point), one.weight()));
-    // None comes first: odd nano-yuan of equal remainders are the landlord's.
+    // `None` is the landlord. It sorts first, so rounding ties go to the landlord.
     let weights: Vec<(Option<PointId>, WattHours)> = weights.chain([(None, left)]).collect();
     let shared = proportion(WattHours(bill.0), &weights);
     let mut parts: Vec<Money> = shared.into_iter().map(|(_, part)| Money(part.0)).collect();
     let unlet = parts.pop().unwrap_or_default();
     let given: i64 = parts.iter().map(|part| part.0).sum();
-    // Where nothing has a weight, nobody is charged.
+    // If all weights are zero, the landlord pays the whole bill.
     (parts, Money(unlet.0.max(bill.0 - given)))
 }
 

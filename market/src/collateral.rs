@@ -1,4 +1,4 @@
-//! What an order must be covered with before it may rest or trade.
+//! The collateral required before an order may rest or trade.
 
 use crate::interval::DeliveryInterval;
 use crate::joint::Leg;
@@ -8,10 +8,10 @@ use crate::units::{Money, Price, WattHours};
 
 /// The collateral of an order: the most that its trade can still cost whoever placed it.
 ///
-/// A buyer pays his limit and the wheeling of what he takes: `q · max(0, limit + w)`. A seller
-/// who delivers nothing receives at least his limit and buys back at the shortfall price `h`:
-/// `q · max(0, h − limit)`. `None` where the numbers leave [`crate::limits`] so far that the
-/// amount does not fit.
+/// A buyer pays at most the limit plus wheeling: `q · max(0, limit + w)`. A seller who delivers
+/// nothing receives at least the limit and buys back at the shortfall price `h`:
+/// `q · max(0, h − limit)`. Returns `None` on overflow, which requires inputs outside
+/// [`crate::limits`].
 pub fn collateral(
     side: Side,
     quantity: WattHours,
@@ -61,9 +61,9 @@ pub fn bundle_collateral(
     i64::try_from(most.max(0)).ok().map(Money)
 }
 
-/// What a point's trades can still cost it once they were settled on an estimate of the market's
-/// price: what it got for its excess, and paid for its shortfall, against the worst that the final
-/// price can make of both, the greatest shortfall price and the least excess price.
+/// The most that a point's trades can still cost after settlement at an estimated spot price.
+/// Compares the amounts settled for its imbalances with the worst case at the final price: the
+/// highest shortfall price and the lowest excess price.
 pub fn price_cover(
     line: &PointSettlement,
     settlement: &Settlement,

@@ -3,14 +3,14 @@
 use crate::calendar::{Calendar, CalendarError, DayKind, weekday};
 use crate::interval::{DeliveryInterval, LocalMonth, LocalQuarter};
 
-/// How the clock of a site runs, and the holidays that it keeps.
+/// A site's UTC offset and holiday calendars.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Days {
     utc_offset_minutes: i16,
     calendars: Vec<Calendar>,
 }
 
-/// Days on which people do alike.
+/// A class of days with similar load profiles.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Habit {
     /// A day of work.
@@ -26,7 +26,7 @@ impl Days {
     /// weekdays alone decide.
     ///
     /// # Errors
-    /// [`CalendarError`] if a calendar names a day that cannot be.
+    /// [`CalendarError`] if a calendar is invalid.
     pub fn new(utc_offset_minutes: i16, calendars: Vec<Calendar>) -> Result<Days, CalendarError> {
         calendars.iter().try_for_each(Calendar::check)?;
         Ok(Days {
@@ -35,7 +35,7 @@ impl Days {
         })
     }
 
-    /// What the local day is that an interval starts on. Tariffs differ by it.
+    /// The tariff day type of the local day on which an interval starts.
     #[must_use]
     pub fn kind(&self, interval: DeliveryInterval) -> DayKind {
         DayKind::among(interval, self.utc_offset_minutes, &self.calendars)
@@ -58,7 +58,7 @@ impl Days {
         usize::from(LocalQuarter::of(interval, self.utc_offset_minutes).quarter_of_day)
     }
 
-    /// What people do on the local day of an interval, and its weekday.
+    /// The load profile class and weekday of an interval's local day.
     pub fn habit(&self, interval: DeliveryInterval) -> (Habit, u8) {
         let weekday = weekday(interval, self.utc_offset_minutes);
         let habit = match self.kind(interval) {

@@ -1,4 +1,4 @@
-//! How much a point may be exposed to in one interval: what its capacity can move.
+//! Limits a point's exposure in an interval to the energy its rated power can deliver.
 
 use crate::limits::POSITION_MAX_WH;
 use crate::order::Side;
@@ -12,21 +12,20 @@ pub const fn energy_per_interval(capacity_watts: u32) -> WattHours {
     WattHours(capacity_watts as i64 / 4)
 }
 
-/// What stands against a point's trading more of one side in one interval.
+/// The limit that further orders would exceed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Excess {
-    /// All of it traded, the point would be short (or long) of more than its capacity moves.
+    /// If all orders filled, the net position would exceed the point's capacity.
     Capacity,
-    /// All of it traded, the sales (or the purchases) alone would leave [`POSITION_MAX_WH`].
+    /// If all orders filled, gross sales or purchases would exceed [`POSITION_MAX_WH`].
     Position,
 }
 
-/// Whether a point that has `traded` may have `open` more of one side to be traded, in orders and
-/// whatever else may fill.
+/// Checks that a point with position `traded` may have the unfilled quantity `open` on `side`.
 ///
-/// What was bought makes room for sales of as much, and the other way round; open orders of the
-/// other side do not, since they may stay unfilled. Nor does a position on the other side make
-/// room beyond itself: it could be closed before the order is filled.
+/// Executed purchases offset executed sales, and vice versa. Open orders on the opposite side do
+/// not count, because they may never fill. A net opposite position adds no headroom either, because
+/// it could be closed before the order fills.
 pub fn check(
     traded: &ForwardPosition,
     side: Side,

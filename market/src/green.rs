@@ -1,5 +1,5 @@
-//! Green energy of settled intervals, day by day: the trace (rules.md, section 26) with its periods
-//! and sums.
+//! Groups settled intervals into periods and totals their traced green energy (rules.md,
+//! section 26).
 
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -18,13 +18,13 @@ use crate::units::WattHours;
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct PointUse {
-    /// All of it, storage aside.
+    /// Total consumption, excluding battery charging.
     pub used: i128,
     /// Green energy of the park's own plants.
     pub green: i128,
-    /// Its part that rests on an estimate: it is in the sharing, and no proof.
+    /// The part of `green` based on estimates. It is allocated, but does not prove green use.
     pub green_not_measured: i128,
-    /// Quarters of an hour that rest on an estimate.
+    /// The number of estimated intervals.
     pub not_measured: u64,
 }
 
@@ -47,9 +47,9 @@ pub struct ParkUse {
     pub used: i128,
     /// Green energy that the points used.
     pub green: i128,
-    /// Green energy that storages took.
+    /// Green energy charged into batteries.
     pub stored: i128,
-    /// Green energy that they gave back.
+    /// Green energy discharged from batteries.
     pub returned: i128,
     /// Green energy that left the park.
     pub exported: i128,
@@ -94,13 +94,14 @@ impl Cell {
         }
     }
 
-    /// What storage took (below zero: gave) in all: a line does not tell the two apart.
+    /// Net battery charge, negative for discharge. Settlement lines do not record the two
+    /// separately.
     fn charge(&self) -> i64 {
         self.generation - self.load - self.net
     }
 }
 
-/// What points did in some intervals.
+/// Settled energy by interval and point.
 #[derive(Debug, Clone, Default)]
 pub struct Settled(Map<DeliveryInterval, Map<PointId, Cell>>);
 
@@ -110,7 +111,7 @@ impl Settled {
         self.0.keys().copied()
     }
 
-    /// Takes in what a run found; of several the latest is given last.
+    /// Records a settlement line, replacing any earlier one for the same interval and point.
     pub fn take(&mut self, interval: DeliveryInterval, point: PointId, line: &PointSettlement) {
         self.insert(interval, point, Cell::of(line));
     }
@@ -120,7 +121,7 @@ impl Settled {
         self.0.entry(interval).or_default().insert(point, cell);
     }
 
-    /// Takes out the intervals before one, with what other runs made of them.
+    /// Removes the intervals before `end` from both sets and merges them, preferring `later`.
     pub fn before(&mut self, end: DeliveryInterval, later: &mut Settled) -> Settled {
         let rest = self.0.split_off(&end);
         let mut before = Settled(std::mem::replace(&mut self.0, rest));
@@ -137,9 +138,9 @@ impl Settled {
 pub struct Rule<'a> {
     /// Whether the intervals of an hour are shared together.
     pub is_hourly: bool,
-    /// What storages give back, in hundredths of a percent.
+    /// Battery round-trip efficiency, in basis points.
     pub yield_bp: u32,
-    /// Points whose plants are their own, in order.
+    /// Points that have first claim on their own generation, sorted.
     pub own: &'a [PointId],
 }
 
@@ -157,9 +158,8 @@ pub struct GreenSums {
 }
 
 impl GreenSums {
-    /// Goes on with settled intervals, which have to come in whole local days and in order, and
-    /// counts those from one on. `stocks` is what storages hold, and the park's clock is so many
-    /// minutes ahead of UTC.
+    /// Traces settled intervals, which must arrive in order and in whole local days, and adds those
+    /// from `from` onward to the totals. `stocks` carries the batteries' contents between calls.
     pub fn go_on<'a>(
         &mut self,
         settled: &Settled,

@@ -1,4 +1,4 @@
-//! What grid power costs beside tariff and demand, and what a park may keep of it (rules.md,
+//! Grid charges beyond the energy tariff and demand charge, and the cap on resale markup (rules.md,
 //! section 18).
 
 use bincode::{Decode, Encode};
@@ -9,20 +9,20 @@ use crate::point::PointId;
 use crate::share::proportion;
 use crate::units::{Money, Price, WattHours};
 
-/// Steps of a month, at most.
+/// The maximum number of price tiers.
 pub const STEPS_MAX: usize = 8;
-/// Greatest energy that a step begins at: 2^53 Wh.
+/// The exclusive upper bound of a tier's threshold: 2^53 Wh.
 const STEP_ENERGY_MAX: i64 = 1 << 53;
-/// Greatest amount of a line, either way: a billion yuan.
+/// The maximum magnitude of a bill item: a billion yuan.
 const LINE_MAX: i64 = 1_000_000_000 * Money::YUAN.0;
-/// A whole, in basis points.
+/// 100%, in basis points.
 const WHOLE: u32 = 10_000;
 
-/// Power up to this part of the contracted one costs nothing more, in hundredths.
+/// Demand up to this percentage of contracted power incurs no overrun charge.
 const FREE_PERCENT: i64 = 105;
 
-/// By how much a month's greatest quarter hour went beyond what a point has contracted and is free,
-/// in watts: the weight by which the line for overruns is shared.
+/// A point's monthly peak demand above 105% of its contracted power, in watts. This is its weight
+/// in the allocation of the overrun charge.
 pub fn overrun(greatest: WattHours, contracted_w: i64) -> WattHours {
     let free = (FREE_PERCENT * contracted_w).div_euclid(100);
     WattHours((4 * greatest.0 - free).max(0))
@@ -61,7 +61,7 @@ impl GridTerms {
             && self.resale_cap_bp.is_none_or(|cap| cap <= WHOLE)
     }
 
-    /// What the steps add for a month's energy, in nano-yuan.
+    /// The tiered surcharge on a month's energy, in nano-yuan.
     pub fn step_charge(&self, energy: i128) -> i128 {
         let beyond = |step: &PriceStep| {
             let energy = (energy - i128::from(step.above.0)).max(0);
@@ -94,8 +94,7 @@ impl GridLines {
     }
 }
 
-/// Shares a line among points by weights, in their order. Nobody has a part where all weights are
-/// zero.
+/// Allocates a bill item pro rata, in input order. If all weights are zero, so are all shares.
 pub fn share_line(amount: Money, weights: &[(PointId, WattHours)]) -> Vec<Money> {
     let size = amount.0.checked_abs().unwrap_or(i64::MAX);
     let parts = proportion(WattHours(size), weights).into_iter();
@@ -104,8 +103,8 @@ pub fn share_line(amount: Money, weights: &[(PointId, WattHours)]) -> Vec<Money>
         .collect()
 }
 
-/// What a park may take from its tenants for energy that it sold on, where it paid `bill` for what
-/// it `imported`: its own average price and a part more. None where it does not fit.
+/// The most that a park may charge for resold energy: its average cost, `bill / imported`, plus the
+/// permitted markup. `None` on overflow or if nothing was imported.
 pub fn resale_allowed(
     bill: i128,
     (sold, imported): (i128, WattHours),
@@ -177,7 +176,7 @@ mod tests {
         assert_eq!(share_line(Money(10), &nobody), [Money(0)]);
     }
 
-    /// The park pays 60,000 yuan for 100 MWh and sells 80 of them on: at most 10 % more are 52,800.
+    /// The park pays 60,000 yuan for 100 MWh and resells 80 MWh, so a 10% cap allows 52,800 yuan.
     #[test]
     fn a_park_keeps_a_part_of_its_own_average_price() {
         let yuan = i128::from(Money::YUAN.0);

@@ -1,4 +1,4 @@
-//! The delivery interval, a quarter of an hour, and the deadlines that hang on it.
+//! The 15-minute delivery interval and its deadlines.
 
 mod local;
 mod month;
@@ -31,12 +31,12 @@ pub use month::LocalMonth;
 pub struct Timestamp(pub u64);
 
 impl Timestamp {
-    /// This moment plus `milliseconds`, held at the greatest representable moment.
+    /// Adds `milliseconds`, saturating on overflow.
     pub const fn plus_millis(self, milliseconds: u64) -> Timestamp {
         Timestamp(self.0.saturating_add(milliseconds))
     }
 
-    /// This moment minus `milliseconds`, held at the epoch.
+    /// Subtracts `milliseconds`, saturating at the epoch.
     pub const fn minus_millis(self, milliseconds: u64) -> Timestamp {
         Timestamp(self.0.saturating_sub(milliseconds))
     }
@@ -76,7 +76,7 @@ impl DeliveryInterval {
     pub const PER_HOUR: u64 = 4;
     /// Intervals in a day. Park time has a fixed offset, so every day has as many.
     pub const PER_DAY: u64 = 96;
-    /// Intervals in seven days, the distance at which substitutes look back.
+    /// Intervals in a week, the look-back period for estimates.
     pub const PER_WEEK: u64 = 7 * Self::PER_DAY;
     /// How long before the start the gate closes: 5 minutes.
     pub const GATE_BEFORE_START_MS: u64 = 5 * MINUTE_MS;
@@ -125,8 +125,8 @@ impl DeliveryInterval {
         self.next_month(Self::FINAL_RUN_DAY, utc_offset_minutes)
     }
 
-    /// Until when the market's price of this interval is awaited: 00:00 park time on the first day
-    /// of the second month after the local month in which it starts (rules.md, section 25).
+    /// The deadline for this interval's spot price: 00:00 park time on the first day of the second
+    /// month after the local month in which it starts (rules.md, section 25).
     pub fn spot_price_due(self, utc_offset_minutes: i16) -> Timestamp {
         let next = self.last_of_month(utc_offset_minutes).next();
         next.next_month(1, utc_offset_minutes)
@@ -181,18 +181,18 @@ impl DeliveryInterval {
         self.plus(1)
     }
 
-    /// The interval `count` later, held at the greatest index.
+    /// The interval `count` later, saturating on overflow.
     pub const fn plus(self, count: u64) -> DeliveryInterval {
         DeliveryInterval(self.0.saturating_add(count))
     }
 
-    /// The interval `count` earlier, held at the first.
+    /// The interval `count` earlier, saturating at zero.
     pub const fn minus(self, count: u64) -> DeliveryInterval {
         DeliveryInterval(self.0.saturating_sub(count))
     }
 }
 
-/// The index, which is what every other page of the ledger shows: `#1961568`.
+/// Formats the index, as in `#1961568`.
 impl fmt::Display for DeliveryInterval {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "#{}", self.0)

@@ -47,8 +47,8 @@ impl MonthPrices {
 }
 
 /// The VAT contained in a gross sum: `fdiv(2·gross·rate + 10000 + rate, 2·(10000 + rate))`, which
-/// is gross × rate / (10,000 + rate) rounded half up. A sum below zero, of a tenant who gave more
-/// than he took, contains the opposite of what its size contains.
+/// is gross × rate / (10,000 + rate) rounded half up. For a negative sum, such as a net seller's,
+/// the VAT is computed on the absolute value and negated.
 pub fn contained_vat(gross: Money, basis_points: u32) -> Money {
     let (size, rate) = (i128::from(gross.0).abs(), i128::from(basis_points));
     let vat = (2 * size * rate + 10_000 + rate).div_euclid(2 * (10_000 + rate));
@@ -146,7 +146,7 @@ mod tests {
     }
 
     proptest! {
-        /// Net and tax are the gross, and the tax is the rate of the net to half a nano-yuan.
+        /// VAT is within half a nano-yuan of the exact value, and symmetric around zero.
         #[test]
         fn contained_tax_is_the_rate_of_the_rest(
             gross in 0i64..=i64::MAX,

@@ -1,19 +1,18 @@
-//! The joint auction: the intervals of a day cleared together, so that what only makes sense as a
-//! whole can be traded as a whole.
+//! The day-ahead auction, which clears a day's intervals jointly to support block orders.
 //!
-//! A *bundle* is a list of legs, each a quantity bought or sold in one interval, that are filled
-//! all or not at all: a battery that buys at noon to sell in the evening, a rolling mill's heat.
-//! It has no price for each leg but one *limit*: the least net cash of all its legs. Finding the
-//! best set of bundles is a hard problem that nobody can follow by hand; this is a bounded loop
-//! instead, which takes one bundle out a round.
+//! A *bundle* (block order) is an all-or-nothing list of legs, each buying or selling in one
+//! interval: for example, a battery's noon purchase and evening sale, or a mill's production run.
+//! Instead of a price per leg it has one *limit*, the minimum net cash of all legs. The optimal set
+//! of bundles is hard to compute and cannot be checked by hand, so a bounded loop removes one
+//! bundle per round instead.
 //!
-//! Within an interval, legs are price takers that go before every simple order. So that nobody
-//! jumps the queue with a bundle, a leg is reckoned against the best order of its side that the
-//! round leaves unfilled, where that is harder than the price. A bundle is paid the price, which
-//! is never worse.
+//! Within an interval, legs are price takers with priority over all simple orders. To prevent queue
+//! jumping, each leg is valued at the limit of the best unfilled order on its side, if that is less
+//! favorable than the clearing price. Accepted bundles settle at the clearing price, which is never
+//! worse.
 //!
-//! A bundle that was taken out stays out, also where a later round would have had room for it:
-//! rejected though profitable is allowed, and reported.
+//! A removed bundle is never reinstated, even if a later round could fill it. It may therefore be
+//! rejected though profitable (paradoxically rejected), which the result reports.
 
 mod quarter;
 
@@ -31,7 +30,7 @@ use quarter::{Found, Quarter};
 pub struct IntervalOrders<K> {
     /// The interval.
     pub interval: DeliveryInterval,
-    /// The price where no order pins one.
+    /// The fallback price when the orders do not determine one.
     pub neutral: Price,
     /// Orders to sell.
     pub asks: Vec<Quote<K>>,
@@ -64,12 +63,12 @@ pub struct Leg {
 /// Legs that are filled all or not at all.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Bundle<B> {
-    /// Names the bundle, and decides between equal losses. Where a lot shall decide them, the lot
-    /// stands before the name.
+    /// Identifies the bundle and breaks ties between equal losses. To break ties by a draw, use an
+    /// ID that sorts by the draw first.
     pub id: B,
     /// At most one in an interval.
     pub legs: Vec<Leg>,
-    /// The least net cash of all legs: sales less purchases. Below zero: at most as much is paid.
+    /// The minimum net cash of all legs: sales minus purchases. A negative limit caps the payment.
     pub limit: Money,
 }
 
@@ -80,7 +79,7 @@ pub struct IntervalClearing<K> {
     pub interval: DeliveryInterval,
     /// The price of every fill and leg, or `None` if nothing traded.
     pub price: Option<Price>,
-    /// What bundles are reckoned at: the price, or the neutral price if nothing traded.
+    /// The price for valuing bundles: `price`, or the neutral price if nothing traded.
     pub reckoned: Price,
     /// The energy that changed hands, legs included.
     pub volume: WattHours,
@@ -103,7 +102,8 @@ pub struct BundleClearing<B> {
     pub accepted: bool,
     /// Its net cash at the final prices; where an interval has none, at its neutral price.
     pub cash: Money,
-    /// That less its limit. Above zero and not accepted: rejected though profitable.
+    /// `cash` minus the limit. A rejected bundle with a positive surplus would have been
+    /// profitable.
     pub surplus: Money,
 }
 
@@ -114,7 +114,7 @@ pub struct JointClearing<K, B> {
     pub intervals: Vec<IntervalClearing<K>>,
     /// Every bundle, by its id.
     pub bundles: Vec<BundleClearing<B>>,
-    /// How often intervals were cleared: one more than bundles were taken out.
+    /// The number of clearing rounds, which is the number of removed bundles plus one.
     pub rounds: usize,
 }
 
@@ -132,7 +132,7 @@ pub struct JointClearing<K, B> {
 /// [`clear`](crate::auction::clear). Where legs trade and no simple order of a side is filled,
 /// the neutral price stands for its limit, or the other side's limit if that is beyond it.
 ///
-/// The order in which any list stands has no influence.
+/// The result does not depend on the order of any input list.
 ///
 /// # Panics
 /// Where [`clear`](crate::auction::clear) does, and if the caller lets in what the ledger refuses:
@@ -184,7 +184,7 @@ fn clear_day<K: Ord + Clone, B: Ord + Clone>(
         let gone = left.remove(worst);
         for leg in &gone.legs {
             count(&mut quarters, leg, -1);
-            // The others are as they were.
+            // Only the removed bundle's intervals need to be cleared again.
             found.insert(leg.interval, quarters[&leg.interval].clear());
         }
         rounds += 1;
@@ -245,7 +245,7 @@ fn check<B: Ord>(by_id: &[&Bundle<B>]) {
     }
 }
 
-/// Lets a leg into its interval, or takes it out.
+/// Adds a leg to its interval's totals, or subtracts it if `sign` is -1.
 fn count<K>(quarters: &mut Map<DeliveryInterval, Quarter<K>>, leg: &Leg, sign: i128) {
     let quarter = quarters
         .get_mut(&leg.interval)
@@ -272,7 +272,7 @@ fn money(amount: i128) -> Money {
     Money(i64::try_from(amount).expect("limits bound the cash of a bundle"))
 }
 
-/// Where the bundle stands that goes next, if one must.
+/// The index of the next bundle to remove, if any.
 fn worst<B: Ord>(left: &[&Bundle<B>], found: &Map<DeliveryInterval, Found>) -> Option<usize> {
     let ranked = left.iter().enumerate().map(|(place, bundle)| {
         let legs = &mut bundle.legs.iter();
@@ -281,7 +281,7 @@ fn worst<B: Ord>(left: &[&Bundle<B>], found: &Map<DeliveryInterval, Found>) -> O
             Side::Sell => found[&leg.interval].sale,
             Side::Buy => found[&leg.interval].purchase,
         });
-        // They stand by id, so that of equal ones the later place is the greater id.
+        // Bundles are sorted by ID, so a tie removes the greatest ID.
         (stuck, i128::from(bundle.limit.0) - reckoned, place)
     });
     let (stuck, loss, place) = ranked.max()?;

@@ -1,28 +1,26 @@
 //! The pure rules of a park's electricity market: what an order costs, how a price is found, and
 //! what one interval's readings mean in money and certificates.
 //!
-//! Everything is integers and ordered maps, and time is an argument, so that two people who never
-//! met compute the same bytes from the same inputs.
+//! All calculations use integers and ordered maps, and take time as an argument, so the same inputs
+//! produce the same bytes on every machine.
 //!
 //! # Layout
 //! - [`units`]: watt-hours, prices and money, whose product needs no rounding
 //! - [`interval`]: the delivery interval, its deadlines, and local calendar arithmetic
-//! - [`point`], [`order`]: who trades, and on which side; [`points`]: what there is for each of a
-//!   park's points
+//! - [`point`], [`order`]: metering points and order sides; [`points`]: a map keyed by point
 //! - [`share`](mod@share): whole watt-hours in proportion, by the largest remainder
 //! - [`auction`]: the call auction at one price; [`minimum`]: with minimum quantities;
 //!   [`joint`]: over a day's intervals, with bundles
 //! - [`book`]: continuous matching by price and time
-//! - [`tariff`]: time-of-use retail prices as data; [`spot`]: prices that
-//!   follow the market's, which comes after delivery
+//! - [`tariff`]: time-of-use retail prices as data; [`spot`]: prices indexed to the spot price
 //! - [`schedule`]: the prices that apply in an interval, for the ledger and all of its clients
-//! - [`collateral`](mod@collateral), [`exposure`]: what must stand behind an order
+//! - [`collateral`](mod@collateral), [`exposure`]: collateral and position limits
 //! - [`settlement`]: one interval of a park, with its invariants
 //! - [`storage`]: where discharged energy came from; [`trace`](mod@trace): who used green energy,
 //!   and [`green`] its sums
-//! - [`invoice`]: what a month adds to it; [`capacity`]: who bears what the connection costs;
-//!   [`grid_bill`]: other lines of the utility's bill; [`waterfall`]: who bears what cannot be paid
-//! - [`substitute`]: what stands in for a missing reading
+//! - [`invoice`]: monthly charges and VAT; [`capacity`]: allocation of the capacity charge;
+//!   [`grid_bill`]: other utility bill items; [`waterfall`]: allocation of default losses
+//! - [`substitute`]: estimates for missing readings
 //! - [`samples`]: the register at a boundary, from totals read at any time
 //! - [`view`]: a month as billed or restated
 //! - [`limits`]: the bounds, and why nothing within them overflows

@@ -14,8 +14,8 @@ pub const ENERGY_MAX_WH: i64 = 1 << 30;
 /// The exposure rule keeps the *net* position within the capacity; this bounds the two sides.
 pub const POSITION_MAX_WH: i64 = 1 << 32;
 
-/// Greatest price: 100 CNY/kWh. The least limit of an order is zero, and the least price of the
-/// grid is the opposite of this, where it follows the market's ([`crate::spot`]).
+/// The maximum price: 100 CNY/kWh. Order limits cannot be negative, but spot-indexed grid prices
+/// ([`crate::spot`]) can fall to `-PRICE_MAX`.
 pub const PRICE_MAX: i64 = 100_000_000;
 
 /// Greatest number of points in one settlement.
@@ -24,7 +24,7 @@ pub const POINTS_MAX: usize = 1 << 16;
 /// Greatest number of orders in one gate auction.
 pub const AUCTION_ORDERS_MAX: usize = 1 << 20;
 
-/// Greatest number of bundles in one joint auction, and so of its rounds less one.
+/// The maximum number of bundles in a joint auction, which takes at most one more round than this.
 pub const BUNDLES_MAX: usize = 64;
 
 /// Greatest number of legs of a bundle: one for each interval of a day.

@@ -1,14 +1,14 @@
 //! Minimum quantities in the call auction: an order that would be filled, but below its minimum,
 //! is taken out, and the rest is cleared again.
 //!
-//! The plain auction may fill any order in part. Whoever runs a machine or nothing needs more: a
-//! minimum (equal to the quantity: fill or kill). Finding the greatest volume under minimums is a
-//! knapsack; this is a bounded loop instead, whose every step can be followed by hand. It always
-//! ends with an auction in which no filled order is below its minimum, and an order that was
-//! taken out stays out, also where a later round would have filled it.
+//! The plain auction may fill any order partially, which does not suit an indivisible load. Such an
+//! order sets a minimum; one equal to its quantity makes it fill-or-kill. Maximizing volume under
+//! minimums is a knapsack problem, so this uses a bounded loop that can be checked by hand. In the
+//! result, no filled order is below its minimum. A removed order is never reinstated, even if a
+//! later round could fill it.
 //!
-//! There are two rules for which order goes. The older one goes by parts of minimums and then by
-//! names, so that between two equal orders the same one loses every day. The other one draws lots.
+//! Two rules choose the order to remove. [`clear_with_minimums`] breaks ties by key, so the same
+//! one of two equal orders always loses. [`clear_with_minimums_by_lot`] uses a draw.
 
 use std::cmp::{Ordering, Reverse};
 
@@ -16,11 +16,11 @@ use crate::auction::{Clearing, Quote, clear};
 use crate::order::Side;
 use crate::units::{Price, WattHours};
 
-/// Orders that are taken out one at a time; if a filled order is below its minimum even then, all
-/// orders with a minimum go at once. Bounds the work of a gate.
+/// The most orders removed one at a time, which bounds the work at gate closure. If a fill is still
+/// below its minimum after that, all orders with a minimum are removed at once.
 pub const REMOVALS_MAX: usize = 256;
 
-/// A quote that takes all of its minimum or nothing.
+/// A quote that fills at least its minimum quantity, or not at all.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct MinimumQuote<K> {
     /// The quote.
@@ -91,9 +91,9 @@ fn open_limits<K: Ord>(
 
 /// Clears `asks` against `bids` until no filled order is below its minimum.
 ///
-/// Of the orders that a round fills above zero and below their minimum, the one with the smallest
-/// part of its minimum goes; of equal ones the one with the greatest key, of equal keys the ask.
-/// The order in which either list stands has no influence. Keys are distinct within a side.
+/// Among the orders with a nonzero fill below their minimum, each round removes the one with the
+/// lowest ratio of fill to minimum. Ties remove the greatest key, then the ask. The result does not
+/// depend on the order of either list. Keys must be unique within a side.
 ///
 /// # Panics
 /// Where [`clear`] does.
@@ -108,11 +108,11 @@ pub fn clear_with_minimums<K: Ord + Clone>(
 
 /// Clears `asks` against `bids` until no filled order is below its minimum (rules.md, section 23).
 ///
-/// Only the last limit that is filled can be short for its orders. If it has less to share than one
-/// of the orders that missed their minimum wants at least, the one of them with the greatest
-/// minimum goes: it cannot be filled there. Otherwise the one with the greatest `lot` goes, and of
-/// equal lots the one with the greatest key. The order in which either list stands has no
-/// influence. Keys are distinct over both sides.
+/// Only orders at the marginal limit can be partially filled. If any missed minimum exceeds the
+/// total volume at that limit, the order with the largest missed minimum is removed, because it
+/// cannot fill there. Otherwise the one with the greatest `lot` is removed, with ties to the
+/// greatest key. The result does not depend on the order of either list. Keys must be unique across
+/// both sides.
 ///
 /// # Panics
 /// Where [`clear`] does.
@@ -130,8 +130,8 @@ pub fn clear_with_minimums_by_lot<K: Ord + Clone, L: Ord>(
     })
 }
 
-/// The loop. `worst` chooses among the orders that missed their minimum, if there are any, and is
-/// told what the limit that they stand at had to share.
+/// Clears repeatedly. `worst` chooses the order to remove, given the orders that missed their
+/// minimum and the total volume filled at their limit.
 fn clear_by<K: Ord + Clone>(
     asks: &[MinimumQuote<K>],
     bids: &[MinimumQuote<K>],
@@ -145,7 +145,7 @@ fn clear_by<K: Ord + Clone>(
         };
     }
     let (mut asks, mut bids) = (asks.to_vec(), bids.to_vec());
-    // Sorted once, so that each round's own sort finds its work done.
+    // Presorting speeds up the sort in each round.
     asks.sort_by_key(|order| order.quote.limit);
     bids.sort_by_key(|order| Reverse(order.quote.limit));
     let mut removed = Vec::new();
@@ -191,7 +191,7 @@ fn filled<K: Ord>(key: &K, fills: &[(K, WattHours)]) -> WattHours {
     }
 }
 
-/// What all orders at a limit were filled with.
+/// The total quantity filled at a limit price.
 fn filled_at<K: Ord>(
     limit: Price,
     orders: &[MinimumQuote<K>],
@@ -209,9 +209,9 @@ struct Missed<K> {
 }
 
 impl<K: Ord> Missed<K> {
-    /// The least is the worst.
+    /// Compares candidates for removal. The smallest is removed first.
     fn badness(&self, other: &Missed<K>) -> Ordering {
-        // filled ÷ minimum against the other's, multiplied out.
+        // Compare the ratios of fill to minimum by cross-multiplying.
         let own = i128::from(self.removal.offered.0) * i128::from(other.minimum.0);
         let others = i128::from(other.removal.offered.0) * i128::from(self.minimum.0);
         let by_key = other.removal.key.cmp(&self.removal.key);
@@ -299,7 +299,7 @@ mod tests {
 
     #[test]
     fn the_smallest_part_of_its_minimum_goes_first_and_ties_to_the_greatest_key() {
-        // 12 Wh for two bids of 12: each gets 6. Of 8 and 12, 6 is less of 12.
+        // Two bids share 12 Wh, so each gets 6. That is further below a minimum of 12 than of 8.
         let ask = order(9, 12, 1, 0);
         let of = |first: i64, second: i64| {
             let bids = [order(1, 12, 5, first), order(2, 12, 5, second)];
@@ -317,7 +317,7 @@ mod tests {
 
     #[test]
     fn beyond_the_bound_all_orders_with_a_minimum_go_at_once() {
-        // One watt-hour, and 300 bids that want two of two.
+        // One watt-hour is offered to 300 fill-or-kill bids of two each.
         let bids: Vec<_> = (0..300).map(|key| order(key, 2, 5, 2)).collect();
         let ask = [order(1_000, 1, 1, 0)];
         let cleared = clear_with_minimums(&ask, &bids);

@@ -1,4 +1,4 @@
-//! Whom the market deals with: points, each in a building.
+//! The IDs of metering points and buildings.
 
 use std::fmt;
 

@@ -1,4 +1,4 @@
-//! What there is for each of a park's points, in their order.
+//! An ordered map keyed by metering point.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -13,11 +13,10 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::point::PointId;
 
-/// One value for each point, sorted by point: what a map would be, in one piece of memory.
+/// A map from points to values, stored as a sorted vector.
 ///
-/// A settlement goes through all of its points again and again. A point's place, counted from
-/// zero, is the same in all that was made for the same points, so that nobody needs to look for
-/// it. Both encodings are those of a [`BTreeMap`] by point.
+/// Settlement iterates over all points many times. Maps with the same keys give each point the same
+/// index, which avoids lookups. The bincode and serde encodings match a [`BTreeMap`]'s.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Points<V> {
     /// Ascending, each point once.
@@ -25,12 +24,12 @@ pub struct Points<V> {
 }
 
 impl<V> Points<V> {
-    /// Nothing for no point.
+    /// Creates an empty map.
     pub const fn new() -> Points<V> {
         Points { rows: Vec::new() }
     }
 
-    /// Nothing yet, with room for so many points.
+    /// Creates an empty map with capacity for `count` points.
     pub fn with_capacity(count: usize) -> Points<V> {
         Points {
             rows: Vec::with_capacity(count),
@@ -47,13 +46,12 @@ impl<V> Points<V> {
         self.rows.is_empty()
     }
 
-    /// The place of a point, or the one that it would have.
     fn find(&self, point: PointId) -> Result<usize, usize> {
         self.rows.binary_search_by_key(&point, |(at, _)| *at)
     }
 
-    /// The place of a point. `near` is where it is looked for first and is left behind it, so that
-    /// whoever asks for points in their order finds each with one comparison.
+    /// The index of a point. The hint `near` is tried first and then advanced past the result, so
+    /// looking up consecutive points takes one comparison each.
     pub fn place(&self, point: PointId, near: &mut usize) -> Option<usize> {
         let place = match self.rows.get(*near) {
             Some((at, _)) if *at == point => *near,
@@ -75,18 +73,18 @@ impl<V> Points<V> {
         Some(&mut self.rows[place].1)
     }
 
-    /// The value at a place.
+    /// The value at an index.
     ///
     /// # Panics
-    /// If there are not so many points.
+    /// If the index is out of bounds.
     pub fn at(&self, place: usize) -> &V {
         &self.rows[place].1
     }
 
-    /// The value at a place, to be changed.
+    /// A mutable reference to the value at an index.
     ///
     /// # Panics
-    /// If there are not so many points.
+    /// If the index is out of bounds.
     pub fn at_mut(&mut self, place: usize) -> &mut V {
         &mut self.rows[place].1
     }
@@ -96,8 +94,7 @@ impl<V> Points<V> {
         self.find(*point).is_ok()
     }
 
-    /// Sets the value of a point; gives the one that it had. Free of moves where points come in
-    /// their order.
+    /// Sets a point's value and returns the old one. Inserting in ascending order shifts no rows.
     pub fn insert(&mut self, point: PointId, value: V) -> Option<V> {
         if self.rows.last().is_none_or(|(last, _)| *last < point) {
             self.rows.push((point, value));
@@ -118,12 +115,12 @@ impl<V> Points<V> {
         Some(self.rows.remove(place).1)
     }
 
-    /// Keeps the points that a rule says.
+    /// Retains the points for which `keep` returns true.
     pub fn retain(&mut self, mut keep: impl FnMut(&PointId, &mut V) -> bool) {
         self.rows.retain_mut(|(point, value)| keep(point, value));
     }
 
-    /// The same points, each with what follows from its value.
+    /// Maps each value, keeping the keys.
     pub fn map<W>(&self, mut value: impl FnMut(&V) -> W) -> Points<W> {
         let rows = self.rows.iter();
         Points {
@@ -195,13 +192,13 @@ impl<V> Index<&PointId> for Points<V> {
 }
 
 impl<V> FromIterator<(PointId, V)> for Points<V> {
-    /// In any order; of a point that comes again, the last value stays.
+    /// Accepts rows in any order. If a point is repeated, its last value wins.
     fn from_iter<I: IntoIterator<Item = (PointId, V)>>(rows: I) -> Points<V> {
         let mut rows: Vec<(PointId, V)> = rows.into_iter().collect();
         if rows.windows(2).all(|pair| pair[0].0 < pair[1].0) {
             return Points { rows };
         }
-        // Backwards, the last value of a point comes first and is the one that stays.
+        // The sort is stable and deduplication keeps the first value, so reverse to keep the last.
         rows.reverse();
         rows.sort_by_key(|(point, _)| *point);
         rows.dedup_by_key(|(point, _)| *point);
@@ -291,7 +288,7 @@ mod tests {
         )
     }
 
-    /// The same rows in both, each step compared.
+    /// Applies the steps to both map types, checking that they agree.
     fn made(steps: &Steps) -> Result<(Points<i64>, BTreeMap<PointId, i64>), TestCaseError> {
         let (mut points, mut map) = (Points::new(), BTreeMap::new());
         for (point, value) in steps {

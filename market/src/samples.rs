@@ -1,4 +1,4 @@
-//! What timestamped totals say about the boundaries of intervals. The gateway and the file import
+//! Derives readings at interval boundaries from timestamped totals. The gateway and the file import
 //! both apply these rules, so that a meter gives the same readings by either route.
 
 use crate::interval::{DeliveryInterval, Timestamp};

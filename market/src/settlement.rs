@@ -114,12 +114,12 @@ impl PointSettlement {
     }
 }
 
-/// Certificates that move with energy from a producer and are cancelled against a need.
+/// Certificates transferred with a producer's energy and cancelled against a consumer's demand.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
 pub struct CertificateTransfer {
-    /// Whose generation.
+    /// The producing point.
     pub from: PointId,
-    /// Whose need.
+    /// The consuming point.
     pub to: PointId,
     /// How much, above zero.
     pub quantity: WattHours,
@@ -132,9 +132,9 @@ pub struct ParkTotals {
     pub received: WattHours,
     /// `out` of step 5: given within the park.
     pub delivered: WattHours,
-    /// DL of step 5: long that the pool did not take.
+    /// DL of step 5: long imbalance left unmatched by the pool.
     pub long: WattHours,
-    /// DS of step 5: short that the pool did not cover.
+    /// DS of step 5: short imbalance left unmatched by the pool.
     pub short: WattHours,
     /// T of step 8: certificates sent, which is as many as were cancelled against need.
     pub certificates: WattHours,
@@ -147,11 +147,11 @@ pub struct ParkTotals {
 /// The settlement of one interval in one run.
 #[derive(Clone, Debug, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
 pub struct Settlement {
-    /// The price of the surplus pool, `None` if nothing met in it.
+    /// The surplus pool's clearing price, or `None` if nothing traded.
     pub pool_price: Option<Price>,
-    /// The energy that met in the pool.
+    /// The energy traded in the pool.
     pub pool_volume: WattHours,
-    /// What was found for each point.
+    /// The result for each point.
     pub points: Points<PointSettlement>,
     /// The journal: by kind, within a kind the points in order, then the park's accounts.
     pub postings: Vec<Posting>,
@@ -238,11 +238,11 @@ pub enum SettlementError {
     Invariant(#[from] InvariantError),
 }
 
-/// Settles one interval: steps 1 to 8 of rules.md, section 8, with all invariants that one run can
-/// show checked on the result before it is given out. The pool follows [`PoolRule::Limits`].
+/// Settles one interval by steps 1 to 8 of rules.md, section 8, and checks the result against every
+/// invariant that applies to a single run. The pool follows [`PoolRule::Limits`].
 ///
 /// # Errors
-/// Where an input is out of bounds or forward trades are one-legged, or an invariant breaks.
+/// If an input is out of range, forward trades do not balance, or an invariant is violated.
 pub fn settle(
     park: &ParkTerms,
     points: &Points<PointInput>,
@@ -250,10 +250,10 @@ pub fn settle(
     settle_by(PoolRule::Limits, park, points)
 }
 
-/// Settles one interval as [`settle`] does, with the pool by the rule that holds for it.
+/// Settles one interval as [`settle`] does, under the given pool rule.
 ///
 /// # Errors
-/// Where [`settle`] has one.
+/// The same as [`settle`].
 pub fn settle_by(
     rule: PoolRule,
     park: &ParkTerms,

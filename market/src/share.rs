@@ -4,8 +4,8 @@ use std::cmp::Ordering;
 
 use crate::units::WattHours;
 
-/// `Share(T, q[k])` of rules.md, section 6: gives `total` to the keys in proportion to their
-/// quantities, whole watt-hours, nobody more than his quantity.
+/// `Share(T, q[k])` of rules.md, section 6: allocates `total` pro rata in whole watt-hours. No key
+/// receives more than its quantity.
 ///
 /// Each key first gets `⌊T·q/Q⌋`. The watt-hours left over go one each to the largest remainders
 /// of that division, ties to the smaller key. The answer keeps the order of `quantities`, with
@@ -78,14 +78,14 @@ pub fn proportion<K: Ord + Clone>(
     parts
 }
 
-/// Brings the largest remainders forward, as many as there are watt-hours left over. Compiled once
-/// for all kinds of keys.
+/// Moves the `left_over` largest remainders to the front. `by_key` is a trait object so that this
+/// is compiled once for all key types.
 fn bring_forward(
     remainders: &mut [(i128, usize)],
     left_over: usize,
     by_key: &dyn Fn(usize, usize) -> Ordering,
 ) {
-    // Who comes first among those that get one makes no difference, so nothing is sorted.
+    // Their relative order does not matter, so selection is enough.
     if let Some(last) = left_over.checked_sub(1) {
         remainders.select_nth_unstable_by(last, |(left, one), (right, other)| {
             let by_key = || by_key(*one, *other);

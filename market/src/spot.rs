@@ -1,7 +1,7 @@
-//! Prices that follow the market's, which is known only after delivery.
+//! Prices indexed to the spot price, which is known only after delivery.
 //!
-//! Each price of a park is a straight line over the market's price m. What holds between two of
-//! them at both ends of the bounds of m therefore holds for every m between, whatever is rounded.
+//! Each price is linear in the spot price m. An ordering of two prices that holds at the floor and
+//! the cap, with a margin for rounding, therefore holds for every m between them.
 
 use std::fmt;
 
@@ -14,9 +14,9 @@ use crate::settlement::ParkTerms;
 use crate::tariff::TariffId;
 use crate::units::Price;
 
-/// Tariffs with a formula of their own; more are refused.
+/// The maximum number of tariffs with their own formula.
 pub const SPOT_TARIFFS_MAX: usize = 64;
-/// What a factor of 1 is written as.
+/// A multiplier of 1, in millionths.
 pub const FACTOR_ONE: u32 = 1_000_000;
 /// Greatest factor of a formula: twice the market's price.
 pub const FACTOR_MAX: u32 = 2 * FACTOR_ONE;
@@ -46,7 +46,7 @@ impl fmt::Display for SpotFormula {
 }
 
 impl SpotFormula {
-    /// The price at a price of the market.
+    /// Evaluates the formula at the spot price `market`, rounding down.
     pub fn price(self, market: Price) -> Price {
         let exact = self.exact(market).div_euclid(i128::from(FACTOR_ONE));
         // A formula that was checked stays within the bounds of prices.
@@ -79,10 +79,10 @@ pub struct SpotTerms {
 }
 
 impl SpotTerms {
-    /// Whether all prices stay in bounds and in their order, whatever the market's is.
+    /// Checks that all prices stay in range and correctly ordered at every permitted spot price.
     ///
     /// # Errors
-    /// The first thing that is not so.
+    /// The first check that fails.
     pub fn check(&self) -> Result<(), SpotError> {
         let retail = self.tariffs.iter().map(|(_, formula)| *formula);
         let retail: Vec<SpotFormula> = retail.chain([self.retail]).collect();
@@ -96,13 +96,13 @@ impl SpotTerms {
         self.tariffs.len() <= SPOT_TARIFFS_MAX && pairs.all(|pair| pair[0].0 < pair[1].0)
     }
 
-    /// How a tariff's price follows the market's.
+    /// A tariff's retail formula, or the default if it has none.
     pub fn retail_of(&self, tariff: TariffId) -> SpotFormula {
         let own = self.tariffs.iter().find(|(id, _)| *id == tariff);
         own.map_or(self.retail, |(_, formula)| *formula)
     }
 
-    /// The park's prices at a price of the market.
+    /// The park's prices at the spot price `market`.
     pub fn park(&self, market: Price, wheeling: Price) -> ParkTerms {
         ParkTerms {
             feed_in: self.feed_in.price(market),
@@ -111,7 +111,7 @@ impl SpotTerms {
         }
     }
 
-    /// Midway between the bounds: what is reckoned with where nothing else is known.
+    /// The midpoint of floor and cap, used when there is no better estimate.
     pub fn middle(&self) -> Price {
         Price((self.floor.0 + self.cap.0).div_euclid(2))
     }
@@ -149,12 +149,11 @@ pub enum SpotError {
     },
 }
 
-/// Whether formulas give prices within bounds for each price of the market from `floor` to `cap`,
-/// with the export price at most the feed-in price and that below each retail price: then moving
-/// energy about earns nothing, also below zero.
+/// Checks that at every spot price from `floor` to `cap`, all prices are in range and export ≤
+/// feed-in < retail. This rules out arbitrage between them, even at negative prices.
 ///
 /// # Errors
-/// The first thing that is not so.
+/// The first check that fails.
 pub fn check(
     (floor, cap): (Price, Price),
     (feed_in, export): (SpotFormula, SpotFormula),
@@ -168,7 +167,7 @@ pub fn check(
         return Err(SpotError::Factor);
     }
     let one = i128::from(FACTOR_ONE);
-    // Two lines of one slope round alike; others have to keep a distance.
+    // Formulas with equal slopes round identically. Others need a margin of one price unit.
     let apart = if feed_in.factor == export.factor {
         0
     } else {
@@ -227,7 +226,7 @@ mod tests {
         let wrong = [
             checked(paid, paid, line(one, -10_000)),
             checked(paid, line(one, -9_999), line(one, 80_000)),
-            // Dearer than feed-in at the top and cheaper at the bottom.
+            // Retail is above feed-in at the floor, but below it at the cap.
             checked(paid, paid, line(900_000, 80_000)),
             checked(paid, paid, line(FACTOR_MAX + 1, 80_000)),
             checked(paid, paid, line(one, PRICE_MAX)),

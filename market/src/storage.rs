@@ -1,16 +1,15 @@
 //! Where discharged energy came from: charge lots, drawn in the order in which they were charged.
 //!
-//! A storage gives back less than it took. Which watt-hours were lost nobody can meter, so a fixed
-//! rule says it: each watt-hour of charge, in the order of the lots, is either given back or lost,
-//! evenly spread by the storage's yield. The order and the yield are all that it depends on, so
-//! that two people who never met assign the same losses.
+//! A battery discharges less than it charges, and no meter shows which watt-hours were lost. Losses
+//! are therefore spread evenly over the charged energy. They depend only on the order of the lots
+//! and the round-trip efficiency (*yield*), so the allocation is deterministic.
 
 use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
 use crate::units::WattHours;
 
-/// A yield of one: nothing is lost. Yields are counted in ten-thousandths.
+/// A round-trip efficiency of 100%, in basis points.
 pub const YIELD_WHOLE: u16 = 10_000;
 
 /// Lots that one discharge draws from at most; what lies beyond stays where it is.
@@ -39,7 +38,7 @@ pub struct Drawn<K> {
     pub key: K,
     /// What it drew.
     pub taken: Lot,
-    /// The part of the green that came out again; the rest of it is lost.
+    /// The green energy delivered after losses.
     pub given: WattHours,
 }
 
@@ -106,8 +105,8 @@ mod tests {
             WattHours(99),
             9_000,
         );
-        // 110 Wh of charge give 99: of the first 60 they are 54; of the 10 of the new lot, which
-        // are the 101st to the 110th, 99 − 90.
+        // Discharging 99 Wh draws 110 Wh. The first 60 yield 54. The 10 from the new lot are the
+        // 101st to the 110th, and yield 99 − 90.
         let parts: Vec<_> = drawn.iter().map(|part| (part.key, part.given.0)).collect();
         assert_eq!(parts, [("old", 54), ("new", 9)]);
         assert_eq!(drawn[0].taken, lot(60, 40));

@@ -1,8 +1,8 @@
 //! Estimates for readings that are missing at settlement (rules.md, sections 7 and 24).
 //!
-//! By section 7 a substitute never favors whoever's reading is missing: nothing generated or
-//! exported, the most consumed. By section 24 it is an advance on what the next register shows: the
-//! usual energy of the time, and a gap whose registers are known gets exactly what they say.
+//! Under section 7, an estimate never favors the point: it assumes no generation or export, and
+//! peak consumption. Under section 24, it is an advance at typical consumption, reconciled by the
+//! next reading. The estimates between two known readings sum to exactly their difference.
 
 use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
@@ -56,7 +56,7 @@ pub fn lookback(interval: DeliveryInterval) -> [DeliveryInterval; 7] {
 /// watt-hours go to the largest remainders, ties to the earlier interval.
 ///
 /// # Panics
-/// If `total` or an energy is negative; a register difference that is negative is no known gap.
+/// If `total` or an energy is negative. Callers must exclude registers that decreased.
 pub fn known_gap(total: WattHours, week_earlier: &[WattHours]) -> Vec<WattHours> {
     let is_blank = week_earlier.iter().all(|energy| energy.0 == 0);
     let weights: Vec<(usize, WattHours)> = week_earlier
@@ -70,9 +70,9 @@ pub fn known_gap(total: WattHours, week_earlier: &[WattHours]) -> Vec<WattHours>
         .collect()
 }
 
-/// An open gap, whose later register is not known yet: nothing for generation, discharge and
-/// export; for load, charge and import the most of `actual_history`, which are the actual
-/// readings of the intervals of [`lookback`], or else `rated_watts` over a quarter of an hour.
+/// Estimates an interval with no later reading. Generation, discharge and export are zero. Load,
+/// charge and import are the maximum of `actual_history`, the metered energies at [`lookback`], or
+/// 15 minutes at `rated_watts` if there is no history.
 pub fn open_gap(register: Register, actual_history: &[WattHours], rated_watts: u32) -> WattHours {
     if register.is_credit() {
         return WattHours::ZERO;
@@ -87,10 +87,10 @@ pub fn weeks_back(interval: DeliveryInterval) -> [DeliveryInterval; 4] {
     [1, 2, 3, 4].map(|weeks| interval.minus(weeks * DeliveryInterval::PER_WEEK))
 }
 
-/// An estimate where no later register is known: nothing for generation, discharge and export; for
-/// load, charge and import the mean, rounded down, of `history`, which are the actual energies of
-/// [`weeks_back`], or of [`lookback`] where those have none. Without any it is nothing: the first
-/// register will tell.
+/// Estimates an interval with no later reading. Generation, discharge and export are zero. Load,
+/// charge and import are the mean of `history`, rounded down: the metered energies at
+/// [`weeks_back`], or failing that at [`lookback`]. Without history the estimate is zero, to be
+/// reconciled by the next reading.
 pub fn estimate(register: Register, history: &[WattHours]) -> WattHours {
     if register.is_credit() || history.is_empty() {
         return WattHours::ZERO;
@@ -100,23 +100,24 @@ pub fn estimate(register: Register, history: &[WattHours]) -> WattHours {
     WattHours(i64::try_from(mean).expect("a mean lies between energies"))
 }
 
-/// An interval of a gap that a final run shares out.
+/// One interval of a gap that final settlement allocates.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct GapInterval {
     /// The energy of the same interval seven days before; zero where there was none.
     pub week_earlier: WattHours,
-    /// What a kilowatt-hour costs the point then, or brings it; `None` if it takes no part.
+    /// The price that the point pays or receives, or `None` if it does not participate.
     pub price: Option<Price>,
-    /// Whether it goes by the week before, and not by its price.
+    /// Whether to estimate this interval from the previous week's profile instead of by price.
     pub is_free: bool,
 }
 
-/// A known gap in its final run. Free intervals get their part of `total` as in [`known_gap`]. The
-/// others get the rest in the order that is worst for the point, each up to `most`; what is then
-/// left they share evenly. One answer for each interval, in order, and all of `total`.
+/// Allocates a known gap at final settlement. Intervals marked `is_free` get their share as in
+/// [`known_gap`]. The rest fills the other intervals up to `most` each, least favorable price
+/// first, and any excess is spread evenly over them. The results are in input order and sum to
+/// `total`.
 ///
-/// Whoever keeps his meter silent can so hide when he used power for a few hours only, and never
-/// how much.
+/// Withholding readings can therefore hide the timing of consumption only in the few hours of free
+/// intervals, and can never hide its total.
 ///
 /// # Panics
 /// If `total` or an energy is negative, or if there is no interval.
@@ -231,10 +232,10 @@ mod tests {
             (10, Some(5), false),
             (0, None, false),
         ]);
-        // The free one has 30 of 100; 70 are left for 9, then 5, then 3.
+        // The free interval gets 30 of 100. The other 70 go to prices 9, 5 and 3, in that order.
         assert_eq!(settled(Register::Load, 100, &all, 40), [30, 0, 40, 30, 0]);
         assert_eq!(settled(Register::Export, 100, &all, 40), [30, 40, 0, 30, 0]);
-        // Three times ten, and 40 more for four intervals.
+        // Four intervals get the cap of 10 each, then share the remaining 30.
         assert_eq!(settled(Register::Load, 100, &all, 10), [30, 18, 18, 17, 17]);
         let free = gap(&[(30, Some(3), true), (10, Some(1), true)]);
         assert_eq!(settled(Register::Load, 100, &free, 10), [75, 25]);

@@ -1,29 +1,29 @@
-//! Who used green energy, by share of use and not by who traded with whom (rules.md, section 26).
+//! Allocates green energy by consumption, regardless of trades (rules.md, section 26).
 //!
-//! What the park's own plants give in a period is shared by use in that period. What goes into a
-//! storage keeps its green part and comes back with it, less losses, so that it counts once.
+//! The park's generation in a period is shared in proportion to consumption in that period. Stored
+//! energy keeps its green fraction and is allocated on discharge, less losses, so it counts once.
 
 use crate::point::PointId;
 use crate::points::Points;
 use crate::share::share;
 use crate::units::WattHours;
 
-/// What a point's meters say of a period.
+/// A point's metered energy in one period.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Traced {
     /// Generated.
     pub generation: WattHours,
-    /// Used, storage aside.
+    /// Consumption, excluding battery charging.
     pub load: WattHours,
     /// Put into storage.
     pub charge: WattHours,
     /// Taken out of it.
     pub discharge: WattHours,
-    /// Whether its plant is its own: then it comes first, and only the rest is shared.
+    /// Whether the point has first claim on its own generation, so that only the rest is shared.
     pub is_own: bool,
 }
 
-/// What a storage has taken and not given back.
+/// The energy held in a battery.
 #[derive(
     Clone,
     Copy,
@@ -43,19 +43,19 @@ pub struct Stock {
     pub green: WattHours,
 }
 
-/// What became of a period's green energy. Generated and given back together are shared, stored,
-/// exported and lost.
+/// The allocation of a period's green energy. Generation plus `returned` equals the sum of `used`,
+/// `stored`, `exported` and `lost`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Trace {
     /// Green energy that each point used, its own and its share.
     pub used: Points<WattHours>,
-    /// Green energy that storages gave back.
+    /// Green energy discharged from batteries.
     pub returned: WattHours,
-    /// What they took.
+    /// Green energy charged into batteries.
     pub stored: WattHours,
-    /// What left the park: what is exported is green first.
+    /// Green energy that left the park. Exports draw on shared green energy first.
     pub exported: WattHours,
-    /// Seen nowhere.
+    /// Green energy that is unaccounted for.
     pub lost: WattHours,
 }
 
@@ -63,7 +63,7 @@ fn least(one: i64, other: i64) -> i64 {
     one.min(other).max(0)
 }
 
-/// Takes a discharge out of a stock; gives its green part.
+/// Deducts a discharge from a battery's stock, and returns the green energy delivered.
 fn release(stock: &mut Stock, discharge: i64, yield_bp: u32) -> i64 {
     let yield_bp = i128::from(yield_bp.max(1));
     // A discharge of D took D ÷ yield, rounded up.
@@ -225,8 +225,8 @@ mod tests {
     }
 
     proptest! {
-        /// Every green watt-hour is somewhere, nobody has more than he used, and over any time no
-        /// more is used than was generated.
+        /// Green energy is conserved. No point is allocated more than it consumed, and cumulative
+        /// use never exceeds generation.
         #[test]
         fn no_green_energy_is_made_or_lost(
             periods in prop::collection::vec(prop::collection::vec(traced(), 6), 1..12),

@@ -1,8 +1,8 @@
-//! The default waterfall: who bears what a participant cannot pay for a month.
+//! The default waterfall, which allocates a participant's unpaid monthly debt.
 //!
-//! His own money went first, before he owed anything. Then the balancing fund pays as far as it
-//! goes, then those who gained over the grid by the park in that month, in proportion to their
-//! gains and never more than these. What is still missing stays his debt.
+//! The debt is what remains after the participant's own funds. The balancing fund covers it first.
+//! The rest is taken pro rata from other participants' savings over the grid-only baseline in that
+//! month, up to the whole of those savings. Anything still uncovered remains owed.
 
 use crate::share::share;
 use crate::units::{Money, WattHours};
@@ -12,9 +12,9 @@ use crate::units::{Money, WattHours};
 pub struct Cover<K> {
     /// Taken from the fund.
     pub from_fund: Money,
-    /// Taken from each gain, in the order of the gains; zeros among them.
+    /// The cut from each participant's savings, in input order and including zeros.
     pub cuts: Vec<(K, Money)>,
-    /// Borne by nobody.
+    /// The debt that remains uncovered.
     pub uncovered: Money,
 }
 
@@ -34,7 +34,7 @@ pub fn cover<K: Ord + Clone>(debt: Money, fund: Money, gains: &[(K, Money)]) -> 
     assert!(debt.0 >= 0, "a debt is not negative");
     let from_fund = debt.0.min(fund.0.max(0));
     let left = debt.0 - from_fund;
-    // Sharing knows whole numbers, of whatever unit.
+    // `share` works for any integer unit, so the amounts are wrapped as `WattHours`.
     let gains: Vec<(K, WattHours)> = gains
         .iter()
         .map(|(key, gain)| (key.clone(), WattHours(gain.0.max(0))))

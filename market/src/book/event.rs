@@ -1,4 +1,4 @@
-//! What a book is asked, and what it answers.
+//! The order book's inputs, events and rejection reasons.
 
 use crate::order::Side;
 use crate::units::{Price, WattHours};
@@ -8,8 +8,9 @@ use crate::units::{Price, WattHours};
 pub struct NewOrder {
     /// Names the order in this book; chosen by the caller, free again once the order is closed.
     pub id: u32,
-    /// Whose order it is. Orders of one account never trade with each other, unless the book
-    /// was told to let them: whoever acts for several names, or is affiliated, gets one account.
+    /// The owner, for self-trade prevention. Orders of one account never match unless the book
+    /// allows self-trades. Affiliates, and participants with a common agent, should share one
+    /// account.
     pub account: u32,
     /// Whether it buys or sells.
     pub side: Side,
@@ -30,11 +31,11 @@ pub enum Lifetime {
     Resting,
     /// It is cancelled.
     ImmediateOrCancel,
-    /// There is none: an order that cannot trade whole is refused.
+    /// The order is rejected unless it can fill completely.
     FillOrKill,
 }
 
-/// Something that happened in a book, in the order in which it did.
+/// An order book event. Events are emitted in the order in which they occur.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Event {
     /// An order passed every check. Its fills follow.
@@ -71,7 +72,7 @@ pub enum Event {
         /// What was left.
         quantity: WattHours,
     },
-    /// Nothing was done.
+    /// The request was rejected and the book is unchanged.
     Refused {
         /// The order that was sent or named.
         id: u32,

@@ -1,18 +1,17 @@
-//! From an order's id to its place: open addressing with a fixed hash, so that two runs agree.
+//! Maps order IDs to slab slots, using open addressing with a fixed hash for determinism.
 
 use super::orders::{NONE, Orders};
 
-/// Ids of one run of this many stand side by side, in one cache line: ids given out in sequence
-/// are looked up where their neighbors were.
+/// Each run of this many consecutive IDs hashes to adjacent cells, for cache locality.
 const RUN: u32 = 64;
 const CELLS_MIN: usize = 1024;
 
-/// Where orders may be. A cell holds a place in the slab and no id: the slab tells whose place it
-/// is. So nothing is taken out when an order closes; its cell leads to an empty place or to
-/// somebody else's order, and goes when the cells are filled anew from the open orders.
+/// A hash table whose cells hold only slab slots; lookups compare the ID stored in the slab.
+/// Closing an order therefore needs no deletion: its stale cell points to a free or reused slot
+/// until the next rebuild.
 #[derive(Clone, Debug)]
 pub(super) struct Ids {
-    /// A power of two of places, or `NONE`.
+    /// Slab slots, or `NONE` for empty cells. Once allocated, the length is a power of two.
     cells: Vec<u32>,
     used: usize,
     /// No open order has a greater id.
@@ -36,9 +35,9 @@ impl Ids {
         self.cells.capacity() * size_of::<u32>()
     }
 
-    /// Where the search for an id begins. Fibonacci hashing of its run (Knuth, volume 3, section
-    /// 6.4): the high bits of a product with 2^32 divided by the golden ratio spread runs given
-    /// in sequence so evenly that they hardly ever meet.
+    /// The first cell to probe for an ID, by Fibonacci hashing of its run (Knuth, volume 3,
+    /// section 6.4). The high bits of a product with 2^32 divided by the golden ratio spread
+    /// consecutive runs so evenly that they rarely collide.
     #[inline]
     fn home(&self, id: u32) -> usize {
         let run = u64::from((id / RUN).wrapping_mul(0x9e37_79b9)) >> self.shift;
@@ -51,7 +50,7 @@ impl Ids {
         id <= self.greatest && self.get(id, orders).is_some()
     }
 
-    /// The place of an open order.
+    /// The slab slot of an open order.
     #[inline]
     pub(super) fn get(&self, id: u32, orders: &Orders) -> Option<u32> {
         if self.cells.is_empty() {
@@ -72,7 +71,7 @@ impl Ids {
         }
     }
 
-    /// Enters the place of an order that has just come to rest.
+    /// Indexes an order, which must already be in the slab.
     #[inline]
     pub(super) fn insert(&mut self, id: u32, slot: u32, orders: &Orders) {
         self.greatest = self.greatest.max(id);
@@ -93,7 +92,7 @@ impl Ids {
         self.used += 1;
     }
 
-    /// Enters all open orders anew, with cells for twice as many at least.
+    /// Rebuilds the table from the open orders, with a load factor of at most one half.
     #[cold]
     fn rebuild(&mut self, orders: &Orders) {
         let count = orders.count() as usize;

@@ -1,15 +1,15 @@
-//! For callers that keep the orders themselves and have the book as an index of them: they ask
-//! before they change anything of their own, and build the book again from what they keep.
+//! Support for callers that store orders themselves and use the book as an index. They can validate
+//! a request before changing their own state, and rebuild the book from that state.
 
 use super::{Book, NewOrder, OpenOrder, Refusal, price_in_range, quantity_in_range, rank};
 use super::{NONE, Resting};
 use crate::units::{Price, WattHours};
 
 impl Book {
-    /// Whether [`submit`](Book::submit) would refuse an order, without taking it in.
+    /// Validates an order as [`submit`](Book::submit) would, without changing the book.
     ///
     /// # Errors
-    /// What it would refuse it with.
+    /// The reason the order would be rejected.
     pub fn judge(&self, order: &NewOrder) -> Result<(), Refusal> {
         self.check(order).map(|_| ())
     }
@@ -17,16 +17,15 @@ impl Book {
     /// Whether [`change`](Book::change) would refuse, without changing anything.
     ///
     /// # Errors
-    /// What it would refuse with.
+    /// The reason the change would be rejected.
     pub fn judge_change(&self, id: u32, price: Price, quantity: WattHours) -> Result<(), Refusal> {
         self.check_change(id, price, quantity).map(|_| ())
     }
 
-    /// Lets an order rest behind those of its price, without trading. Orders that rested, given
-    /// the oldest first, make the book that they rested in.
+    /// Appends an order to its price level without matching. Restoring orders oldest first
+    /// reproduces the original book.
     ///
-    /// Whoever restores orders that cross gets a book in which they wait side by side: only an
-    /// order that comes in trades.
+    /// Restoring orders that cross leaves the book crossed, because only incoming orders match.
     ///
     /// # Errors
     /// A price or quantity out of range, an id that an open order has, or a full book.

@@ -1,20 +1,19 @@
 //! One side's levels, sorted by rank, the best last; each with its orders, oldest first.
 //!
-//! Prices are far too many for a place each, so that levels stand in sorted blocks under a sorted
-//! list of the blocks. A level whose last order goes keeps its place: its price is likely to be
-//! quoted again, and then nothing has to move. All vacant levels go at once where there are too
-//! many.
+//! The price range is too large for an array indexed by price, so levels are stored in sorted
+//! blocks under a sorted index. An emptied level stays in place, because its price is likely to be
+//! quoted again. Empty levels are removed in one sweep when there are too many.
 
 use super::orders::{NONE, Orders};
 
 /// Levels in a block, one for each bit of its `occupied`.
 const BLOCK: usize = 64;
-/// Least number of levels remembered.
+/// The minimum size of the level cache.
 const MEMORY_MIN: usize = 64;
-/// Levels that a side may have beyond the greatest number of orders that ever rested at once:
-/// that many new ones at least lie between two sweeps of the vacant ones.
+/// How far the level count may exceed the peak number of resting orders. At least this many levels
+/// are therefore inserted between two sweeps of the empty ones.
 const VACANT_MAX: usize = 256;
-/// The rank of no order: a bid above every price.
+/// A sentinel rank: a bid above every valid price.
 const NO_RANK: u32 = u32::MAX >> 1;
 
 /// The ends of a level's list of orders; the tail means nothing while there is no head.
@@ -46,8 +45,7 @@ struct Entry {
     block: u32,
 }
 
-/// Which level: its block, and its position there in the low bits. It holds until a level is
-/// added.
+/// A level's block, with its offset in the low bits. Valid until a level is added.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Place(u32);
 
@@ -70,7 +68,7 @@ impl Place {
 /// The levels of one side.
 #[derive(Clone, Debug)]
 pub(super) struct Ladder {
-    /// No level with orders ranks above this; it may rank above all of them.
+    /// An upper bound on the rank of any level with orders.
     best: u32,
     /// No entry beyond this one has a level with orders.
     top: usize,
@@ -78,8 +76,8 @@ pub(super) struct Ladder {
     count: usize,
     entries: Vec<Entry>,
     blocks: Vec<Block>,
-    /// Where the levels of some ranks may be, by a hash of the rank: none, or a power of two of
-    /// places. The level there tells whether it is the one.
+    /// A direct-mapped cache of level positions, indexed by a hash of the rank. Its length is zero
+    /// or a power of two. Entries may be stale, so lookups check the level's rank.
     memory: Vec<Place>,
     /// 32 less the binary logarithm of its length.
     shift: u32,
@@ -105,13 +103,13 @@ impl Ladder {
             + self.memory.capacity() * size_of::<Place>()
     }
 
-    /// Whether an order may rest at `rank` or above. `false` is certain.
+    /// Whether an order might rest at `rank` or above. There are no false negatives.
     #[inline]
     pub(super) fn may_reach(&self, rank: u32) -> bool {
         self.best >= rank
     }
 
-    /// The best level with orders. What was found vacant on the way is not looked at again.
+    /// The best level with orders. Marks the empty levels it passes, so that later calls skip them.
     #[inline]
     pub(super) fn best(&mut self) -> Option<Place> {
         while let Some(entry) = self.entries.get(self.top) {
@@ -165,7 +163,7 @@ impl Ladder {
         }
     }
 
-    /// Lets an order wait behind the others of its rank.
+    /// Appends an order to its price level.
     #[inline]
     pub(super) fn push(&mut self, slot: u32, orders: &mut Orders) {
         let rank = orders.get(slot).rank;
@@ -215,7 +213,7 @@ impl Ladder {
         }
     }
 
-    /// The level of a rank, if it is remembered.
+    /// Looks up a rank's level in the cache.
     #[inline]
     fn recall(&self, rank: u32) -> Option<Place> {
         let place = *self.memory.get(self.memory_at(rank))?;
@@ -254,7 +252,7 @@ impl Ladder {
         };
         if self.count > self.memory.len() {
             let length = self.count.next_power_of_two().max(MEMORY_MIN);
-            // The first place is there, and its level says itself whether it is the one.
+            // Position 0 is a safe filler: it exists, and lookups check the rank.
             self.memory = vec![Place(0); length];
             self.shift = 32 - length.trailing_zeros();
         }
@@ -311,7 +309,7 @@ impl Ladder {
     fn sweep(&mut self) {
         let old = std::mem::take(&mut self.blocks);
         let entries = std::mem::take(&mut self.entries);
-        // Its places are void.
+        // Rebuilding the blocks invalidates the cached positions.
         self.memory.clear();
         (self.count, self.top) = (0, 0);
         for entry in entries {
@@ -344,7 +342,7 @@ impl Block {
         self.ranks[..self.count].partition_point(|other| *other < rank)
     }
 
-    /// Puts a level before those from `at` on. There is room for it.
+    /// Inserts a level at `at`. The block must not be full.
     fn insert(&mut self, at: usize, rank: u32, queue: Queue) {
         self.ranks.copy_within(at..self.count, at + 1);
         self.queues.copy_within(at..self.count, at + 1);

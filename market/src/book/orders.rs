@@ -1,10 +1,9 @@
-//! Resting orders: a slab whose places are reused, so that memory follows the greatest number of
-//! orders that ever rested at once.
+//! A slab of resting orders. Slots are reused, so memory use follows the peak number of orders.
 
 /// No order.
 pub(super) const NONE: u32 = u32::MAX;
 
-/// One resting order: 24 bytes. A free place is chained through `next` and has no quantity.
+/// A resting order (24 bytes). Free slots have zero quantity and are linked through `next`.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Resting {
     pub(super) id: u32,
@@ -63,7 +62,7 @@ impl Orders {
         &mut self.places[slot as usize]
     }
 
-    /// The resting orders and their places, in no order that means anything.
+    /// The resting orders with their slots, in arbitrary order.
     pub(super) fn iter(&self) -> impl Iterator<Item = (u32, &Resting)> {
         let slots = (0..).zip(&self.places);
         slots.filter(|(_, order)| order.quantity > 0)
@@ -82,7 +81,7 @@ impl Orders {
         })
     }
 
-    /// Takes a place for an order.
+    /// Stores an order and returns its slot.
     #[inline]
     pub(super) fn add(&mut self, order: Resting) -> u32 {
         self.count += 1;
@@ -100,7 +99,7 @@ impl Orders {
     #[inline]
     fn push(&mut self, order: Resting) -> u32 {
         if self.places.len() == self.places.capacity() {
-            // By a quarter and not by doubling: memory stays near what is used.
+            // Grow by a quarter instead of doubling, to limit unused capacity.
             self.places.reserve_exact((self.places.len() / 4).max(16));
         }
         self.places.push(order);
@@ -108,7 +107,7 @@ impl Orders {
         (self.places.len() - 1) as u32
     }
 
-    /// Gives an order's place back.
+    /// Returns a slot to the free list.
     #[inline]
     pub(super) fn remove(&mut self, slot: u32) {
         let next = self.free;

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{DeliveryInterval, Timestamp};
 
-// Days of any interval, and what dates are made of, fit into 64 bits; their milliseconds may not.
+// Day numbers and date fields fit in 64 bits for any interval, but milliseconds may not.
 const MINUTES_PER_DAY: i64 = 24 * 60;
 const MILLIS_PER_MINUTE: i128 = 60_000;
 /// Days in the 400 years after which the Gregorian calendar repeats.
@@ -48,7 +48,7 @@ impl LocalQuarter {
     }
 }
 
-/// The moment at which the local day begins, held within what a timestamp can say.
+/// The start of a local day, clamped to the range of a timestamp.
 pub(super) fn midnight(year: i64, month: u8, day: u8, utc_offset_minutes: i16) -> Timestamp {
     let days = days_from_civil(year, month, day);
     let local_minutes = i128::from(days) * i128::from(MINUTES_PER_DAY);
@@ -146,7 +146,7 @@ mod tests {
     }
 
     proptest::proptest! {
-        /// The day of an interval is what its minutes come to, in as many bits as it takes.
+        /// Compares the date with a direct calculation in 128-bit minutes.
         #[test]
         fn any_interval_lies_in_the_day_that_its_minutes_come_to(
             interval in proptest::prelude::any::<u64>(),

@@ -17,8 +17,8 @@ use super::{DeliveryInterval, LocalQuarter};
 pub struct LocalMonth(#[cfg_attr(feature = "schema", schemars(with = "String"))] pub u32);
 
 impl LocalMonth {
-    /// The month in which an interval starts, where clocks are `utc_offset_minutes` ahead of UTC;
-    /// held at the last that has a number.
+    /// The month in which an interval starts, where clocks are `utc_offset_minutes` ahead of UTC.
+    /// Saturates at the last representable month.
     pub fn of(interval: DeliveryInterval, utc_offset_minutes: i16) -> LocalMonth {
         let local = LocalQuarter::of(interval, utc_offset_minutes);
         let months = i128::from(local.year) * 12 + i128::from(local.month) - 1;

@@ -1,32 +1,32 @@
-//! One interval of the joint auction: its simple orders, and the legs that go before them.
+//! Clears one interval of the joint auction, giving bundle legs priority over simple orders.
 
 use crate::auction::{Quote, best_first, fill, midway};
 use crate::joint::{IntervalClearing, IntervalOrders};
 use crate::order::Side;
 use crate::units::{Price, WattHours};
 
-/// An interval whose orders are sorted once, to be cleared again as bundles go.
+/// An interval whose orders are sorted once, then cleared repeatedly as bundles are removed.
 pub(super) struct Quarter<'a, K> {
     orders: &'a IntervalOrders<K>,
     asks: Vec<(Price, i64)>,
     bids: Vec<(Price, i64)>,
     /// Whether unfilled orders bound the price.
     is_clamped: bool,
-    /// What the legs of the bundles that are left sell.
+    /// The energy sold by the remaining bundles.
     pub(super) selling: i128,
-    /// What they buy.
+    /// The energy bought by the remaining bundles.
     pub(super) buying: i128,
 }
 
-/// What a round found.
+/// An interval's result in one clearing round.
 #[derive(Clone, Copy)]
 pub(super) struct Found {
     /// The price; none where nothing trades.
     price: Option<Price>,
-    /// That, or the neutral price.
+    /// `price`, or the neutral price if there is none.
     pub(super) reckoned: Price,
-    /// What each leg of a side must be worth its while at: the price, or the limit of the best
-    /// order that the legs of the side leave unfilled, if that is harder.
+    /// The prices for valuing sell and buy legs: `reckoned`, or the limit of the best unfilled
+    /// order on the same side if that is less favorable.
     pub(super) sale: Price,
     pub(super) purchase: Price,
     /// The side whose legs cannot all be filled.
@@ -77,7 +77,7 @@ impl<'a> Queue<'a> {
         taken
     }
 
-    /// Takes at any limit; how much of what was wanted there was not.
+    /// Fills `wanted` regardless of price, and returns the unfilled remainder.
     fn take_at_any_limit(&mut self, mut wanted: i128) -> i128 {
         while wanted > 0 && self.front.is_some() {
             wanted -= self.take(wanted);
@@ -102,8 +102,8 @@ impl<'a, K: Ord + Clone> Quarter<'a, K> {
         }
     }
 
-    /// Legs meet legs, then what is left of them meets the other side's orders at any limit, then
-    /// orders meet orders as in the plain auction.
+    /// Nets the legs against each other, matches the remainder against opposite orders at any
+    /// price, then matches simple orders as in the call auction.
     pub(super) fn clear(&self) -> Found {
         let (mut asks, mut bids) = (Queue::new(&self.asks), Queue::new(&self.bids));
         let excess = self.selling - self.buying;
@@ -154,7 +154,7 @@ impl<'a, K: Ord + Clone> Quarter<'a, K> {
         }
     }
 
-    /// What a round that leaves no bundle stuck comes to.
+    /// Computes the fills of the final round, in which all remaining legs must be fillable.
     pub(super) fn settle(&self, found: &Found) -> IntervalClearing<K> {
         assert!(found.stuck.is_none(), "no bundle that is left is stuck");
         let energy = |value: i128| {

@@ -1,10 +1,9 @@
 //! Step 8: certificates follow the green energy that stayed within the park.
 //!
-//! A point with a substitute among its inputs stands aside at both ends: it gives no certificates,
-//! since nobody read what it generated, and none are cancelled against its need, since a claim of
-//! green consumption must rest on metered consumption. Its energy and its money are settled all
-//! the same. Certificates that find no certified need stay with their producers, and a later run
-//! with readings moves them.
+//! A point with an estimated reading neither sends nor receives certificates, because both green
+//! generation and green consumption must be metered. Its energy and money are still settled.
+//! Certificates without matching metered demand stay with their producers, and a later run with
+//! actual readings can transfer them.
 
 use super::{CertificateTransfer, PointInput, PointSettlement, PoolRule, Settlement};
 use crate::point::{BuildingId, PointId};
@@ -47,7 +46,7 @@ pub(super) fn assign(rule: PoolRule, points: &Points<PointInput>, settlement: &m
     settlement.transfers = pair(points, &settlement.points);
 }
 
-/// A quantity of the certified points, only above zero, by the points' places.
+/// The positive values of `quantity` for points with actual readings, keyed by point index.
 fn quantities(
     lines: &Points<PointSettlement>,
     quantity: impl Fn(&PointSettlement) -> WattHours,
@@ -63,14 +62,14 @@ fn sum(quantities: &[(usize, WattHours)]) -> i64 {
     quantities.iter().map(|(_, quantity)| quantity.0).sum()
 }
 
-/// What of a point's certificates is still to be paired, at one end.
+/// A sender or receiver, with its unpaired quantity of certificates.
 struct End {
     building: BuildingId,
     point: PointId,
     left: i64,
 }
 
-/// The ends of one side that move anything, building by building.
+/// The senders or receivers with a positive quantity, sorted by building and point.
 fn ends(
     points: &Points<PointInput>,
     lines: &Points<PointSettlement>,
@@ -87,14 +86,14 @@ fn ends(
     ends
 }
 
-/// What is left of one side, in the order of the points.
+/// The parties that still have an unpaired quantity, sorted by point.
 fn rest(mut ends: Vec<End>) -> Vec<End> {
     ends.retain(|end| end.left > 0);
     ends.sort_unstable_by_key(|end| end.point);
     ends
 }
 
-/// Pairs as much of two ends as both have.
+/// Transfers the smaller of the two remaining quantities.
 fn meet(from: &mut End, to: &mut End) -> CertificateTransfer {
     let quantity = from.left.min(to.left);
     from.left -= quantity;
@@ -106,8 +105,7 @@ fn meet(from: &mut End, to: &mut End) -> CertificateTransfer {
     }
 }
 
-/// Lays the ranges of senders and of receivers side by side, each in the order of its list, and
-/// pairs what lies opposite: only within a building, or without regard to it.
+/// Greedily pairs senders with receivers in list order, optionally only within each building.
 fn lay(
     senders: &mut [End],
     receivers: &mut [End],
@@ -119,7 +117,7 @@ fn lay(
     while let (Some(from), Some(to)) = (&mut sender, &mut receiver) {
         let buildings = (from.building, to.building);
         if within_buildings && buildings.0 != buildings.1 {
-            // Whoever's building comes first has nobody left in it.
+            // The party in the lower-numbered building has no counterparty left there.
             match buildings.0 < buildings.1 {
                 true => sender = senders.next(),
                 false => receiver = receivers.next(),

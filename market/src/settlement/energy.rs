@@ -1,4 +1,4 @@
-//! Steps 1 and 2: what a point's meters say, and how that stands to its contracts.
+//! Steps 1 and 2: a point's metered energy and its difference from the contracted position.
 //!
 //! Plain `i64` arithmetic: the inputs are within bounds, and [`crate::limits`] proves from these
 //! that every quantity here is below 2³⁴.
@@ -50,7 +50,7 @@ fn net_and_load(energy: &MeteredEnergy) -> (i64, i64) {
 }
 
 impl MeteredEnergy {
-    /// N of step 1: positive where the point gave more than it took.
+    /// N of step 1: net energy, positive for a net export.
     pub fn net(&self) -> WattHours {
         WattHours(net_and_load(self).0)
     }
@@ -70,7 +70,7 @@ fn green_split(generation: i64, load: i64, charge: i64, surplus: i64) -> GreenSp
     }
 }
 
-/// Steps 1 and 2 for one point. What later steps find is zero.
+/// Steps 1 and 2 for one point. Later steps fill in the pool, money and certificate fields.
 pub(super) fn measure(input: &PointInput) -> PointSettlement {
     let (net, load) = net_and_load(&input.energy);
     let (surplus, need) = (pos(net), pos(-net));

@@ -23,14 +23,13 @@ pub struct ParkTerms {
 }
 
 impl ParkTerms {
-    /// h: what a kilowatt-hour costs that was sold and not delivered, given the retail prices of
-    /// all points. Also the price that a seller's collateral is computed with.
+    /// h: the price charged for energy sold but not delivered, given all points' retail prices. It
+    /// also determines a seller's collateral.
     pub fn shortfall_price(&self, retail: impl IntoIterator<Item = Price>) -> Price {
         retail.into_iter().fold(self.feed_in, Price::max)
     }
 
-    /// l: what a kilowatt-hour brings that was bought and not used, given the retail prices of
-    /// all points.
+    /// l: the price paid for energy bought but not used, given all points' retail prices.
     pub fn excess_price(&self, retail: impl IntoIterator<Item = Price>) -> Price {
         retail.into_iter().fold(self.export, Price::min)
     }
@@ -42,9 +41,9 @@ impl ParkTerms {
         (self.feed_in <= bid).then(|| crate::auction::midway(self.feed_in, bid))
     }
 
-    /// These prices as a fair interval has them (rules.md, section 23), given the retail prices of
-    /// all points: nobody is paid more for energy than another point saves that takes it. That
-    /// holds for a plant's energy too where the park pays for it, behind its one connection.
+    /// Applies the fairness cap (rules.md, section 23). The export price is capped at the lowest
+    /// retail price, so that an exporter never earns more than a consumer pays. With a single grid
+    /// connection the park funds the feed-in price, so that is capped too.
     pub fn without_pump(
         self,
         retail: impl IntoIterator<Item = Price>,
@@ -114,7 +113,7 @@ pub struct ConnectionEnergy {
     pub export: WattHours,
 }
 
-/// All that one point brings to a settlement.
+/// One point's settlement inputs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
 pub struct PointInput {
     /// The point's terms.
@@ -125,7 +124,7 @@ pub struct PointInput {
     pub energy: MeteredEnergy,
 }
 
-/// Refuses inputs for which the arithmetic of [`limits`] is not proved, and one-legged trades.
+/// Rejects inputs outside [`limits`], and forward positions that do not sum to zero.
 pub(super) fn check(park: &ParkTerms, points: &Points<PointInput>) -> Result<(), SettlementError> {
     if points.len() > limits::POINTS_MAX {
         return Err(SettlementError::TooManyPoints {
@@ -158,12 +157,12 @@ pub(super) fn check(park: &ParkTerms, points: &Points<PointInput>) -> Result<(),
     Ok(())
 }
 
-/// What a tenant or the park sets.
+/// Whether a limit price or wheeling charge is in range.
 pub(super) fn is_limit(price: Price) -> bool {
     (0..=limits::PRICE_MAX).contains(&price.0)
 }
 
-/// What the grid asks and pays; the market's price can lie below zero, and these with it.
+/// Whether a grid price is in range. It may be negative, because spot prices can be.
 pub(super) fn is_grid_price(price: Price) -> bool {
     price.0.unsigned_abs() <= limits::PRICE_MAX.unsigned_abs()
 }

@@ -1,7 +1,7 @@
-//! The promises that every settlement must keep (rules.md, section 8).
+//! The invariants of settlement (rules.md, section 8).
 //!
-//! [`settle`](super::settle) checks its own result, so that a break is an error with a name and
-//! never a posting. A verifier checks them again as claims about a settlement from the ledger.
+//! [`settle`](super::settle) checks its own result, so a violation produces a named error instead
+//! of postings. A verifier checks them again for settlements in the ledger.
 
 mod error;
 
@@ -20,7 +20,7 @@ pub use error::InvariantError;
 /// runs and cannot be seen in one.
 ///
 /// # Errors
-/// The first promise that does not hold.
+/// The first invariant that does not hold.
 pub fn check(
     park: &ParkTerms,
     points: &Points<PointInput>,
@@ -72,7 +72,7 @@ fn product(energy: WattHours, price: Price) -> i128 {
     i128::from(energy.0) * i128::from(price.0)
 }
 
-/// Claims that are gone through one after the other; the first that does not hold is kept.
+/// A chain of checks that records the first failure.
 #[derive(Default)]
 struct Claims {
     broken: Option<&'static str>,
@@ -95,7 +95,7 @@ impl Claims {
     }
 }
 
-/// The sum of a point's tranches as a net quantity: given is positive.
+/// The net energy of a point's tranches, positive for a surplus.
 fn net_of(tranches: &Tranches) -> i64 {
     tranches.green.0 + tranches.other.0 + tranches.long.0 - tranches.need.0 - tranches.short.0
 }
@@ -111,7 +111,7 @@ fn each(tranches: &Tranches) -> [i64; 5] {
     .map(|q| q.0)
 }
 
-/// No number is so large that the sums below could overflow, wherever the settlement comes from.
+/// Bounds all quantities, so that later sums cannot overflow even for an untrusted settlement.
 fn check_bounds(settlement: &Settlement) -> Result<(), InvariantError> {
     const BOUND: u64 = limits::TRANCHE_MAX_WH as u64;
     let is_small = |energy: &WattHours| energy.0.unsigned_abs() <= BOUND;
@@ -186,7 +186,7 @@ fn energies(settled: &PointSettlement) -> [WattHours; 34] {
     ]
 }
 
-/// h and l follow from the terms.
+/// Checks the shortfall and excess prices (h and l) against the terms.
 fn check_prices(
     park: &ParkTerms,
     points: &Points<PointInput>,
@@ -219,7 +219,7 @@ fn check_prices(
     }
 }
 
-/// What step 2 says of one point follows from its net, its green surplus and its trades.
+/// Checks a point's step 2 results against its net energy, green surplus and trades.
 fn check_contract(
     point: PointId,
     input: &PointInput,
@@ -262,7 +262,7 @@ fn check_contract(
         .check(point)
 }
 
-/// What steps 1, 3 and 5 say of one point hangs together and follows from its inputs.
+/// Checks a point's results of steps 1, 3 and 5 against each other and its inputs.
 fn check_quantities(
     (rule, park): (PoolRule, &ParkTerms),
     point: PointId,
@@ -399,9 +399,9 @@ fn check_energy(rule: PoolRule, settlement: &Settlement) -> Result<(), Invariant
     Ok(())
 }
 
-/// The journal by account, found to be balanced.
+/// The account totals of a balanced journal.
 struct PostingSums {
-    /// By the points' places.
+    /// In the order of the settlement's points.
     of_points: Vec<i128>,
     of_balancing: i128,
 }
@@ -509,7 +509,7 @@ fn check_balancing(
 /// Invariant 6, without the split of generation.
 fn check_certificates(settlement: &Settlement) -> Result<(), InvariantError> {
     let lines = &settlement.points;
-    // By the points' places: what was sent, and what was cancelled.
+    // The quantities sent and cancelled, by point index.
     let mut carried = vec![(0, 0); lines.len()];
     let (mut near_from, mut near_to) = (0, 0);
     for transfer in &settlement.transfers {

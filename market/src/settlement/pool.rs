@@ -11,8 +11,8 @@ pub enum PoolRule {
     /// rules.md, section 8, step 3: the enrolled points hold an auction, each at its own limits.
     #[default]
     Limits,
-    /// rules.md, section 23: the price follows from what all points' energy is worth with the
-    /// grid alone. Limits and enrolment say who takes part and never what others pay.
+    /// rules.md, section 23: the price follows from the grid-only value of all points' energy.
+    /// Limits and enrollment decide who participates, but cannot move the price.
     Values,
     /// rules.md, section 33: as [`PoolRule::Values`], but forward trades change neither the price
     /// nor the order of fills, and only metered energy counts as received within the park.
@@ -45,7 +45,7 @@ enum Tranche {
     Short,
 }
 
-/// A point's place, which ascends as points do, and its tranche.
+/// A point's index, which sorts like its ID, and a tranche.
 type Key = (usize, Tranche);
 
 impl Tranches {
@@ -97,23 +97,22 @@ pub(super) fn run(rule: PoolRule, park: &ParkTerms, points: &Points<PointInput>)
     }
 }
 
-/// A tranche of a point with what it is worth and what its tenant wants for it.
+/// A point's tranche, with its grid-only value and the tenant's limit.
 struct Offer {
-    /// At its *value*: its price with the grid alone, a need's less the wheeling, which comes on
-    /// top of the market price.
+    /// Quoted at its *value*, the price it has outside the pool. For demand, wheeling is deducted,
+    /// because it is charged on top of the pool price.
     quote: Quote<Key>,
     /// The tenant's own limit as a market price, if he set one.
     own: Option<Price>,
     enrolled: bool,
 }
 
-/// What all points have to give and to take.
 struct Offers {
     asks: Vec<Offer>,
     bids: Vec<Offer>,
 }
 
-/// The tranches of all points that hold something.
+/// Builds an ask or bid for every nonempty tranche.
 fn offers(
     park: &ParkTerms,
     points: &Points<PointInput>,
@@ -133,7 +132,7 @@ fn offers(
             own,
             enrolled: terms.enrolled,
         };
-        // Zero is no limit, also where energy is worth less than that.
+        // A zero limit means no limit, even when prices are negative.
         let own = Some(terms.ask_limit).filter(|limit| *limit != Price::ZERO);
         let ask = |tranche, quantity, alone| offer(tranche, quantity, alone, own);
         let bid = |tranche, quantity, alone: Price, wheeling: Price| {
@@ -156,8 +155,8 @@ fn offers(
     Offers { asks, bids }
 }
 
-/// An auction among the enrolled points. Each limit is the value of the tranche or the tenant's
-/// own limit, whichever is better for him, so that a fill never leaves him worse off.
+/// An auction among the enrolled points. Each limit is the stricter of the tranche's value and the
+/// tenant's own limit, so that a fill never leaves the tenant worse off.
 fn by_limits(offers: &Offers) -> Clearing<Key> {
     let quotes = |offers: &[Offer], better: fn(Price, Price) -> Price| -> Vec<Quote<Key>> {
         let enrolled = offers.iter().filter(|offer| offer.enrolled);
@@ -254,7 +253,7 @@ fn flow(park: &ParkTerms, settlement: &mut PointSettlement, totals: &mut ParkTot
     let received = settlement.need.0 - unmatched.need.0;
     settlement.received = WattHours(received);
     settlement.pool_intake = WattHours(received - settlement.forward_intake.0);
-    // received ≤ n ≤ 2³¹ Wh and w ≤ 10⁸: the stamp fits.
+    // received ≤ n ≤ 2³¹ Wh and w ≤ 10⁸, so the wheeling charge fits in `i64`.
     settlement.wheeling = Money(received * park.wheeling.0);
     totals.received.0 += received;
     totals.delivered.0 += settlement.surplus.0 - unmatched.green.0 - unmatched.other.0;

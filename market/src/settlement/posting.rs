@@ -21,13 +21,13 @@ use crate::units::{Money, Price, WattHours};
 pub enum Account {
     /// A point's.
     Point(PointId),
-    /// Stands between the parties of forward trades; empty after every settlement.
+    /// The central counterparty of forward trades. Its balance is zero after every settlement.
     Clearing,
     /// The grid company's.
     Grid,
-    /// Takes over deviations, and never loses by them.
+    /// The counterparty for imbalances, on which it never makes a loss.
     Balancing,
-    /// Earns the wheeling stamp.
+    /// Receives wheeling charges.
     Network,
 }
 
@@ -76,14 +76,13 @@ pub struct Posting {
     pub account: Account,
     /// Positive is a credit to the account. Never zero.
     pub amount: Money,
-    /// Why.
+    /// The posting's category.
     pub kind: PostingKind,
 }
 
-/// What must still be posted so that an interval that was posted as `earlier` stands as `later`
-/// (rules.md, section 9: a rerun posts the differences). One line for each kind and account
-/// that changes, sorted by these; empty where the runs agree. `None` if a difference does not
-/// fit, which the bounds of [`crate::limits`] exclude for a park of ordinary size.
+/// The adjustments that turn the postings `earlier` into `later` (rules.md, section 9). There is
+/// one line per changed kind and account, sorted in that order. Returns `None` on overflow, which
+/// [`crate::limits`] rules out for a park of ordinary size.
 pub fn differences(earlier: &[Posting], later: &[Posting]) -> Option<Vec<Posting>> {
     let mut sums: Map<(PostingKind, Account), i128> = Map::new();
     for posting in later {
@@ -108,12 +107,12 @@ pub fn differences(earlier: &[Posting], later: &[Posting]) -> Option<Vec<Posting
 /// The lines of one journal while it is written. Sums are formed in `i128`.
 struct Journal {
     postings: Vec<Posting>,
-    /// What was posted to each point, by its place.
+    /// The total posted to each point, by point index.
     credits: Vec<i128>,
 }
 
 impl Journal {
-    /// Room for what a settlement of so many points usually posts.
+    /// An empty journal, preallocated for a typical settlement of `points` points.
     fn of(points: usize) -> Journal {
         Journal {
             postings: Vec::with_capacity(4 * points + 8),
@@ -141,7 +140,7 @@ impl Journal {
         Ok(())
     }
 
-    /// Posts what follows for each point from its input and its line; the sum of all amounts.
+    /// Posts `amount` for each point and returns the total.
     fn post_points(
         &mut self,
         points: &Points<PointInput>,
@@ -171,8 +170,8 @@ impl Journal {
         Ok(())
     }
 
-    /// Step 5: whoever received pays the stamp; the network earns it on what was carried within
-    /// the park, balancing on what the grid had to replace.
+    /// Step 5: receivers pay wheeling. The network account earns it on energy delivered within the
+    /// park, and the balancing account on energy that the grid replaced.
     fn post_wheeling(
         &mut self,
         stamp: Price,
@@ -190,7 +189,7 @@ impl Journal {
         self.post(Account::Balancing, product(surcharge, stamp), kind)
     }
 
-    /// Step 6: balancing buys what the park is short of from the grid, or sells what it has over.
+    /// Step 6: the balancing account settles the park's net imbalance with the grid.
     fn post_replacement(&mut self, totals: &ParkTotals) -> Result<(), SettlementError> {
         let replaced = WattHours(totals.short.0 - totals.long.0);
         let price = if replaced.0 > 0 {
@@ -258,8 +257,7 @@ fn journal(
     Ok(journal)
 }
 
-/// Step 7, with each point's credit, the sum of its postings, and what the grid alone would have
-/// brought it.
+/// Step 7: stores the postings, and each point's total credit and grid-only baseline.
 pub(super) fn post(
     rule: PoolRule,
     park: &ParkTerms,

@@ -104,8 +104,8 @@ impl CalendarTariff {
         Ok(())
     }
 
-    /// The price in `interval`, whose local day is of a kind, where clocks are
-    /// `utc_offset_minutes` ahead of UTC.
+    /// The price in `interval` on a day of type `kind`, where clocks are `utc_offset_minutes` ahead
+    /// of UTC.
     ///
     /// # Panics
     /// If the tariff does not pass [`CalendarTariff::check`].

@@ -22,7 +22,7 @@ const DEEP_VALLEY_PERCENT: i64 = 20;
 /// The parts of a month's price, as the grid company publishes them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct PriceParts {
-    /// Purchase price and grid fee together, which the bands move.
+    /// The purchase price plus the grid fee, which the time-of-use bands scale.
     pub moved: Price,
     /// Line loss, system operation and funds, which cost the same at any time.
     pub fixed: Price,

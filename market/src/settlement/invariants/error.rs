@@ -1,4 +1,4 @@
-//! The names of the promises that a settlement can break.
+//! Violations of the settlement invariants.
 
 use thiserror::Error;
 
@@ -6,11 +6,11 @@ use crate::point::PointId;
 use crate::settlement::PostingKind;
 use crate::units::{Price, WattHours};
 
-/// Which promise a settlement breaks. Money is in nano-yuan, in `i128`.
+/// The invariant that a settlement violates. Money is in nano-yuan, in `i128`.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 #[non_exhaustive]
 pub enum InvariantError {
-    /// The settlement is about other points than the inputs.
+    /// The settlement and its inputs cover different points.
     #[error("the settlement holds other points than its inputs")]
     PointsDiffer,
     /// A quantity of a point does not follow from its inputs.
@@ -27,7 +27,7 @@ pub enum InvariantError {
         /// How many.
         count: usize,
     },
-    /// A price that the park's and the points' prices decide is another.
+    /// The shortfall or excess price does not match the terms.
     #[error("the {price} is {found} and should be {expected}")]
     PriceDiffers {
         /// Which price.
@@ -88,7 +88,7 @@ pub enum InvariantError {
         point: PointId,
         /// Its credit.
         credit_ncny: i128,
-        /// What the grid alone brings.
+        /// The grid-only baseline.
         alone_ncny: i128,
     },
     /// 4: a point gets less than its trades and the grid-alone price of its tranches.
@@ -98,7 +98,7 @@ pub enum InvariantError {
         point: PointId,
         /// Its credit.
         credit_ncny: i128,
-        /// The least that it is promised.
+        /// Its guaranteed minimum credit.
         floor_ncny: i128,
     },
     /// 5: balancing does not change by what the rule says.
