@@ -1,6 +1,6 @@
-//! The door: events from clients and from peers, and how they get to the leader.
+//! Admission: validates events from clients and peers and forwards them to the leader.
 //!
-//! The answer to a client is what the ledger says of his event, never what a leader says.
+//! Outcomes reported to clients come from the local ledger, never from a leader's message.
 
 use crate::input::{Ahead, ClientId};
 use crate::message::PeerMessage;
@@ -17,13 +17,13 @@ use wattle_formats::registration::NodeId;
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::Timestamp;
 
-/// Promises judged again in one round, so that a key's revocation ends them too. Each costs the
-/// check of a signature.
+/// The number of pending events revalidated per round, to catch key revocations. Each costs a
+/// signature check.
 const JUDGED_PER_ROUND: usize = 16;
 
 impl Replica {
-    /// What comes next, before any of it is handled: the signatures of its events are checked
-    /// together. It changes no answer.
+    /// Batch-verifies the event signatures in upcoming inputs. This is only an optimization and
+    /// changes no response.
     pub fn look_ahead<'a>(&mut self, inputs: impl IntoIterator<Item = Ahead<'a>>) {
         let is_leader = self.consensus.is_leader();
         let mut events = Vec::new();
@@ -39,7 +39,7 @@ impl Replica {
         self.ledger.check_ahead(events.iter().map(|event| &**event));
     }
 
-    /// A client's event: answered at once, or promised and answered when it is applied.
+    /// Answers a submission immediately, or issues a receipt and answers once the event is applied.
     pub(crate) fn on_submit(&mut self, now: Timestamp, client: ClientId, bytes: &[u8]) {
         let event = match SignedEvent::parse(bytes) {
             Ok(event) => event,
@@ -67,7 +67,7 @@ impl Replica {
         self.outbox.push(Output::Promise { client, receipt });
     }
 
-    /// This node's receipt for a promised event. Only a store of an older program has none yet.
+    /// This node's receipt for a pending event. Signs one if an older release stored none.
     fn own_receipt(&mut self, now: Timestamp, event: &SignedEvent) -> Vec<u8> {
         let first = self.pending.receipts(&event.hash()).first();
         if let Some(own) = first.filter(|receipt| receipt.body().node == self.node) {
@@ -80,7 +80,7 @@ impl Replica {
     }
 
     fn sign_receipt(&self, now: Timestamp, event: &SignedEvent) -> Receipt {
-        // Deadlines are judged by ledger time, so one before it could never be kept.
+        // Deadlines are checked against ledger time, so an earlier one could never be met.
         let now = match self.fit(now) {
             Fit::Behind => self.ledger_time(),
             _ => now,
@@ -134,9 +134,9 @@ impl Replica {
         }
     }
 
-    /// Events that a peer has promised; what cannot be recorded now is dropped, since the peer
-    /// sends it again as long as its promise stands. For one that still waits here when it comes
-    /// again the peer gets a receipt: most are recorded before, and the log is the better proof.
+    /// Queues events forwarded by a peer. Those that cannot be recorded now are dropped, because
+    /// the peer resends them while they are pending. The leader issues a receipt only for a resent
+    /// event that is still queued: most are recorded before then, and the log is better proof.
     pub(crate) fn on_forward(&mut self, now: Timestamp, from: NodeId, events: &[Vec<u8>]) {
         if !self.consensus.is_leader() {
             return;
@@ -161,8 +161,7 @@ impl Replica {
         }
     }
 
-    /// A leader's receipts for events that this node carried to it. Those for events that are not
-    /// promised any more are passed over.
+    /// Verifies and stores a leader's receipts, ignoring those for events this node does not hold.
     pub(crate) fn on_receipts(&mut self, from: NodeId, receipts: &[Vec<u8>]) -> Result<(), String> {
         let park = self.ledger.genesis().park();
         for bytes in receipts {
@@ -177,7 +176,7 @@ impl Replica {
                 continue;
             };
             if self.ledger.node(from).is_none() {
-                // It was registered while this node was away; its key is known with the log.
+                // The sender's key is unknown until this node has applied its registration.
                 continue;
             }
             receipt
@@ -191,7 +190,7 @@ impl Replica {
         Ok(())
     }
 
-    /// Carries promised events to the leader: all of them to a new one, in rounds.
+    /// Forwards the next round of pending events to the leader. A leader queues all of its own.
     pub(crate) fn carry_pending(&mut self) {
         match self.leader() {
             Some(leader) if leader == self.node => {
@@ -208,8 +207,8 @@ impl Replica {
         }
     }
 
-    /// Ends promises that have become void without their own event being applied: its sequence was
-    /// used for another event, or its key was revoked.
+    /// Revalidates some pending events and resolves those that are already recorded or never can
+    /// be, for example because the sequence number is taken or the key is revoked.
     pub(crate) fn judge_pending(&mut self) {
         for event in self.pending.next_judged(JUDGED_PER_ROUND) {
             self.tell_second_use(&event);
@@ -224,8 +223,8 @@ impl Replica {
         }
     }
 
-    /// Answers whoever waits for an event, and ends the promise. The receipts of an event that is
-    /// applied are kept until it is sealed, so that whoever was promised it can still ask for them.
+    /// Removes a pending event and answers its clients. If it was applied, its receipts stay
+    /// available until it is sealed.
     pub(crate) fn keep_promise(&mut self, event: &Hash, response: &Response) {
         let leaf = match response {
             Response::Committed { leaf, .. } => Some(*leaf),
@@ -251,8 +250,8 @@ impl Replica {
         }
     }
 
-    /// Tells of an event whose key has used its sequence for another one that is recorded: both
-    /// signatures together are a proof against the key, so the second one is checked here.
+    /// Reports double-signing if a different event is recorded with the same key and sequence
+    /// number. The two signatures are the evidence, so the new one is verified first.
     pub(crate) fn tell_second_use(&mut self, event: &SignedEvent) {
         let body = event.body();
         let Some(recorded) = self.ledger.outcome(&body.author, body.sequence) else {
@@ -268,7 +267,7 @@ impl Replica {
         }
     }
 
-    /// What became of an event that is recorded already, or that another one stands in the way of.
+    /// The event's recorded outcome, or a rejection if another event took its sequence number.
     fn first_outcome(&self, event: &SignedEvent) -> Option<Response> {
         let body = event.body();
         let recorded = self.ledger.outcome(&body.author, body.sequence)?;

@@ -5,15 +5,15 @@ use wattle_formats::batch::Batch;
 use wattle_market::interval::Timestamp;
 
 impl Replica {
-    /// Whether whatever is in the log is applied, the entry that opened this term included:
-    /// sequences, time and members then stand as the next batch will find them.
+    /// True if this node leads, has room in its log and has applied all of it, including this
+    /// term's no-op entry. The next batch then sees the current sequence numbers, time and members.
     pub(crate) fn may_propose(&self) -> bool {
         let is_caught_up = self.applied == self.consensus.last_index() && self.catch_up.is_none();
         self.consensus.is_leader() && is_caught_up && !self.is_window_full()
     }
 
-    /// Proposes the next batch if this node leads, nothing is in flight and there is a reason to:
-    /// events that wait, or something that the clock makes due. Whether it did.
+    /// Proposes a batch if this node leads, nothing is in flight, and events are queued or
+    /// scheduled work is due. Returns whether it proposed one.
     pub(crate) fn propose_if_due(&mut self, now: Timestamp) -> bool {
         if !self.may_propose() {
             return false;
@@ -39,7 +39,8 @@ impl Replica {
             return false;
         }
         if events.is_empty() {
-            // Once a tick at most, so that a long backlog of settlements leaves room for the rest.
+            // At most one empty batch per tick, so that a settlement backlog cannot starve other
+            // work.
             self.may_propose_empty = false;
         }
         let term = self.consensus.term();

@@ -1,12 +1,12 @@
-//! A node that is behind what any leader keeps: it asks for leaves and computes the rest.
+//! Catch-up for a node that needs compacted Raft entries: it fetches leaves and replays them.
 //!
-//! The leader's manifest says which size and root the log has after an entry, and is trusted as
-//! Raft trusts its leader. Leaves come from any peer, in pieces, each with the proof that it
-//! belongs to the manifest's tree; only then is it applied, by the same rules as everywhere, with
-//! every signature checked. So a lying peer costs a message, and a state that this node has not
-//! computed itself never becomes its own. When all is here it makes a snapshot; once that is
-//! durable Raft goes on after the manifest's entry. Until then Raft appends and commits nothing:
-//! the ledger is ahead of its log.
+//! The leader's manifest gives the ledger's size and root at a Raft entry, and is trusted like any
+//! other message from a Raft leader. Leaves come from any peer, in pieces. Each piece must pass a
+//! consistency proof against the manifest before it is applied, under the normal rules and with
+//! every signature checked. A lying peer can therefore only waste a message, and the node never
+//! adopts state that it did not compute. After the last piece the node takes a snapshot, and once
+//! that is durable, Raft resumes after the manifest's entry. Until then Raft appends and commits
+//! nothing, because the ledger is ahead of the Raft log.
 //!
 //! The log has only the hashes of dropped events. For these a node that catches up relies on the
 //! signature of the leader who dropped them, as every auditor does.
@@ -25,34 +25,34 @@ use wattle_formats::registration::NodeId;
 use wattle_market::interval::Timestamp;
 use wattle_state::ledger::begins_batch;
 
-/// Times that every peer is asked before the leader may offer something else.
+/// How often to try every peer without success before accepting a newer manifest.
 const ROUNDS_BEFORE_ANOTHER: usize = 2;
 
-/// What a node that is behind is doing about it.
+/// The state of a catch-up in progress.
 #[derive(Debug)]
 pub(crate) struct CatchUp {
     manifest: Manifest,
-    /// All leaves that are here and belong to the manifest's tree, with those of an open batch.
+    /// The Merkle tree of all verified leaves, including those of an incomplete batch.
     tree: Tree,
     /// Leaves of a batch whose end is not here yet.
     batch: Vec<Vec<u8>>,
     batch_bytes: usize,
-    /// Who is asked now, and the ticks until another one is.
+    /// The peer being asked. The next one is tried after `ticks`.
     asked: NodeId,
     ticks: usize,
-    /// How many in a row gave nothing of use.
+    /// The number of consecutive requests that failed or timed out.
     failures: usize,
-    /// All is here and the snapshot is being written.
+    /// All leaves have arrived and the snapshot is being written.
     is_storing: bool,
 }
 
 impl CatchUp {
-    /// Leaves that there will be.
+    /// The ledger's size when catch-up completes.
     pub(crate) fn target(&self) -> u64 {
         self.manifest.size
     }
 
-    /// Whether nobody gives what the manifest asks for.
+    /// Whether all peers have repeatedly failed to supply the next leaves.
     fn is_stalled(&self) -> bool {
         !self.is_storing && self.failures > ROUNDS_BEFORE_ANOTHER * self.peers().len()
     }
@@ -94,7 +94,7 @@ impl CatchUp {
 }
 
 impl Replica {
-    /// A leader's offer, which the guard has let pass.
+    /// Handles a leader's manifest, which the guard has validated.
     pub(crate) fn on_manifest(&mut self, manifest: Manifest) -> Result<(), String> {
         let is_old = manifest.term < self.consensus.term()
             || manifest.entry.index <= self.consensus.commit_index();
@@ -104,10 +104,10 @@ impl Replica {
         if is_old || is_busy {
             return Ok(());
         }
-        // Raft takes the leader's term over as from a sign of life, and writes it down.
+        // A synthetic heartbeat makes Raft adopt and persist the leader's term.
         self.consensus.step(sign_of_life(&manifest));
         if self.consensus.entry_term(manifest.entry.index) == Some(manifest.entry.term) {
-            // The entries are here; the leader learns it when he next tries to append.
+            // This node already has the entry, as the leader will learn from its next append.
             return Ok(());
         }
         let (tree, batch, batch_bytes) = match self.catch_up.take() {
@@ -141,7 +141,7 @@ impl Replica {
         Ok(())
     }
 
-    /// Asks for what is next, or makes the snapshot where nothing is.
+    /// Requests the next leaves or, once all have arrived, checks the result and takes a snapshot.
     fn go_on_catching_up(&mut self) {
         let election_ticks = self.election_ticks;
         let Some(open) = self.catch_up.as_mut() else {
@@ -173,9 +173,9 @@ impl Replica {
         self.take_snapshot(entry);
     }
 
-    /// Somebody who catches up wants leaves.
+    /// Handles a peer's request for leaves.
     pub(crate) fn on_leaves_wanted(&mut self, from: NodeId, first: u64, size: u64) {
-        // One that is behind itself gives no answer; another one will be asked.
+        // A node that lacks the leaves does not reply. The peer times out and asks another.
         if first < size && size <= self.ledger.size() {
             self.outbox.push(Output::SendLeaves {
                 to: from,
@@ -185,7 +185,7 @@ impl Replica {
         }
     }
 
-    /// A piece of the history.
+    /// Verifies a piece of history and applies the batches that it completes.
     pub(crate) fn on_piece(&mut self, from: NodeId, piece: Piece) -> Result<(), String> {
         let Some(open) = self.catch_up.as_mut().filter(|open| {
             let place = (piece.first, piece.size);
@@ -193,7 +193,7 @@ impl Replica {
                 && from == open.asked
                 && place == (open.tree.size(), open.manifest.size)
         }) else {
-            // It was asked for twice, or too long ago.
+            // Ignore duplicate, stale or unsolicited responses.
             return Ok(());
         };
         match open.prove(&piece) {
@@ -241,7 +241,7 @@ impl Replica {
             return;
         }
         match self.ledger.apply_leaves(&leaves) {
-            // It is signed at the end, with the last one.
+            // Only the last seal is signed, when catch-up finishes.
             Ok(applied) => {
                 self.take_applied(applied);
             }
@@ -254,7 +254,7 @@ impl Replica {
         }
     }
 
-    /// One tick has passed.
+    /// Moves on to the next peer if the current request has timed out.
     pub(crate) fn catch_up_tick(&mut self) {
         let Some(open) = self.catch_up.as_mut().filter(|open| !open.is_storing) else {
             return;
@@ -273,9 +273,9 @@ impl Replica {
         self.go_on_catching_up();
     }
 
-    /// Whether Raft may see a message while the ledger is ahead of its log. Nothing is appended or
-    /// committed then; where nobody gives what the manifest asks for, the leader is let know that
-    /// the entries he tries do not fit, so that he makes another offer.
+    /// Whether to pass a message to Raft, which must not append or commit during catch-up. If
+    /// catch-up has stalled, appends beyond the log are let through, so that Raft rejects them and
+    /// the leader sends a new manifest.
     pub(crate) fn may_step_while_behind(&self, message: &mut RaftMessage) -> bool {
         let Some(open) = &self.catch_up else {
             return true;
@@ -296,7 +296,7 @@ impl Replica {
         open.is_some_and(|open| open.manifest.entry == entry)
     }
 
-    /// The snapshot is durable: Raft goes on after its entry.
+    /// Resumes Raft after `entry`, whose snapshot is durable.
     pub(crate) fn finish_catch_up(&mut self, now: Timestamp, entry: EntryId) {
         let Some(open) = self.catch_up.take() else {
             return;

@@ -1,4 +1,4 @@
-//! What is committed becomes true here: leaves, answers and seals.
+//! Applies committed Raft entries, producing leaves, client responses and seals.
 
 use crate::outbox::LeafSink;
 use crate::output::{Alarm, Output, Response, StoredEntry};
@@ -78,8 +78,8 @@ impl Replica {
         }
     }
 
-    /// What a batch did becomes leaves and answers; the size that it sealed, which is not signed
-    /// yet.
+    /// Emits an applied batch's leaves and responses. Returns the size of its seal, if any, without
+    /// signing it.
     pub(crate) fn take_applied(&mut self, applied: Applied) -> Option<u64> {
         let flushed = self.snapshots.leaf_bytes / FLUSH_BYTES;
         self.snapshots.leaf_bytes += applied.leaves.iter().map(Vec::len).sum::<usize>() as u64;
@@ -108,7 +108,8 @@ impl Replica {
         Some(size)
     }
 
-    /// A committed batch had an event whose sequence was used: whoever led took it before he knew.
+    /// Reports double-signing in a committed batch. The leader may have accepted an event before
+    /// learning that its sequence number was taken.
     fn tell_second_uses(&mut self, data: &[u8]) {
         let batch = Batch::decode(data).expect("events of a batch that decodes have outcomes");
         for bytes in &batch.events {
@@ -118,7 +119,7 @@ impl Replica {
         }
     }
 
-    /// The ledger's word on an event ends its wait and answers those who wait for it here.
+    /// Dequeues an event and, if its outcome is final, answers this node's waiting clients.
     fn on_outcome(&mut self, outcome: EventOutcome) {
         self.queue.remove(&outcome.event);
         let response = match outcome.result {

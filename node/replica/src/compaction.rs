@@ -1,7 +1,7 @@
-//! When a snapshot is taken, and what may go once it is durable.
+//! Snapshot scheduling and Raft log compaction.
 //!
-//! Entries are kept back to the last snapshot but one: where the newest one cannot be read the
-//! node starts from the one before it, and a follower that is a little behind gets entries.
+//! Entries are kept back to the second-newest snapshot. The node can then start from that one if
+//! the newest is unreadable, and a follower that lags slightly can still receive entries.
 
 use crate::config::SnapshotRule;
 use crate::limits::ENTRY_OVERHEAD_BYTES;
@@ -17,7 +17,7 @@ use wattle_market::interval::Timestamp;
 #[derive(Debug)]
 pub(crate) struct Snapshots {
     rule: SnapshotRule,
-    /// What was applied since the last one was taken.
+    /// The size and number of the entries applied since the last snapshot.
     bytes: u64,
     entries: u64,
     /// A month close derives hundreds of megabytes of leaves from a few empty entries.
@@ -26,17 +26,17 @@ pub(crate) struct Snapshots {
     size: u64,
     /// Whether the node serializes snapshots itself.
     pub(crate) is_streaming: bool,
-    /// The entry of the last durable one but one.
+    /// The entry of the second-newest durable snapshot.
     before: Option<EntryId>,
-    /// The last durable one.
+    /// The newest durable snapshot.
     last: Option<SnapshotHead>,
     /// Those that are being written, oldest first.
     writing: VecDeque<SnapshotHead>,
 }
 
 impl Snapshots {
-    /// With the one that the node starts from. Whether there is an older one is not asked: the
-    /// next one makes this the last but one.
+    /// `last` is the snapshot that the node starts from. Older ones are irrelevant, because `last`
+    /// will be the second-newest at the next compaction.
     pub(crate) fn new(rule: SnapshotRule, last: Option<SnapshotHead>) -> Snapshots {
         Snapshots {
             rule,
@@ -51,13 +51,12 @@ impl Snapshots {
         }
     }
 
-    /// An entry was applied.
     pub(crate) fn on_applied(&mut self, entry: &StoredEntry) {
         self.bytes += entry.data.len() as u64 + ENTRY_OVERHEAD_BYTES;
         self.entries += 1;
     }
 
-    /// The last durable one.
+    /// The newest durable snapshot.
     pub(crate) fn last(&self) -> Option<&SnapshotHead> {
         self.last.as_ref()
     }
@@ -76,7 +75,7 @@ impl Snapshots {
         self.writing.push_back(head);
     }
 
-    /// The oldest of those being written is durable; its entry.
+    /// Marks the oldest snapshot in progress as durable, and returns its entry.
     fn on_stored(&mut self, index: u64) -> EntryId {
         let head = self.writing.pop_front();
         let head = head.expect("only a snapshot that was handed out becomes durable");
@@ -124,11 +123,11 @@ impl Replica {
         self.snapshots.size = bytes;
     }
 
-    /// A snapshot is durable: what it and the one before it stand for may go.
+    /// Handles a durable snapshot: finishes catch-up, or compacts up to the previous snapshot.
     pub(crate) fn on_snapshot_stored(&mut self, now: Timestamp, index: u64) {
         let entry = self.snapshots.on_stored(index);
         if self.is_caught_up_with(entry) {
-            // What is older has no entries that would lead on from it.
+            // Older snapshots are no fallback, because the entries after them are missing.
             self.snapshots.before = None;
             self.finish_catch_up(now, entry);
             return;
@@ -142,7 +141,7 @@ impl Replica {
         }
     }
 
-    /// Lets Raft offer the log as it stands to whoever lacks entries that are gone.
+    /// Updates the ledger head that a leader offers to followers that need compacted entries.
     pub(crate) fn offer_log(&mut self) {
         if !self.consensus.is_leader() || self.consensus.offered_index() == self.applied {
             return;

@@ -19,27 +19,26 @@ pub struct Config {
     /// Ticks without a leader after which a node campaigns, and up to twice as many. A round trip
     /// should take less than a third of it.
     pub election_ticks: usize,
-    /// Ticks between a leader's signs of life; less than `election_ticks`.
+    /// Ticks between a leader's heartbeats; less than `election_ticks`.
     pub heartbeat_ticks: usize,
-    /// Where election timeouts come from.
+    /// The seed for election timeouts.
     pub seed: u64,
     /// How far a leader's batch time may be ahead of this node's clock, in milliseconds of park
     /// time; beyond it the batch is refused.
     pub clock_ahead_max_ms: u64,
-    /// Within how many milliseconds of park time an event that is promised stands in the log, or
-    /// the receipt for it shows that it does not.
+    /// The most time that a receipt allows for recording its event, in milliseconds of park time.
     pub promise_ms: u64,
     /// Bytes of Raft entries that are not compacted; past it the park takes no more events.
     pub window_bytes_max: u64,
     /// When a snapshot is taken.
     pub snapshots: SnapshotRule,
-    /// What this program knows, and since when: [`wattle_formats::edition::EDITIONS`], but for
-    /// tests of parks that are half upgraded.
+    /// The editions that this binary supports: [`wattle_formats::edition::EDITIONS`], except in
+    /// tests of partly upgraded parks.
     pub editions: Editions,
 }
 
-/// A snapshot is taken when either bound is reached by what was applied since the last one. Entries
-/// before the last snapshot but one are compacted, so that the log holds one to two times as much.
+/// A snapshot is taken when the entries applied since the last one reach either limit. The log is
+/// compacted up to the second-newest snapshot, so it holds one to two times the limit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct SnapshotRule {
     /// Bytes of entries.
@@ -92,7 +91,7 @@ pub enum StartError {
         /// What was found.
         reason: String,
     },
-    /// The snapshot is whole, but this program does not arrive at what it says.
+    /// The snapshot could be read, but its ledger cannot be restored or does not match.
     #[error(
         "invalid snapshot at Raft index {index}: {reason}; move it out of the snapshots \
          directory, keep it as evidence and restart"

@@ -1,9 +1,8 @@
-//! Raft, driven as its documentation says.
+//! Drives the `raft` crate's `Ready` cycle.
 //!
-//! Everything that calls into `RawNode` is here. [`Consensus::take_ready`] hands out what Raft
-//! wants done, split at the point where it must be durable; [`Consensus::advance`] confirms it and
-//! hands out what followed. Between the two nothing else may be called, which the types enforce:
-//! [`Work`] is taken out and must be given back.
+//! All calls into `RawNode` are here. [`Consensus::take_ready`] returns Raft's pending work, split
+//! at the point where it must be durable. [`Consensus::advance`] consumes that [`Work`] and returns
+//! the follow-up work. Between the two, callers must not tick, step messages or propose.
 
 use crate::election::timeout_ticks;
 use crate::limits::{
@@ -39,7 +38,7 @@ pub(crate) struct Consensus {
     working: bool,
     /// Ticks for which this node leaves elections to the others.
     resting_ticks: usize,
-    /// Peers that were made an offer since Raft was last told.
+    /// Peers that were sent a manifest whose delivery has not yet been reported to Raft.
     offered: Vec<NodeId>,
 }
 
@@ -49,16 +48,16 @@ pub(crate) struct Consensus {
 pub(crate) struct Work {
     /// A leader's messages, which need not wait for its own disk (Raft thesis, 10.2.1).
     pub(crate) send_first: Vec<(NodeId, PeerMessage)>,
-    /// The log goes on after this entry, which a durable snapshot stands for; nothing of what was
-    /// there stays.
+    /// If set, discard the whole log and continue after this entry, which a durable snapshot
+    /// covers.
     pub(crate) restarted: Option<EntryId>,
-    /// Entries to append, replacing what stood there.
+    /// Entries to append, replacing any conflicting suffix.
     pub(crate) entries: Vec<StoredEntry>,
     /// The hard state, if it changed.
     pub(crate) hard_state: Option<StoredHardState>,
-    /// Whether the two must be durable before anything below.
+    /// Whether the entries and hard state must be durable before the work below.
     pub(crate) must_sync: bool,
-    /// Votes and acknowledgements: only after what they speak of is durable.
+    /// Votes and acknowledgements, to be sent only once the state they confirm is durable.
     pub(crate) send_after: Vec<(NodeId, PeerMessage)>,
     /// Committed entries, in order, to be applied.
     pub(crate) committed: Vec<StoredEntry>,
@@ -77,7 +76,7 @@ pub(crate) struct LightWork {
 }
 
 impl Consensus {
-    /// Raft with what was durable. Everything committed after `applied` comes again.
+    /// Starts Raft from durable state. Committed entries after `applied` are delivered again.
     pub(crate) fn new(
         node: NodeId,
         pace: Pace,
@@ -112,7 +111,6 @@ impl Consensus {
         Ok(consensus)
     }
 
-    /// One tick has passed.
     pub(crate) fn tick(&mut self) {
         if self.resting_ticks > 0 && self.leader().is_none() {
             self.resting_ticks -= 1;
@@ -156,7 +154,7 @@ impl Consensus {
         taken
     }
 
-    /// Proposes a step of the membership; `false` if Raft drops it.
+    /// Proposes a membership change; `false` if Raft drops it.
     pub(crate) fn propose_step(&mut self, step: &MemberChange, data: Vec<u8>) -> bool {
         assert!(
             self.is_leader(),
@@ -170,11 +168,11 @@ impl Consensus {
         taken
     }
 
-    /// Takes an applied step over. A leader that it takes the vote from leads until the work at
-    /// hand is done.
+    /// Applies a membership change to Raft. A leader that loses its vote keeps leading until the
+    /// current work is finished.
     ///
     /// # Panics
-    /// If Raft finds the step to be none: the ledger and Raft would disagree on who votes.
+    /// If Raft rejects the change, or its resulting membership differs from the ledger's.
     pub(crate) fn take_step(&mut self, step: &MemberChange, roster: Roster) {
         let state = self
             .raw
@@ -193,8 +191,8 @@ impl Consensus {
         self.set_timeout();
     }
 
-    /// A leader that does not vote any more tells the others how far entries are committed, that
-    /// step included, and leads no longer.
+    /// If the leader has lost its vote, broadcasts the commit index, which covers that change, and
+    /// steps down.
     fn step_down(&mut self) {
         if self.is_leader() && !self.roster().voters.contains(&self.node) {
             self.raw.raft.bcast_append();
@@ -319,12 +317,12 @@ impl Consensus {
         self.raw.store().start()
     }
 
-    /// Lets entries up to an applied one go, which a durable snapshot stands for.
+    /// Discards entries through `index`, which a durable snapshot must cover.
     pub(crate) fn compact(&mut self, index: u64) {
         self.raw.mut_store().compact(index);
     }
 
-    /// What a follower is offered whose next entry is gone.
+    /// Sets the ledger head offered to followers that need compacted entries.
     pub(crate) fn set_offer(&mut self, offer: Offer) {
         self.raw.mut_store().set_offer(offer);
     }
@@ -337,20 +335,19 @@ impl Consensus {
             .map_or(0, |offer| offer.entry.index)
     }
 
-    /// Who takes part.
     pub(crate) fn roster(&self) -> &Roster {
         self.raw.store().roster()
     }
 
-    /// Goes on after an entry that is known to be committed, and that a durable snapshot of this
-    /// node's own stands for. Whatever was in the log goes. `false` if the log has that entry or
-    /// is further already, which among honest nodes it is not: nothing is appended meanwhile.
+    /// Discards the log and resumes after a committed entry covered by a durable local snapshot.
+    /// Returns `false` if the log already has that entry or has committed past it. That implies a
+    /// faulty peer, because nothing is appended during catch-up.
     pub(crate) fn restore(&mut self, entry: EntryId, roster: &Roster) -> bool {
         if entry.index <= self.commit_index() {
             return false;
         }
         if self.raw.raft.state != StateRole::Follower {
-            // Nobody who lacks a committed entry is elected; it only stands no longer.
+            // A node that lacks a committed entry cannot be leader, so this only ends a campaign.
             let term = self.raw.raft.term;
             self.raw.raft.become_follower(term, 0);
         }
@@ -367,8 +364,9 @@ impl Consensus {
         self.raw.store().term(index).ok()
     }
 
-    /// What peers are sent. An offer counts as delivered at once: Raft then tries the entry after
-    /// it, and whoever lacks the offer refuses that and is made another.
+    /// Converts Raft messages to peer messages, replacing snapshots with manifests. A manifest is
+    /// reported as delivered without waiting. If it was lost, the follower rejects the next append
+    /// and is sent another.
     fn own_messages(
         &mut self,
         messages: Vec<raft::eraftpb::Message>,

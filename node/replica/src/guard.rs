@@ -1,4 +1,4 @@
-//! What stands between a peer's Raft message and Raft.
+//! Validates peers' messages before they reach Raft.
 //!
 //! Raft trusts its peers: one message of an authenticated but faulty peer can make it panic,
 //! accept a forged sender's entries or run out of terms. So every message is checked before Raft
@@ -17,13 +17,13 @@ use wattle_formats::change::ChangeBatch;
 use wattle_formats::registration::NodeId;
 use wattle_market::interval::Timestamp;
 
-/// What the guard has to know of the node it stands before.
+/// The local Raft state that messages are checked against.
 pub(crate) struct View<'a> {
     /// This node.
     pub(crate) node: NodeId,
-    /// From whom this node hears what only voters say.
+    /// Nodes allowed to send leader and candidate messages.
     pub(crate) voters: &'a [NodeId],
-    /// Members from whom it does not.
+    /// All other members.
     pub(crate) learners: &'a [NodeId],
     /// The present term.
     pub(crate) term: u64,
@@ -82,7 +82,7 @@ pub(crate) enum GuardError {
 }
 
 impl View<'_> {
-    /// Whether `from`, to whom the connection is bound, may say anything at all.
+    /// Checks that the authenticated sender is another member.
     pub(crate) fn check_sender(&self, from: NodeId) -> Result<(), GuardError> {
         let is_member = self.voters.contains(&from) || self.learners.contains(&from);
         if from == self.node || !is_member {
@@ -148,7 +148,7 @@ impl View<'_> {
     }
 
     fn check_term(&self, term: u64) -> Result<(), GuardError> {
-        // A node that has nothing yet comes into a park of any age.
+        // A node with an empty log must be able to join at any term.
         let lead_max = if self.last_index == 0 {
             NUMBER_MAX
         } else {
@@ -225,11 +225,11 @@ impl View<'_> {
 
     fn check_answer(&self, message: &RaftMessage) -> Result<(), GuardError> {
         if self.leader != Some(self.node) || message.term != self.term {
-            // Nothing is done with it beyond its term.
+            // Raft uses only the term of such a response.
             return Ok(());
         }
-        // Whoever answers in our term speaks of entries that we sent, or hints at where he ends,
-        // but no further than where we asked him to append.
+        // A response in this term can refer only to entries that this leader has. Even a rejection
+        // hint cannot exceed the index of the rejected append.
         for index in [message.index, message.commit, message.reject_hint] {
             if index > self.last_index {
                 let last_index = self.last_index;
@@ -253,7 +253,7 @@ fn check_candidate(message: &RaftMessage) -> Result<(), GuardError> {
     Ok(())
 }
 
-/// An index has a term unless it is that of the empty log.
+/// Checks that the log term is zero exactly when the index is.
 fn check_log_end(message: &RaftMessage) -> Result<(), GuardError> {
     let (log_term, index, term) = (message.log_term, message.index, message.term);
     if (index == 0) != (log_term == 0) {
@@ -266,8 +266,8 @@ fn check_log_end(message: &RaftMessage) -> Result<(), GuardError> {
     Ok(())
 }
 
-/// By how many milliseconds the furthest of the new entries' batch times is ahead of `now`, where
-/// that is more than `max_ms`. Entries that are here already were judged when they came.
+/// How far the latest batch time among new entries is ahead of `now`, in milliseconds, if that
+/// exceeds `max_ms`. Entries already in the log were checked on arrival.
 ///
 /// An entry whose batch does not decode passes: every ledger refuses it when it is applied.
 pub(crate) fn clock_ahead_ms(

@@ -41,7 +41,7 @@ pub enum Input {
         /// Whether months stay open for another day, so that late readings can be submitted.
         hold_month_close: bool,
     },
-    /// A client waits no longer; the event is carried on all the same.
+    /// A client has disconnected. Its event stays pending.
     ClientGone {
         /// The client of an earlier [`Input::Submit`].
         client: ClientId,

@@ -1,7 +1,7 @@
 //! Receipts of events that are applied, until a seal covers them.
 //!
-//! An event that is applied late is a broken promise all the same, and the leader's receipt says
-//! by whom. Whoever was promised it can fetch the receipts until the log around it is sealed.
+//! An event applied after its deadline still breaks a promise, and the leader's receipt shows which
+//! node is responsible. Clients can therefore fetch receipts until the event is sealed.
 
 use crate::limits::{KEPT_BYTES_MAX, KEPT_EVENTS_MAX};
 use wattle_formats::event::SignedEvent;
@@ -26,26 +26,24 @@ impl Kept {
         assert!(before.is_none(), "a leaf is of one event");
     }
 
-    /// An event.
     pub(crate) fn event(&self, hash: &Hash) -> Option<&SignedEvent> {
         let promise = self.promises.get(self.leaves.get(hash)?)?;
         Some(&promise.0)
     }
 
-    /// Its receipts.
     pub(crate) fn receipts(&self, hash: &Hash) -> &[Receipt] {
         let leaf = self.leaves.get(hash);
         let promise = leaf.and_then(|leaf| self.promises.get(leaf));
         promise.map_or(&[], |promise| promise.1.as_slice())
     }
 
-    /// Its receipts, to add one that came late.
+    /// An event's receipts, for adding one that arrived late.
     pub(crate) fn receipts_mut(&mut self, hash: &Hash) -> Option<&mut Vec<Receipt>> {
         let promise = self.promises.get_mut(self.leaves.get(hash)?)?;
         Some(&mut promise.1)
     }
 
-    /// Takes out what a seal of this size covers, and the oldest past the bounds.
+    /// Evicts sealed events, then the oldest while over the limits. Returns their hashes.
     pub(crate) fn take_outdated(&mut self, sealed: u64) -> Vec<Hash> {
         let mut outdated = Vec::new();
         while let Some((leaf, _)) = self.promises.first_key_value() {

@@ -6,17 +6,17 @@
 //!
 //! # Layout
 //!
-//! * the edge: [`config`] · [`input`] · [`output`] · [`message`] · [`limits`]
+//! * interface: [`config`] · [`input`] · [`output`] · [`message`] · [`limits`]
 //! * [`replica`]: what happens at each input
-//! * Raft: `consensus` (drives it), `window` (its log), [`election`] (its timeouts), `guard`
-//!   (what it must never see)
-//! * events: `admission` (the door), `pending` (promises), `kept` (their receipts), `queue` and
-//!   `batch` (the leader's)
-//! * members: `membership` (the registry's word, step by step) · `programs` (what theirs know)
+//! * Raft: `consensus` (driver), `window` (in-memory log), [`election`] (timeouts), `guard`
+//!   (message validation)
+//! * events: `admission` (validation), `pending` (accepted events), `kept` (receipts of applied
+//!   events), `queue` and `batch` (the leader's batching)
+//! * members: `membership` (configuration changes) · `programs` (version compatibility)
 //! * safeguards: [`time`] (wrong clocks) · [`quarantine`] (lost data)
-//! * truth: `commit` (what is applied) · [`sealing`] (what is cosigned)
-//! * what need not be kept: [`snapshot`] · `compaction` (when) · `start` (from one) · `catch_up`
-//!   (of a node that needs what others no longer keep)
+//! * results: `commit` (applying entries) · [`sealing`] (cosigning checkpoints)
+//! * snapshots: [`snapshot`] · `compaction` (scheduling) · `start` (recovery) · `catch_up` (for
+//!   nodes that need compacted entries)
 //!
 //! ```
 //! use wattle_replica::input::Input;
@@ -32,8 +32,8 @@
 //!
 //! # What this crate does not do
 //!
-//! It performs nothing itself, trusts no peer beyond Raft's crash-fault model, and sends nobody its
-//! state. It decides on no member: the registrar does, and it takes one step at a time.
+//! It performs no I/O, trusts peers only as far as Raft's crash-fault model requires, and never
+//! transfers its state. The registrar decides membership; this crate applies one change at a time.
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 pub mod config;

@@ -13,10 +13,10 @@ pub const APPEND_ENTRIES_MAX: usize = 512;
 pub const ENTRY_OVERHEAD_BYTES: u64 = 24;
 /// Appends on their way to one peer; the leader then waits for an answer.
 pub const APPENDS_IN_FLIGHT_MAX: usize = 64;
-/// Proposed bytes that are not committed; Raft then drops the proposal and it is made again. One
-/// batch at a time is in flight, so that only the entry of a new term can come on top.
+/// The limit on uncommitted bytes, above which Raft drops a proposal and it is retried. Only one
+/// batch is in flight at a time, plus at most a new term's no-op entry.
 pub const UNCOMMITTED_BYTES_MAX: u64 = 1024 * 1024;
-/// Committed entries that are applied between two looks at Raft.
+/// The most bytes of committed entries that Raft delivers at once.
 pub const COMMITTED_BYTES_PER_STEP_MAX: u64 = 1024 * 1024;
 /// A peer's term is at most this far above ours; a message with a higher one is refused, so that
 /// nobody can use up the numbers.
@@ -47,14 +47,14 @@ pub const FORWARD_BYTES_MAX: usize = 64 * 1024;
 pub const PIECE_BYTES_MAX: usize = 64 * 1024;
 /// Leaves that one piece carries at most: those of a bundle.
 pub const PIECE_LEAVES_MAX: usize = 256;
-/// Leaves of one batch that a node which catches up gathers before it applies them: far more than
-/// a batch of a park of the largest size makes. Past it the node stops.
+/// The most bytes of one batch's leaves buffered during catch-up, above which the node stops. This
+/// is far more than the largest park produces.
 pub const CATCH_UP_BATCH_BYTES_MAX: usize = 1024 * 1024 * 1024;
 /// Learners that a manifest may name; one with more is refused.
 pub const LEARNERS_MAX: usize = 256;
 /// Hashes of a consistency proof: fewer than twice the levels of the tallest tree.
 pub const PROOF_HASHES_MAX: usize = 80;
-/// Bytes that one round of sending again may take up; the next round goes on from there.
+/// The most bytes resent in one round. The next round continues where it stopped.
 pub const RESEND_BYTES_MAX: usize = 512 * 1024;
 /// Nodes that showed their registration and that this node's log does not have yet; a further one
 /// is not let in.
@@ -63,7 +63,7 @@ pub const STRANGERS_MAX: usize = 8;
 pub const SEALS_KEPT_MAX: usize = 64;
 /// Cosignatures kept of one peer for sizes this node has not reached; the smallest goes first.
 pub const EARLY_PER_PEER_MAX: usize = 8;
-/// Cosignatures of other roots that are kept as evidence; further ones are only alarmed.
+/// The most cosignatures of conflicting roots kept as evidence. Further ones only raise an alarm.
 pub const EVIDENCE_MAX: usize = 64;
 /// A batch that is overdue by more than this ends an outage.
 pub const OUTAGE_MIN_MS: u64 = 5 * 60_000;

@@ -1,8 +1,9 @@
-//! Who takes part: the registrar's word, brought into Raft one signed step at a time.
+//! Applies the registrar's membership decisions to Raft, one signed change (*step*) at a time.
 //!
-//! The registry says what each node shall be. The leader compares that with what is, and proposes
-//! the first step that is safe now; every node judges it again when it applies it, and one that the
-//! registry does not want changes nothing. Raft's own view always follows the ledger's.
+//! The registry holds each node's desired role. The leader compares it with the current membership
+//! and proposes the first change that is safe. Every node validates the change again when applying
+//! it, and ignores one that the registry does not call for. Raft's configuration always follows the
+//! ledger's.
 
 use crate::message::PeerMessage;
 use crate::output::{Alarm, Output};
@@ -20,7 +21,6 @@ use wattle_market::interval::Timestamp;
 const DISMISSAL: &[u8] = b"wattle/removed/v0\n";
 
 impl Roster {
-    /// Who takes part, as the ledger says.
     pub(crate) fn of(membership: &Membership) -> Roster {
         Roster {
             voters: membership.voters.clone(),
@@ -30,11 +30,11 @@ impl Roster {
 }
 
 impl Replica {
-    /// Proposes the next step of the membership if this node leads, nothing is in flight and the
-    /// registry wants one that is safe now. Whether it did.
+    /// Proposes a membership change if this node leads, nothing is in flight and the registry calls
+    /// for one that is safe. Returns whether it proposed one.
     pub(crate) fn propose_step_if_due(&mut self, now: Timestamp) -> bool {
-        // In this order: a busy park has a batch on its way at almost every tick, and the step then
-        // comes before the next one.
+        // Order matters: a busy park has a batch in flight at almost every tick, so the flag must
+        // stay set until the leader can propose.
         if !self.may_propose() || !std::mem::take(&mut self.may_propose_step) {
             return false;
         }
@@ -52,8 +52,8 @@ impl Replica {
         self.consensus.propose_step(&step, batch.encode())
     }
 
-    /// Whether the park can go on committing after a step: more than half of those that vote then
-    /// are heard, and who shall vote has what they have. What only learns decides nothing.
+    /// Whether the park can still commit after a change: a majority of the new voters is active,
+    /// and a promoted node has nearly caught up. Changes that affect only learners are always safe.
     fn is_safe(&self, step: &MemberChange) -> bool {
         let now = self.ledger.members().membership();
         let after = now.after(step, 0);
@@ -67,14 +67,14 @@ impl Replica {
         has_majority && (!is_promoted || self.consensus.has_log(step.node))
     }
 
-    /// A step is applied: Raft follows. Who is removed learns it here, if he hears of it at all.
+    /// Passes an applied membership change to Raft, and raises an alarm if it removes this node.
     pub(crate) fn on_step(&mut self, step: &MemberChange) {
         let membership = self.ledger.members().membership();
         self.consensus.take_step(step, Roster::of(&membership));
         let is_own = step.node == self.node && self.is_resumed;
         if is_own && step.standing == NodeStanding::Removed {
             self.on_dismissal(DISMISSAL);
-            // It writes nothing after this, and must remember it at its next start.
+            // Persist the commit index now, so that the node remembers its removal after a restart.
             self.outbox.flush();
         }
     }
@@ -129,7 +129,7 @@ impl Replica {
         }
     }
 
-    /// The ledger has gone on: who takes part, and whom the network lets in.
+    /// Updates the network's list of permitted peers from the ledger.
     pub(crate) fn follow_registry(&mut self) {
         let members = self.ledger.members();
         let Replica { strangers, .. } = self;
@@ -143,9 +143,9 @@ impl Replica {
         }
     }
 
-    /// Somebody whom this node does not know shows his registration: he is heard if a registrar
-    /// signed it whom this node knows, from its log or from its own registration. This node may
-    /// have been away while he was registered, or be new itself.
+    /// Admits an unknown peer whose registration is signed by a registrar known from the ledger or
+    /// from this node's own registration. This node may be new, or may have missed the registration
+    /// while offline. An introduction can also carry a restore request.
     pub(crate) fn on_introduced(&mut self, registration: &[u8]) {
         if let Some(request) = Request::from_file(registration) {
             return self.on_restore(&request);
@@ -172,14 +172,14 @@ impl Replica {
         }
     }
 
-    /// From whom this node hears what only voters say, and from whom it does not. A learner is
-    /// heard as a leader once the registry wants it to vote, or while no leader is heard: this node
-    /// may have been away while it became one.
+    /// The nodes that the guard treats as voters and as learners. A learner counts as a voter if it
+    /// leads, if the registry calls for its promotion, or while there is no active leader, because
+    /// this node may have missed the promotion.
     pub(crate) fn heard(&self) -> (Vec<NodeId>, Vec<NodeId>) {
         let members = self.ledger.members();
         let membership = members.membership();
-        // A node that catches up by leaves may for long know a registration and not yet the step
-        // that follows it; who was registered then may be the only one to give it the rest.
+        // During catch-up, a registration may be applied long before the matching membership
+        // change, and the registered node may be the only source of the remaining leaves.
         let is_coming = |id: &NodeId| members.is_in(*id) && membership.standing(*id).is_none();
         let coming: Vec<NodeId> = members
             .records()

@@ -1,10 +1,10 @@
 //! What replicas say to each other, in our own bounded encoding.
 //!
-//! Raft's protobuf decoder never sees a byte from the network: a message arrives as a
-//! [`PeerMessage`], passes the guard, and only then becomes Raft's own type. Kinds
-//! of Raft messages that no peer may send (proposals, transfers, read requests and whatever Raft
-//! says to itself) have no encoding at all, and neither have changes of membership. Raft's snapshot
-//! travels as a [`Manifest`]: what it stands for, never the state itself.
+//! Raft's protobuf decoder never sees network input. A message arrives as a [`PeerMessage`] and is
+//! converted to Raft's type only after passing the guard. Messages that peers must not send
+//! (proposals, leadership transfers, read requests and local messages) have no encoding. Membership
+//! changes travel only as signed entries. A Raft snapshot is sent as a [`Manifest`], which
+//! identifies the state without containing it.
 
 use crate::limits::{
     APPEND_BYTES_MAX, APPEND_ENTRIES_MAX, ENTRY_OVERHEAD_BYTES, PEER_MESSAGE_BYTES_MAX,
@@ -20,9 +20,9 @@ use wattle_formats::log::cosignature::Cosignature;
 use wattle_formats::nodes::{MemberChange, NodeStanding};
 use wattle_formats::registration::NodeId;
 
-/// What an introduction begins with that tells an edition.
+/// The prefix of an introduction that announces an edition.
 const EDITION_DOMAIN: &[u8] = b"wattle/edition/v0\n";
-/// What [`PeerMessage::Forward`] begins with.
+/// The encoded variant tag of [`PeerMessage::Forward`].
 const FORWARD: u32 = 1;
 
 /// One message between two nodes. Variants are only ever appended.
@@ -30,7 +30,7 @@ const FORWARD: u32 = 1;
 pub enum PeerMessage {
     /// Raft's own.
     Raft(RaftMessage),
-    /// To the leader: signed events that the sender has promised to carry.
+    /// Pending events, forwarded to the leader.
     Forward {
         /// Body and signature of each.
         events: Vec<Vec<u8>>,
@@ -42,9 +42,9 @@ pub enum PeerMessage {
         /// Body and signature of each.
         receipts: Vec<Vec<u8>>,
     },
-    /// The leader has no entries any more that the receiver lacks: the log that it would have.
+    /// A catch-up target, sent when the leader has compacted entries that the receiver needs.
     Manifest(Manifest),
-    /// Who catches up asks for leaves.
+    /// A request for leaves during catch-up.
     LeavesWanted {
         /// Index of the first.
         first: u64,
@@ -53,8 +53,9 @@ pub enum PeerMessage {
     },
     /// The answer.
     Leaves(Piece),
-    /// First on each connection, from a node that is not in the genesis: that the registrar has
-    /// registered it. Who knows it passes it over. Or the sender's [edition](PeerMessage::edition).
+    /// The first message on each connection from a node not in the genesis, proving its
+    /// registration. Peers that know the node ignore the proof. The variant also carries
+    /// announcements, such as the sender's [edition](PeerMessage::edition).
     Introduction {
         /// The signed registration.
         registration: Vec<u8>,
@@ -70,8 +71,7 @@ pub struct Piece {
     pub leaves: Vec<Vec<u8>>,
     /// Size of the tree that they belong to.
     pub size: u64,
-    /// That the tree which ends with the last leaf is the beginning of that tree: an RFC 6962
-    /// consistency proof.
+    /// An RFC 6962 consistency proof from the tree ending at the last leaf to the tree of `size`.
     pub proof: Vec<Hash>,
 }
 
@@ -111,7 +111,7 @@ pub struct RaftMessage {
     pub entries: Vec<StoredEntry>,
     /// What the sender knows to be committed.
     pub commit: u64,
-    /// Answers: no.
+    /// In a response, whether the request was rejected.
     pub reject: bool,
     /// A refused append: where the leader may try next.
     pub reject_hint: u64,
@@ -153,16 +153,15 @@ pub enum MessageError {
 }
 
 impl PeerMessage {
-    /// Which edition the sender is. An introduction, because nodes of the first release pass one
-    /// over when they know the sender; of a message that is new to them they would tell their
-    /// operator each time.
+    /// Announces the sender's edition. It is encoded as an introduction because first-release nodes
+    /// ignore those from known peers, but raise an alarm for every unknown message type.
     pub fn edition(edition: u32) -> PeerMessage {
         PeerMessage::Introduction {
             registration: [EDITION_DOMAIN, &edition.to_le_bytes()].concat(),
         }
     }
 
-    /// The edition in an introduction, where it is one.
+    /// Parses an edition announcement. Returns `None` for any other introduction.
     pub fn told_edition(introduction: &[u8]) -> Option<u32> {
         let number = introduction.strip_prefix(EDITION_DOMAIN)?;
         Some(u32::from_le_bytes(number.try_into().ok()?))
@@ -178,7 +177,7 @@ impl PeerMessage {
         bytes
     }
 
-    /// The events of a message that carries some; of others not more is read than their kind.
+    /// The events in a `Forward` message. Other messages are skipped without being decoded.
     pub(crate) fn carried(bytes: &[u8]) -> Vec<Vec<u8>> {
         let is_forward = bytes.starts_with(&FORWARD.to_le_bytes());
         match is_forward.then(|| PeerMessage::decode(bytes)) {
@@ -227,7 +226,7 @@ impl RaftKind {
         }
     }
 
-    /// Whether only a voter sends it, as who leads or stands for election is.
+    /// Whether only leaders and candidates, which must be voters, send this kind.
     pub fn is_from_voter(self) -> bool {
         let asks_for_votes = matches!(self, RaftKind::RequestVote | RaftKind::RequestPreVote);
         asks_for_votes || self.is_from_leader()
@@ -240,7 +239,7 @@ impl RaftKind {
 }
 
 impl RaftMessage {
-    /// Takes over what Raft wants sent.
+    /// Converts an outgoing Raft message.
     ///
     /// An append that would be too long for a message loses its tail. The receiver acknowledges
     /// what it got, and Raft sends the rest again as if that had been lost on the way.
@@ -276,8 +275,8 @@ impl RaftMessage {
 
     /// The message for Raft; to be called only behind the guard.
     ///
-    /// `commit` of a vote is left out: Raft would commit by a mere candidate's word, which is of
-    /// use only while the membership changes.
+    /// Vote messages drop `commit`. Raft would otherwise advance its commit index on a candidate's
+    /// claim, which is useful only during membership changes.
     pub(crate) fn into_raft(self) -> eraftpb::Message {
         let mut message = eraftpb::Message::default();
         message.set_msg_type(self.kind.to_raft());
@@ -302,8 +301,8 @@ impl RaftMessage {
     }
 }
 
-/// Raft's entry from a stored one. A step of the membership is stored as it was signed, which is
-/// Raft's context. Raft reads the data of a step only where it is proposed, and no peer's ever.
+/// Converts a stored entry to Raft's type. A signed membership change goes in `context`. Its `data`
+/// can stay empty, because Raft reads that only when the change is proposed locally.
 pub(crate) fn raft_entry(stored: StoredEntry) -> eraftpb::Entry {
     let mut entry = eraftpb::Entry {
         index: stored.index,

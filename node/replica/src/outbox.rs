@@ -1,4 +1,4 @@
-//! Outputs on their way to whoever performs them.
+//! The replica's output queue.
 
 use crate::input::ClientId;
 use crate::message::PeerMessage;
@@ -14,10 +14,10 @@ use wattle_formats::registration::NodeId;
 /// Receives leaves, with the index of the first.
 pub(crate) type LeafSink<'a> = dyn FnMut(u64, &[Vec<u8>]) + 'a;
 
-/// Outputs in order, and what may wait for the next write.
+/// Queued outputs and deferred writes.
 ///
-/// Every write costs the disk a synchronization. What need not be durable at once (how far entries
-/// are committed, which promises are kept) therefore waits for a write that is needed anyway.
+/// Every write costs a disk sync. Changes that need not be durable immediately, such as the commit
+/// index and removals of pending events, are therefore deferred to the next required write.
 #[derive(Debug, Default)]
 pub(crate) struct Outbox {
     queue: VecDeque<Output>,
@@ -78,10 +78,10 @@ impl Outbox {
         self.push(Output::Alarm(alarm));
     }
 
-    /// Writes, together with what was waiting and with what is to be written in this turn already.
+    /// Queues a write, merged with deferred changes and any write already queued in this turn.
     ///
-    /// To write earlier than asked is always safe, since whatever must wait for the write comes
-    /// after it all the same; so a turn costs the disk one synchronization at most.
+    /// Writing early is always safe, because dependent outputs still follow the write. A turn
+    /// therefore costs at most one disk sync.
     pub(crate) fn persist(&mut self, write: WriteBatch) {
         let mut whole = std::mem::take(&mut self.waiting);
         merge(&mut whole, write);
@@ -105,14 +105,14 @@ impl Outbox {
         self.waiting.receipts_added.push(receipt);
     }
 
-    /// A promise that is kept or void; it goes with the next write.
+    /// Removes a pending event and its receipts with the next write.
     pub(crate) fn forget_later(&mut self, event: Hash) {
         let others = |receipt: &StoredReceipt| receipt.event != event;
         self.waiting.receipts_added.retain(others);
         self.waiting.pending_removed.push(event);
     }
 
-    /// Entries that a durable snapshot stands for; they go with the next write.
+    /// Compacts the stored log through `entry` with the next write.
     pub(crate) fn compact_later(&mut self, entry: EntryId) {
         self.waiting.compacted = Some(entry);
     }
@@ -125,7 +125,7 @@ impl Outbox {
     }
 }
 
-/// Lets `first` do what it and then `second` would have done.
+/// Merges `second` into `first`, with the same effect as writing them in order.
 fn merge(first: &mut WriteBatch, second: WriteBatch) {
     if second.restarted.is_some() {
         first.entries.clear();
@@ -139,7 +139,8 @@ fn merge(first: &mut WriteBatch, second: WriteBatch) {
     first.compacted = second.compacted.or(first.compacted);
     first.hard_state = second.hard_state.or(first.hard_state);
     first.signed = second.signed.or(first.signed);
-    // An event that is promised and forgotten in one turn may have been stored before.
+    // Keep a removal even if it cancels an addition, because an earlier turn may have stored the
+    // event.
     let hash = |pending: &PendingEvent| event_hash(&pending.event);
     first
         .pending_added
@@ -149,7 +150,7 @@ fn merge(first: &mut WriteBatch, second: WriteBatch) {
         .retain(|receipt| !second.pending_removed.contains(&receipt.event));
     first.receipts_added.extend(second.receipts_added);
     first.pending_removed.extend(second.pending_removed);
-    // One that was forgotten may be promised again: the promise is what counts.
+    // An event that is removed and then added again must stay stored.
     let added: Vec<Hash> = second.pending_added.iter().map(hash).collect();
     first.pending_removed.retain(|hash| !added.contains(hash));
     first.pending_added.extend(second.pending_added);

@@ -34,9 +34,8 @@ pub enum Output {
         /// The leaves' bytes.
         leaves: Vec<Vec<u8>>,
     },
-    /// Make a snapshot durable, and say so with [`crate::input::Input::SnapshotStored`]; other
-    /// outputs need not wait for it. All leaves that it speaks of were appended before. The one
-    /// before it is kept beside it.
+    /// Persist a snapshot, then report [`crate::input::Input::SnapshotStored`]. Other outputs need
+    /// not wait. All leaves it covers have been appended. The previous snapshot must be kept.
     Snapshot(Box<Snapshot>),
     /// Replaces [`Output::Snapshot`] in a replica made by [`crate::replica::Replica::streaming`].
     Frozen(Box<Frozen>),
@@ -74,7 +73,7 @@ pub enum Output {
         /// The answer.
         response: Response,
     },
-    /// Let these nodes in from now on, and nobody else.
+    /// Replace the set of peers that the network accepts.
     Peers(Vec<NodeRecord>),
     /// Tell the operator; the replica goes on.
     Alarm(Alarm),
@@ -90,7 +89,7 @@ pub enum Output {
 /// Two signed statements that contradict each other; every signature was checked.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Finding {
-    /// Two heads of the log. Later ones about the same heads may have more signatures.
+    /// Two conflicting checkpoints. A later finding for the same pair may have more signatures.
     Heads(Box<Evidence>),
     /// An event whose key has used its sequence for another event already.
     SequenceUsed {
@@ -104,13 +103,12 @@ pub enum Finding {
 /// What must become durable together.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct WriteBatch {
-    /// Before everything else all entries go, and the log goes on after this one: a snapshot
-    /// stands for what came before.
+    /// If set, first discard all entries and continue after this one, which a snapshot covers.
     pub restarted: Option<EntryId>,
     /// Entries to append; those already stored with the same or a higher index are replaced and
     /// whatever follows them is removed, in the same atomic write.
     pub entries: Vec<StoredEntry>,
-    /// Entries up to and with this one go, since a durable snapshot stands for them.
+    /// Discard entries up to and including this one, which a durable snapshot covers.
     pub compacted: Option<EntryId>,
     /// The new hard state, where it changed.
     pub hard_state: Option<StoredHardState>,
@@ -154,12 +152,12 @@ pub struct PendingEvent {
     pub event: Vec<u8>,
 }
 
-/// A receipt for a promised event. There is one by each node.
+/// A receipt for a pending event. At most one is kept per issuing node.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StoredReceipt {
     /// SHA-256 of the event's bytes.
     pub event: Hash,
-    /// Who promises.
+    /// The issuing node.
     pub node: NodeId,
     /// Body and signature.
     pub receipt: Vec<u8>,
@@ -208,8 +206,8 @@ pub enum Response {
     TimeHeld,
     /// The node takes no event because it knows no leader; it was not stored. Try another node.
     NoLeader,
-    /// Not all nodes of the park know the event; it was not stored. The same bytes may be recorded
-    /// once these run a newer program.
+    /// Some nodes do not support the event, so it was not stored. It can be resent once they are
+    /// upgraded.
     TooOld {
         /// Ids ascending.
         nodes: Vec<NodeId>,
@@ -249,13 +247,12 @@ pub enum Alarm {
         /// Leaves that it will have.
         to: u64,
     },
-    /// A node that is to learn the log runs a program that does not know the park's rules. It
-    /// waits until it says that it does.
+    /// A node cannot join or be promoted until it announces support for the park's edition.
     ProgramTooOld {
         /// The node.
         node: NodeId,
     },
-    /// It has caught up.
+    /// This node has caught up.
     CaughtUp {
         /// Leaves that it has.
         size: u64,

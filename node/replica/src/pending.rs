@@ -1,7 +1,7 @@
-//! Events that this node has promised its clients to carry.
+//! Pending events, which this node has accepted and promised, by receipt, to get recorded.
 //!
-//! A promise is durable before the event leaves for the leader, and is carried again to each new
-//! leader until the event is applied or can never be.
+//! An event is persisted before it is forwarded, and is resent to each new leader until it is
+//! applied or permanently rejected.
 
 use crate::input::ClientId;
 use crate::kept::Kept;
@@ -23,9 +23,9 @@ pub(crate) struct Pending {
     events: Map<Hash, Promise>,
     clients: Map<ClientId, Hash>,
     bytes: usize,
-    /// Where the last round of sending ended; the next goes on behind it.
+    /// The round-robin cursor for resending.
     sent: Option<Hash>,
-    /// Where the last round of judging ended.
+    /// The round-robin cursor for revalidation.
     judged: Option<Hash>,
     kept: Kept,
 }
@@ -39,7 +39,7 @@ struct Promise {
 }
 
 impl Pending {
-    /// Takes a promise over that was durable, or makes one.
+    /// Adds an event that was newly accepted or recovered from storage.
     pub(crate) fn insert(&mut self, event: SignedEvent) {
         let hash = event.hash();
         let bytes = event.bytes().len();
@@ -85,8 +85,8 @@ impl Pending {
             })
     }
 
-    /// Keeps a receipt for a promised event: `own` ones stand first, and of each node the first
-    /// one stays. Whether it was kept.
+    /// Stores a receipt and returns whether it was added. Only each node's first receipt is kept,
+    /// and the one issued by `own` goes first.
     pub(crate) fn keep(&mut self, receipt: Receipt, own: NodeId) -> bool {
         let body = *receipt.body();
         let promised = self.events.get_mut(&body.event);
@@ -122,7 +122,7 @@ impl Pending {
         true
     }
 
-    /// A client waits no longer; the promise stays.
+    /// Removes a waiting client. Its event stays pending.
     pub(crate) fn leave(&mut self, client: ClientId) {
         let Some(hash) = self.clients.remove(&client) else {
             return;
@@ -134,8 +134,8 @@ impl Pending {
         promise.clients.retain(|waiting| *waiting != client);
     }
 
-    /// Ends a promise; those who wait for it, if it was one. Of an event that is applied the
-    /// receipts are kept, under its leaf.
+    /// Removes an event and returns its waiting clients, or `None` if it was not pending. If it was
+    /// applied at `leaf`, its receipts are retained.
     pub(crate) fn remove(&mut self, hash: &Hash, leaf: Option<u64>) -> Option<Vec<ClientId>> {
         let promise = self.events.remove(hash)?;
         self.bytes -= promise.event.bytes().len();
@@ -189,7 +189,7 @@ impl Pending {
         messages
     }
 
-    /// The next few promised events, to be judged again.
+    /// The next `count` events to revalidate.
     pub(crate) fn next_judged(&mut self, count: usize) -> Vec<SignedEvent> {
         let some: Vec<(Hash, SignedEvent)> = self
             .behind(self.judged)
@@ -200,7 +200,7 @@ impl Pending {
         some.into_iter().map(|(_, event)| event).collect()
     }
 
-    /// All promises once, beginning behind a hash.
+    /// Iterates over all events once, starting after `hash` and wrapping around.
     fn behind(&self, hash: Option<Hash>) -> impl Iterator<Item = (&Hash, &Promise)> {
         let after = hash.map_or(Bound::Unbounded, Bound::Excluded);
         let until = hash.map_or(Bound::Excluded(Hash::ZERO), Bound::Included);
@@ -209,9 +209,8 @@ impl Pending {
     }
 }
 
-/// Whether an event that was refused for this reason when it was applied can never be recorded
-/// later, so that its promise ends. The others may still be: a key may yet be registered, the
-/// sequences before it may yet arrive, and a quota is new every hour.
+/// Whether a rejection is permanent. Others may clear: a key may be registered, earlier sequence
+/// numbers may arrive, quotas reset hourly, and nodes may be upgraded.
 pub(crate) fn is_final(rejection: Rejection) -> bool {
     match rejection {
         Rejection::UnknownKey

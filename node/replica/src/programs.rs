@@ -1,8 +1,8 @@
-//! Which programs the park's nodes run, as far as an event depends on it.
+//! Tracks the edition that each node supports, to keep rolling upgrades safe.
 //!
-//! A node that does not know an action leaves it out, and its log is another from there on. So an
-//! event of a later edition is taken only if every registered node has said that it knows it. A
-//! node that says nothing runs the first release, or is away.
+//! A node drops actions that it does not know, which would make its ledger diverge. An event of a
+//! later edition is therefore accepted only once every registered node has announced support for
+//! it. A node that announces nothing runs the first release or is offline.
 //!
 //! Once the ledger has reached an edition, its actions are accepted without asking again. A node
 //! that joins later must support it, and a node that does not stops.
@@ -17,15 +17,15 @@ use wattle_formats::nodes::{MemberChange, NodeStanding};
 use wattle_formats::registration::{NodeId, Role};
 use wattle_ordered::{Map, Set};
 
-/// What is known of the programs.
+/// The editions supported by this node and its peers.
 #[derive(Debug)]
 pub(crate) struct Programs {
     own: Editions,
-    /// What others have said since they were last connected.
+    /// The edition that each peer has announced since it last connected.
     told: Map<NodeId, u32>,
     /// Nodes whose last announcement was at least [`FIRST_RECORDED`].
     upgraded: Set<NodeId>,
-    /// Nodes that wait for a newer program, and for how many ticks.
+    /// Nodes whose membership change awaits an upgrade, with the ticks spent waiting.
     waiting: Map<NodeId, usize>,
 }
 
@@ -39,7 +39,7 @@ impl Programs {
         }
     }
 
-    /// A node says which edition it is.
+    /// Records a peer's announced edition.
     pub(crate) fn hear(&mut self, node: NodeId, edition: u32) {
         self.told.insert(node, edition);
         match edition >= FIRST_RECORDED {
@@ -48,7 +48,7 @@ impl Programs {
         };
     }
 
-    /// A node may come back with another program.
+    /// Forgets a disconnected peer's edition, because it may return with a different binary.
     pub(crate) fn forget(&mut self, node: NodeId) {
         self.told.remove(&node);
     }
@@ -65,8 +65,8 @@ impl Programs {
 }
 
 impl Replica {
-    /// Tells the others which edition this node is. The first one is told by silence, and a node
-    /// that was removed has nothing to say.
+    /// Announces this node's edition, unless the node has been removed. Edition 0 is not announced,
+    /// because peers assume it by default.
     pub(crate) fn tell_edition(&mut self) {
         let own = self.programs.own.newest();
         let is_removed =
@@ -80,7 +80,7 @@ impl Replica {
         }
     }
 
-    /// The registered nodes that are not known to know an event.
+    /// The registered nodes that are not known to support an event.
     pub(crate) fn too_old_for(&self, event: &SignedEvent) -> Vec<NodeId> {
         let needed = self.programs.own.of_event(event);
         if needed == 0 || needed <= self.edition() {
@@ -149,8 +149,8 @@ impl Replica {
         self.outbox.push(Output::Stop { reason });
     }
 
-    /// Whether a node that is to learn the log, or to vote on it, can read it. Asked once a tick;
-    /// the operator is told of who cannot.
+    /// Whether a node that is joining or being promoted supports the park's edition. Called at most
+    /// once per tick for each change, and raises an alarm if the wait lasts two election timeouts.
     pub(crate) fn can_follow(&mut self, step: &MemberChange) -> bool {
         let standing = self.ledger.members().membership().standing(step.node);
         let goes_on = standing.is_some() && step.standing != NodeStanding::Voter;
@@ -160,7 +160,7 @@ impl Replica {
             self.programs.waiting.remove(&step.node);
             return true;
         }
-        // Every node says which edition it is once in an election timeout.
+        // Nodes announce their edition once per election timeout, so allow two.
         let ticks = self.programs.waiting.entry(step.node).or_default();
         *ticks += 1;
         if *ticks == 2 * self.election_ticks {

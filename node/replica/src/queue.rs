@@ -1,4 +1,4 @@
-//! What waits at the leader, and what of it goes into the next batch.
+//! The leader's event queue, and the selection of events for each batch.
 
 use crate::limits::{QUEUE_BYTES_MAX, QUEUE_EVENTS_MAX};
 use std::ops::Bound;
@@ -9,7 +9,7 @@ use wattle_formats::keys::PublicKey;
 use wattle_formats::limits::{BATCH_BYTES_MAX, BATCH_EVENTS_MAX};
 use wattle_ordered::Map;
 
-/// Judged events that wait at the leader, each in its key's sequence.
+/// Validated events awaiting a batch, by key and sequence number.
 #[derive(Debug, Default)]
 pub(crate) struct Queue {
     by_key: Map<PublicKey, Map<u64, Waiting>>,
@@ -26,9 +26,8 @@ struct Waiting {
 }
 
 impl Queue {
-    /// Takes an event in. Nothing happens if it waits already, if another event waits in its
-    /// place (only one of the two can be recorded), or if the queue is full: who promised the
-    /// event sends it again.
+    /// Queues an event, unless the queue is full or already has one with the same key and sequence
+    /// number (only one can be recorded). The node that accepted the event will resend it.
     pub(crate) fn insert(&mut self, event: &SignedEvent) {
         let (author, sequence) = (event.body().author, event.body().sequence);
         let is_full = self.places.len() >= QUEUE_EVENTS_MAX
@@ -104,8 +103,7 @@ impl Queue {
         events
     }
 
-    /// Takes out what another event of its sequence has come before, in a batch of an earlier
-    /// leader.
+    /// Removes events whose sequence number is already used, such as in an earlier leader's batch.
     fn remove_passed(&mut self, next: impl Fn(&PublicKey) -> Option<u64>) {
         let passed = self.by_key.iter().flat_map(|(author, sequences)| {
             let first = next(author).unwrap_or(0);

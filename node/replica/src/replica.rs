@@ -47,15 +47,15 @@ pub struct Replica {
     pub(crate) pending: Pending,
     pub(crate) queue: Queue,
     pub(crate) outbox: Outbox,
-    /// What the other nodes' programs know.
+    /// The editions that the nodes support.
     pub(crate) programs: Programs,
     /// Index of the last entry applied.
     pub(crate) applied: u64,
     /// Snapshots of this node, and when the next one is due.
     pub(crate) snapshots: Snapshots,
-    /// The leaves that this node lacks and no leader has entries for any more.
+    /// The catch-up in progress, if this node needs entries that the leader has compacted.
     pub(crate) catch_up: Option<CatchUp>,
-    /// False while the durable log is replayed, when nothing is signed and nobody alarmed.
+    /// False during the startup replay, which signs nothing and does not repeat alarms.
     pub(crate) is_resumed: bool,
     /// Whether a batch without events may be proposed in this tick.
     pub(crate) may_propose_empty: bool,
@@ -66,7 +66,7 @@ pub struct Replica {
     /// The commit index in the leader's latest append or root report. Heartbeats cap it at this
     /// node's log, so it is unknown after a silence until one of those arrives.
     pub(crate) leader_commit: Option<u64>,
-    /// Who signed this node's own registration, of one that is not in the genesis.
+    /// The key that signed this node's registration, if it is not in the genesis.
     pub(crate) registrar: Option<PublicKey>,
     /// Nodes that showed their registration and that the ledger does not know yet.
     pub(crate) strangers: Map<NodeId, NodeRecord>,
@@ -75,7 +75,7 @@ pub struct Replica {
     pub(crate) is_dismissed: bool,
     /// The signed plan from which this node was restored.
     pub(crate) restore: Option<Request>,
-    /// Whom the network was last told to let in.
+    /// The peer list last sent to the network.
     pub(crate) peers: Vec<NodeRecord>,
     pub(crate) election_ticks: usize,
     pub(crate) clock_ahead_max_ms: u64,
@@ -87,9 +87,9 @@ pub struct Replica {
     ticks: u64,
     /// The last term in which a leader was known, and who it was.
     led: Option<(u64, NodeId)>,
-    /// The term and leader to whom promised events were last carried.
+    /// The term and leader for which pending events were last forwarded.
     carried: (u64, Option<NodeId>),
-    /// Leaders whose clock was ahead, and the ticks for which they are not heard.
+    /// Leaders ignored because their clock was ahead, with the ticks remaining.
     ignored: Map<NodeId, usize>,
 }
 
@@ -107,8 +107,8 @@ pub enum Role {
 }
 
 impl Replica {
-    /// A replica with what was durable; the outputs repeat all leaves that are committed in it
-    /// after its snapshot.
+    /// Starts a replica from durable state. Its first outputs repeat all committed leaves after the
+    /// snapshot.
     ///
     /// # Errors
     /// Any [`StartError`].
@@ -116,7 +116,7 @@ impl Replica {
         Replica::with_judge(config, durable, Judge::default())
     }
 
-    /// The same for one of many replicas in a process, which share their verdicts on signatures.
+    /// Like `new`, but shares signature verification results between replicas in one process.
     ///
     /// # Errors
     /// Any [`StartError`].
@@ -336,8 +336,8 @@ impl Replica {
         bytes: &[u8],
     ) -> Result<(), String> {
         if let Err(error) = self.with_view(|view| view.check_sender(from)) {
-            // Of a node that was removed it may be a message from before, and a newcomer says which
-            // edition it is before its registration stands here.
+            // Two cases need no alarm: a delayed message from a removed node, and an announcement
+            // from a new node whose registration is not yet applied here.
             let was_one = from != self.node && self.ledger.node(from).is_some();
             let introduces = || {
                 let message = PeerMessage::decode(bytes);
@@ -354,7 +354,7 @@ impl Replica {
             PeerMessage::Raft(message) => {
                 match self.with_view(|view| view.check(from, &message)) {
                     Ok(()) => self.step(now, message),
-                    // It may be one from before the vote was taken from its sender.
+                    // The message may predate its sender's demotion.
                     Err(GuardError::NotAVoter(_)) => {}
                     Err(error) => {
                         self.on_rejected(from, message.term, error);
@@ -378,7 +378,7 @@ impl Replica {
             }
             PeerMessage::LeavesWanted { first, size } => self.on_leaves_wanted(from, first, size),
             PeerMessage::Leaves(piece) => self.on_piece(from, piece)?,
-            // A registration is for who does not know the sender, and this node does.
+            // The sender is already known, so only announcements matter, not registrations.
             PeerMessage::Introduction { registration } => {
                 self.hear_root(from, &registration);
                 self.hear_clock(now, from, &registration);
@@ -458,7 +458,7 @@ impl Replica {
         })
     }
 
-    /// Does what Raft wants done until it wants nothing more.
+    /// Processes Raft's ready work until none remains.
     fn work(&mut self, now: Timestamp, mut sink: Option<&mut LeafSink>) {
         while !self.outbox.is_stopped() {
             let Some(mut work) = self.consensus.take_ready() else {
@@ -497,7 +497,7 @@ impl Replica {
         }
     }
 
-    /// A new leader is carried what this node has promised; a deposed one forgets what waited.
+    /// After a change of term or leader, resends pending events. Only a leader keeps its queue.
     fn on_leader_change(&mut self) {
         let (term, leader) = (self.consensus.term(), self.consensus.leader());
         if let Some(leader) = leader {
@@ -518,10 +518,10 @@ impl Replica {
     }
 }
 
-/// What the node may ask at any time.
+/// Status queries and settings, which may be used at any time.
 impl Replica {
-    /// The park's clock goes at another speed from now on, as a testnet's does that is kept
-    /// running: promises and the leader's clock are given as long as before in real time.
+    /// Rescales the receipt deadline and clock tolerance when a testnet's clock changes speed, so
+    /// that both keep their length in real time.
     pub fn change_speed(&mut self, before: u32, now: u32) {
         let changed = |ms: u64| ms / u64::from(before.max(1)) * u64::from(now.max(1));
         self.promise_ms = changed(self.promise_ms);
@@ -550,7 +550,7 @@ impl Replica {
 
     /// The present term's leader, as far as known; this node if it leads.
     pub fn leader(&self) -> Option<NodeId> {
-        // One that has no part any more hears of no further election.
+        // A removed node hears of no further elections, so its last known leader is stale.
         let membership = self.ledger.members().membership();
         let is_member = membership.standing(self.node).is_some();
         self.consensus.leader().filter(|_| is_member)
@@ -586,7 +586,7 @@ impl Replica {
         self.consensus.log_start()
     }
 
-    /// How many leaves this node will have when it has caught up, while it does.
+    /// The target ledger size, while catch-up is in progress.
     pub fn catches_up_to(&self) -> Option<u64> {
         self.catch_up.as_ref().map(CatchUp::target)
     }

@@ -1,10 +1,10 @@
 //! Cosigned checkpoints: which this node signs, whose signatures it holds, and when a size is
 //! sealed.
 //!
-//! A seal is a leaf by rule of the ledger, so every node arrives at the same sizes. A node signs a
-//! size only after it has applied every entry up to it, and after the signed head is durable. It
-//! never signs a smaller size than the last, nor, after a restart, goes on from a log that does
-//! not have the root which it signed.
+//! The ledger's rules determine where seals go, so all nodes sign the same sizes. A node signs a
+//! size only after applying every entry up to it, and persists the head before sending the
+//! signature. It never signs a smaller size than its last, and stops after a restart if its ledger
+//! contradicts the root that it signed.
 
 use crate::limits::{EARLY_PER_PEER_MAX, EVIDENCE_MAX, SEALS_KEPT_MAX};
 use crate::message::{PeerMessage, SignedCheckpoint};
@@ -41,7 +41,7 @@ pub struct Sealed {
 #[derive(Debug)]
 struct Seal {
     checkpoint: Checkpoint,
-    /// Who votes at it: their signatures count and nobody else's.
+    /// The voters at this seal. Only their signatures count.
     voters: Arc<[NodeRecord]>,
     signatures: Map<NodeId, SignedCheckpoint>,
 }
@@ -54,7 +54,7 @@ pub(crate) struct Sealing {
     cosigner_key: SigningKey,
     /// Who votes now.
     voters: Arc<[NodeRecord]>,
-    /// Seals beyond this size are of these voters.
+    /// `voters` applies to seals larger than this size.
     voters_since: u64,
     /// The other members, who are sent signatures.
     peers: Vec<NodeId>,
@@ -98,12 +98,12 @@ impl Sealing {
         }
     }
 
-    /// Whose verdicts on signatures it takes.
+    /// Sets the signature verifier.
     pub(crate) fn set_judge(&mut self, judge: Judge) {
         self.judge = judge;
     }
 
-    /// Who votes and who learns from here on.
+    /// Sets the voters and peers for subsequent seals.
     pub(crate) fn set_members(&mut self, members: &Members) {
         let membership = members.membership();
         self.voters = members.voters().into();
@@ -159,7 +159,7 @@ impl Sealing {
                 return;
             }
         }
-        // Who voted at older ones is not known any more, and nothing more is done with them.
+        // Skip seals from before the last membership change, because their voters are unknown.
         let since = self.voters_since;
         for checkpoint in seals.into_iter().filter(|seal| seal.size() > since) {
             let seal = Seal {
@@ -230,7 +230,7 @@ impl Sealing {
                 );
             }
             _ => {
-                // Durable before the signature leaves this node: that is the whole promise.
+                // Persist first, so that the node cannot sign a conflicting head after a crash.
                 let write = WriteBatch {
                     signed: Some(head),
                     ..WriteBatch::default()
@@ -263,14 +263,14 @@ impl Sealing {
         }
     }
 
-    /// Sends the last signatures again to those whose own of that size are not here.
+    /// Resends this node's latest signatures to peers whose own for that size are missing.
     pub(crate) fn send_again(&mut self, outbox: &mut Outbox) {
         if let Some(size) = self.last_own() {
             self.send_to_peers(size, true, outbox);
         }
     }
 
-    /// A peer's signatures; `size` is that of this node's log.
+    /// Handles a peer's signatures. `log_size` is the size of this node's ledger.
     pub(crate) fn on_signatures(
         &mut self,
         from: NodeId,
@@ -297,7 +297,7 @@ impl Sealing {
             return;
         }
         let Some(record) = self.voter(signed.size, from).cloned() else {
-            // One of two is behind by a change of the voters; who votes sends it again.
+            // One of the two nodes has yet to apply a membership change. A voter will resend.
             return;
         };
         if let Err(reason) = self.verify(&record, &signed) {
@@ -317,7 +317,8 @@ impl Sealing {
         self.publish(size, outbox);
     }
 
-    /// Takes verified signatures of a size that the log has.
+    /// Records verified signatures for a local seal, as evidence if the roots differ. Stops the
+    /// node if a quorum has signed another root.
     fn compare(&mut self, from: NodeId, signed: SignedCheckpoint, outbox: &mut Outbox) {
         let seal = self
             .seals
@@ -386,8 +387,8 @@ impl Sealing {
         outbox.push(Output::Publish { size, note });
     }
 
-    /// A node that does not vote publishes no smaller checkpoint than before either: what it
-    /// publishes is durable first, as a signed head is. Whether it may.
+    /// Persists the head that a non-voter is about to publish, so that its checkpoints never shrink
+    /// either. Returns `false` if the stored head is larger.
     fn vouch(&mut self, size: u64, outbox: &mut Outbox) -> bool {
         let head = SignedHead {
             size,
@@ -406,8 +407,8 @@ impl Sealing {
         true
     }
 
-    /// Tells of each other root that was signed for a size, with all signatures known so far.
-    /// Before anybody has signed this node's own root, there is nothing that could contradict.
+    /// Emits evidence for each conflicting root at `size`, with all known signatures. There is no
+    /// evidence until some node has also signed the local root.
     fn tell_evidence(&self, size: u64, outbox: &mut Outbox) {
         let all = (size, NodeId(0))..=(size, NodeId(u64::MAX));
         let mut others: Map<Hash, Map<NodeId, SignedCheckpoint>> = Map::new();
@@ -465,7 +466,7 @@ impl Sealing {
         note
     }
 
-    /// The record of a node that votes at a size, where that is known; else if it votes now.
+    /// A voter's record at the seal of `size`, or among the current voters if that seal is unknown.
     fn voter(&self, size: u64, node: NodeId) -> Option<&NodeRecord> {
         let seal = self.seals.get(&size);
         let voters = seal.map_or(&self.voters, |seal| &seal.voters);
@@ -520,8 +521,8 @@ impl Sealing {
             .map(|(size, _)| *size)
     }
 
-    /// Sends the own signatures of a size to all peers, or only to those that have not answered
-    /// with theirs; whoever has not is asked for them.
+    /// Sends this node's signatures to all peers. With `only_missing`, sends them only to peers
+    /// whose signatures are missing, and requests those.
     fn send_to_peers(&self, size: u64, only_missing: bool, outbox: &mut Outbox) {
         let seal = &self.seals[&size];
         let own = seal.signatures[&self.node];

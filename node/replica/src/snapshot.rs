@@ -1,7 +1,7 @@
-//! A snapshot: everything before an entry, so that the entries up to it can go.
+//! Snapshots, which capture the state at a Raft entry so that the log can be compacted.
 //!
-//! It is this node's own. A peer that is behind gets leaves and computes; only what
-//! a node has computed itself ever becomes its state.
+//! Snapshots are never sent to peers. A lagging peer fetches leaves and replays them, so every node
+//! computes its own state.
 
 use crate::position::{EntryId, SignedHead};
 use wattle_formats::hash::Hash;
@@ -41,13 +41,13 @@ impl Eq for Frozen {}
 /// A snapshot, as it is written and read back.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Snapshot {
-    /// What it stands for.
+    /// The snapshot's metadata.
     pub head: SnapshotHead,
     /// The ledger, by [`wattle_state::ledger::Ledger::snapshot`].
     pub ledger: Vec<u8>,
 }
 
-/// What a snapshot stands for.
+/// A snapshot's metadata.
 #[derive(Debug, Clone, PartialEq, Eq, bincode::Encode, bincode::Decode)]
 pub struct SnapshotHead {
     /// The last entry that is applied in it. The term is that entry's and no later one.

@@ -23,8 +23,8 @@ pub(crate) struct Beginning {
     /// The last entry that is applied in it.
     pub(crate) applied: u64,
     pub(crate) roster: Roster,
-    /// The stored entries do not reach the snapshot: the node ended between the two writes with
-    /// which it caught up.
+    /// The stored log lacks the snapshot's entry: the node stopped during catch-up, after writing
+    /// the snapshot but before resetting the log.
     is_restarted: bool,
 }
 
@@ -63,14 +63,14 @@ impl Beginning {
             durable.start = entry;
             durable.entries.clear();
         }
-        // A snapshot is of committed entries, and the commit index waits for the next write.
+        // A snapshot covers only committed entries, but the stored commit index may lag.
         durable.hard_state.commit = durable.hard_state.commit.max(entry.index);
         check_hard_state(durable)?;
         Ok(beginning)
     }
 
-    /// Tells the node what follows from it: the first leaf or the seals that are signed, and what
-    /// the store has to forget.
+    /// Emits the genesis leaf or restores the snapshot's seals, and resets the stored log if
+    /// needed.
     pub(crate) fn tell(
         &self,
         genesis: &Genesis,
@@ -160,7 +160,7 @@ fn term_of(durable: &Durable, index: u64) -> Option<u64> {
     }
 }
 
-/// Takes over what clients were promised.
+/// Restores pending events and their receipts.
 pub(crate) fn pending(node: NodeId, durable: &Durable) -> Result<Pending, StartError> {
     let mut pending = Pending::default();
     for stored in &durable.pending {

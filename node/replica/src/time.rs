@@ -354,7 +354,7 @@ impl Replica {
         2 * voters > self.consensus.roster().voters.len()
     }
 
-    /// For how long a running park would already have had another batch.
+    /// How long the next scheduled batch is overdue.
     fn overdue_ms(&self, now: Timestamp) -> u64 {
         let clock = self.ledger.state().clock();
         let due = clock

@@ -27,7 +27,7 @@ pub(crate) struct Window {
     offer: Option<Offer>,
 }
 
-/// What a follower is offered whose next entry is gone: the log after an applied entry.
+/// The ledger head at an applied entry, offered to followers that need compacted entries.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Offer {
     pub(crate) entry: EntryId,
@@ -80,7 +80,7 @@ impl Window {
         }
     }
 
-    /// Lets entries up to an applied one go; its term stays known.
+    /// Discards entries through the applied entry `index`, retaining its term.
     pub(crate) fn compact(&mut self, index: u64) {
         while self.start.index < index {
             let entry = self.entries.pop_front();
@@ -93,29 +93,25 @@ impl Window {
         }
     }
 
-    /// Forgets all entries: the log goes on after one that a snapshot stands for.
+    /// Discards all entries and continues after `start`, which a snapshot covers.
     pub(crate) fn restart(&mut self, start: EntryId) {
         self.start = start;
         self.entries.clear();
         self.bytes = 0;
     }
 
-    /// Who takes part from now on.
     pub(crate) fn set_roster(&mut self, roster: Roster) {
         self.roster = roster;
     }
 
-    /// Who takes part.
     pub(crate) fn roster(&self) -> &Roster {
         &self.roster
     }
 
-    /// What followers are offered from now on.
     pub(crate) fn set_offer(&mut self, offer: Offer) {
         self.offer = Some(offer);
     }
 
-    /// What followers are offered.
     pub(crate) fn offer(&self) -> Option<&Offer> {
         self.offer.as_ref()
     }
@@ -148,7 +144,7 @@ fn conf_state(roster: &Roster) -> ConfState {
     ConfState::from((ids(&roster.voters), ids(&roster.learners)))
 }
 
-/// Raft's form of what is offered, or of what a follower has computed.
+/// A Raft snapshot that contains only metadata.
 pub(crate) fn raft_snapshot(entry: EntryId, roster: &Roster) -> Snapshot {
     let mut snapshot = Snapshot::default();
     let metadata = snapshot.mut_metadata();
@@ -221,8 +217,8 @@ impl Storage for Window {
         Ok(self.last())
     }
 
-    /// The log as it stands, by who takes part now: one that is older might not list the follower,
-    /// who would then throw it away (and did, in trials of the raft package).
+    /// Returns the current offer with the current membership. An older membership might not list
+    /// the follower, whose Raft would then discard the snapshot.
     fn snapshot(&self, request_index: u64, to: u64) -> raft::Result<Snapshot> {
         let offer = self
             .offer

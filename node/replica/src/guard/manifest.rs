@@ -1,4 +1,4 @@
-//! A leader's offer of a log, before anybody acts on it.
+//! Validates a leader's catch-up manifest.
 
 use super::{GuardError, View};
 use crate::limits::{LEARNERS_MAX, NUMBER_MAX};
@@ -8,7 +8,6 @@ use wattle_formats::log::MAX_SIZE;
 use wattle_formats::registration::NodeId;
 
 impl View<'_> {
-    /// Whether a manifest may be looked at.
     pub(crate) fn check_manifest(
         &self,
         from: NodeId,

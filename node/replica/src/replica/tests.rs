@@ -324,7 +324,7 @@ fn of_two_promised_events_with_one_sequence_both_clients_hear() {
         node.answer(2),
         Some(&Response::Refused(Rejection::SequenceUsed))
     );
-    // Who promised both, and the leader, hold a proof against the key; a forged event is none.
+    // The node that accepted both events has evidence of double-signing. A forgery is no evidence.
     let leaf = committed(node.answer(1)).0;
     let event = Box::new(b.clone());
     let finding = Finding::SequenceUsed { leaf, event };

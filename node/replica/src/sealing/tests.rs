@@ -28,7 +28,7 @@ fn head(size: u64, root: u8) -> SignedHead {
     }
 }
 
-/// What a peer with `keys_of`'s keys says.
+/// A checkpoint signed with the keys of node `keys_of`.
 fn signed_by(nodes: u64, keys_of: u64, size: u64, root: u8) -> SignedCheckpoint {
     let text = checkpoint(nodes, size, root).text();
     let keys = node_keys(keys_of);
@@ -299,7 +299,7 @@ fn another_root_is_evidence_and_a_quorum_of_it_stops_the_node() {
     );
 }
 
-/// The nodes that the evidence in these outputs convicts, and the lines under its heads.
+/// For each piece of evidence in the outputs, the convicted nodes and the number of signatures.
 fn found(outbox: &mut Outbox) -> Vec<(Vec<u64>, usize)> {
     let found = drained(outbox)
         .into_iter()

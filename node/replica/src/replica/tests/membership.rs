@@ -202,7 +202,7 @@ fn voter_is_not_removed_while_too_few_of_the_others_are_heard() {
     tick_but(&mut park, dead, 60);
     let (_, outcome) = committed(park.nodes[leader as usize - 1].answer(1));
     assert_eq!(outcome, [0]);
-    // Removed, only the dead one would be left beside the leader, and nothing would be committed.
+    // The removal would leave only the leader and the dead node, which could commit nothing.
     assert_eq!(park.voters(leader), [1, 2, 3]);
     park.tick(40);
     assert!(!park.voters(leader).contains(&alive));
@@ -243,8 +243,8 @@ fn record_but(park: &mut Park, dead: u64, (client, event): (u64, &SignedEvent), 
     assert_eq!(outcome, [0]);
 }
 
-/// Node 4 was registered by `registration`, promoted, and another node demoted, while that one
-/// heard nothing and until the others had no entries of it any more; the demoted one.
+/// Registers and promotes node 4 and demotes an offline node, then runs until the leader has
+/// compacted past that node's log. Returns the park and the demoted node.
 fn park_that_changed_without_one(registration: &SignedEvent) -> (Park, u64) {
     let mut park = snapshots::park(3);
     let away = park.leader() % 3 + 1;
@@ -288,7 +288,7 @@ fn node_that_catches_up_across_changes_of_the_voters_has_the_present_ones() {
     park.tick(70);
     snapshots::assert_agree(&mut park);
 
-    // It votes again, by a snapshot and entries that both know it.
+    // Promote the node again.
     park.record(50, &set(21, away, NodeStanding::Voter));
     park.tick(70);
     for node in &park.nodes {
@@ -297,8 +297,8 @@ fn node_that_catches_up_across_changes_of_the_voters_has_the_present_ones() {
     snapshots::assert_agree(&mut park);
 }
 
-/// What the newcomer computes names the only voter as registered for a while, and not yet as a
-/// member: the leaves that say so are still to come, from that voter.
+/// Partway through catch-up, the new node's ledger lists the only voter as registered but not yet a
+/// member. The remaining leaves must come from that voter.
 #[test]
 fn newcomer_catches_up_from_a_voter_who_came_after_the_founding() {
     let mut park = snapshots::park(3);
@@ -430,7 +430,7 @@ fn stranger_is_heard_once_the_registrar_vouches_for_him() {
     assert_eq!(node.peers, [NodeId(2), NodeId(3), NodeId(4)]);
     assert!(!hear(&mut node).is_empty());
     assert_eq!(node.replica.leader(), Some(NodeId(4)));
-    // Who is known needs no introduction, and only so many strangers are let in.
+    // Introductions of known nodes are ignored, and the number of unknown peers is limited.
     for other in 2..30 {
         introduce(&mut node, &registration(1, other));
     }

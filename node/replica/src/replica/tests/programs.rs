@@ -1,4 +1,4 @@
-//! Parks in which not every node runs the same program. Some rule sets of today stand for new ones.
+//! Parks with mixed node versions. Existing rule sets stand in for future ones.
 
 use super::membership::of_registrar;
 use super::*;
@@ -21,7 +21,7 @@ const NEWER: Editions = Editions(&[
     },
 ]);
 
-/// The first release, which says nothing.
+/// The first release, which announces no edition.
 const FIRST: Editions = Editions(&[Edition {
     actions: 55,
     rules: 5,

@@ -86,7 +86,7 @@ fn a_receipt_in_another_nodes_name_is_refused() {
         &event,
         (park.now, park.now),
     );
-    // Neither the leader nor the third node itself brings a receipt that the third did not sign.
+    // A receipt with a forged signature is rejected, whichever node sends it.
     for from in [leader, third] {
         let receipts = vec![forged.bytes().to_vec()];
         let bytes = PeerMessage::Receipts { receipts }.encode();

@@ -1,4 +1,4 @@
-//! Snapshots, what goes after them, and who catches up.
+//! Snapshots, log compaction and catch-up.
 
 use super::*;
 use crate::config::SnapshotRule;
@@ -10,9 +10,9 @@ use wattle_formats::hash::Hash;
 use wattle_formats::log::proof::{LeafHashes, prove_consistency};
 use wattle_formats::log::tree::leaf_hash;
 
-/// What a node answers who has these leaves.
+/// The response to a request for leaves, from a node whose history is `leaves`.
 pub(super) fn history_piece(leaves: &[Vec<u8>], first: u64, size: u64) -> Piece {
-    // Few at a time, so that batches are cut.
+    // Use small pieces, so that batches span several.
     let end = size.min(first + 3).min(first + PIECE_LEAVES_MAX as u64);
     let hashes: Vec<Hash> = leaves.iter().map(|leaf| leaf_hash(leaf)).collect();
     Piece {
@@ -47,7 +47,7 @@ pub(super) fn park(nodes: u64) -> Park {
     park
 }
 
-/// A park in which one follower has heard nothing of `events` events, its own place and the park.
+/// Returns a park in which one follower has missed `events` events, and that follower's index.
 fn park_with_one_behind(events: u64) -> (Park, usize) {
     let mut park = park(3);
     let away = (park.leader() % 3) as usize;
@@ -252,7 +252,7 @@ fn a_piece_that_is_not_of_the_log_is_refused_and_another_peer_asked() {
     };
     assert!(node.alarms.last().is_some_and(refused));
     assert_eq!(node.leaves.len() as u64, first);
-    // An answer of one that is not asked any more, or to another question, is passed over.
+    // A response from any peer but the one being asked is ignored.
     assert!(tell(node, leader, PeerMessage::Leaves(good.clone())).is_empty());
     let sent = tell(node, other, PeerMessage::Leaves(good));
     assert_eq!(wants(&sent), [(other, first + 3)]);
