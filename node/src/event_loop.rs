@@ -240,7 +240,7 @@ impl EventLoop {
                 safeguards.store(&self.replica, !round.stop)?;
             }
             self.perform(std::mem::take(&mut round.outputs))?;
-            self.keep_gifts(&mut round)?;
+            self.store_submitted_evidence(&mut round)?;
             let log_time = self.replica.ledger().state().clock().time;
             receiver.set_stale_since((!self.replica.is_current()).then_some(log_time));
             self.answer(&mut round);
@@ -434,7 +434,7 @@ impl EventLoop {
 
     /// Stores evidence submitted by clients only if the ledger would accept it, so that invalid
     /// evidence cannot fill the folder. Evidence already in the ledger is reported as known.
-    fn keep_gifts(&mut self, round: &mut Round) -> Result<(), LoopError> {
+    fn store_submitted_evidence(&mut self, round: &mut Round) -> Result<(), LoopError> {
         for Gift { evidence, reply } in std::mem::take(&mut round.gifts) {
             let ledger = self.replica.ledger();
             let judged = ledger

@@ -25,7 +25,7 @@ use wattle_formats::registration::NodeId;
 use wattle_replica::output::{Durable, WriteBatch};
 
 /// During migration, a record is synced once this many bytes are buffered.
-const MOVED_TOGETHER: usize = 1024 * 1024;
+const MIGRATION_RECORD_BYTES: usize = 1024 * 1024;
 
 /// The open log of one node.
 #[derive(Debug)]
@@ -168,7 +168,7 @@ impl Storage {
                 entries: vec![entry.clone()],
                 ..WriteBatch::default()
             });
-            if self.waiting.len() >= MOVED_TOGETHER {
+            if self.waiting.len() >= MIGRATION_RECORD_BYTES {
                 self.sync()?;
             }
         }
