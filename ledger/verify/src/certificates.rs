@@ -9,7 +9,7 @@ mod continued;
 
 use crate::claim::{Claim, Findings};
 use crate::replay::Leaf;
-use wattle_formats::certificate::{CancelPurpose, CertificateFact as What, CertificateId, RollUp};
+use wattle_formats::certificate::{CancelPurpose, CertificateFact, CertificateId, RollUp};
 use wattle_formats::derived::Fact;
 use wattle_formats::entry::Entry;
 use wattle_formats::event::{Action, SignedEvent};
@@ -38,18 +38,18 @@ struct Uses {
     taken: i128,
 }
 
-type Place = (DeliveryInterval, PointId);
+type IntervalPoint = (DeliveryInterval, PointId);
 
 /// Running certificate balances.
 #[derive(Debug, Default)]
 pub(crate) struct Books {
     is_open: bool,
     /// Held and stored, as issued or last adjusted.
-    bundles: Map<Place, (i128, i128)>,
-    uses: Map<Place, Uses>,
+    bundles: Map<IntervalPoint, (i128, i128)>,
+    uses: Map<IntervalPoint, Uses>,
     shares: Map<CertificateId, Shares>,
     /// Green energy remaining in batteries, by charging interval and point.
-    lots: Map<Place, i128>,
+    lots: Map<IntervalPoint, i128>,
     /// The quantity released since each point's last roll-up, and the remainder carried forward.
     months: Map<PointId, (i128, i128)>,
     /// Certificates that this batch touched.
@@ -156,7 +156,7 @@ impl Books {
         Ok(())
     }
 
-    fn line(&mut self, place: Place, line: &PointSettlement) {
+    fn line(&mut self, place: IntervalPoint, line: &PointSettlement) {
         let uses = Uses {
             own: i128::from(line.load.0) - i128::from(line.green.self_used.0),
             taken: i128::from(line.need.0) - i128::from(line.cancelled.0),
@@ -165,18 +165,18 @@ impl Books {
         self.uses.insert(place, uses);
     }
 
-    fn bundle(&mut self, place: Place, held: WattHours, stored: WattHours) {
+    fn bundle(&mut self, place: IntervalPoint, held: WattHours, stored: WattHours) {
         let bundle = (i128::from(held.0), i128::from(stored.0));
         self.bundles.insert(place, bundle);
     }
 
-    fn what(&mut self, whom: ParticipantId, what: &What) -> Result<(), String> {
+    fn what(&mut self, whom: ParticipantId, what: &CertificateFact) -> Result<(), String> {
         match what {
-            What::Released {
+            CertificateFact::Released {
                 certificate,
                 quantity,
             } => self.released(*certificate, whom, quantity.0.into()),
-            What::Transferred {
+            CertificateFact::Transferred {
                 certificate,
                 from,
                 to,
@@ -193,7 +193,7 @@ impl Books {
                 }
                 self.hold(*certificate, whom, gained)
             }
-            What::Cancelled {
+            CertificateFact::Cancelled {
                 certificate,
                 quantity,
                 purpose,
@@ -204,21 +204,21 @@ impl Books {
                 }
                 self.end(*certificate, whom, quantity.0.into())
             }
-            What::Withdrawn {
+            CertificateFact::Withdrawn {
                 certificate,
                 quantity,
             }
-            | What::Expired {
+            | CertificateFact::Expired {
                 certificate,
                 quantity,
             } => self.end(*certificate, whom, quantity.0.into()),
-            What::StorageCharged {
+            CertificateFact::StorageCharged {
                 interval,
                 point,
                 green,
                 ..
             } => self.charged((*interval, *point), green.0.into()),
-            What::StorageDischarged {
+            CertificateFact::StorageDischarged {
                 certificate,
                 taken,
                 lost,
@@ -241,24 +241,24 @@ impl Books {
                 }
                 Ok(())
             }
-            What::StorageLost {
+            CertificateFact::StorageLost {
                 origin,
                 point,
                 quantity,
             } => self.draw((*origin, *point), quantity.0.into()),
-            What::RolledUp {
+            CertificateFact::RolledUp {
                 point,
                 tradable,
                 self_use,
                 ..
             } => self.rolled_up(*point, tradable, self_use),
-            What::Linked {
+            CertificateFact::Linked {
                 point,
                 units,
                 tradable: true,
                 ..
             } => self.linked(*point, whom, i128::from(*units) * UNIT),
-            What::Linked { .. } => Ok(()),
+            CertificateFact::Linked { .. } => Ok(()),
         }
     }
 
@@ -325,7 +325,7 @@ impl Books {
         Ok(())
     }
 
-    fn cover(&mut self, place: Place, own: i128, taken: i128) -> Result<(), String> {
+    fn cover(&mut self, place: IntervalPoint, own: i128, taken: i128) -> Result<(), String> {
         let uses = self.uses.entry(place).or_default();
         uses.own -= own;
         uses.taken -= taken;
@@ -338,7 +338,7 @@ impl Books {
         Ok(())
     }
 
-    fn charged(&mut self, place: Place, green: i128) -> Result<(), String> {
+    fn charged(&mut self, place: IntervalPoint, green: i128) -> Result<(), String> {
         let stored = self.bundles.get(&place).map(|bundle| bundle.1);
         if stored != Some(green) || self.lots.insert(place, green).is_some() {
             return Err(format!(
@@ -348,7 +348,7 @@ impl Books {
         Ok(())
     }
 
-    fn draw(&mut self, place: Place, quantity: i128) -> Result<(), String> {
+    fn draw(&mut self, place: IntervalPoint, quantity: i128) -> Result<(), String> {
         let lot = self.lots.entry(place).or_default();
         *lot -= quantity;
         match *lot {
@@ -456,8 +456,8 @@ mod tests {
         books
     }
 
-    fn transferred(quantity: i64) -> What {
-        What::Transferred {
+    fn transferred(quantity: i64) -> CertificateFact {
+        CertificateFact::Transferred {
             certificate: noon(),
             from: ALICE,
             to: BOB,
@@ -465,8 +465,8 @@ mod tests {
         }
     }
 
-    fn used(quantity: i64) -> What {
-        What::Cancelled {
+    fn used(quantity: i64) -> CertificateFact {
+        CertificateFact::Cancelled {
             certificate: noon(),
             quantity: WattHours(quantity),
             purpose: CancelPurpose::Use(ROOF),
@@ -561,7 +561,7 @@ mod tests {
         fails(books.charged((NOON, ROOF), 4_001), "were stored");
         books.charged((NOON, ROOF), 4_000).unwrap();
         fails(books.charged((NOON, ROOF), 4_000), "were stored");
-        let discharged = |taken: i64, lost: i64, held: i64| What::StorageDischarged {
+        let discharged = |taken: i64, lost: i64, held: i64| CertificateFact::StorageDischarged {
             certificate: CertificateId {
                 interval: NOON.next(),
                 ..noon()
