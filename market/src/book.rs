@@ -254,7 +254,7 @@ impl Book {
         let reaches = self.ladders[ladder_of(!taker.rank)].may_reach(!taker.rank);
         let matters = minimum > 0 || reaches && self.self_trade == SelfTrade::Refused;
         if matters {
-            self.foresee(taker, minimum)
+            self.scan_matches(taker, minimum)
         } else {
             Ok(())
         }
@@ -262,7 +262,7 @@ impl Book {
 
     /// Scans the resting orders that `taker` would match, without trading.
     #[inline(never)]
-    fn foresee(&self, taker: Taker, minimum: u32) -> Result<(), Refusal> {
+    fn scan_matches(&self, taker: Taker, minimum: u32) -> Result<(), Refusal> {
         let reach = !taker.rank;
         let mut left = taker.quantity;
         let levels = self.ladders[ladder_of(reach)].levels();

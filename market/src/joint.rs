@@ -23,7 +23,7 @@ use crate::interval::DeliveryInterval;
 use crate::limits::{BUNDLE_ENERGY_MAX_WH, BUNDLE_LEGS_MAX, BUNDLES_MAX};
 use crate::order::Side;
 use crate::units::{Money, Price, WattHours};
-use quarter::{Found, Quarter};
+use quarter::{Quarter, RoundResult};
 
 /// The simple orders of one interval.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -174,7 +174,7 @@ fn clear_day<K: Ord + Clone, B: Ord + Clone>(
     for leg in by_id.iter().flat_map(|bundle| &bundle.legs) {
         count(&mut quarters, leg, 1);
     }
-    let mut found: Map<DeliveryInterval, Found> = quarters
+    let mut found: Map<DeliveryInterval, RoundResult> = quarters
         .iter()
         .map(|(interval, quarter)| (*interval, quarter.clear()))
         .collect();
@@ -273,7 +273,7 @@ fn money(amount: i128) -> Money {
 }
 
 /// The index of the next bundle to remove, if any.
-fn worst<B: Ord>(left: &[&Bundle<B>], found: &Map<DeliveryInterval, Found>) -> Option<usize> {
+fn worst<B: Ord>(left: &[&Bundle<B>], found: &Map<DeliveryInterval, RoundResult>) -> Option<usize> {
     let ranked = left.iter().enumerate().map(|(place, bundle)| {
         let legs = &mut bundle.legs.iter();
         let stuck = legs.any(|leg| found[&leg.interval].stuck == Some(leg.side));

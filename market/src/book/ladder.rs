@@ -9,7 +9,7 @@ use super::orders::{NONE, Orders};
 /// Levels in a block, one for each bit of its `occupied`.
 const BLOCK: usize = 64;
 /// The minimum size of the level cache.
-const MEMORY_MIN: usize = 64;
+const CACHE_MIN: usize = 64;
 /// How far the level count may exceed the peak number of resting orders. At least this many levels
 /// are therefore inserted between two sweeps of the empty ones.
 const VACANT_MAX: usize = 256;
@@ -47,11 +47,11 @@ struct Entry {
 
 /// A level's block, with its offset in the low bits. Valid until a level is added.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Place(u32);
+pub(super) struct LevelPosition(u32);
 
-impl Place {
-    fn new(block: u32, at: usize) -> Place {
-        Place(block * BLOCK as u32 + at as u32)
+impl LevelPosition {
+    fn new(block: u32, at: usize) -> LevelPosition {
+        LevelPosition(block * BLOCK as u32 + at as u32)
     }
 
     #[inline]
@@ -78,7 +78,7 @@ pub(super) struct Ladder {
     blocks: Vec<Block>,
     /// A direct-mapped cache of level positions, indexed by a hash of the rank. Its length is zero
     /// or a power of two. Entries may be stale, so lookups check the level's rank.
-    memory: Vec<Place>,
+    level_cache: Vec<LevelPosition>,
     /// 32 less the binary logarithm of its length.
     shift: u32,
 }
@@ -91,7 +91,7 @@ impl Ladder {
             count: 0,
             entries: Vec::new(),
             blocks: Vec::new(),
-            memory: Vec::new(),
+            level_cache: Vec::new(),
             shift: 32,
         }
     }
@@ -100,7 +100,7 @@ impl Ladder {
     pub(super) fn bytes(&self) -> usize {
         self.entries.capacity() * size_of::<Entry>()
             + self.blocks.capacity() * size_of::<Block>()
-            + self.memory.capacity() * size_of::<Place>()
+            + self.level_cache.capacity() * size_of::<LevelPosition>()
     }
 
     /// Whether an order might rest at `rank` or above. There are no false negatives.
@@ -111,14 +111,14 @@ impl Ladder {
 
     /// The best level with orders. Marks the empty levels it passes, so that later calls skip them.
     #[inline]
-    pub(super) fn best(&mut self) -> Option<Place> {
+    pub(super) fn best(&mut self) -> Option<LevelPosition> {
         while let Some(entry) = self.entries.get(self.top) {
             let block = &mut self.blocks[entry.block as usize];
             while block.occupied != 0 {
                 let at = 63 - block.occupied.leading_zeros() as usize;
                 if block.queues[at].head != NONE {
                     self.best = block.ranks[at];
-                    return Some(Place::new(entry.block, at));
+                    return Some(LevelPosition::new(entry.block, at));
                 }
                 block.occupied &= !(1 << at);
             }
@@ -149,14 +149,14 @@ impl Ladder {
 
     /// Rank and oldest order of a level.
     #[inline]
-    pub(super) fn level(&self, place: Place) -> (u32, u32) {
+    pub(super) fn level(&self, place: LevelPosition) -> (u32, u32) {
         let block = &self.blocks[place.block()];
         (block.ranks[place.at()], block.queues[place.at()].head)
     }
 
     /// Makes `slot` the oldest order of a level whose older ones were filled.
     #[inline]
-    pub(super) fn set_head(&mut self, place: Place, slot: u32, orders: &mut Orders) {
+    pub(super) fn set_head(&mut self, place: LevelPosition, slot: u32, orders: &mut Orders) {
         self.blocks[place.block()].queues[place.at()].head = slot;
         if slot != NONE {
             orders.get_mut(slot).previous = NONE;
@@ -167,7 +167,7 @@ impl Ladder {
     #[inline]
     pub(super) fn push(&mut self, slot: u32, orders: &mut Orders) {
         let rank = orders.get(slot).rank;
-        let place = match self.recall(rank) {
+        let place = match self.cached_level(rank) {
             Some(place) => place,
             None => self.find_or_insert(rank, orders),
         };
@@ -202,7 +202,9 @@ impl Ladder {
         if order.previous != NONE && order.next != NONE {
             return;
         }
-        let place = self.recall(order.rank).or_else(|| self.find(order.rank));
+        let place = self
+            .cached_level(order.rank)
+            .or_else(|| self.find(order.rank));
         let place = place.expect("the level of a resting order is there");
         let queue = &mut self.blocks[place.block()].queues[place.at()];
         if order.previous == NONE {
@@ -215,15 +217,15 @@ impl Ladder {
 
     /// Looks up a rank's level in the cache.
     #[inline]
-    fn recall(&self, rank: u32) -> Option<Place> {
-        let place = *self.memory.get(self.memory_at(rank))?;
+    fn cached_level(&self, rank: u32) -> Option<LevelPosition> {
+        let place = *self.level_cache.get(self.cache_index(rank))?;
         let block = &self.blocks[place.block()];
         (block.ranks[place.at()] == rank).then_some(place)
     }
 
     /// Fibonacci hashing, as for ids.
     #[inline]
-    fn memory_at(&self, rank: u32) -> usize {
+    fn cache_index(&self, rank: u32) -> usize {
         (u64::from(rank.wrapping_mul(0x9e37_79b9)) >> self.shift) as usize
     }
 
@@ -237,32 +239,32 @@ impl Ladder {
         after.saturating_sub(1)
     }
 
-    fn find(&self, rank: u32) -> Option<Place> {
+    fn find(&self, rank: u32) -> Option<LevelPosition> {
         let entry = self.entries.get(self.entry_of(rank))?;
         let block = &self.blocks[entry.block as usize];
         let at = block.position(rank);
-        (at < block.count && block.ranks[at] == rank).then(|| Place::new(entry.block, at))
+        (at < block.count && block.ranks[at] == rank).then(|| LevelPosition::new(entry.block, at))
     }
 
     #[inline(never)]
-    fn find_or_insert(&mut self, rank: u32, orders: &Orders) -> Place {
+    fn find_or_insert(&mut self, rank: u32, orders: &Orders) -> LevelPosition {
         let place = match self.find(rank) {
             Some(place) => place,
             None => self.insert(rank, orders),
         };
-        if self.count > self.memory.len() {
-            let length = self.count.next_power_of_two().max(MEMORY_MIN);
+        if self.count > self.level_cache.len() {
+            let length = self.count.next_power_of_two().max(CACHE_MIN);
             // Position 0 is a safe filler: it exists, and lookups check the rank.
-            self.memory = vec![Place(0); length];
+            self.level_cache = vec![LevelPosition(0); length];
             self.shift = 32 - length.trailing_zeros();
         }
-        let at = self.memory_at(rank);
-        self.memory[at] = place;
+        let at = self.cache_index(rank);
+        self.level_cache[at] = place;
         place
     }
 
     /// Adds a level that is not there.
-    fn insert(&mut self, rank: u32, orders: &Orders) -> Place {
+    fn insert(&mut self, rank: u32, orders: &Orders) -> LevelPosition {
         if self.count > orders.count_max() + VACANT_MAX {
             self.sweep();
         }
@@ -281,7 +283,7 @@ impl Ladder {
         block.insert(at, rank, VACANT);
         entry.first = block.ranks[0];
         self.count += 1;
-        Place::new(entry.block, at)
+        LevelPosition::new(entry.block, at)
     }
 
     /// Moves the better half of a full block into a block of its own.
@@ -310,7 +312,7 @@ impl Ladder {
         let old = std::mem::take(&mut self.blocks);
         let entries = std::mem::take(&mut self.entries);
         // Rebuilding the blocks invalidates the cached positions.
-        self.memory.clear();
+        self.level_cache.clear();
         (self.count, self.top) = (0, 0);
         for entry in entries {
             let block = &old[entry.block as usize];

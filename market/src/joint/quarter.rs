@@ -20,7 +20,7 @@ pub(super) struct Quarter<'a, K> {
 
 /// An interval's result in one clearing round.
 #[derive(Clone, Copy)]
-pub(super) struct Found {
+pub(super) struct RoundResult {
     /// The price; none where nothing trades.
     price: Option<Price>,
     /// `price`, or the neutral price if there is none.
@@ -104,7 +104,7 @@ impl<'a, K: Ord + Clone> Quarter<'a, K> {
 
     /// Nets the legs against each other, matches the remainder against opposite orders at any
     /// price, then matches simple orders as in the call auction.
-    pub(super) fn clear(&self) -> Found {
+    pub(super) fn clear(&self) -> RoundResult {
         let (mut asks, mut bids) = (Queue::new(&self.asks), Queue::new(&self.bids));
         let excess = self.selling - self.buying;
         let unsold = bids.take_at_any_limit(excess.max(0));
@@ -127,7 +127,12 @@ impl<'a, K: Ord + Clone> Quarter<'a, K> {
         self.found((&asks, &bids), volume, stuck)
     }
 
-    fn found(&self, (asks, bids): (&Queue, &Queue), volume: i128, stuck: Option<Side>) -> Found {
+    fn found(
+        &self,
+        (asks, bids): (&Queue, &Queue),
+        volume: i128,
+        stuck: Option<Side>,
+    ) -> RoundResult {
         let neutral = self.orders.neutral;
         let has_legs = self.selling + self.buying > 0;
         let limits = match (asks.last, bids.last) {
@@ -142,7 +147,7 @@ impl<'a, K: Ord + Clone> Quarter<'a, K> {
             *price = bids.best_left().map_or(*price, |left| left.max(*price));
         }
         let reckoned = price.unwrap_or(neutral);
-        Found {
+        RoundResult {
             price,
             reckoned,
             sale: asks.best_left().map_or(reckoned, |left| left.min(reckoned)),
@@ -155,7 +160,7 @@ impl<'a, K: Ord + Clone> Quarter<'a, K> {
     }
 
     /// Computes the fills of the final round, in which all remaining legs must be fillable.
-    pub(super) fn settle(&self, found: &Found) -> IntervalClearing<K> {
+    pub(super) fn settle(&self, found: &RoundResult) -> IntervalClearing<K> {
         assert!(found.stuck.is_none(), "no bundle that is left is stuck");
         let energy = |value: i128| {
             WattHours(i64::try_from(value).expect("limits bound the energy of all orders"))

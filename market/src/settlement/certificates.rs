@@ -63,7 +63,7 @@ fn sum(quantities: &[(usize, WattHours)]) -> i64 {
 }
 
 /// A sender or receiver, with its unpaired quantity of certificates.
-struct End {
+struct Party {
     building: BuildingId,
     point: PointId,
     left: i64,
@@ -74,27 +74,27 @@ fn ends(
     points: &Points<PointInput>,
     lines: &Points<PointSettlement>,
     quantity: impl Fn(&PointSettlement) -> WattHours,
-) -> Vec<End> {
+) -> Vec<Party> {
     let lines = points.iter().zip(lines.values());
-    let end = |((point, input), line): ((&PointId, &PointInput), &PointSettlement)| End {
+    let end = |((point, input), line): ((&PointId, &PointInput), &PointSettlement)| Party {
         building: input.terms.building,
         point: *point,
         left: quantity(line).0,
     };
-    let mut ends: Vec<End> = lines.map(end).filter(|end| end.left > 0).collect();
+    let mut ends: Vec<Party> = lines.map(end).filter(|end| end.left > 0).collect();
     ends.sort_unstable_by_key(|end| (end.building, end.point));
     ends
 }
 
 /// The parties that still have an unpaired quantity, sorted by point.
-fn rest(mut ends: Vec<End>) -> Vec<End> {
+fn rest(mut ends: Vec<Party>) -> Vec<Party> {
     ends.retain(|end| end.left > 0);
     ends.sort_unstable_by_key(|end| end.point);
     ends
 }
 
 /// Transfers the smaller of the two remaining quantities.
-fn meet(from: &mut End, to: &mut End) -> CertificateTransfer {
+fn meet(from: &mut Party, to: &mut Party) -> CertificateTransfer {
     let quantity = from.left.min(to.left);
     from.left -= quantity;
     to.left -= quantity;
@@ -106,9 +106,9 @@ fn meet(from: &mut End, to: &mut End) -> CertificateTransfer {
 }
 
 /// Greedily pairs senders with receivers in list order, optionally only within each building.
-fn lay(
-    senders: &mut [End],
-    receivers: &mut [End],
+fn pair_in_order(
+    senders: &mut [Party],
+    receivers: &mut [Party],
     within_buildings: bool,
     transfers: &mut Vec<CertificateTransfer>,
 ) {
@@ -141,9 +141,9 @@ fn pair(points: &Points<PointInput>, lines: &Points<PointSettlement>) -> Vec<Cer
     let mut senders = ends(points, lines, |line| line.sent);
     let mut receivers = ends(points, lines, |line| line.cancelled);
     let mut transfers = Vec::with_capacity(senders.len() + receivers.len());
-    lay(&mut senders, &mut receivers, true, &mut transfers);
+    pair_in_order(&mut senders, &mut receivers, true, &mut transfers);
     let (mut senders, mut receivers) = (rest(senders), rest(receivers));
-    lay(&mut senders, &mut receivers, false, &mut transfers);
+    pair_in_order(&mut senders, &mut receivers, false, &mut transfers);
     let mut ends = senders.iter().chain(&receivers);
     assert!(ends.all(|end| end.left == 0), "both ends sum to the same");
     transfers.sort_unstable_by_key(|transfer| (transfer.from, transfer.to));
