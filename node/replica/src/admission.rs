@@ -50,12 +50,12 @@ impl Replica {
             Err(rejection) => return self.outbox.reply(client, Response::Refused(rejection)),
         };
         if let Some(response) = self.first_outcome(&event) {
-            self.tell_second_use(&event);
+            self.report_sequence_reuse(&event);
             return self.outbox.reply(client, response);
         }
         let hash = event.hash();
         if !self.pending.contains(&hash) {
-            if let Err(response) = self.judge_at_door(now, &event) {
+            if let Err(response) = self.check_admission(now, &event) {
                 return self.outbox.reply(client, response);
             }
             self.promise(now, &event);
@@ -90,7 +90,7 @@ impl Replica {
         Receipt::sign(park, (self.node, &self.receipt_key), event, (now, until))
     }
 
-    fn judge_at_door(&self, now: Timestamp, event: &SignedEvent) -> Result<(), Response> {
+    fn check_admission(&self, now: Timestamp, event: &SignedEvent) -> Result<(), Response> {
         if self.is_window_full() {
             return Err(Response::Full);
         }
@@ -147,7 +147,7 @@ impl Replica {
                 continue;
             };
             if self.first_outcome(&event).is_some() {
-                self.tell_second_use(&event);
+                self.report_sequence_reuse(&event);
                 continue;
             }
             if self.queue.contains(&event.hash()) {
@@ -191,7 +191,7 @@ impl Replica {
     }
 
     /// Forwards the next round of pending events to the leader. A leader queues all of its own.
-    pub(crate) fn carry_pending(&mut self) {
+    pub(crate) fn forward_pending(&mut self) {
         match self.leader() {
             Some(leader) if leader == self.node => {
                 for event in self.pending.events() {
@@ -209,23 +209,23 @@ impl Replica {
 
     /// Revalidates some pending events and resolves those that are already recorded or never can
     /// be, for example because the sequence number is taken or the key is revoked.
-    pub(crate) fn judge_pending(&mut self) {
+    pub(crate) fn revalidate_pending(&mut self) {
         for event in self.pending.next_judged(JUDGED_PER_ROUND) {
-            self.tell_second_use(&event);
+            self.report_sequence_reuse(&event);
             let response = match self.ledger.judge(event.bytes()) {
                 Ok(_) => self.first_outcome(&event),
                 Err(rejection) => is_final(rejection).then_some(Response::Refused(rejection)),
             };
             if let Some(response) = response {
                 self.queue.remove(&event.hash());
-                self.keep_promise(&event.hash(), &response);
+                self.resolve_pending(&event.hash(), &response);
             }
         }
     }
 
     /// Removes a pending event and answers its clients. If it was applied, its receipts stay
     /// available until it is sealed.
-    pub(crate) fn keep_promise(&mut self, event: &Hash, response: &Response) {
+    pub(crate) fn resolve_pending(&mut self, event: &Hash, response: &Response) {
         let leaf = match response {
             Response::Committed { leaf, .. } => Some(*leaf),
             _ => None,
@@ -252,7 +252,7 @@ impl Replica {
 
     /// Reports double-signing if a different event is recorded with the same key and sequence
     /// number. The two signatures are the evidence, so the new one is verified first.
-    pub(crate) fn tell_second_use(&mut self, event: &SignedEvent) {
+    pub(crate) fn report_sequence_reuse(&mut self, event: &SignedEvent) {
         let body = event.body();
         let Some(recorded) = self.ledger.outcome(&body.author, body.sequence) else {
             return;

@@ -105,7 +105,7 @@ impl Replica {
             return Ok(());
         }
         // A synthetic heartbeat makes Raft adopt and persist the leader's term.
-        self.consensus.step(sign_of_life(&manifest));
+        self.consensus.step(synthetic_heartbeat(&manifest));
         if self.consensus.entry_term(manifest.entry.index) == Some(manifest.entry.term) {
             // This node already has the entry, as the leader will learn from its next append.
             return Ok(());
@@ -137,12 +137,12 @@ impl Replica {
             failures: 0,
             is_storing: false,
         });
-        self.go_on_catching_up();
+        self.continue_catch_up();
         Ok(())
     }
 
     /// Requests the next leaves or, once all have arrived, checks the result and takes a snapshot.
-    fn go_on_catching_up(&mut self) {
+    fn continue_catch_up(&mut self) {
         let election_ticks = self.election_ticks;
         let Some(open) = self.catch_up.as_mut() else {
             return;
@@ -226,7 +226,7 @@ impl Replica {
             self.apply_open_batch();
         }
         if !self.outbox.is_stopped() {
-            self.go_on_catching_up();
+            self.continue_catch_up();
         }
         Ok(())
     }
@@ -270,7 +270,7 @@ impl Replica {
             open.failures += 1;
             open.asked = open.next_peer();
         }
-        self.go_on_catching_up();
+        self.continue_catch_up();
     }
 
     /// Whether to pass a message to Raft, which must not append or commit during catch-up. If
@@ -316,7 +316,7 @@ impl Replica {
     }
 }
 
-fn sign_of_life(manifest: &Manifest) -> RaftMessage {
+fn synthetic_heartbeat(manifest: &Manifest) -> RaftMessage {
     RaftMessage {
         kind: RaftKind::Heartbeat,
         to: manifest.to,

@@ -71,7 +71,7 @@ impl Replica {
             self.on_step(&step);
         }
         if is_used_again {
-            self.tell_second_uses(&entry.data);
+            self.report_sequence_reuses(&entry.data);
         }
         if let Some(size) = sealed.filter(|_| self.is_resumed) {
             self.sealing.sign(size, now, &mut self.outbox);
@@ -110,11 +110,11 @@ impl Replica {
 
     /// Reports double-signing in a committed batch. The leader may have accepted an event before
     /// learning that its sequence number was taken.
-    fn tell_second_uses(&mut self, data: &[u8]) {
+    fn report_sequence_reuses(&mut self, data: &[u8]) {
         let batch = Batch::decode(data).expect("events of a batch that decodes have outcomes");
         for bytes in &batch.events {
             if let Ok(event) = SignedEvent::parse(bytes) {
-                self.tell_second_use(&event);
+                self.report_sequence_reuse(&event);
             }
         }
     }
@@ -131,6 +131,6 @@ impl Replica {
             Err(rejection) if is_final(rejection) => Response::Refused(rejection),
             Err(_) => return,
         };
-        self.keep_promise(&outcome.event, &response);
+        self.resolve_pending(&outcome.event, &response);
     }
 }

@@ -20,7 +20,7 @@ use wattle_formats::registration::NodeId;
 
 /// How many entries a learner may be behind when it becomes a voter. Under load it is always some
 /// behind, and commits that need its vote wait for it only briefly.
-const ON_THEIR_WAY: u64 = 16;
+const PROMOTION_LAG_MAX: u64 = 16;
 
 /// How elections are timed.
 #[derive(Debug, Clone, Copy)]
@@ -208,11 +208,11 @@ impl Consensus {
         progress.is_some_and(|progress| progress.recent_active)
     }
 
-    /// Whether a peer was heard lately and has all entries but the last few (`ON_THEIR_WAY`).
+    /// Whether a peer was heard lately and has all entries but the last few (`PROMOTION_LAG_MAX`).
     pub(crate) fn has_log(&self, peer: NodeId) -> bool {
         let progress = self.raw.raft.prs().get(peer.0);
         progress.is_some_and(|progress| {
-            progress.recent_active && progress.matched + ON_THEIR_WAY >= self.last_index()
+            progress.recent_active && progress.matched + PROMOTION_LAG_MAX >= self.last_index()
         })
     }
 

@@ -11,13 +11,13 @@ use wattle_ordered::Map;
 
 /// Applied events with their receipts, by their leaves.
 #[derive(Debug, Default)]
-pub(crate) struct Kept {
+pub(crate) struct RetainedReceipts {
     promises: Map<u64, (SignedEvent, Vec<Receipt>)>,
     leaves: Map<Hash, u64>,
     bytes: usize,
 }
 
-impl Kept {
+impl RetainedReceipts {
     /// Keeps the receipts of an event that was applied.
     pub(crate) fn insert(&mut self, leaf: u64, event: SignedEvent, receipts: Vec<Receipt>) {
         self.bytes += event.bytes().len();
@@ -69,7 +69,7 @@ mod tests {
 
     #[test]
     fn receipts_stay_until_a_seal_covers_the_leaf() {
-        let mut kept = Kept::default();
+        let mut kept = RetainedReceipts::default();
         for sequence in 1..=3 {
             kept.insert(sequence * 10, event(1, sequence), Vec::new());
         }
@@ -85,7 +85,7 @@ mod tests {
 
     #[test]
     fn the_oldest_go_where_nothing_seals() {
-        let mut kept = Kept::default();
+        let mut kept = RetainedReceipts::default();
         let count = KEPT_EVENTS_MAX as u64 + 2;
         for sequence in 1..=count {
             kept.insert(sequence, event(1, sequence), Vec::new());

@@ -4,7 +4,7 @@
 //! applied or permanently rejected.
 
 use crate::input::ClientId;
-use crate::kept::Kept;
+use crate::kept::RetainedReceipts;
 use crate::limits::{
     CLIENTS_PER_EVENT_MAX, FORWARD_BYTES_MAX, FORWARD_EVENTS_MAX, PENDING_BYTES_MAX,
     PENDING_EVENTS_MAX, RESEND_BYTES_MAX,
@@ -27,7 +27,7 @@ pub(crate) struct Pending {
     sent: Option<Hash>,
     /// The round-robin cursor for revalidation.
     judged: Option<Hash>,
-    kept: Kept,
+    kept: RetainedReceipts,
 }
 
 #[derive(Debug)]

@@ -22,7 +22,7 @@ use wattle_ordered::{Map, Set};
 pub(crate) struct Programs {
     own: Editions,
     /// The edition that each peer has announced since it last connected.
-    told: Map<NodeId, u32>,
+    announced: Map<NodeId, u32>,
     /// Nodes whose last announcement was at least [`FIRST_RECORDED`].
     upgraded: Set<NodeId>,
     /// Nodes whose membership change awaits an upgrade, with the ticks spent waiting.
@@ -33,7 +33,7 @@ impl Programs {
     pub(crate) fn new(own: Editions) -> Programs {
         Programs {
             own,
-            told: Map::new(),
+            announced: Map::new(),
             upgraded: Set::new(),
             waiting: Map::new(),
         }
@@ -41,7 +41,7 @@ impl Programs {
 
     /// Records a peer's announced edition.
     pub(crate) fn hear(&mut self, node: NodeId, edition: u32) {
-        self.told.insert(node, edition);
+        self.announced.insert(node, edition);
         match edition >= FIRST_RECORDED {
             true => self.upgraded.insert(node),
             false => self.upgraded.remove(&node),
@@ -50,7 +50,7 @@ impl Programs {
 
     /// Forgets a disconnected peer's edition, because it may return with a different binary.
     pub(crate) fn forget(&mut self, node: NodeId) {
-        self.told.remove(&node);
+        self.announced.remove(&node);
     }
 
     fn knows(&self, node: NodeId, edition: u32) -> bool {
@@ -60,14 +60,14 @@ impl Programs {
         } else {
             0
         };
-        self.told.get(&node).copied().unwrap_or(least) >= edition
+        self.announced.get(&node).copied().unwrap_or(least) >= edition
     }
 }
 
 impl Replica {
     /// Announces this node's edition, unless the node has been removed. Edition 0 is not announced,
     /// because peers assume it by default.
-    pub(crate) fn tell_edition(&mut self) {
+    pub(crate) fn announce_edition(&mut self) {
         let own = self.programs.own.newest();
         let is_removed =
             self.ledger.node(self.node).is_some() && !self.ledger.members().is_in(self.node);
@@ -101,7 +101,7 @@ impl Replica {
     /// and with it the removal of that node.
     pub(crate) fn may_order(&self, event: &SignedEvent) -> bool {
         let is_offline =
-            |node: &NodeId| *node != self.node && !self.programs.told.contains_key(node);
+            |node: &NodeId| *node != self.node && !self.programs.announced.contains_key(node);
         self.too_old_for(event).iter().all(is_offline)
     }
 

@@ -20,7 +20,7 @@ use crate::quarantine::{PeerRoots, Quarantine};
 use crate::queue::Queue;
 use crate::sealing::{Sealed, Sealing};
 use crate::snapshot::SnapshotHead;
-use crate::start::{self, Beginning};
+use crate::start::{self, InitialState};
 use crate::time::TimeGuard;
 use crate::window::Window;
 use raft::StateRole;
@@ -169,7 +169,7 @@ impl Replica {
         if config.heartbeat_ticks == 0 || config.election_ticks <= config.heartbeat_ticks {
             return Err(StartError::Ticks);
         }
-        let mut beginning = Beginning::read(&genesis, &mut durable, loaded)?;
+        let mut beginning = InitialState::read(&genesis, &mut durable, loaded)?;
         beginning.ledger.set_judge(judge.clone());
         let pending = start::pending(node, &durable)?;
         let signed = durable.signed;
@@ -177,7 +177,7 @@ impl Replica {
         sealing.set_judge(judge);
         let mut outbox = Outbox::default();
         beginning.tell(&genesis, &durable, &mut sealing, &mut outbox)?;
-        let Beginning {
+        let InitialState {
             ledger,
             applied,
             roster,
@@ -308,9 +308,9 @@ impl Replica {
         }
         self.catch_up_tick();
         if self.ticks.is_multiple_of(self.election_ticks as u64) {
-            self.judge_pending();
-            self.carry_pending();
-            self.tell_edition();
+            self.revalidate_pending();
+            self.forward_pending();
+            self.announce_edition();
             self.report_clock(now);
             self.report_root();
             self.sealing.send_again(&mut self.outbox);
@@ -510,7 +510,7 @@ impl Replica {
         if leader != Some(self.node) {
             self.queue = Queue::default();
         }
-        self.carry_pending();
+        self.forward_pending();
     }
 
     pub(crate) fn is_window_full(&self) -> bool {

@@ -251,7 +251,7 @@ impl Sealing {
             wants_answer: false,
         };
         seal.signatures.insert(self.node, signed);
-        self.tell_evidence(size, outbox);
+        self.report_evidence(size, outbox);
         self.send_to_peers(size, false, outbox);
         self.publish(size, outbox);
     }
@@ -327,7 +327,7 @@ impl Sealing {
         let size = signed.size;
         if *seal.checkpoint.root() == signed.root {
             seal.signatures.insert(from, signed);
-            self.tell_evidence(size, outbox);
+            self.report_evidence(size, outbox);
             return;
         }
         if self.evidence.len() < EVIDENCE_MAX {
@@ -335,7 +335,7 @@ impl Sealing {
         }
         outbox.alarm(Alarm::RootsDiffer { peer: from, size });
         let voters = seal.voters.len();
-        self.tell_evidence(size, outbox);
+        self.report_evidence(size, outbox);
         let against = self
             .evidence
             .range((size, NodeId(0))..=(size, NodeId(u64::MAX)))
@@ -409,7 +409,7 @@ impl Sealing {
 
     /// Emits evidence for each conflicting root at `size`, with all known signatures. There is no
     /// evidence until some node has also signed the local root.
-    fn tell_evidence(&self, size: u64, outbox: &mut Outbox) {
+    fn report_evidence(&self, size: u64, outbox: &mut Outbox) {
         let all = (size, NodeId(0))..=(size, NodeId(u64::MAX));
         let mut others: Map<Hash, Map<NodeId, SignedCheckpoint>> = Map::new();
         for ((_, node), signed) in self.evidence.range(all) {

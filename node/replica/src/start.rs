@@ -18,7 +18,7 @@ use wattle_formats::registration::NodeId;
 use wattle_state::ledger::{Ledger, SignatureCheck};
 
 /// Where the replay of entries begins.
-pub(crate) struct Beginning {
+pub(crate) struct InitialState {
     pub(crate) ledger: Ledger,
     /// The last entry that is applied in it.
     pub(crate) applied: u64,
@@ -28,13 +28,13 @@ pub(crate) struct Beginning {
     is_restarted: bool,
 }
 
-impl Beginning {
+impl InitialState {
     /// Reads the snapshot, if there is one, and makes entries and hard state fit it.
     pub(crate) fn read(
         genesis: &Genesis,
         durable: &mut Durable,
         loaded: Option<Ledger>,
-    ) -> Result<Beginning, StartError> {
+    ) -> Result<InitialState, StartError> {
         check_entries(durable)?;
         let roster = founders(genesis);
         let Some(snapshot) = durable.snapshot.as_deref() else {
@@ -42,7 +42,7 @@ impl Beginning {
                 return Err(without_snapshot(durable.start));
             }
             check_hard_state(durable)?;
-            return Ok(Beginning {
+            return Ok(InitialState {
                 ledger: Ledger::found(genesis),
                 applied: 0,
                 roster,
@@ -53,7 +53,7 @@ impl Beginning {
         if durable.start.index > entry.index {
             return Err(without_snapshot(durable.start));
         }
-        let beginning = Beginning {
+        let beginning = InitialState {
             ledger: restore(genesis, snapshot, loaded)?,
             applied: entry.index,
             roster: snapshot.head.roster.clone(),
