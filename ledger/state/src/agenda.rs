@@ -6,8 +6,7 @@ use crate::joint::joint_auction_due;
 use wattle_market::interval::Timestamp;
 
 impl State {
-    /// The next thing of each kind that the clock makes due, with its time. Of two that are due at
-    /// the same time, the one that stands first here is done first.
+    /// The next scheduled task of each kind, with its due time. Ties are broken in this order.
     fn upcoming(&self) -> impl Iterator<Item = (Timestamp, Due)> {
         let offset = self.registry.utc_offset_minutes();
         let joint = self.joint.course().map(|course| course.next);
@@ -37,7 +36,7 @@ impl State {
         upcoming.into_iter().flatten()
     }
 
-    /// What is to be done next at the time of the last batch.
+    /// The next task that is due as of the last batch's time.
     pub(crate) fn due(&self) -> Option<Due> {
         let now = self.clock().time;
         // Under the billing rules, a month close never delays trading or initial settlement.
@@ -60,7 +59,7 @@ impl State {
         })
     }
 
-    /// When the clock next makes something due, a seal included.
+    /// When the next scheduled work or seal is due.
     pub fn next_due(&self) -> Timestamp {
         let work = self.upcoming().map(|(at, _)| at);
         let all = work.chain(self.clock().seal_due());

@@ -59,7 +59,7 @@ pub enum SignatureCheck {
     AlreadyVerified,
 }
 
-/// Why a committed batch leaves nothing.
+/// Why a committed batch was rejected. A rejected batch appends no leaves.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum BatchRefusal {
@@ -91,10 +91,10 @@ pub enum BatchRefusal {
     /// Its leader is not a node of the park.
     #[error("node {0} is not registered")]
     UnknownNode(NodeId),
-    /// Its leader does not vote at this place of the log.
+    /// Its leader is not a voter at this position in the log.
     #[error("node {0} is not a voter and cannot be the leader")]
     NotAVoter(NodeId),
-    /// The registry does not want the step of the membership, or not yet.
+    /// The registry does not currently allow the membership change.
     #[error(
         "the registry does not currently allow node {} to become {:?}", .0.node, .0.standing
     )]
@@ -105,7 +105,7 @@ pub enum BatchRefusal {
     /// The leader's signature does not verify.
     #[error("invalid batch signature from node {0}")]
     BadSignature(NodeId),
-    /// Its time is before the last batch's, or beyond all reason.
+    /// Its time is before the last batch's, or out of range.
     #[error("batch time {time} is before {least} or out of range")]
     BadTime {
         /// The header's time, in milliseconds.
@@ -131,13 +131,13 @@ pub struct Applied {
     pub first: u64,
     /// The leaves in order; none if the batch was refused.
     pub leaves: Vec<Vec<u8>>,
-    /// Why the batch left nothing.
+    /// Why the batch was rejected, if it was.
     pub refused: Option<BatchRefusal>,
     /// One for each event, in order.
     pub outcomes: Vec<EventOutcome>,
     /// The checkpoint that ends with this batch's seal, where it sealed.
     pub sealed: Option<Checkpoint>,
-    /// The step of the membership that was taken, where the batch was one.
+    /// The membership change that the batch applied, if any.
     pub changed: Option<MemberChange>,
 }
 
@@ -204,12 +204,12 @@ fn encoded(entry: &Entry) -> Vec<u8> {
 }
 
 impl Ledger {
-    /// The ledger with leaf 0.
+    /// Creates a ledger that contains only the genesis leaf.
     pub fn found(genesis: &Genesis) -> Ledger {
         Ledger::with_signatures(genesis, SignatureCheck::Verify)
     }
 
-    /// The ledger with leaf 0, and who checks signatures.
+    /// Like [`Ledger::found`], with a choice of who verifies signatures.
     pub fn with_signatures(genesis: &Genesis, signatures: SignatureCheck) -> Ledger {
         let mut tree = Tree::default();
         tree.push(leaf_hash(&genesis.leaf()));
@@ -299,7 +299,7 @@ impl Ledger {
         self.members().node(id)
     }
 
-    /// When the clock next makes something due.
+    /// When the next scheduled work or seal is due.
     pub fn next_due(&self) -> Timestamp {
         self.state.next_due()
     }
@@ -318,13 +318,14 @@ impl Ledger {
         self.state.outcomes.get(key, sequence)
     }
 
-    /// Admission at the door: whether an event could be recorded once those before it are. One
-    /// that is recorded already passes, so that its author gets his outcome.
+    /// Admission check: whether an event could be recorded after its key's earlier events. An event
+    /// that is already recorded passes, so that a retry returns the original outcome.
     pub fn judge(&self, bytes: &[u8]) -> Result<SignedEvent, Rejection> {
         self.judge_at(bytes, self.state.clock().time)
     }
 
-    /// The same for a batch of a later time, whose hour has a quota of its own.
+    /// Like [`Ledger::judge`], but checks the hourly quota at `time` if that is after the last
+    /// batch.
     pub fn judge_at(&self, bytes: &[u8], time: Timestamp) -> Result<SignedEvent, Rejection> {
         let event = SignedEvent::parse(bytes)?;
         let body = event.body();
@@ -348,8 +349,8 @@ impl Ledger {
         Ok(event)
     }
 
-    /// Checks the signatures of events that are about to be judged or applied, all together. What
-    /// holds is not checked again; whatever does not is refused where it is judged.
+    /// Batch-verifies the signatures of events that are about to be admitted or applied. Valid
+    /// signatures are cached. Invalid ones are rejected later, when the event is processed.
     pub fn check_ahead<'a>(&mut self, events: impl IntoIterator<Item = &'a [u8]>) {
         if self.signatures == SignatureCheck::AlreadyVerified {
             return;
@@ -364,19 +365,18 @@ impl Ledger {
         self.checked.check(&self.genesis.park(), &open);
     }
 
-    /// Whose verdicts on signatures it takes from here on: another's than its own only where a
-    /// process runs many nodes.
+    /// Replaces the signature verifier, so that nodes in one process can share their results.
     pub fn set_judge(&mut self, judge: Judge) {
         self.checked.judge = judge;
     }
 
-    /// Takes a batch's header for signed: the caller has just signed it with this node's own key.
+    /// Caches a header's signature as valid. The caller must have signed it with this node's key.
     pub fn remember_own(&mut self, header: &SignedHeader) {
         self.checked.insert(event_hash(header.bytes()));
     }
 
-    /// The checks that decide whether an event leaves a leaf, its signature aside; the role that
-    /// its key signs in.
+    /// Runs every check that decides whether an event is recorded, except signature verification.
+    /// Returns the role of the signing key.
     fn admit(&self, body: &EventBody, time: Timestamp) -> Result<Role, Rejection> {
         let record = self
             .state
@@ -404,15 +404,16 @@ impl Ledger {
         Ok(record.role)
     }
 
-    /// Whether a key has recorded so much in the hour of a time that its next event is not
-    /// recorded.
+    /// Whether the key has used up its event quota for the hour of `time`. Urgent actions are
+    /// exempt.
     pub fn exceeds_quota(&self, record: &KeyRecord, action: &Action, time: Timestamp) -> bool {
         record.hour == hour_of(time)
             && record.hour_events >= EVENTS_PER_KEY_AND_HOUR_MAX
             && !self.state.is_urgent(record.role, action)
     }
 
-    /// The outcome of an event whose sequence is used: its own first one, or a refusal.
+    /// Handles a reused sequence number: returns the original outcome for a retry of the same
+    /// event, and a rejection otherwise.
     fn first_outcome(&self, body: &EventBody, event: &Hash) -> Result<RecordedOutcome, Rejection> {
         let mut skipped = self.state.registry.recovery().skipped(body.author);
         if skipped.any(|(after, through)| after < body.sequence && body.sequence <= through) {
@@ -501,10 +502,9 @@ impl Ledger {
         }
     }
 
-    /// Applies a batch as its leaves tell it: the header, the recorded events' bytes, and the
-    /// hashes of those that left no leaf. The regulator's way in; he cannot judge whether an
-    /// event whose bytes are not in the log was rightly dropped, only that the leader signed its
-    /// hash into the batch.
+    /// Replays a batch from the log, as an auditor does: the header, the bytes of recorded events
+    /// and the hashes of dropped ones. Replay cannot check that an event was correctly dropped,
+    /// only that the leader signed its hash into the batch.
     pub fn replay(
         &mut self,
         header: &SignedHeader,
@@ -522,14 +522,14 @@ impl Ledger {
         Ok(self.apply_checked(header, slots))
     }
 
-    /// Nothing below can be refused as a whole.
+    /// Applies a batch whose header is valid. Only individual events can still be rejected.
     fn apply_checked(&mut self, header: &SignedHeader, slots: &[Slot]) -> Applied {
         let mut leaves = Leaves::new(self.size());
         let clock = self.state.clock_mut();
         clock.time = header.body().time;
         clock.term = header.body().term;
         clock.record_signature(header.signature());
-        // The header's leaf lists what was dropped, so it is filled in last; its place is taken.
+        // Reserve the header's leaf. It lists the dropped events, so it is filled in last.
         leaves.bytes.push(Vec::new());
         let settled = self.perform_due(&mut leaves);
         let mut dropped = Vec::new();
@@ -579,8 +579,8 @@ impl Ledger {
         }
     }
 
-    /// What the clock made due, in order of due time. Whether an interval was settled or a month
-    /// became final.
+    /// Runs the scheduled work that is due, up to the limits for one batch. Returns whether an
+    /// interval was settled or a month became final.
     fn perform_due(&mut self, leaves: &mut Leaves) -> bool {
         let now = self.state.clock().time;
         self.state.billing.tick(now);
@@ -644,7 +644,7 @@ impl Ledger {
             }
             Err(refusal) => return without_leaf(event.hash, Err(refusal)),
         };
-        // From here on the event is recorded, whatever its action comes to.
+        // From here on the event is recorded, even if its action is rejected.
         let leaf = leaves.next_index();
         let clock = self.state.clock_mut();
         clock.record_signature(&event.signature);
@@ -703,8 +703,8 @@ impl Ledger {
         record.hour_events += 1;
     }
 
-    /// Seals if the batch settled an interval, or if something was recorded and a minute has
-    /// passed since the last seal. A rule and not a proposal, so that nobody can withhold it.
+    /// Seals if the batch settled an interval, or if something was recorded and a minute has passed
+    /// since the last seal. The state machine decides this, so a leader cannot withhold a seal.
     fn seal_if_due(&mut self, settled: bool, leaves: &mut Leaves) -> bool {
         let clock = self.state.clock();
         let due = settled || clock.seal_due().is_some_and(|at| clock.time >= at);

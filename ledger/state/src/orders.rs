@@ -25,13 +25,13 @@ use wattle_market::settlement::ForwardPosition;
 use wattle_market::units::{Money, WattHours};
 use wattle_ordered::Map;
 
-/// An order's row: the interval, then the order.
+/// The key of an order's row.
 pub(crate) type OrderKey = (DeliveryInterval, OrderId);
 
 /// An order that waits for its gate.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct OpenOrder {
-    /// Whose order.
+    /// The order's owner.
     pub participant: ParticipantId,
     /// What was ordered; its quantity is what is still open.
     pub item: OrderItem,
@@ -55,16 +55,16 @@ pub struct Orders {
     /// Minimum quantities of open orders that have one.
     minimums: ByInterval<OrderId, WattHours>,
     positions: ByInterval<PointId, Position>,
-    /// What is still held for trades of settled intervals whose prices are estimates.
+    /// Collateral still reserved for trades that were settled at estimated prices.
     price_covers: ByInterval<PointId, Money>,
-    /// When the resting orders of continuous intervals came to their places.
+    /// The time priority of resting orders in continuous intervals.
     arrivals: ByInterval<OrderId, Arrival>,
-    /// What was traded continuously, until the gate.
+    /// Continuous trading totals, kept until gate closure.
     sessions: Table<DeliveryInterval, Session>,
-    /// Books of continuous intervals; each follows from `open`, `arrivals` and the price bounds,
-    /// and is built when it is first asked for.
+    /// Order books of continuous intervals, built on demand from `open`, `arrivals` and the price
+    /// bounds.
     books: Map<DeliveryInterval, IntervalBook>,
-    /// Open orders by holder, in the order of their keys; follows from `open`.
+    /// An index of `open`: each participant's order keys, sorted.
     held: Map<ParticipantId, VecDeque<OrderKey>>,
 }
 
@@ -72,7 +72,7 @@ parts!(Orders {
     open, minimums, positions, price_covers, arrivals, sessions
 } beside { books, held });
 
-/// An order that has come to its gate.
+/// An order removed from the book at gate closure.
 #[derive(Debug, Clone)]
 struct Due {
     id: OrderId,
@@ -118,7 +118,7 @@ impl Orders {
         keys.filter_map(|key| self.open.get(key).map(|order| (&key.1, order)))
     }
 
-    /// Whose an open order is.
+    /// The owner of an open order.
     pub(crate) fn holder(
         &self,
         interval: DeliveryInterval,
@@ -136,7 +136,7 @@ impl Orders {
             .unwrap_or_default()
     }
 
-    /// What the points have traded forward for an interval that is not settled, in their order.
+    /// The forward positions of an unsettled interval, sorted by point.
     pub(crate) fn positions_of(
         &self,
         interval: DeliveryInterval,
@@ -145,7 +145,7 @@ impl Orders {
         rows.map(|(point, position)| (*point, position))
     }
 
-    /// The least that an open order accepts; zero: anything.
+    /// An open order's minimum fill, or zero if it has none.
     pub fn minimum(&self, interval: DeliveryInterval, order: &OrderId) -> WattHours {
         self.minimums
             .get(&(interval, *order))
@@ -172,7 +172,6 @@ impl Orders {
         self.held.get(&participant).map_or(0, VecDeque::len)
     }
 
-    /// Where a participant's open order stands.
     fn key_of(&self, participant: ParticipantId, order: &OrderId) -> Option<OrderKey> {
         let held = self.held.get(&participant)?;
         held.iter().find(|(_, held)| held == order).copied()
@@ -181,7 +180,7 @@ impl Orders {
     fn insert(&mut self, id: OrderId, order: OpenOrder, minimum: WattHours) {
         let key = (order.item.interval, id);
         let held = self.held.entry(order.participant).or_default();
-        // A day's orders come in their order.
+        // A day's orders usually arrive sorted, so appending is the common case.
         match held.back() {
             Some(last) if *last > key => {
                 let place = held.partition_point(|other| *other < key);
@@ -195,8 +194,7 @@ impl Orders {
         }
     }
 
-    /// Finds the holders of open orders again, after the rows were read back. Books are built when
-    /// they are asked for.
+    /// Rebuilds the per-participant index after the rows are restored. Books are rebuilt on demand.
     pub(crate) fn index(&mut self) {
         self.books.clear();
         self.held.clear();
@@ -219,7 +217,7 @@ impl Orders {
         Some(order)
     }
 
-    /// Takes all orders of an interval out, in the order of their names.
+    /// Removes and returns an interval's orders, sorted by ID.
     fn take_interval(&mut self, interval: DeliveryInterval) -> Vec<Due> {
         self.books.remove(&interval);
         self.arrivals.take(interval);
@@ -234,11 +232,11 @@ impl Orders {
             .collect()
     }
 
-    /// Takes an order out of those that its holder has.
+    /// Removes an order from the per-participant index.
     fn let_go(&mut self, participant: ParticipantId, key: &OrderKey) {
         let held = self.held.get_mut(&participant);
         let held = held.expect("an open order has its holder");
-        // The next gate's orders are the first.
+        // Fast path: the orders for the next gate closure are at the front.
         if held.front() == Some(key) {
             held.pop_front();
         } else if let Ok(place) = held.binary_search(key) {
@@ -249,8 +247,8 @@ impl Orders {
         }
     }
 
-    /// Leaves `left` of an open order, with what it holds less `freed`. What was filled counts
-    /// toward its minimum.
+    /// Applies a partial fill: `left` stays open, and the order's collateral falls by `freed`. The
+    /// fill counts toward the order's minimum.
     fn reduce(&mut self, key: &OrderKey, left: WattHours, freed: Money) {
         let order = self.open.get_mut(key).expect("only open orders trade");
         let filled = WattHours(order.item.quantity.0 - left.0);
@@ -295,12 +293,13 @@ impl Orders {
         self.positions.take(interval)
     }
 
-    /// Keeps what is held for a point's trades until the market's price is there.
+    /// Records collateral that stays reserved for a point's trades until final settlement at the
+    /// spot price.
     pub(crate) fn cover_price(&mut self, interval: DeliveryInterval, point: PointId, held: Money) {
         self.price_covers.insert((interval, point), held);
     }
 
-    /// Takes out what was held so for an interval.
+    /// Removes and returns the collateral that `cover_price` recorded for an interval.
     pub(crate) fn take_price_covers(
         &mut self,
         interval: DeliveryInterval,
@@ -375,7 +374,7 @@ mod tests {
         match step {
             Step::Insert(id, order, minimum) => {
                 let minimum = minimum.min(order.item.quantity);
-                // A name is given once.
+                // Order IDs are unique.
                 if orders.open.iter().all(|((_, open), _)| open != id) {
                     orders.insert(id, order, minimum);
                 }
@@ -412,7 +411,7 @@ mod tests {
     }
 
     proptest! {
-        /// What is kept beside the rows is what follows from them, whatever became of orders.
+        /// The per-participant index matches the rows after any sequence of operations.
         #[test]
         fn holders_are_those_of_the_open_orders(steps in prop::collection::vec(step(), 0..80)) {
             let mut orders = Orders::default();

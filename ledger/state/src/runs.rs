@@ -1,11 +1,12 @@
-//! The final run: what changed since an interval was settled is settled once more, and the
-//! difference is posted.
+//! Final settlement (the final run): settles an interval again if its inputs changed, and posts the
+//! differences.
 //!
-//! A registrar event starts it from an interval on (`RuleSet::FinalRuns`). From there on the
-//! initial run keeps the inputs of each point. At 00:00 park time on the 8th of the next month the
-//! intervals of a month are gone through in order: one whose inputs are what they were is final as
-//! it stands, another runs steps 1 to 8 whole on the pinned terms and the same forward trades.
-//! Settlement is a function, so what the initial run posted follows from the inputs it kept.
+//! Once `RuleSet::FinalRuns` is active, initial settlement stores each point's inputs. Settlement
+//! is deterministic, so the initial postings can be recomputed from them. A month's intervals are
+//! processed in order, from 00:00 park time on the 8th of the next month or, under the billing
+//! rules, at the locked month's closing time. An interval with unchanged inputs becomes final as it
+//! is. Any other repeats steps 1 to 8 with the same forward trades, on the pinned terms with final
+//! prices.
 
 mod billed;
 mod legacy;
@@ -35,14 +36,14 @@ use wattle_market::settlement::{
 use wattle_market::units::WattHours;
 use wattle_ordered::Map;
 
-/// How far the final run has come: the one row of its table, there from the activation on.
+/// The progress of final settlement: a single row, created at activation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct Course {
     /// The first interval with a final run.
     pub from: DeliveryInterval,
     /// The next interval to become final.
     pub next: DeliveryInterval,
-    /// The first interval of the month that is being gone through.
+    /// The first interval of the month being finalized.
     pub month: DeliveryInterval,
     /// Its intervals with points, so far.
     pub intervals: u32,
@@ -50,16 +51,16 @@ pub struct Course {
     pub adjusted: u32,
 }
 
-/// What the initial run of an interval was computed from for one point, beside its pinned terms.
+/// One point's inputs to initial settlement, apart from its pinned terms.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct SettledInput {
     /// The forward trades.
     pub position: ForwardPosition,
-    /// The energy, with substitutes where a reading lacked.
+    /// The energy, estimated where a reading was missing.
     pub energy: MeteredEnergy,
 }
 
-/// The course of the final run, and what it compares with.
+/// The progress of final settlement, and the stored inputs of initial settlement.
 #[derive(Debug, Clone)]
 pub struct Runs {
     course: Table<(), Course>,
@@ -88,12 +89,12 @@ impl Runs {
         self.course.get(&())
     }
 
-    /// What the initial run was computed from for a point, until the interval is final.
+    /// A point's inputs to initial settlement, kept until the interval is final.
     pub fn settled(&self, interval: DeliveryInterval, point: PointId) -> Option<&SettledInput> {
         self.settled.get(&(interval, point))
     }
 
-    /// What the initial runs were computed from, of an interval and all later ones.
+    /// The stored inputs of initial settlement, from an interval on.
     pub fn settled_from(
         &self,
         interval: DeliveryInterval,
@@ -112,7 +113,7 @@ impl Runs {
             .is_some_and(|course| (course.from..course.next).contains(&interval))
     }
 
-    /// What the initial run of an interval was computed from, in the order of the points.
+    /// The stored inputs of an interval's initial settlement, sorted by point.
     pub(crate) fn of_interval(
         &self,
         interval: DeliveryInterval,
@@ -121,7 +122,7 @@ impl Runs {
         rows.map(|((_, point), input)| (point, input))
     }
 
-    /// Keeps what an initial run was computed from.
+    /// Stores the inputs of initial settlement, if a final settlement will follow.
     pub(crate) fn keep(&mut self, interval: DeliveryInterval, inputs: &Points<PointInput>) {
         if !self.covers(interval) {
             return;
@@ -136,7 +137,7 @@ impl Runs {
         self.settled.insert_all(inputs.iter().map(row));
     }
 
-    /// Whether what is counted and kept lies within what counting bears.
+    /// Checks that points are registered, and that counts and energies are too small to overflow.
     pub(crate) fn check(&self, registry: &Registry) -> Result<(), RowError> {
         let counted = self.course().map_or(0, |course| course.intervals);
         let adjusted = self.course().map_or(0, |course| course.adjusted);
@@ -180,13 +181,13 @@ enum Outcome {
 struct Rerun {
     earlier: Option<Settlement>,
     later: Settlement,
-    /// What the later run posts beyond the earlier one.
+    /// The adjustments: final postings minus initial postings.
     differences: Vec<Posting>,
     holders: Holders,
 }
 
 impl Rerun {
-    /// What the later run says of the grid alone beyond the earlier one.
+    /// The change in each point's grid-only baseline from initial to final settlement.
     fn grid_alone(&self) -> impl Iterator<Item = i128> {
         let earlier = self.earlier.as_ref();
         self.later.points.iter().map(move |(point, line)| {
@@ -222,15 +223,15 @@ impl State {
         } else if !self.runs.is_final(interval) {
             Standing::Provisional
         } else if self.pins.park(interval).is_some() {
-            // A final run lets go of the pins, unless the rules hold it up.
+            // Final settlement removes the pins unless it puts the interval on hold.
             Standing::Held
         } else {
             Standing::Final
         }
     }
 
-    /// The lines of an interval's initial run while its final run is to come. Settlement is a
-    /// function, so they follow from the inputs that were kept; nothing where there are none.
+    /// Recomputes the lines of an interval's initial settlement from its stored inputs, while final
+    /// settlement is pending. Empty if no inputs are stored.
     pub fn provisional_lines(&self, interval: DeliveryInterval) -> Points<PointSettlement> {
         let Some(park) = self.pins.park(interval) else {
             return Points::new();
@@ -261,8 +262,8 @@ impl State {
         interval.final_run_due(self.registry.utc_offset_minutes())
     }
 
-    /// Whether nothing that is said about an interval's energy can have an effect any more: its
-    /// last run, the final one where it has one, is due or over.
+    /// Whether it is too late to change an interval's energy: its last settlement is due or done
+    /// or, under the billing rules, its month is locked or closed.
     pub fn is_past_last_run(&self, interval: DeliveryInterval) -> bool {
         match self.rules_at(interval) {
             Rules::Billing | Rules::Leases => interval < self.billing.first_unlocked(),
@@ -273,7 +274,7 @@ impl State {
         }
     }
 
-    /// The final run of the next interval. Whether a month became final with it.
+    /// Runs the next interval's final settlement. Returns whether that completed a month.
     pub(crate) fn run_final(&mut self, interval: DeliveryInterval, facts: &mut Facts) -> bool {
         self.settle_prices(interval, facts);
         self.settle_gaps(interval, facts);
@@ -325,8 +326,8 @@ impl State {
         true
     }
 
-    /// Runs an interval again if its inputs changed, and posts the differences. The run that
-    /// stands is given where certificates wait for it.
+    /// Settles an interval again if its inputs changed, and posts the differences. Also returns the
+    /// result for releasing certificates, where there is one.
     fn adjust(
         &mut self,
         interval: DeliveryInterval,
@@ -393,8 +394,8 @@ impl State {
         }
     }
 
-    /// The run that stands where nothing changed, if certificates wait for it. The initial run
-    /// settled the same inputs; in a state that no log leads to it may not have.
+    /// Recomputes an unchanged settlement if certificates need it. Initial settlement succeeded on
+    /// the same inputs, so this fails only in a state that no valid log produces.
     fn last_run(
         &self,
         interval: DeliveryInterval,
@@ -410,7 +411,8 @@ impl State {
         Ok(Some(LastRun { inputs, lines }))
     }
 
-    /// The initial run stands, and what it was computed from stays for the registrar.
+    /// Puts final settlement on hold. The initial postings stand, and their inputs are kept for the
+    /// registrar.
     fn hold_final(
         &mut self,
         interval: DeliveryInterval,
@@ -529,7 +531,7 @@ impl State {
         facts.push((None, fact));
     }
 
-    /// Brings bundles and deliveries up to date: issued, moved or taken back.
+    /// Updates certificate bundles and deliveries to match final settlement.
     fn adjust_certificates(
         &mut self,
         interval: DeliveryInterval,
@@ -578,15 +580,15 @@ impl State {
     }
 }
 
-/// What a run settles, at the prices that it has.
+/// A settlement's inputs, with the park's prices for that settlement.
 #[derive(Debug, Clone, Copy)]
 struct Priced<'a> {
     park: ParkTerms,
     inputs: &'a Points<PointInput>,
 }
 
-/// The initial run again; none where it was held, kept no inputs and posted nothing. It settled
-/// the same inputs, so this fails only in a state that no log leads to.
+/// Recomputes initial settlement, or returns `None` if it was held and so posted nothing. It
+/// succeeded on the same inputs, so this fails only in a state that no valid log produces.
 fn earlier_run(
     rule: PoolRule,
     Priced { park, inputs }: Priced<'_>,

@@ -1,5 +1,5 @@
-//! Settlement of one interval: what was pinned, traded and metered becomes money and
-//! certificates. The arithmetic is `wattle_market::settlement`.
+//! Initial settlement of one interval: converts pinned terms, trades and metered energy into
+//! postings and certificates. The arithmetic is in `wattle_market::settlement`.
 
 mod covers;
 mod holders;
@@ -26,8 +26,8 @@ use wattle_market::settlement::{
 };
 use wattle_market::units::{Money, WattHours};
 
-/// Terms pinned at gate closure: nothing delivered is ever repriced. The last run of an interval
-/// takes them out: the initial one, or the final one where there is one, on the same terms.
+/// Terms pinned at gate closure and kept until the interval's last settlement. Final settlement can
+/// replace these prices with spot, average or backdated ones.
 #[derive(Debug, Clone)]
 pub struct Pins {
     park: Table<DeliveryInterval, ParkTerms>,
@@ -67,12 +67,12 @@ impl Pins {
             .map(|((_, point), terms)| (point, terms))
     }
 
-    /// The park's terms of an interval, where a point takes part in it.
+    /// The park's pinned terms for an interval, if any point takes part in it.
     pub fn park(&self, interval: DeliveryInterval) -> Option<ParkTerms> {
         self.park.get(&interval).copied()
     }
 
-    /// A point's terms of an interval, where it takes part in it.
+    /// A point's pinned terms for an interval, if it takes part.
     pub fn point(&self, interval: DeliveryInterval, point: PointId) -> Option<PointTerms> {
         self.points.get(&(interval, point)).copied()
     }
@@ -109,7 +109,7 @@ impl RunRules {
     }
 }
 
-/// What the initial run of an interval made of what.
+/// The inputs and results of an interval's initial settlement.
 struct InitialRun {
     park: ParkTerms,
     inputs: Points<PointInput>,
@@ -131,10 +131,11 @@ impl State {
         Some(schedules.apply(point, interval, offset, terms))
     }
 
-    /// How many intervals the rules could not settle, or not finally: they wait for the registrar.
+    /// The number of intervals whose initial or final settlement is on hold for the registrar.
     pub fn held_intervals(&self) -> usize {
         let pinned = self.pins.park.range(..self.clock().next_settlement);
-        // The last run lets go of the pins, and an initial one before it leaves its inputs.
+        // A successful last settlement removes the pins. A successful initial settlement that
+        // awaits a final one stores its inputs.
         let is_held = |(interval, _): &(&DeliveryInterval, &ParkTerms)| {
             let is_last_to_come =
                 self.rules_at(**interval).has_final_run() && !self.runs.is_final(**interval);
@@ -198,8 +199,8 @@ impl State {
         RunRules { pool, supplies }
     }
 
-    /// The initial run of an interval. Whether it left anything: an interval without points does
-    /// not.
+    /// Runs an interval's initial settlement. Returns whether it was settled or put on hold, which
+    /// is false for an interval without points.
     pub(crate) fn settle(&mut self, interval: DeliveryInterval, facts: &mut Facts) -> bool {
         let (left_something, run) = self.run_initial(interval, facts);
         let is_last = !self.rules_at(interval).has_final_run();
@@ -246,7 +247,7 @@ impl State {
         }
     }
 
-    /// Settles an interval and posts its journal entry, or says in a sentence why not.
+    /// Settles an interval and posts its journal entry. An error is the reason for holding it.
     fn post_initial(
         &mut self,
         interval: DeliveryInterval,
@@ -278,7 +279,7 @@ impl State {
             .expect("a pinned point stays registered")
     }
 
-    /// Releases what was held for the trades of an interval's points, which leave with it.
+    /// Removes the positions of an interval's settled points and releases their collateral.
     pub(crate) fn release_collateral(&mut self, interval: DeliveryInterval, holders: &Holders) {
         let mut near = 0;
         for (point, position) in self.orders.take_positions(interval) {
@@ -287,7 +288,7 @@ impl State {
                     let holder = *holders.points().at(place);
                     self.accounts.release(holder, position.reserved);
                 }
-                // Without pinned terms it was not settled: no log leads here.
+                // A point without pinned terms was not settled. No valid log produces this state.
                 None => self.orders.put_back(interval, point, position),
             }
         }
@@ -391,8 +392,8 @@ impl InitialRun {
     }
 }
 
-/// What rows that come in the order of their points have for a point; points are asked for in
-/// their order.
+/// One step of a merge join: advances `rows` to `point` and returns its row, if any. Both the rows
+/// and successive calls must be in ascending point order.
 pub(crate) fn in_step<T>(
     rows: &mut Peekable<impl Iterator<Item = (PointId, T)>>,
     point: PointId,

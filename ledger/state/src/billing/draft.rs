@@ -16,7 +16,7 @@ use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
 use wattle_market::point::PointId;
 use wattle_market::units::{Money, Price, WattHours};
 
-/// What the unclosed months would come to on current inputs.
+/// The projected close of the unclosed months, on current inputs.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Draft {
     /// The park time of the inputs.

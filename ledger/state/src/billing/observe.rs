@@ -37,7 +37,7 @@ impl State {
                 .or(own.export_credit);
             own.tariffs = self.tariffs_in_force(period);
             own.feed_in = self.registry.terms_at(period.1).feed_in;
-            // Spot prices are forgotten in time, so a closed month keeps what was found first.
+            // Old spot prices are pruned, so a closed month keeps the value already computed.
             let draft = drafts.iter().find(|it| it.month == month);
             if draft.is_some() || own.import.is_none() {
                 let curve = draft
@@ -170,7 +170,7 @@ impl State {
         import
     }
 
-    /// None applies under average pricing.
+    /// The tariffs of the points occupied in a period. Empty under average pricing.
     fn tariffs_in_force(&self, period @ (first, last): Range) -> Vec<TariffInForce> {
         let registry = &self.registry;
         if registry.billing_terms_at(first).average.is_some() {

@@ -117,7 +117,7 @@ impl Sums {
     }
 
     pub(super) fn finish(&self) -> PointEnergy {
-        // Settlement holds an interval long before this bound.
+        // Settlement puts an interval on hold at values far below this bound.
         let bounded = |energy: i128| narrow(energy.clamp(0, 1 << 40));
         let of = |kind| bounded(self.of(kind));
         let own = self.own_use();

@@ -70,9 +70,9 @@ impl Ledger {
             .fold(self.members().edition(), u32::max)
     }
 
-    /// The rule sets that the park was founded with or that the registrar has activated, in force
-    /// already or from a later interval on. All nodes of the park know them: no other reads that
-    /// genesis, and the first event of each was taken only then.
+    /// The rule sets activated by the genesis or the registrar, including those that start later.
+    /// Every node supports them: other nodes cannot parse that genesis, and an activation is
+    /// admitted only once all nodes support it.
     pub fn activated(&self) -> impl Iterator<Item = RuleSet> {
         let state = &self.state;
         RuleSet::ALL.into_iter().filter(|rules| match rules {

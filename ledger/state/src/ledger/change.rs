@@ -1,4 +1,4 @@
-//! Steps of the membership: how one is judged, and what it leaves.
+//! Validates and records Raft membership changes.
 
 use crate::ledger::{Applied, BatchRefusal, Leaves, Ledger};
 use wattle_formats::batch::{BatchError, SignedHeader};
@@ -7,7 +7,7 @@ use wattle_formats::entry::Entry;
 use wattle_formats::nodes::MemberChange;
 
 impl Ledger {
-    /// Applies the data of a committed Raft entry that says it is a step.
+    /// Applies a committed Raft entry that is marked as a membership change.
     pub(super) fn apply_change(&mut self, term: u64, data: &[u8]) -> Applied {
         let taken = match ChangeBatch::decode(data) {
             Ok(batch) => self
@@ -18,10 +18,10 @@ impl Ledger {
         taken.unwrap_or_else(|refusal| self.refused(refusal))
     }
 
-    /// Applies a step as its leaves tell it: the regulator's way in.
+    /// Replays a membership change from the log, as an auditor does.
     ///
     /// # Errors
-    /// Why the step leaves nothing.
+    /// If the header is invalid or does not match the change, or the registry disallows the change.
     pub fn replay_change(
         &mut self,
         header: &SignedHeader,
@@ -34,7 +34,7 @@ impl Ledger {
         self.take_step(header, change)
     }
 
-    /// The step is the registry's to allow; if it does, nothing below can be refused.
+    /// Records and seals a membership change, if the registry allows it.
     fn take_step(
         &mut self,
         header: &SignedHeader,

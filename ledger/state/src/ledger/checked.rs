@@ -1,11 +1,11 @@
-//! Events whose signature was found to hold before they were recorded.
+//! A cache of verified signatures.
 //!
-//! A node that takes an event checks its signature, and the log has the same bytes a moment later.
-//! To check them twice would say nothing new: the verdict follows from the bytes and the park. This
-//! is no part of the state, and whatever is forgotten here is checked again.
+//! A node verifies an event's signature at admission and applies the same bytes shortly afterwards.
+//! The result depends only on the bytes and the park, so it can be reused. The cache is not
+//! replicated state, and an evicted event is verified again.
 //!
-//! What comes together is checked together, for two thirds of the time and with the same verdicts
-//! (docs/internals/decisions/0026-signatures-checked-together.md).
+//! Events that arrive together are batch-verified, which gives the same results in two thirds of
+//! the time (docs/internals/decisions/0026-signatures-checked-together.md).
 
 use std::collections::VecDeque;
 use wattle_formats::event::ReadEvent;
@@ -15,13 +15,13 @@ use wattle_formats::keys::together::{Check, hold};
 use wattle_formats::keys::{DecodedKey, PublicKey};
 use wattle_ordered::{Map, Set};
 
-/// Hashes that are remembered: more than can wait at a leader.
+/// The cache capacity, which exceeds the number of events that can be pending at a leader.
 const REMEMBERED_MAX: usize = 16_384;
 
-/// Keys whose points are kept; past it all are decoded again. Each takes up 200 bytes.
+/// The cache of decoded public keys is cleared at this size. Each key takes 200 bytes.
 const KEYS_MAX: usize = 4_096;
 
-/// Hashes of events whose signature holds, the oldest first to go.
+/// Hashes of events and batch headers with valid signatures, evicted oldest first.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Checked {
     events: Set<Hash>,
@@ -31,7 +31,6 @@ pub(super) struct Checked {
 }
 
 impl Checked {
-    /// Remembers an event.
     pub(super) fn insert(&mut self, event: Hash) {
         if !self.events.insert(event) {
             return;
@@ -44,11 +43,11 @@ impl Checked {
         }
     }
 
-    /// Checks signatures for a park, and remembers those that hold. The authors are registered, so
-    /// that no stranger's keys fill the memory.
+    /// Verifies signatures and caches the valid ones. Callers pass only registered authors, so that
+    /// unknown keys cannot fill the cache.
     pub(super) fn check(&mut self, park: &Hash, events: &[ReadEvent<'_>]) {
         if self.judge.is_sharing() {
-            // What others of the process have found out costs nothing, one by one.
+            // Verify individually, to reuse the results of other nodes in this process.
             for event in events {
                 let (author, message) = (&event.body.author, event.message(park));
                 let verdict = self.judge.verify(author, &message, &event.signature);
@@ -79,7 +78,7 @@ impl Checked {
         }
     }
 
-    /// Whether its signature is known to hold.
+    /// Whether the event's signature is cached as valid.
     pub(super) fn contains(&self, event: &Hash) -> bool {
         self.events.contains(event)
     }

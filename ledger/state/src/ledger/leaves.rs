@@ -1,4 +1,4 @@
-//! A batch applied by its leaves alone, as a node does that catches up from a peer's history.
+//! Replays a batch from its leaves, as a node does when it catches up from a peer's history.
 
 use super::{Applied, BatchRefusal, Ledger, Slot};
 use wattle_formats::batch::SignedHeader;
@@ -7,7 +7,7 @@ use wattle_formats::entry::{Dropped, Entry};
 use wattle_formats::nodes::MemberChange;
 use wattle_ordered::Map;
 
-/// Why leaves are not what applying their batch yields.
+/// Why replaying a batch does not reproduce its leaves.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum LeavesError {
@@ -19,7 +19,7 @@ pub enum LeavesError {
         /// What is wrong.
         source: CodecError,
     },
-    /// The first leaf begins no batch.
+    /// The first leaf is not a batch header.
     #[error("entry {index} is not a batch header")]
     NoBatch {
         /// Index of the leaf.
@@ -49,13 +49,13 @@ pub enum LeavesError {
 
 /// Whether a leaf is the first one of a batch.
 pub fn begins_batch(leaf: &[u8]) -> bool {
-    // The variant of a header or a recovery; what follows is read where it is applied.
+    // Match only the variant tag of `Entry::Batch` or `Entry::Recovery`. Replay decodes the rest.
     leaf.starts_with(&[1, 0, 0, 0]) || leaf.starts_with(&[6, 0, 0, 0])
 }
 
 impl Ledger {
-    /// Applies a batch as its leaves tell it, without comparing them with what it yields: the
-    /// events that left no leaf are known by their hashes alone.
+    /// Replays a batch from its entries, without comparing them with the resulting leaves. Dropped
+    /// events are known only by their hashes.
     ///
     /// # Errors
     /// Any [`LeavesError`] but [`LeavesError::Differs`].
@@ -83,8 +83,8 @@ impl Ledger {
         applied.map_err(|source| LeavesError::Refused { index, source })
     }
 
-    /// Applies a batch of which all leaves are given, and compares them with what it yields. Where
-    /// they differ the ledger has changed all the same and is of no use any more.
+    /// Replays a batch from all of its leaves and compares them with the result. After a mismatch
+    /// the ledger is already modified and must be discarded.
     ///
     /// # Errors
     /// Any [`LeavesError`].
@@ -106,7 +106,7 @@ impl Ledger {
     }
 }
 
-/// The step of the membership that a batch is, where it is one.
+/// The batch's membership change, if any.
 fn step<'a>(mut entries: impl Iterator<Item = &'a Entry>) -> Option<&'a MemberChange> {
     entries.find_map(|entry| match entry {
         Entry::Voters { change, .. } => Some(change),
@@ -122,8 +122,8 @@ fn events<'a>(entries: impl Iterator<Item = &'a Entry>) -> impl Iterator<Item = 
     })
 }
 
-/// A batch's events by place: recorded ones, and dropped ones by their hashes; none where the two
-/// do not fit together.
+/// Merges recorded and dropped events into batch order. Returns `None` if a dropped event's
+/// position is repeated or out of range.
 fn slots<'a>(
     mut recorded: impl Iterator<Item = Slot<'a>>,
     dropped: &[Dropped],

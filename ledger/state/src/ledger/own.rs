@@ -1,8 +1,8 @@
 //! The replay of a log by somebody who signed its head.
 //!
-//! A node signs no head before it has applied everything under it, so the signatures in the log are
-//! not verified again. Every file is checked against the head, and every leaf against what the
-//! rules make of the events.
+//! A node signs a head only after applying every leaf that it covers, so the signatures in the log
+//! are not verified again. Every file is checked against the head, and every leaf against the
+//! result of replaying the events.
 
 use crate::ledger::{LeavesError, Ledger, SignatureCheck, begins_batch};
 use wattle_formats::entry::Entry;
@@ -15,24 +15,24 @@ use wattle_formats::log::tiles::{
     BoundError, BoundTiles, TILE_WIDTH, TileBuilder, TileFile, TileKind, TilePath, parse_bundle,
 };
 
-/// A head of the log that the holder of a log key has signed himself.
+/// A checkpoint signed with this node's own log key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct OwnHead(Checkpoint);
 
-/// Why an own log is not replayed.
+/// Why a node's own log cannot be replayed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum OwnError<E> {
     /// The head is not signed by this key.
     #[error("the checkpoint does not belong to this node")]
     NotOwn(#[source] SignedCheckpointError),
-    /// The log's name is none that a key can have.
+    /// The log's origin is not a valid key name.
     #[error("invalid checkpoint origin: {0}")]
     Name(#[source] VerifierKeyError),
-    /// The partial files do not come to the head.
+    /// The partial tiles do not match the checkpoint.
     #[error("the partial tiles do not match the checkpoint of {size} entries: {reason}")]
     Open {
-        /// Leaves of the head.
+        /// The checkpoint's size, in leaves.
         size: u64,
         /// What does not fit.
         reason: String,
@@ -40,37 +40,37 @@ pub enum OwnError<E> {
     /// A full file is missing, damaged or cannot be read.
     #[error(transparent)]
     File(#[from] BoundError<E>),
-    /// Leaf 0 is no genesis, or that of another log.
+    /// Leaf 0 is not this log's genesis.
     #[error("the ledger does not start with the genesis record of {origin}")]
     Genesis {
         /// The head's origin.
         origin: String,
-        /// What is wrong with it, where it is one.
+        /// The parse error, if the leaf is an invalid genesis.
         #[source]
         source: Option<GenesisError>,
     },
-    /// The leaves are not what their events come to.
+    /// Replaying the events does not reproduce the leaves.
     #[error("the ledger cannot be replayed under these rules")]
     Leaves(#[source] LeavesError),
     /// The log does not end with a seal.
     #[error("the ledger of {size} entries does not end with a seal")]
     NoSeal {
-        /// Leaves of the head.
+        /// The checkpoint's size, in leaves.
         size: u64,
     },
-    /// The state is another than the last seal says. A replay finds this as a leaf that differs:
+    /// The state root differs from the last seal's. Replay reports this as a mismatched leaf:
     /// [`OwnError::Leaves`].
     #[error("state root {computed} does not match {sealed} in the last seal")]
     StateRoot {
-        /// What the replay came to.
+        /// The state root after replay.
         computed: Hash,
-        /// What the seal says.
+        /// The state root in the seal.
         sealed: Hash,
     },
 }
 
 impl OwnHead {
-    /// A signed checkpoint whose log line is by this key.
+    /// Verifies that the checkpoint's log signature was made with `key`.
     ///
     /// # Errors
     /// [`OwnError::NotOwn`] and [`OwnError::Name`].
@@ -115,7 +115,7 @@ impl OwnHead {
         replay.finish()
     }
 
-    /// Whether the partial files come to the head.
+    /// Checks that the partial tiles hash to the checkpoint's root.
     fn check_open(&self, open: &[TileFile]) -> Result<(), String> {
         let builder = TileBuilder::resume(self.0.size(), open);
         let root = builder.map_err(|error| error.to_string())?.root();
@@ -135,7 +135,7 @@ fn open_leaves(open: &[TileFile], size: u64) -> Vec<&[u8]> {
     leaves.unwrap_or_default()
 }
 
-/// A replay on its way.
+/// A replay in progress.
 struct Replay<'a> {
     head: &'a Checkpoint,
     /// None before the genesis.

@@ -455,7 +455,7 @@ impl Ledger {
                 by.treasurer(|| state.clear_default(*participant, facts))
             }
 
-            // Nodes, and what they find out by themselves.
+            // Nodes, and the checkpoints and evidence that they record.
             Action::RegisterNode(record) => by.registrar(|| registry.register_node(record, leaf)),
             Action::SetNodeStanding { node, standing } => {
                 by.registrar(|| registry.members_mut().set_standing(*node, *standing))
@@ -481,7 +481,7 @@ impl Ledger {
     }
 }
 
-/// An event on its way to its leaf. Its orders are named after it.
+/// The event being recorded, from which order IDs and time priority are derived.
 #[derive(Debug, Clone, Copy)]
 struct Recorded<'a> {
     body: &'a EventBody,

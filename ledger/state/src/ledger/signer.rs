@@ -1,4 +1,4 @@
-//! Who may sign an action, and which codes its performance gives the event's leaf.
+//! Role checks for actions, and the outcome codes recorded in an event's leaf.
 
 use wattle_formats::limits::ITEMS_MAX;
 use wattle_formats::registration::{MeterId, NodeId, ParticipantId, Role};
@@ -9,8 +9,8 @@ pub(super) type Outcome = Result<Vec<u16>, Rejection>;
 
 /// The role that an event was signed in.
 ///
-/// Each method performs an action if the role is the one that it is named after, and refuses it
-/// with [`Rejection::NotAllowed`] before anything else is looked at if not.
+/// Each method performs an action only for the roles that it is named after. Other roles get
+/// [`Rejection::NotAllowed`] before any validation of the action.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Signer(pub(super) Role);
 
@@ -85,7 +85,7 @@ impl Signer {
         allowed(tenant, perform)
     }
 
-    /// A tenant, or the registrar, who is no participant.
+    /// A tenant, or the registrar, for whom `perform` receives `None`.
     pub(super) fn tenant_or_registrar<T: Codes>(
         self,
         perform: impl FnOnce(Option<ParticipantId>) -> Result<T, Rejection>,
@@ -116,7 +116,7 @@ impl Signer {
         allowed(is_grantor.then_some(()), |()| perform())
     }
 
-    /// Every role but that of a delegated key.
+    /// Every role except a delegate or a clerk.
     pub(super) fn any_but_delegate<T: Codes>(
         self,
         perform: impl FnOnce() -> Result<T, Rejection>,
@@ -134,7 +134,7 @@ fn allowed<W, T: Codes>(
     perform(signer).map(Codes::codes)
 }
 
-/// What a performed action gives its leaf.
+/// Converts an action's result to the outcome codes in its leaf.
 pub(super) trait Codes {
     fn codes(self) -> Vec<u16>;
 }
@@ -153,7 +153,7 @@ impl Codes for Vec<u16> {
     }
 }
 
-/// Judges each item of a list by itself.
+/// Processes each item independently and returns one code per item, with 0 for success.
 pub(super) fn by_item<T>(
     items: &[T],
     mut judge: impl FnMut(u16, &T) -> Result<(), Rejection>,

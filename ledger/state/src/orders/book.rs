@@ -1,5 +1,5 @@
-//! The book of one continuous interval: an index of its open orders that is never committed,
-//! because it follows from their rows.
+//! The order book of one continuous interval. It is derived from the rows of open orders, so the
+//! state root does not cover it.
 
 use crate::orders::{OpenOrder, Orders};
 use crate::trading::bounds::PriceBounds;
@@ -12,7 +12,7 @@ use wattle_market::order::Side;
 use wattle_market::units::{Price, WattHours};
 use wattle_ordered::Map;
 
-/// A trade with an order that rested.
+/// A trade with a resting order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Match {
     pub(super) maker: OrderId,
@@ -20,7 +20,7 @@ pub(super) struct Match {
     pub(super) price: Price,
 }
 
-/// An order as it comes to a book.
+/// An incoming order.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Coming<'a> {
     pub(super) participant: ParticipantId,
@@ -29,7 +29,7 @@ pub(super) struct Coming<'a> {
     pub(super) lifetime: Lifetime,
 }
 
-/// The engine's book knows orders by short numbers; these are theirs.
+/// The matching engine's book, with a mapping between its `u32` order numbers and order IDs.
 #[derive(Debug, Clone)]
 pub(super) struct IntervalBook {
     book: Book,
@@ -50,7 +50,7 @@ impl IntervalBook {
         }
     }
 
-    /// Whether its numbers are used up; whoever builds it again gives them out anew.
+    /// Whether the order numbers are exhausted. Rebuilding the book renumbers its orders.
     fn is_spent(&self) -> bool {
         self.next == u32::MAX
     }
@@ -89,12 +89,12 @@ impl IntervalBook {
         }
     }
 
-    /// Whether an order would be taken in.
+    /// Checks that the book would accept an order.
     pub(super) fn judge(&self, coming: &Coming<'_>) -> Result<(), Refusal> {
         self.book.judge(&self.new_order(coming))
     }
 
-    /// Takes in an order that was judged.
+    /// Submits an order that has passed `judge`, and returns its trades.
     pub(super) fn submit(&mut self, order: &OrderId, coming: &Coming<'_>) -> Vec<Match> {
         let new = self.new_order(coming);
         let number = self.name(order);
@@ -117,8 +117,8 @@ impl IntervalBook {
         Some(judged)
     }
 
-    /// Changes a resting order; whether it kept its place, and what it traded. None if it does
-    /// not rest here.
+    /// Amends a resting order. Returns whether it kept its time priority, and its trades, or `None`
+    /// if it is not in this book.
     pub(super) fn change(
         &mut self,
         order: &OrderId,
@@ -176,7 +176,7 @@ impl IntervalBook {
         matches.collect()
     }
 
-    /// The orders of a side with what is open of them, first to be served first.
+    /// One side's orders and their open quantities, in price-time priority.
     fn queue(&self, side: Side) -> Vec<(OrderId, WattHours)> {
         let orders = self.book.orders(side);
         orders
@@ -225,8 +225,8 @@ impl Orders {
         self.books.retain(|interval, _| *interval < from);
     }
 
-    /// In which order the resting orders of a continuous interval are served, with what is open of
-    /// each, as it follows from their rows. Orders outside the bounds are not served.
+    /// One side's resting orders and their open quantities in price-time priority, rebuilt from the
+    /// rows. Orders outside the price bounds are excluded.
     pub fn queue(
         &self,
         interval: DeliveryInterval,
@@ -236,7 +236,7 @@ impl Orders {
         self.build(interval, bounds).queue(side)
     }
 
-    /// The same as the running book has it, if there is one.
+    /// Like [`Orders::queue`], but read from the cached book, if there is one.
     pub fn running_queue(
         &self,
         interval: DeliveryInterval,
@@ -287,7 +287,7 @@ mod tests {
         }
         assert_eq!(orders.open.count_of(interval), 1);
         assert!(!orders.is_full(interval));
-        // A million orders more; one goes, and there is room.
+        // Test the limit by count, without inserting a million orders.
         let most = BOOK_ORDERS_MAX as usize;
         assert!(is_full_with(most) && is_full_with(most + 1) && !is_full_with(most - 1));
     }

@@ -1,4 +1,4 @@
-//! The continuous market: orders meet as they are recorded, at the price of the one that rested.
+//! Continuous trading: orders are matched as they are recorded, at the resting order's price.
 
 use crate::orders::book::{Coming, Match};
 use crate::orders::gate::count;
@@ -15,8 +15,8 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::order::Side;
 use wattle_market::units::{Price, WattHours};
 
-/// When an order came to its place: the leaf of the event that brought it there, and the item of
-/// that event. Of two orders at one price the one with the smaller arrival trades first.
+/// An order's time priority: the leaf and item of the event that queued it. At the same price, the
+/// earlier arrival trades first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
 pub struct Arrival {
     /// Index of the event's leaf.
@@ -37,17 +37,17 @@ pub struct Session {
 }
 
 impl Orders {
-    /// When an open order of a continuous interval came to its place.
+    /// The time priority of an open order in a continuous interval.
     pub fn arrival(&self, interval: DeliveryInterval, order: &OrderId) -> Option<Arrival> {
         self.arrivals.get(&(interval, *order)).copied()
     }
 
-    /// What was traded continuously so far, by the intervals whose gates are open.
+    /// The continuous trading totals of each interval whose gate is open.
     pub fn sessions(&self) -> impl Iterator<Item = (&DeliveryInterval, &Session)> {
         self.sessions.iter()
     }
 
-    /// What was traded continuously for an interval whose gate is open; none: nothing yet.
+    /// An interval's continuous trading totals, from its first trade until gate closure.
     pub fn session(&self, interval: DeliveryInterval) -> Option<Session> {
         self.sessions.get(&interval).copied()
     }
@@ -66,7 +66,8 @@ impl State {
         }
     }
 
-    /// What the book of a continuous interval refuses; of a call auction it refuses nothing.
+    /// Checks that a continuous interval's book would accept the order. Orders for a call auction
+    /// always pass.
     pub(super) fn judge_by_book(&mut self, candidate: &Candidate) -> Result<(), Rejection> {
         let interval = candidate.item.interval;
         if !self.is_continuous(interval) {
@@ -84,8 +85,8 @@ impl State {
         Ok(change.unwrap_or_else(|| book.judge(&coming))?)
     }
 
-    /// Lets an order that has its row meet the others, and gives what is left of it its place, or
-    /// cancels it.
+    /// Matches an order that is already stored in `open`. Any remainder rests in the book or is
+    /// cancelled, depending on the order's lifetime.
     pub(super) fn meet(
         &mut self,
         order: &OrderId,
@@ -145,7 +146,7 @@ impl State {
         self.count_turnover(Venue::Auction, interval, Some(price), quantity);
     }
 
-    /// The gate of a continuous interval: what still rests is released.
+    /// Gate closure of a continuous interval: closes resting orders and releases their collateral.
     pub(super) fn close_session(
         &mut self,
         interval: DeliveryInterval,

@@ -1,4 +1,4 @@
-//! Fills: what was traded of an order becomes a part of its point's position.
+//! Fills, which move an order's traded quantity into its point's position.
 
 use crate::State;
 use crate::orders::OrderKey;
@@ -8,27 +8,26 @@ use wattle_market::order::Side;
 use wattle_market::units::{Money, Price, WattHours};
 
 impl State {
-    /// Fills a part of an open order, or all of it, before its gate. What is left stays open
-    /// under the same name; an order that nothing is left of is closed. Gives what was open
-    /// before.
+    /// Fills all or part of an open order before gate closure. Any remainder stays open under the
+    /// same ID. Returns the order as it was before the fill.
     ///
-    /// What a delegated key has used does not move: what is filled counted while it was open.
+    /// A delegated key's usage is unchanged, because the quantity was counted at placement.
     ///
     /// # Panics
-    /// If the order is not open, the quantity is not within what is open of it, or the price is
-    /// worse than its limit: whoever matches orders knows them.
+    /// If the order is not open, `filled` is not positive or exceeds the open quantity, or the
+    /// price is worse than the order's limit.
     pub fn fill_order(
         &mut self,
         key: &(DeliveryInterval, OrderId),
         filled: WattHours,
         price: Price,
     ) -> OrderItem {
-        // The interval's book did not make this trade.
+        // This trade bypasses the cached book, which must therefore be rebuilt.
         self.orders.books.remove(&key.0);
         self.fill(key, filled, price)
     }
 
-    /// The same for a trade that the interval's book, if there is one, knows already.
+    /// Like `fill_order`, for a trade that the cached book, if any, already reflects.
     pub(super) fn fill(&mut self, key: &OrderKey, filled: WattHours, price: Price) -> OrderItem {
         let order = self.orders.open.get(key).expect("only open orders trade");
         let (participant, item, held) = (order.participant, order.item, order.reserved);
@@ -53,9 +52,9 @@ impl State {
         item
     }
 
-    /// Adds a fill of an order to its point's position, with its collateral at the price of the
-    /// trade, at most what is `freed` of the order's own. Gives what the position holds of it; who
-    /// calls reserves just that on the account.
+    /// Adds a fill to its point's position, with collateral at the trade price, capped at the
+    /// amount `freed` from the order. Returns that collateral, which the caller must reserve on the
+    /// account.
     pub(crate) fn take_position(
         &mut self,
         item: &OrderItem,
@@ -68,8 +67,8 @@ impl State {
             ..*item
         };
         let needed = self.collateral_of(&at_price).unwrap_or(freed);
-        // The price is no worse than the limit, so this is within what was released unless
-        // prices rose after the order; then what was held stays held.
+        // The trade price is no worse than the limit, so the cap applies only if the prices behind
+        // the collateral rose after the order was placed.
         let reserved = needed.min(freed);
         let position = self.orders.positions.entry((item.interval, item.point));
         let cash = filled
@@ -94,8 +93,8 @@ impl State {
     }
 }
 
-/// What is held for a part of an order: collateral is so much for each watt-hour, so a part of
-/// the quantity has just its part of it.
+/// The pro rata collateral for part of an order. The division is exact, because collateral is a
+/// whole amount per watt-hour.
 fn part_of(held: Money, part: WattHours, whole: WattHours) -> Money {
     let product = i128::from(held.0) * i128::from(part.0);
     assert_eq!(
@@ -107,7 +106,7 @@ fn part_of(held: Money, part: WattHours, whole: WattHours) -> Money {
     Money(i64::try_from(freed).expect("a part is no more than the whole"))
 }
 
-/// Exposure bounds what a point sells and what it buys in one interval.
+/// Cannot overflow: exposure limits bound a point's sales and purchases in one interval.
 fn sum(a: WattHours, b: WattHours) -> WattHours {
     a.checked_add(b)
         .expect("a point's sales and purchases stay within their bound")

@@ -1,4 +1,4 @@
-//! The gate: the call auction of an interval, and what its orders become.
+//! Gate closure: runs an interval's call auction and closes its orders.
 
 use crate::orders::Due;
 use crate::trading::price_index::Venue;
@@ -47,7 +47,7 @@ impl State {
         }
     }
 
-    /// The auction knows orders by their places: the smaller name has the smaller place.
+    /// Runs the call auction, which identifies orders by index. `orders` must be sorted by ID.
     fn auction(&mut self, interval: DeliveryInterval, orders: &[Due], facts: &mut Facts) {
         let (floor, cap) = self.trading.bounds.at(interval);
         let quotes = |side: Side| -> Vec<MinimumQuote<usize>> {
@@ -97,7 +97,7 @@ impl State {
         }
     }
 
-    /// The lots of orders by their places; those without a minimum need none.
+    /// Each order's tie-breaking draw, by index. Only orders with a minimum fill need one.
     fn lots(&self, interval: DeliveryInterval, orders: &[Due]) -> Vec<Hash> {
         let lot = |due: &Due| match due.minimum {
             WattHours::ZERO => Hash::ZERO,
@@ -106,8 +106,8 @@ impl State {
         orders.iter().map(lot).collect()
     }
 
-    /// Moves what was filled of an order that was taken out into the position, with its
-    /// collateral at the clearing price, and releases the rest.
+    /// Closes an order that was removed from the book. Its fill moves into the position, with
+    /// collateral at the clearing price, and the remaining collateral is released.
     pub(super) fn close_order(
         &mut self,
         due: &Due,
@@ -149,7 +149,7 @@ fn quote(place: usize, due: &Due) -> MinimumQuote<usize> {
     }
 }
 
-/// What was filled of each order, by its place.
+/// Each order's filled quantity, by index.
 fn fills(orders: usize, clearing: &Clearing<usize>) -> Vec<WattHours> {
     let mut fills = vec![WattHours::ZERO; orders];
     for (place, filled) in clearing.asks.iter().chain(&clearing.bids) {

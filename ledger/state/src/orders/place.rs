@@ -19,39 +19,36 @@ use wattle_market::order::Side;
 use wattle_market::point::PointId;
 use wattle_market::units::{Money, WattHours};
 
-/// An order that is to rest: a new one, or an open one with other figures.
+/// A new or amended order that awaits validation.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Candidate {
-    /// Whose order.
+    /// The order's owner.
     pub(crate) participant: ParticipantId,
-    /// Whose signature asks for it.
+    /// The key that signed the request.
     pub(crate) author: PublicKey,
-    /// What is ordered.
     pub(crate) item: OrderItem,
-    /// The least it accepts.
+    /// The minimum fill, or zero for none.
     pub(crate) minimum: WattHours,
     /// The open order that it takes the place of.
     pub(crate) replaced: Option<OrderKey>,
-    /// What becomes of what does not trade at once, where orders trade at once.
+    /// In continuous trading, whether an unfilled remainder rests or is cancelled.
     pub(crate) lifetime: Lifetime,
 }
 
 /// A new order as it is recorded.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Placement {
-    /// Its name.
     pub(crate) id: OrderId,
-    /// What is ordered.
     pub(crate) item: OrderItem,
-    /// The least it accepts.
+    /// The minimum fill, or zero for none.
     pub(crate) minimum: WattHours,
-    /// What becomes of what does not trade at once.
+    /// Whether an unfilled remainder rests or is cancelled.
     pub(crate) lifetime: Lifetime,
     /// The event's leaf.
     pub(crate) leaf: u64,
 }
 
-/// Whether an order would meet an open one.
+/// Whether two orders are on opposite sides, with limits that allow a trade.
 fn crosses(item: &OrderItem, other: &OrderItem) -> bool {
     match item.side {
         Side::Buy => other.side == Side::Sell && other.limit <= item.limit,
@@ -59,7 +56,7 @@ fn crosses(item: &OrderItem, other: &OrderItem) -> bool {
     }
 }
 
-/// Whether a change takes back something that others may have relied on.
+/// Whether an amendment reduces the quantity or makes the limit less competitive.
 fn worsens(old: &OrderItem, new: &OrderItem) -> bool {
     let limit = match old.side {
         Side::Buy => new.limit < old.limit,
@@ -85,7 +82,7 @@ fn check_figures(item: &OrderItem, minimum: WattHours) -> Result<(), Rejection> 
 }
 
 impl State {
-    /// Takes one order in. Where the market is continuous it trades at once what it can.
+    /// Validates an order and reserves its collateral. In continuous trading it is matched at once.
     pub(crate) fn place_order(
         &mut self,
         participant: ParticipantId,
@@ -119,7 +116,7 @@ impl State {
             self.orders.insert(id, order, placement.minimum);
             return Ok(());
         }
-        // Its minimum is met as it comes in, or it is refused.
+        // The minimum fill applies only on arrival, and `judge_by_book` has checked it.
         self.orders.insert(id, order, WattHours::ZERO);
         let arrival = Arrival {
             leaf: placement.leaf,
@@ -146,7 +143,7 @@ impl State {
             limit: change.limit,
             ..old_item
         };
-        // A continuous order is never firm while its gate is open, and then that is what is said.
+        // A continuous order is firm only after gate closure, which `check_order` reports instead.
         if worsens(&old_item, &item) && self.is_firm(key.0) && !self.is_continuous(key.0) {
             return Err(Rejection::TooLateToWorsen);
         }
@@ -270,7 +267,7 @@ impl State {
     }
 
     fn check_counts(&self, candidate: &Candidate) -> Result<(), Rejection> {
-        // What does not rest takes no place.
+        // Amendments and immediate orders do not add to the number of open orders.
         if candidate.replaced.is_some() || candidate.lifetime != Lifetime::Resting {
             return Ok(());
         }
@@ -294,7 +291,7 @@ impl State {
         prices.order(item.side, item.quantity, item.limit)
     }
 
-    /// The open orders of a participant for the candidate's interval, what it replaces left out.
+    /// A participant's open orders in the candidate's interval, except the one being amended.
     fn others_of(
         &self,
         participant: ParticipantId,
@@ -307,9 +304,9 @@ impl State {
             .map(|(_, order)| &order.item)
     }
 
-    /// All that a point could end up selling (or buying) in an interval, with what it has traded
-    /// already, stays within what it can move: `quantity` more, beside the holder's `own` orders
-    /// that stay open for the interval, and his bundles.
+    /// Checks that a point's exposure on one side of an interval stays within its rated power and
+    /// the position limit. Exposure covers its trades, its open orders in `own`, its block orders
+    /// and the new `quantity`.
     pub(crate) fn check_exposed(
         &self,
         point: &Point,
@@ -357,8 +354,8 @@ impl State {
         own.any(|(_, order)| order.item.side == side)
     }
 
-    /// No order meets one of the same participant, nor one of an affiliate; a bundle's leg takes
-    /// any price, so that every order of the other side would meet it.
+    /// Self-trade prevention: an order must not cross one of the same participant or an affiliate.
+    /// A block order's leg has no limit price, so it crosses every order on the other side.
     fn check_crossing(&self, candidate: &Candidate, own: &[&OrderItem]) -> Result<(), Rejection> {
         let item = &candidate.item;
         let has_leg = |participant: ParticipantId| {
@@ -378,7 +375,7 @@ impl State {
         Ok(())
     }
 
-    /// Takes an order back out of the book.
+    /// Cancels an open order, unless it is firm.
     pub(crate) fn cancel_order(
         &mut self,
         participant: ParticipantId,
@@ -405,8 +402,8 @@ impl State {
         delegations.count(&key.1, Some(&order.item), None, offset);
     }
 
-    /// Takes back all open orders of a participant, of one point or interval if it is named.
-    /// Firm ones stay; the fact says how many.
+    /// Cancels a participant's open orders, optionally for one point or interval. Firm orders stay
+    /// open, and the fact reports their number.
     pub(crate) fn cancel_all(
         &mut self,
         participant: ParticipantId,

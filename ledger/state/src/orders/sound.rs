@@ -1,4 +1,4 @@
-//! What matching and filling rely on of open orders and positions.
+//! Checks the invariants of open orders and positions that matching and filling rely on.
 
 use super::{OpenOrder, OrderKey, Position};
 use crate::rows::{RowError, require};
@@ -11,15 +11,15 @@ use wattle_market::order::Side;
 use wattle_market::point::PointId;
 use wattle_ordered::Map;
 
-/// Trades that a session counts at most, so that more can be counted.
+/// An upper bound on a session's trade count that leaves room to increment it.
 const TRADES_BOUND: u64 = 1 << 62;
 
-/// Where something is traded, and on which side.
+/// An interval, a point and a side (`true` for buying).
 type Place = (DeliveryInterval, PointId, bool);
 
 impl State {
-    /// Whether open orders are what orders may be, each with the collateral of each of its
-    /// watt-hours and at a point of its holder's.
+    /// Validates orders, sessions and positions, and adds their collateral to `held`. An order must
+    /// be at its owner's point, with a whole amount of collateral per watt-hour.
     pub(crate) fn check_orders(&self, held: &mut Held) -> Result<(), RowError> {
         for (key, order) in self.orders.open.iter() {
             let holds = self.is_order(&key, order);
@@ -88,8 +88,8 @@ impl State {
             && point.is_some_and(|point| point.participant == order.participant)
     }
 
-    /// Whether a point's trades, open orders and bundles of an interval together stay within what
-    /// it may sell, and what it may buy: then no sum of them leaves 64 bits.
+    /// Checks that a point's trades, open orders and block orders together stay within the position
+    /// limit for each interval and side, so that their sums fit 64 bits.
     pub(crate) fn check_traded(&self) -> Result<(), RowError> {
         let mut all: Map<Place, i128> = Map::new();
         let mut add = |interval, point, side: Side, quantity: i64| {
@@ -115,7 +115,7 @@ impl State {
     }
 }
 
-/// Whether the cash of a position is that of some prices.
+/// Whether a position's quantities are in range and its cash is possible at valid prices.
 fn has_price(position: &Position) -> bool {
     let forward = &position.forward;
     let bounds = 0..=POSITION_MAX_WH;

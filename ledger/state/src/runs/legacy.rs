@@ -1,9 +1,8 @@
 //! Parks without the billing rules: the gaps in a month's readings, which are settled as its final
 //! run begins (rules.md, section 24).
 //!
-//! All that a month's meters will ever say is there by then. What the final run counts is written
-//! down for the whole month at once, so that a register of the next month that comes while the run
-//! is under way changes nothing of it.
+//! The month's readings are closed by then. Estimates are stored for the whole month at once, so
+//! that a reading for the next month cannot change them while final settlement is in progress.
 
 use crate::journal::{AccountId, JournalEntry};
 use crate::readings::Estimator;
@@ -71,8 +70,8 @@ impl State {
         estimator.month(range, |interval| self.price_of(meter, interval))
     }
 
-    /// What a kilowatt-hour of a meter's kind costs its point in an interval, or brings it; none if
-    /// the point takes no part.
+    /// The grid price that a meter's point pays or receives for its kind of energy in an interval,
+    /// or `None` if the point takes no part.
     fn price_of(&self, meter: &Meter, interval: DeliveryInterval) -> Option<Price> {
         let point = self.registry.tenancy().point_of(meter, interval);
         self.pins
@@ -81,7 +80,7 @@ impl State {
         Some(self.grid_price(meter.kind, point, interval))
     }
 
-    /// What the month counts of a gap that reaches beyond it, with what earlier ones counted.
+    /// The energy billed so far, including in earlier months, for a gap that is open at month end.
     fn advance(&self, meter: &Meter, gaps: &MonthGaps, last: DeliveryInterval) -> Option<Advance> {
         let (since, register) = gaps.open?;
         let earlier = self.readings.estimates().advance(meter.id);
@@ -102,8 +101,8 @@ impl State {
         })
     }
 
-    /// Pays back what closed months counted beyond what the register shows, at the average price
-    /// that it was billed at. Nothing is paid that does not fit 64 bits.
+    /// Reverses what closed months billed beyond the actual register, at the average billed price.
+    /// Posts nothing if the amount overflows 64 bits.
     fn repay(
         &mut self,
         meter: &Meter,
@@ -141,7 +140,7 @@ impl State {
         facts.push((Some(participant), fact));
     }
 
-    /// The registrar says that a meter's readings lack through no fault of its tenant.
+    /// Records the registrar's declaration that missing readings are not the tenant's fault.
     pub(crate) fn excuse_gap(
         &mut self,
         meter: MeterId,
@@ -167,8 +166,7 @@ impl State {
         Ok(())
     }
 
-    /// What an estimate of a fair interval rests on; none where the interval is not fair or was
-    /// read.
+    /// The basis of an estimate, or `None` if the interval is not fair or has actual readings.
     pub fn estimated(&self, meter: &Meter, interval: DeliveryInterval) -> Option<Estimated> {
         let estimator = Estimator {
             readings: &self.readings,

@@ -1,5 +1,5 @@
-//! Prices that are known only after delivery (rules.md, section 25): signed by the registrar,
-//! waited for, and put in the place of the estimate in the final run.
+//! Spot prices, which are known only after delivery (rules.md, section 25). Final settlement waits
+//! for the registrar to sign them, and uses them instead of the estimates.
 
 use super::Course;
 use crate::{Facts, State};
@@ -20,7 +20,7 @@ impl Course {
 }
 
 impl State {
-    /// Lets prices follow the market's from an interval on, or no longer.
+    /// Sets the spot pricing terms from an interval on. `None` ends spot pricing.
     pub(crate) fn set_spot_terms(
         &mut self,
         from: DeliveryInterval,
@@ -40,7 +40,7 @@ impl State {
         Ok(())
     }
 
-    /// Refuses to move rules to a later interval that prices of an earlier one rest on.
+    /// Rejects postponing a rule set past the start of spot pricing, which depends on it.
     pub(crate) fn check_spot(&self, from: DeliveryInterval) -> Result<(), Rejection> {
         match self.registry.spot().begins_before(from) {
             true => Err(Rejection::RulesActive),
@@ -48,8 +48,7 @@ impl State {
         }
     }
 
-    /// Takes in what the market's price is expected to be, or was, in intervals that follow each
-    /// other.
+    /// Records estimated or actual spot prices for consecutive intervals.
     pub(crate) fn set_spot_prices(
         &mut self,
         first: DeliveryInterval,
@@ -85,7 +84,7 @@ impl State {
         Ok(())
     }
 
-    /// Whether the final run of an interval's month has begun, with the prices that were there.
+    /// Whether final settlement of the interval's month has begun, which fixes its spot prices.
     fn has_final_prices(&self, interval: DeliveryInterval) -> bool {
         let offset = self.registry.utc_offset_minutes();
         self.runs.course().is_some_and(|course| {
@@ -94,8 +93,8 @@ impl State {
         })
     }
 
-    /// When the next final run is due: once the readings of its month are closed, and the market's
-    /// prices are there or awaited no longer.
+    /// When the next final settlement is due: once its month's readings are closed, and the spot
+    /// prices are complete or their deadline has passed.
     pub(crate) fn final_run_at(&self, course: &Course) -> Timestamp {
         let offset = self.registry.utc_offset_minutes();
         let closed = course.next.final_run_due(offset);
@@ -116,7 +115,7 @@ impl State {
         self.registry.spot().unpriced(range).last()
     }
 
-    /// Says so if a month's final run begins without all of the market's prices.
+    /// Emits `Fact::EstimatesStand` if a month's final settlement begins with spot prices missing.
     pub(super) fn settle_prices(&self, interval: DeliveryInterval, facts: &mut Facts) {
         let locked = self.billing.locked();
         let is_first = match locked {
@@ -164,7 +163,7 @@ impl State {
         })
     }
 
-    /// The prices of an interval's final run with its inputs; none if the pinned ones stand.
+    /// The park terms and inputs at the signed spot price, or `None` if the pinned prices stand.
     pub(super) fn repriced(
         &self,
         interval: DeliveryInterval,

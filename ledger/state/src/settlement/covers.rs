@@ -1,5 +1,5 @@
-//! What stays reserved for an interval's trades until the market's price is there (rules.md,
-//! section 25).
+//! Collateral that stays reserved until an interval is settled at its spot price (rules.md, section
+//! 25).
 
 use super::InitialRun;
 use crate::State;
@@ -8,8 +8,8 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::{Money, WattHours};
 
 impl State {
-    /// Reserves what the final run may still take for deviations that were settled on an estimate.
-    /// It needs no cover: what was held for the trades was enough for both.
+    /// Reserves what final settlement may still charge for imbalances settled at an estimated
+    /// price. No funds check is needed, because the trades' collateral covered both settlements.
     pub(super) fn hold_for_price(&mut self, interval: DeliveryInterval, run: &InitialRun) {
         let Some(worst) = self.price_schedule().spot_extremes(interval) else {
             return;
@@ -28,7 +28,7 @@ impl State {
         }
     }
 
-    /// Releases it: the final run is over.
+    /// Releases that collateral after final settlement.
     pub(crate) fn release_price_covers(&mut self, interval: DeliveryInterval) {
         for (point, held) in self.orders.take_price_covers(interval) {
             let holder = self.point(point).participant;

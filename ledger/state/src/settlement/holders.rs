@@ -1,4 +1,4 @@
-//! Whose the points of an interval are.
+//! The owners of an interval's points.
 
 use crate::State;
 use crate::journal::{AccountId, JournalEntry};
@@ -8,13 +8,12 @@ use wattle_market::point::PointId;
 use wattle_market::points::Points;
 use wattle_market::settlement::{Account, PointInput, Posting};
 
-/// The participant of each point of an interval: looked up once for all that its run posts,
-/// counts and says.
+/// The owner of each point in an interval, looked up once per settlement.
 #[derive(Debug)]
 pub(crate) struct Holders(Points<ParticipantId>);
 
 impl Holders {
-    /// Whose a point is.
+    /// The owner of a point.
     ///
     /// # Panics
     /// If the point takes no part in the interval.
@@ -22,12 +21,11 @@ impl Holders {
         self.0[&point]
     }
 
-    /// By point.
     pub(crate) fn points(&self) -> &Points<ParticipantId> {
         &self.0
     }
 
-    /// The place of a point of the interval, as [`Points::place`] finds it.
+    /// A point's index, as found by [`Points::place`].
     pub(crate) fn place(&self, point: PointId, near: &mut usize) -> usize {
         let place = self.0.place(point, near);
         place.expect("only points of the interval are posted to")
@@ -36,7 +34,7 @@ impl Holders {
     /// The journal entry that an interval's postings make.
     ///
     /// # Errors
-    /// A sentence where they do not sum to zero.
+    /// If the postings do not sum to zero.
     pub(crate) fn journal_entry(&self, postings: &[Posting]) -> Result<JournalEntry, String> {
         let mut of_points: Vec<Option<i128>> = vec![None; self.0.len()];
         let mut of_the_park = Vec::new();
@@ -65,7 +63,7 @@ impl Holders {
 }
 
 impl State {
-    /// Whose the points of an interval are.
+    /// Looks up the owner of each point in `inputs`.
     pub(crate) fn holders(&self, inputs: &Points<PointInput>) -> Holders {
         let registered = self.registry.points().iter();
         let registered = registered.map(|(point, row)| (*point, row.participant));

@@ -1,4 +1,4 @@
-//! What a run of an interval is computed from.
+//! Collects the inputs of an interval's settlement.
 
 use crate::State;
 use crate::readings::Metered;
@@ -10,10 +10,10 @@ use wattle_market::points::Points;
 use wattle_market::settlement::{ConnectionEnergy, MeteredEnergy, PointInput, PointTerms};
 use wattle_market::units::WattHours;
 
-/// The meters of an interval's points: by point, and of a point by id.
+/// The meters of an interval's points, sorted by point and then by meter ID.
 struct Meters<'a> {
     rows: Vec<(PointId, &'a Meter)>,
-    /// How many are given.
+    /// The number of rows already consumed.
     given: usize,
 }
 
@@ -29,7 +29,7 @@ impl<'a> Meters<'a> {
         Meters { rows, given: 0 }
     }
 
-    /// The meters of a point; points are asked for in their order.
+    /// The meters of a point. Calls must be in ascending point order.
     fn next_of(&mut self, point: PointId) -> &[(PointId, &'a Meter)] {
         let left = &self.rows[self.given..];
         let before = left.iter().take_while(|(at, _)| *at < point).count();
@@ -41,8 +41,7 @@ impl<'a> Meters<'a> {
 }
 
 impl State {
-    /// What a run of an interval is computed from at this moment, and of which meters it has
-    /// substitutes.
+    /// An interval's current settlement inputs, and the kinds of meter estimated at each point.
     pub(crate) fn settlement_inputs(
         &self,
         interval: DeliveryInterval,
@@ -62,7 +61,7 @@ impl State {
         points: impl Iterator<Item = (PointId, PointTerms)>,
     ) -> (Points<PointInput>, Points<Vec<MeterKind>>) {
         let mut meters = Meters::of(self, interval);
-        // An earlier run has taken the positions out and kept them.
+        // After initial settlement, the positions are in its stored inputs instead of in `orders`.
         let mut settled = self.runs.of_interval(interval).peekable();
         let mut traded = self.orders.positions_of(interval).peekable();
         let mut energies = self.energies(interval);
@@ -98,7 +97,7 @@ impl State {
         (inputs, substituted)
     }
 
-    /// What a point's meters say of an interval at this moment, and the meters by id.
+    /// A point's energy in an interval on current readings, and its meters sorted by ID.
     pub fn metered(
         &self,
         point: PointId,
@@ -114,7 +113,7 @@ impl State {
         (energy, meters.iter().map(|(_, meter)| *meter).collect())
     }
 
-    /// The same as the final run of the interval sees it, also right before that run.
+    /// Like [`State::metered`], with final settlement's estimates. Also valid just before it runs.
     pub fn metered_in_final_run(
         &self,
         point: PointId,
@@ -131,7 +130,8 @@ impl State {
     }
 }
 
-/// What a point's meters say; notes which of it are substitutes.
+/// Combines the energy of a point's meters, and adds the kinds of estimated meters to
+/// `substituted`.
 fn metered(
     meters: &[(PointId, &Meter)],
     mut energy_of: impl FnMut(&Meter) -> Metered,
@@ -152,7 +152,7 @@ fn metered(
     energy
 }
 
-/// Where a meter's energy goes; a connection meter makes room for itself.
+/// The field for a meter kind. An import or export meter creates `connection` if it is absent.
 fn register_of(energy: &mut MeteredEnergy, kind: MeterKind) -> &mut WattHours {
     match kind {
         MeterKind::Generation => &mut energy.generation,
