@@ -1,4 +1,4 @@
-//! Money: balances, what is reserved of them, and how far they may fall.
+//! Account balances, reserved collateral and credit limits.
 
 use crate::journal::{AccountId, JournalEntry};
 use crate::rows::table::Table;
@@ -49,8 +49,8 @@ impl Accounts {
         Accounts { rows }
     }
 
-    /// Whether there are the accounts that every park has had since its genesis, and each has
-    /// reserved at least what is held of it for what is open.
+    /// Checks that the park's own accounts exist, that amounts are in range, and that each
+    /// participant has reserved at least the collateral in `held`.
     pub(crate) fn check(&self, held: &Held) -> Result<(), RowError> {
         let mut founded = AccountId::OF_THE_PARK.iter();
         if founded.any(|id| !self.rows.contains(id)) {
@@ -118,8 +118,8 @@ impl Accounts {
         Ok(())
     }
 
-    /// Reserves anew, at gate closure, at most what was just released: it needs no cover, since
-    /// settlement may meanwhile have taken what covered it.
+    /// Reserves collateral after a release, without checking available funds, which settlement may
+    /// have reduced. A caller that reserves more than it released must check the funds itself.
     pub(crate) fn reserve_again(&mut self, participant: ParticipantId, amount: Money) {
         let row = self.rows.entry(AccountId::Participant(participant));
         row.reserved = row
@@ -128,7 +128,8 @@ impl Accounts {
             .expect("as much was reserved just before");
     }
 
-    /// Reserves without asking for cover, as far as the amount fits. Gives what is reserved.
+    /// Reserves without checking available funds, capped to avoid overflow. Returns the amount
+    /// reserved.
     pub(crate) fn reserve_what_fits(&mut self, participant: ParticipantId, amount: Money) -> Money {
         let row = self.rows.entry(AccountId::Participant(participant));
         let held = amount.0.min(i64::MAX - row.reserved.0);
@@ -300,7 +301,7 @@ impl State {
     }
 }
 
-/// What stays reserved once `released` of it is not.
+/// The collateral that remains after a release.
 fn without(reserved: Money, released: Money) -> Money {
     let left = reserved.checked_sub(released);
     let left = left.expect("no overflow below what is reserved");
@@ -308,7 +309,7 @@ fn without(reserved: Money, released: Money) -> Money {
     left
 }
 
-/// An amount of money, either way, that one event may move.
+/// Checks that an amount of either sign is nonzero and within the limit for one event.
 pub(crate) fn check_amount(amount: Money) -> Result<(), Rejection> {
     let size = i128::from(amount.0).abs();
     if size == 0 || size > i128::from(TREASURY_AMOUNT_MAX) {

@@ -25,9 +25,9 @@ pub(crate) use release::LastRun;
 #[derive(Debug, Clone)]
 pub struct Certificates {
     bundles: Groups<(DeliveryInterval, PointId), PointCertificates>,
-    /// Who holds what is final, and how it ends.
+    /// The holders and lifecycle totals of final certificates.
     pub holdings: Holdings,
-    /// What storages took in and have not given back.
+    /// Storage policies and the energy remaining in batteries.
     pub storage: storage::Storage,
     /// Months in units of 1,000 kWh.
     pub months: Months,
@@ -62,7 +62,7 @@ impl Certificates {
         self.bundles.iter()
     }
 
-    /// Bundles from one interval to another, both included, which may be none.
+    /// The bundles in `from..=to`, which may be an empty range.
     pub fn between(
         &self,
         from: DeliveryInterval,
@@ -107,12 +107,12 @@ impl Certificates {
         self.bundles.insert_all(rows);
     }
 
-    /// Lets go of the bundles of all intervals before one.
+    /// Drops the bundles of all intervals before `interval`.
     pub(crate) fn forget_before(&mut self, interval: DeliveryInterval) {
         self.bundles.remove_groups(..(interval, 0));
     }
 
-    /// Sets a bundle anew after a further run; one that holds nothing goes.
+    /// Replaces a bundle after final settlement, or removes it if the new one is empty.
     ///
     /// # Panics
     /// If its parts do not sum to what was issued.

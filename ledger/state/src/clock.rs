@@ -35,7 +35,7 @@ pub struct Clock {
     pub signatures: Hash,
 }
 
-/// Something the clock makes due.
+/// A scheduled task.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Due {
     /// The gate of an interval closes.
@@ -114,7 +114,7 @@ impl Clock {
         interval >= self.next_gate && self.time < interval.gate_closure()
     }
 
-    /// Refuses what begins with an interval whose gate has closed.
+    /// Rejects an interval whose gate has closed.
     pub(crate) fn check_gate(&self, interval: DeliveryInterval) -> Result<(), Rejection> {
         match self.is_gate_open(interval) {
             true => Ok(()),
@@ -122,8 +122,8 @@ impl Clock {
         }
     }
 
-    /// Refuses to put rules in force from an interval on whose gate has closed, or once the gate
-    /// of the interval that was given for them before has closed.
+    /// Checks that a rule set can start at `from`. Its gate must be open, and so must that of
+    /// `given`, the start already scheduled, if any.
     pub(crate) fn check_activation(
         &self,
         from: DeliveryInterval,
@@ -144,7 +144,7 @@ pub(crate) fn row(clock: &Table<(), Clock>) -> &Clock {
         .expect("the clock has had its row since the genesis")
 }
 
-/// The earliest thing due at or before `time`; of equal times the first.
+/// The earliest task due at or before `time`. The first one listed wins a tie.
 pub(crate) fn earliest(
     upcoming: impl Iterator<Item = (Timestamp, Due)>,
     time: Timestamp,

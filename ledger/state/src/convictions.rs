@@ -1,8 +1,8 @@
-//! Evidence that stands in the log: whom it convicts, once, and whose key it freezes.
+//! Recorded evidence of double-signing, and the resulting convictions and key freezes.
 //!
-//! The rule is rules.md, section 22. A node records what it found signed twice; every replica
-//! judges the file by the nodes and keys that the log itself knows, so that nobody can be
-//! convicted by anything but his own two signatures.
+//! See rules.md, section 22. A node submits the evidence, and every replica verifies it against the
+//! nodes and keys registered in the log. Only a signer's own two conflicting signatures can convict
+//! it, and each conviction is recorded once.
 
 use crate::foreign::Recording;
 use crate::rows::parts;
@@ -30,7 +30,7 @@ pub struct RecordedEvidence {
     pub recorded_at: Timestamp,
     /// Index of the event's leaf.
     pub leaf: u64,
-    /// Whose key recorded it.
+    /// The node that submitted it.
     pub node: NodeId,
 }
 
@@ -83,7 +83,7 @@ impl Default for Convictions {
     }
 }
 
-/// Whom a piece of evidence would convict that is not convicted yet.
+/// The new convictions that a piece of evidence would add.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct News {
     evidence: Hash,
@@ -289,7 +289,7 @@ impl State {
     }
 }
 
-/// Whom the conviction of a key concerns: whose it was; none: the park.
+/// The participant that a convicted key signs for, or `None` for the park.
 fn concerned(role: Role) -> Option<ParticipantId> {
     match role {
         Role::Tenant(participant) | Role::Delegate(participant) => Some(participant),

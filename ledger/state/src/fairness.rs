@@ -1,7 +1,7 @@
-//! From when on a park's results follow the rules of fairness (rules.md, sections 23 and 24).
+//! Activation of the fairness rules (rules.md, sections 23 and 24).
 //!
-//! They change what an interval comes to. Intervals before them keep the results that they had.
-//! What they change for the park's offices is in `offices.rs`.
+//! They change clearing and settlement results, but not those of earlier intervals. Their effects
+//! on the administrative roles are in `offices.rs`.
 
 use crate::registry::StandingInstruction;
 use crate::rows::parts;
@@ -34,14 +34,15 @@ impl Default for Fairness {
 }
 
 impl Fairness {
-    /// The first interval that can follow them: it needs a final run too.
+    /// The activation interval. The rules apply only to intervals that also have a final
+    /// settlement.
     pub fn from(&self) -> Option<DeliveryInterval> {
         self.from.get(&()).copied()
     }
 }
 
-/// What decides between equal orders of an interval: for one of a group of affiliates, the lot of
-/// the group's smallest id. Nobody can choose it, and it is another one in each interval.
+/// The draw that breaks ties between equal orders. Affiliates share the draw of their group's
+/// smallest ID. Nobody can choose it, and it differs in each interval.
 pub fn lot(interval: DeliveryInterval, participant: ParticipantId) -> Hash {
     let participant = u64::from(participant.0);
     sha256(&[&interval.0.to_be_bytes(), &participant.to_be_bytes()])
@@ -73,7 +74,7 @@ impl State {
         }))
     }
 
-    /// Whether a point is in the pool of an interval before its tenant has said anything.
+    /// Whether a point without a standing instruction is enrolled in an interval's surplus pool.
     pub(crate) fn is_enrolled_by_default(&self, point: PointId, at: DeliveryInterval) -> bool {
         self.enrolls_all(at) && !self.is_landlords_plant(point, at)
     }
@@ -83,7 +84,7 @@ impl State {
         self.is_fair(interval) && self.registry.boundary().has_one_connection(interval)
     }
 
-    /// What holds for a point in the pool of an interval unless a schedule says otherwise.
+    /// A point's standing instruction for the surplus pool, which a schedule can override.
     pub fn instruction(&self, point: PointId, interval: DeliveryInterval) -> StandingInstruction {
         let given = self.registry.instructions().get(&point);
         given.copied().unwrap_or_else(|| StandingInstruction {

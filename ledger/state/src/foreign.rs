@@ -1,8 +1,8 @@
-//! Logs of other parks that this one follows: whom it trusts for them, and how far they have come.
+//! Other parks' logs that this park follows, with their trust policies and latest checkpoints.
 //!
-//! A registrar says which logs, each by its policy; the nodes record checkpoints. Every replica
-//! checks a checkpoint against the policy and proves that it continues the one before, so that no
-//! node can make anything up, and a log that contradicts itself convicts itself in this one.
+//! The registrar sets each log's policy, and nodes submit its checkpoints. Every replica verifies a
+//! checkpoint against the policy and checks its consistency with the previous one, so a node cannot
+//! forge one. Conflicting checkpoints are recorded as evidence.
 
 use crate::rows::parts;
 use crate::rows::table::Table;
@@ -34,7 +34,7 @@ pub struct ForeignCheckpoint {
     pub recorded_at: Timestamp,
     /// Index of the event's leaf.
     pub leaf: u64,
-    /// Whose key recorded it.
+    /// The node that submitted it.
     pub node: NodeId,
 }
 
@@ -167,7 +167,8 @@ impl ForeignLogs {
         }
     }
 
-    /// A note as a request from what is recorded, and the policy that it is judged by.
+    /// Parses a note into a witness request that extends the last recorded checkpoint, and returns
+    /// it with the log's policy.
     fn read(&self, note: &[u8], proof: &[Hash]) -> Result<(AddCheckpoint, Policy), Rejection> {
         if note.len() > FOREIGN_NOTE_BYTES_MAX {
             return Err(Rejection::CheckpointRefused);
@@ -183,7 +184,7 @@ impl ForeignLogs {
         let text = self.policies.get(&origin);
         let policy = text.ok_or(Rejection::CheckpointRefused)?;
         let policy = Policy::parse(policy).map_err(|_| Rejection::CheckpointRefused)?;
-        // A proof that is too long proves nothing; nor does one that is cut, whatever its length.
+        // Truncation is safe: an overlong proof is invalid, and remains so when truncated.
         let proof = proof
             .iter()
             .take(wattle_formats::log::witness::PROOF_HASHES_MAX);

@@ -1,8 +1,8 @@
-//! The day-ahead joint auction: bundles, and when their day is cleared.
+//! The day-ahead (joint) auction: its schedule and its block orders, called bundles here.
 //!
-//! At noon the day before, the intervals of a local day are cleared together
-//! ([`wattle_market::joint`]), so that what only makes sense over several of them can be traded.
-//! The gate auctions follow as ever, with what is left open.
+//! At noon on the previous day, a local day's intervals are cleared together
+//! ([`wattle_market::joint`]), so that a block order can span several of them. Unfilled ordinary
+//! orders go on to each interval's call auction.
 
 mod auction;
 mod place;
@@ -35,7 +35,7 @@ pub struct OpenBundle {
     pub point: PointId,
     /// Its legs, intervals ascending.
     pub legs: Vec<Leg>,
-    /// The least net cash.
+    /// The minimum net proceeds, negative for a maximum net cost.
     pub limit: Money,
     /// Collateral held for it.
     pub reserved: Money,
@@ -50,7 +50,7 @@ impl OpenBundle {
     }
 }
 
-/// From when on joint auctions are held, and which is the next.
+/// The progress of the day-ahead auctions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct JointCourse {
     /// The first interval of the first day.
@@ -59,7 +59,7 @@ pub struct JointCourse {
     pub next: DeliveryInterval,
 }
 
-/// Open bundles and the course of the auctions.
+/// Open block orders and the progress of the auctions.
 #[derive(Debug, Clone)]
 pub struct Joint {
     course: Table<(), JointCourse>,
@@ -79,7 +79,7 @@ impl Default for Joint {
 }
 
 impl Joint {
-    /// The course, if joint auctions are held.
+    /// The auctions' progress, or `None` before activation.
     pub fn course(&self) -> Option<&JointCourse> {
         self.course.get(&())
     }

@@ -41,7 +41,7 @@ impl AccountId {
 /// Postings that belong together.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct JournalEntry {
-    /// Ascending, each account that anything was posted to once.
+    /// One net amount per account, sorted by account.
     sums: Vec<(AccountId, i128)>,
 }
 
@@ -52,7 +52,7 @@ impl JournalEntry {
         JournalEntry::of_sums(postings.map(|(account, amount)| (account, i128::from(amount.0))))
     }
 
-    /// The same of sums of postings, in nano-yuan, where an account may still come more than once.
+    /// Like [`JournalEntry::new`], for 128-bit amounts in nano-yuan. Accounts may repeat.
     pub fn of_sums(sums: impl IntoIterator<Item = (AccountId, i128)>) -> Option<JournalEntry> {
         let mut postings: Vec<(AccountId, i128)> = sums.into_iter().collect();
         postings.sort_by_key(|(account, _)| *account);

@@ -9,12 +9,12 @@
 //! * how a batch becomes leaves, and who may sign what: [`ledger`]
 //! * park time: [`clock`]; the work that falls due: `agenda`
 //! * who and what is registered: [`registry`], [`browsers`]; what bounds trading: [`trading`]
-//! * an interval's way: [`orders`] and [`joint`], then [`readings`], [`settlement`] and [`runs`];
-//!   by which rules: [`rules`], [`fairness`], [`billing`]. Modules named `legacy` hold what
+//! * interval lifecycle: [`orders`] and [`joint`], then [`readings`], [`settlement`] and [`runs`];
+//!   rule sets: [`rules`], [`fairness`], [`billing`]. Modules named `legacy` hold what
 //!   applies only to intervals before the billing rules
-//! * what comes of it: [`accounts`], [`journal`], [`months`], [`certificates`]
-//! * what nodes find out: [`foreign`], [`convictions`]
-//! * how rows are kept, hashed and written down: [`rows`], [`snapshot`]
+//! * settlement results: [`accounts`], [`journal`], [`months`], [`certificates`]
+//! * other parks' checkpoints and evidence of double-signing: [`foreign`], [`convictions`]
+//! * row storage, hashing and serialization: [`rows`], [`snapshot`]
 //!
 //! # What this crate does not do
 //!
@@ -78,7 +78,7 @@ use wattle_formats::identifier::{IdentifierKind, IdentifierPeriod};
 use wattle_formats::registration::{MeterId, ParticipantId};
 use wattle_formats::rejection::Rejection;
 
-/// What a change derives, each fact with whom it concerns; none: the park.
+/// Derived facts, each with the participant it concerns, or `None` for the park.
 pub(crate) type Facts = Vec<(Option<ParticipantId>, Fact)>;
 
 /// Numbers of the tables: the first byte of a record's key in the trie. Never reused.
@@ -210,10 +210,10 @@ pub mod table_number {
     pub const IDENTIFIERS: u8 = 136;
 }
 
-/// Everything a park knows.
+/// The replicated state of a park.
 #[derive(Debug, Clone)]
 pub struct State {
-    /// Time, terms of office and what is due next.
+    /// Park time, the Raft term and the next scheduled work.
     pub clock: Table<(), Clock>,
     /// Who and what is registered, and the prices in force.
     pub registry: Registry,
@@ -221,7 +221,7 @@ pub struct State {
     pub accounts: Accounts,
     /// Open orders and forward positions.
     pub orders: Orders,
-    /// Bundles, and the course of the joint auctions.
+    /// Block orders and the progress of the day-ahead auctions.
     pub joint: Joint,
     /// The registrar's rules on trading.
     pub trading: Trading,
@@ -231,17 +231,17 @@ pub struct State {
     pub pins: Pins,
     /// Certificates of origin.
     pub certificates: Certificates,
-    /// The course of the final run.
+    /// The progress and stored inputs of final settlement.
     pub runs: Runs,
-    /// From when on results follow the rules of fairness.
+    /// The first interval under the fairness rules.
     pub fairness: Fairness,
     /// Meter attributes, billing reads and true-ups.
     pub billing: Billing,
-    /// Months on their way to an invoice, and closed ones.
+    /// Running totals of open months, and invoices of closed ones.
     pub months: Months,
     /// Logs that the park follows.
     pub foreign: ForeignLogs,
-    /// Whom recorded evidence convicts.
+    /// Keys and nodes proven to have double-signed.
     pub convictions: Convictions,
     /// What became of each key's latest events.
     pub outcomes: outcomes::Outcomes,
@@ -298,7 +298,7 @@ impl State {
             .expect("the clock has had its row since the genesis")
     }
 
-    /// The state root; costs what changed since it was last asked for.
+    /// The state root. Only rows changed since the last call are rehashed.
     pub fn root(&mut self) -> Hash {
         let mut trie = std::mem::take(&mut self.trie);
         let mut tables = Vec::new();
@@ -310,8 +310,8 @@ impl State {
         self.trie.root()
     }
 
-    /// The state root as the seal states it that is the log's last leaf: it counts no leaf but
-    /// those before it.
+    /// The state root as recorded in a seal that is the log's last leaf. Its leaf count excludes
+    /// the seal itself.
     pub fn root_in_seal(&mut self) -> Hash {
         let leaves = self.clock().leaves;
         self.clock_mut().leaves = leaves.saturating_sub(1);
@@ -339,7 +339,7 @@ impl State {
     /// Reads rows back, each as key bytes and value bytes.
     ///
     /// # Errors
-    /// [`RowError`], of the first that cannot be one.
+    /// The [`RowError`] of the first invalid row.
     pub(crate) fn load<'a>(
         &mut self,
         rows: impl Iterator<Item = (&'a [u8], &'a [u8])>,
@@ -350,8 +350,7 @@ impl State {
         loaded
     }
 
-    /// Builds what follows from rows, once all are read back, and checks what every rule relies
-    /// on.
+    /// Finishes a restore: checks the invariants of the loaded rows and rebuilds the indexes.
     ///
     /// # Errors
     /// [`RowError::Missing`] and [`RowError::Unsound`].

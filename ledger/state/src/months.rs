@@ -31,7 +31,7 @@ use wattle_market::units::{Money, WattHours};
 /// The greatest import of a point in a quarter of an hour, so far.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct Demand {
-    /// n of step 1: all that the point took, whoever gave it.
+    /// The point's net demand from any source (`n` in settlement step 1).
     pub need: WattHours,
     /// The first interval with it.
     pub at: DeliveryInterval,
@@ -40,9 +40,9 @@ pub struct Demand {
 /// A participant's month, so far. In 128 bits: no month can overflow them.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode)]
 pub struct MonthAccount {
-    /// What was posted to him, in the order of all kinds of postings.
+    /// The total postings of each kind, in the order of `PostingKind::ALL`.
     pub postings: [i128; 6],
-    /// What the grid alone would have brought.
+    /// The grid-only baseline: the net credit without park trading.
     pub grid_alone: i128,
 }
 
@@ -51,9 +51,9 @@ pub struct MonthAccount {
 pub struct ParkMonth {
     /// Posted to the grid's account.
     pub grid: i128,
-    /// ΣN of all points in the last run: below zero where they took more than they gave.
+    /// The net export of all points (ΣN) in the last settlement, negative for a net import.
     pub net: i128,
-    /// Points' intervals that rest on a substitute in the last run.
+    /// The number of point-intervals with estimated energy in the last settlement.
     pub substituted: u32,
     /// Intervals that the final run could not settle.
     pub held: u32,
@@ -70,20 +70,20 @@ pub struct ClosedMonth {
     pub bill: Option<UtilityBill>,
 }
 
-/// What stays of an invoice for the case of a default.
+/// The invoice totals kept for covering a default.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct Invoiced {
-    /// What the month cost him; below zero: what it brought him.
+    /// The amount payable for the month, negative for a credit.
     pub gross: Money,
-    /// His energy's credit.
+    /// The net credit from energy settlement.
     pub credit: Money,
-    /// What the grid alone would have brought.
+    /// The grid-only baseline: the net credit without park trading.
     pub grid_alone: Money,
-    /// What others' defaults have taken of his gain.
+    /// The part of the savings taken to cover other participants' defaults.
     pub cut: Money,
 }
 
-/// Who bore what a participant did not pay for a month.
+/// How a participant's unpaid debt for a month was covered.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct DefaultCover {
     /// What he owed for it.
@@ -144,7 +144,7 @@ impl Default for Months {
 }
 
 impl Months {
-    /// The terms in force for a month whose first interval with a close this is.
+    /// The terms of the month whose first invoiced interval is `interval`.
     pub fn terms_at(&self, interval: DeliveryInterval) -> Option<&MonthCloseTerms> {
         self.terms.at(interval)
     }
@@ -189,7 +189,7 @@ impl Months {
         self.closed.iter()
     }
 
-    /// What stays of a closed month's invoices.
+    /// The retained totals of a closed month's invoices.
     pub fn invoices_of(
         &self,
         month: LocalMonth,
@@ -202,7 +202,7 @@ impl Months {
         self.closed.get(&month)
     }
 
-    /// What stays of an invoice, as long as the month's own row does.
+    /// An invoice's totals, retained as long as its closed month is.
     pub fn invoiced(&self, month: LocalMonth, participant: ParticipantId) -> Option<&Invoiced> {
         self.invoices.get(&(month, participant))
     }
@@ -217,7 +217,7 @@ impl Months {
         self.defaulters.iter()
     }
 
-    /// Who bore what a participant did not pay for a month.
+    /// How a participant's unpaid debt for a month was covered.
     pub fn cover(&self, month: LocalMonth, participant: ParticipantId) -> Option<&DefaultCover> {
         self.covers.get(&(month, participant))
     }
@@ -257,7 +257,7 @@ impl Months {
     }
 }
 
-/// All rows of a month in a table by month and something smaller.
+/// One month's rows in a table keyed by month and ID.
 fn of_month<K: Ord + Copy + bincode::Encode, V: bincode::Encode>(
     table: &Table<(LocalMonth, K), V>,
     month: LocalMonth,
@@ -273,7 +273,7 @@ const POINTS: (PointId, PointId) = (PointId(0), PointId(u32::MAX));
 const PARTICIPANTS: (ParticipantId, ParticipantId) = (ParticipantId(0), ParticipantId(u32::MAX));
 
 impl State {
-    /// Sets what months are closed with that begin to be counted at or after an interval.
+    /// Sets the closing terms of months whose first invoiced interval is at or after `from`.
     pub(crate) fn set_month_terms(
         &mut self,
         from: DeliveryInterval,
@@ -304,8 +304,8 @@ impl State {
         Ok(())
     }
 
-    /// Whether the month of an interval counts it. Final runs may have been put off again after
-    /// the month closes were put in force.
+    /// Whether an interval is invoiced. That requires final settlement, whose start may have been
+    /// postponed after month closes were activated.
     fn is_counted(&self, interval: DeliveryInterval) -> bool {
         self.months.covers_interval(interval) && self.rules_at(interval).has_final_run()
     }
@@ -314,8 +314,8 @@ impl State {
         LocalMonth::of(interval, self.registry.utc_offset_minutes())
     }
 
-    /// Adds a run's postings, or the differences that a later one posted, with what changed of each
-    /// point's figure for the grid alone.
+    /// Adds a settlement's postings or adjustments to the month's totals, with the change in each
+    /// point's grid-only baseline.
     pub(crate) fn count_postings(
         &mut self,
         interval: DeliveryInterval,
@@ -356,7 +356,7 @@ impl State {
         self.months.park.entry(month).grid += grid;
     }
 
-    /// Counts what a participant gets back of estimates in the month of an interval.
+    /// Adds a true-up of estimates to the month's totals. A positive amount is a refund.
     pub(crate) fn count_repaid(
         &mut self,
         interval: DeliveryInterval,
@@ -372,7 +372,7 @@ impl State {
         self.months.park.entry(month).grid -= i128::from(amount.0);
     }
 
-    /// Counts the energy that an interval ends with, after its final run.
+    /// Adds an interval's final energy to the month's totals.
     pub(crate) fn count_energy(
         &mut self,
         interval: DeliveryInterval,

@@ -1,5 +1,5 @@
-//! What the park's offices can rely on once the rules of fairness are activated (rules.md,
-//! section 23): texts that people can read, and acts that no quota holds up.
+//! Text validation and quota exemptions for urgent actions under the fairness rules (rules.md,
+//! section 23).
 //!
 //! Both concern events, not intervals, so they hold from the activation on, before the first fair
 //! interval.
@@ -11,7 +11,7 @@ use wattle_formats::registration::{Role, is_name, is_text};
 use wattle_formats::rejection::Rejection;
 
 impl Fairness {
-    /// A name or reason.
+    /// Validates a name or reason.
     pub(crate) fn check_text(&self, text: &str) -> Result<(), Rejection> {
         let is_good = match self.from() {
             Some(_) => is_text(text),
@@ -20,7 +20,7 @@ impl Fairness {
         is_good.then_some(()).ok_or(Rejection::BadName)
     }
 
-    /// What a movement of money refers to. Without the rules anything goes.
+    /// Validates a payment reference. Any text is accepted without the fairness rules.
     pub(crate) fn check_reference(&self, reference: &str) -> Result<(), Rejection> {
         let is_good = self.from().is_none() || is_text(reference);
         is_good.then_some(()).ok_or(Rejection::BadName)
@@ -28,8 +28,8 @@ impl Fairness {
 }
 
 impl State {
-    /// Whether an act averts harm and cannot wait for the next hour. A tenant's counts only if it
-    /// ends a key, so that nobody can fill the log with it.
+    /// Whether an action prevents harm and is therefore exempt from the hourly quota. A tenant's is
+    /// exempt only if it revokes one of their active delegates, so it cannot flood the log.
     pub(crate) fn is_urgent(&self, role: Role, action: &Action) -> bool {
         if self.fairness.from().is_none() {
             return false;

@@ -1,4 +1,4 @@
-//! What became of each key's latest events: the memory that makes a retry harmless.
+//! The outcomes of each key's latest events, kept to make retries idempotent.
 
 use crate::rows::groups::{Groups, OUTCOMES_TOGETHER};
 use crate::rows::parts;
@@ -43,7 +43,7 @@ impl Outcomes {
         self.rows.get(&(*key, sequence))
     }
 
-    /// Records an outcome and lets go of the group that is no longer kept.
+    /// Records an outcome and drops the key's groups that fall outside the retention limit.
     pub(crate) fn record(&mut self, key: PublicKey, sequence: u64, outcome: RecordedOutcome) {
         let kept = sequence.saturating_sub(OUTCOMES_PER_KEY_MAX);
         let before = kept / OUTCOMES_TOGETHER;

@@ -29,7 +29,7 @@ use wattle_market::substitute;
 use wattle_market::units::WattHours;
 use wattle_ordered::{Map, Set};
 
-/// A register may rise this much faster than the meter's rating, in percent: ratings are rounded.
+/// A register's maximum rise, as a percentage of the meter's rating. Ratings are rounded.
 const RATING_MARGIN_PERCENT: i64 = 105;
 
 /// A meter, and the interval at whose end it was read.
@@ -39,17 +39,16 @@ type RegisterKey = (MeterId, DeliveryInterval);
 #[derive(Debug, Clone)]
 pub struct Readings {
     registers: Groups<RegisterKey, WattHours>,
-    /// Where registers start anew.
+    /// Register resets, meter replacements and ratio changes.
     breaks: Breaks,
     /// What the meter signed where the registrar corrected it, until the interval is final.
     corrected: Table<(DeliveryInterval, MeterId), WattHours>,
-    /// The known gap that each meter was last settled in, so that a long one is shared out once
-    /// and not anew for each of its intervals; follows from the rows of the meter.
+    /// A cache of each meter's last allocated gap, so that a long gap is not recomputed for every
+    /// interval. Derived from the meter's rows.
     gaps: Map<MeterId, Gap>,
-    /// The day before which all registers were let go of that can be, so that it is not tried
-    /// again with each interval.
+    /// The cutoff day of the last pruning, so that pruning is not repeated for every interval.
     kept_from: u64,
-    /// Meters of which nothing is recorded but the register that they were registered with.
+    /// Meters with no reading other than their opening register.
     unread: Set<MeterId>,
     /// Keys that contradicted themselves, with the two registers.
     frozen: Table<PublicKey, Frozen>,
@@ -104,7 +103,7 @@ pub enum Span {
     Interval(Read, Read),
     /// Those around the gap that it lies in.
     Gap(Read, Read),
-    /// There are none: no register after it is known, or none before it.
+    /// A reading is missing on at least one side, so the gap's total is unknown.
     Open,
 }
 
@@ -114,8 +113,8 @@ impl Readings {
         self.registers.get(&(meter, interval)).copied()
     }
 
-    /// The energy from the start of one interval to the end of another, where the registers at both
-    /// were read, whatever lacks between them.
+    /// The energy from the start of `first` to the end of `last`, if both ends were read. Readings
+    /// in between may be missing.
     pub fn total(
         &self,
         meter: MeterId,
@@ -132,7 +131,7 @@ impl Readings {
         self.before(meter, DeliveryInterval(u64::MAX))
     }
 
-    /// Where registers start anew.
+    /// Register resets, meter replacements and ratio changes.
     pub fn breaks(&self) -> &Breaks {
         &self.breaks
     }
@@ -151,8 +150,8 @@ impl Readings {
         Some(rise(self.breaks.of(meter), low, high))
     }
 
-    /// The energy of an interval, by section 7 of rules.md where a register lacks: that of an
-    /// interval that is not fair.
+    /// An interval's energy without the fairness rules. Missing readings are estimated by rules.md,
+    /// section 7.
     pub fn energy(&self, meter: &Meter, interval: DeliveryInterval) -> Metered {
         self.energy_at(meter, &self.place(meter.id, interval))
     }
@@ -168,7 +167,7 @@ impl Readings {
         }
     }
 
-    /// Keeps what a month's final run is to count in a meter's gaps.
+    /// Stores a meter's gap estimates and advance for a month's final settlement.
     pub(crate) fn keep_month(
         &mut self,
         meter: MeterId,
@@ -183,12 +182,12 @@ impl Readings {
         self.estimates.excuse(meter, range);
     }
 
-    /// All gaps up to an interval are settled.
+    /// Marks all gaps up to and including `last` as settled.
     pub(crate) fn settle_until(&mut self, last: DeliveryInterval) {
         self.estimates.settle_until(last);
     }
 
-    /// A month is closed.
+    /// Drops the gap estimates of a month that has closed.
     pub(crate) fn forget_month(&mut self) {
         self.estimates.forget_energies();
     }
@@ -198,7 +197,7 @@ impl Readings {
         span(&self.place(meter, interval))
     }
 
-    /// The intervals that an open gap looks back to, as far as their energy was read.
+    /// The earlier intervals with actual energy from which an open gap is estimated.
     pub fn history(
         &self,
         meter: MeterId,
@@ -208,7 +207,7 @@ impl Readings {
         earlier.filter_map(move |earlier| Some((earlier, self.actual(meter, earlier)?)))
     }
 
-    /// Sets a register; what was shared out of the meter's gaps may no longer hold.
+    /// Sets a register and invalidates the meter's cached gap allocation.
     fn set(&mut self, meter: MeterId, interval: DeliveryInterval, register: WattHours) {
         self.registers.insert((meter, interval), register);
         self.gaps.remove(&meter);
@@ -230,7 +229,7 @@ impl Readings {
         self.frozen.remove(key).is_some()
     }
 
-    /// Takes out what meters signed before an interval's corrections.
+    /// Drops the original signed values of an interval's corrected readings.
     pub(crate) fn forget_corrections(&mut self, interval: DeliveryInterval) {
         let keys = (interval, MeterId(0))..=(interval, MeterId(u32::MAX));
         let keys: Vec<_> = self.corrected.range(keys).map(|(key, _)| *key).collect();
@@ -239,7 +238,7 @@ impl Readings {
         }
     }
 
-    /// Lets go of the days before one, save for the latest of each meter.
+    /// Drops readings before `day`, except each meter's latest such day.
     pub(crate) fn forget_before(&mut self, day: u64) {
         if day <= self.kept_from {
             return;
@@ -248,7 +247,7 @@ impl Readings {
         self.registers.forget_all_but_latest(day);
     }
 
-    /// The breaks of one meter with another one, if its registers fit them.
+    /// A copy of a meter's breaks with `row` added, if its readings are consistent with them.
     pub(crate) fn with_break(
         &self,
         meter: &Meter,
@@ -273,7 +272,7 @@ impl Readings {
         Ok(breaks)
     }
 
-    /// Takes a break over that was tried before.
+    /// Stores a break that `with_break` has validated.
     pub(crate) fn set_breaks(&mut self, tried: Breaks, meter: MeterId, at: DeliveryInterval) {
         self.breaks.take(&tried, meter, at);
         self.gaps.remove(&meter);
@@ -335,7 +334,7 @@ fn end(place: &Registers<'_>) -> Option<Read> {
 fn ends(place: &Registers<'_>) -> Option<(Read, Read)> {
     let end = end(place)?;
     let start = end.0.minus(1);
-    // Nothing lies before the first interval of all.
+    // Interval 0 has no predecessor, so its reading serves as both ends.
     let low = before(place).or((start == end.0).then_some(end));
     Some((low.filter(|(at, _)| *at == start)?, end))
 }
@@ -388,8 +387,8 @@ fn check_steps(
     }
 }
 
-/// Whether a register goes further from one interval's end to another's than the meter's rating
-/// allows; backward it must not go at all.
+/// Whether the rise between two readings exceeds the meter's rating and margin. A decrease is an
+/// error.
 fn does_jump(breaks: OfMeter<'_>, meter: &Meter, low: Read, high: Read) -> Result<bool, Rejection> {
     let rise = breaks.rise(low, high);
     if rise < 0 {
@@ -415,7 +414,8 @@ impl State {
     }
 }
 
-/// A reading is of an interval that has ended, at most 40 days ago, since the meter is there.
+/// Checks that a reading's interval has ended, is at most 40 days old and does not precede the
+/// meter's first interval.
 fn check_interval_of(
     meter: &Meter,
     interval: DeliveryInterval,

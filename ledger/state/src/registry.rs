@@ -43,10 +43,10 @@ use wattle_market::settlement::ParkTerms;
 use wattle_market::tariff::Tariff;
 use wattle_market::units::Price;
 
-/// The greatest sequence of a restored key: what follows it has room.
+/// An upper bound on a restored key's sequence number that leaves room to increment it.
 const SEQUENCE_BOUND: u64 = 1 << 62;
 
-/// What a key may sign and how far it has come.
+/// A key's role, sequence number, validity and quota usage.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize)]
 pub struct KeyRecord {
     /// What it may sign.
@@ -66,11 +66,11 @@ pub struct KeyRecord {
 /// How a point takes part in the surplus pool.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode, Serialize)]
 pub struct StandingInstruction {
-    /// Whether it takes part; not before its tenant has said so.
+    /// Whether the point is enrolled in the pool.
     pub enrolled: bool,
-    /// The least it wants for surplus.
+    /// The minimum price for selling surplus.
     pub ask_limit: Price,
-    /// The most it pays for need.
+    /// The maximum price for buying.
     pub bid_limit: Option<Price>,
 }
 
@@ -97,7 +97,7 @@ pub struct Registry {
     recovery: recovery::Recovery,
     utc_offset_minutes: i16,
     first_interval: DeliveryInterval,
-    /// Follows from points and their ends, tariffs and terms.
+    /// Cached collateral prices, derived from points, tenancy, tariffs and terms.
     prices: KeptPrices,
 }
 
@@ -238,7 +238,7 @@ impl Registry {
         &mut self.members
     }
 
-    /// Registers a node, whose keys nobody ever had.
+    /// Registers a node whose keys have never been registered.
     pub(crate) fn register_node(
         &mut self,
         record: &NodeRecord,
@@ -302,8 +302,8 @@ impl Registry {
         self.first_interval
     }
 
-    /// The park's prices in force at an interval; before the first, those of the first. Where they
-    /// follow the market's, they are an estimate.
+    /// The park's prices at an interval, or at its first interval if that is later. Under spot
+    /// pricing they are estimates.
     pub fn terms_at(&self, interval: DeliveryInterval) -> ParkTerms {
         let interval = interval.max(self.first_interval);
         self.schedule().uncapped_terms(interval)
@@ -317,8 +317,7 @@ impl Registry {
             .expect("the genesis sets a factor from the first interval on")
     }
 
-    /// A tariff's price at an interval; none if it is not in force there. Where it follows the
-    /// market's, it is an estimate.
+    /// A tariff's price at an interval, if it is in force. Under spot pricing it is an estimate.
     pub fn retail_at(&self, tariff: TariffId, interval: DeliveryInterval) -> Option<Price> {
         self.schedule().retail(tariff, interval)
     }

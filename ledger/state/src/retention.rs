@@ -1,7 +1,7 @@
-//! What a state lets go of: rows that no rule can ask for any more (rules.md, section 7).
+//! Prunes rows that no rule will read again (rules.md, section 7).
 //!
-//! A state would otherwise grow with its log. What is let go of is in the log as it was, and an
-//! export proves it; only the rows go, with the settlement of an interval.
+//! The state would otherwise grow with the log. Pruning runs at each initial settlement and removes
+//! only rows: the data stays in the log, and an export proves it.
 
 use crate::State;
 use crate::rows::groups::day_of;
@@ -22,8 +22,8 @@ impl State {
         open.minus(RETENTION_INTERVALS)
     }
 
-    /// Lets go of registers and certificates before the horizon. A meter's latest day before it
-    /// stays: whatever comes next is compared with it.
+    /// Drops readings, certificates and spot prices before the horizon. Each meter's latest day
+    /// before it is kept, to validate the next reading.
     pub(crate) fn forget_past(&mut self) {
         let horizon = self.horizon();
         // The billing rules drop registers once a month, because true-ups need older ones.

@@ -1,8 +1,8 @@
-//! A state as its rows: which tables it consists of, said once.
+//! The tables that make up the state.
 //!
-//! The state root, a snapshot and a restored state all go through the same list, so that none of
-//! them can forget a table that another one knows. What stands beside the tables (books, counts,
-//! caches) follows from rows and genesis, and is built anew after rows were read back.
+//! The state root, snapshots and restores all use one list of tables, so none can omit a table.
+//! Other fields (order books, counts, caches) are derived from the rows and the genesis, and are
+//! rebuilt after a restore.
 
 pub mod by_interval;
 mod changes;
@@ -21,7 +21,7 @@ use wattle_ordered::Map;
 /// Takes a row as key bytes and value bytes, and says whether another one is wanted.
 pub type RowVisitor<'a> = dyn FnMut(&[u8], &[u8]) -> ControlFlow<()> + 'a;
 
-/// A table whatever its kind of row. A row's key bytes are the table's number and the encoded key.
+/// A type-erased table. A row's key bytes are the table's number followed by the encoded key.
 pub trait Rows {
     /// The table's number.
     fn number(&self) -> u8;
@@ -32,8 +32,7 @@ pub trait Rows {
     /// Carries what changed since the last call over to the trie.
     fn commit(&mut self, trie: &mut Trie);
 
-    /// Hands out each row as key bytes and value bytes, in the order of the keys, until one is
-    /// refused.
+    /// Visits each row's encoded key and value in key order, until the visitor breaks.
     fn each(&self, visit: &mut RowVisitor<'_>) -> ControlFlow<()>;
 
     /// Takes all rows out, as if there had never been one.
@@ -47,20 +46,20 @@ pub trait Rows {
     fn load(&mut self, key: &[u8], value: &[u8]) -> Result<(), RowError>;
 }
 
-/// Why bytes are no row of a state.
+/// Why a row cannot be restored.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum RowError {
     /// There is no table of this number, or no number at all.
     #[error("unknown table number {0:?}")]
     NoTable(Option<u8>),
-    /// Key or value is not the one encoding of its type.
+    /// The key or value is not canonically encoded.
     #[error("a row of table {0} is malformed")]
     Malformed(u8),
     /// It does not come after the row before it.
     #[error("the rows of table {0} are out of order")]
     Order(u8),
-    /// The rows miss one that every state has.
+    /// A required row is missing.
     #[error("the state is missing {0}")]
     Missing(&'static str),
     /// It contradicts another row, or a bound that every rule keeps to.
@@ -73,8 +72,7 @@ pub enum RowError {
     },
 }
 
-/// What a rule relies on of the rows of a table: that it holds, or the error that says what does
-/// not.
+/// Returns [`RowError::Unsound`] unless an invariant of the table holds.
 pub(crate) fn require(table: u8, holds: bool, what: &'static str) -> Result<(), RowError> {
     match holds {
         true => Ok(()),
@@ -140,7 +138,7 @@ where
     let malformed = |_| RowError::Malformed(number);
     let key: K = codec::decode(key_bytes).map_err(malformed)?;
     let row: V = codec::decode(value).map_err(malformed)?;
-    // One value has one encoding: another one would be another state with the same meaning.
+    // Require the canonical encoding, or equal states could have different roots.
     if codec::encode(&key) != key_bytes || codec::encode(&row) != value {
         return Err(RowError::Malformed(number));
     }
@@ -164,9 +162,8 @@ impl<T: Rows> Part for T {
     }
 }
 
-/// Says of which tables and parts a part consists. Fields that are none (what follows from rows
-/// or from the genesis) are named after `beside`; a field that is not named at all does not
-/// compile.
+/// Implements `Part` from a list of tables and nested parts. Fields derived from the rows or the
+/// genesis are listed after `beside`. Omitting a field is a compile error.
 macro_rules! parts {
     ($part:ident { $($field:ident),+ } $(beside { $($beside:ident),+ })?) => {
         impl $crate::rows::Part for $part {

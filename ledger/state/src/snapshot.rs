@@ -1,16 +1,16 @@
 //! A snapshot: everything of a ledger that later batches build on, as one stream of bytes.
 //!
-//! Who has it goes on where it was taken, without the log before it: the tree as its right edge,
-//! the state as its rows. A snapshot proves nothing by itself. Its tree's root is compared with a
-//! checkpoint that somebody trusts, and its state root with the seal that the tree ends with
+//! A snapshot holds the Merkle tree's right edge and the state's rows, so a ledger can resume from
+//! it without the earlier log. It proves nothing by itself: its tree root must be compared with a
+//! trusted checkpoint, and its state root with the seal that ends the tree
 //! ([`Ledger::root_in_seal`]).
 //!
 //! ```text
 //! "wattle/snapshot/v0\n" ‖ bytes head ‖ rows, each bytes key ‖ bytes value ‖ SHA-256 of all before
 //! ```
 //!
-//! Rows come in the order of their tables' numbers, then of their keys, so that one ledger has one
-//! snapshot. They are written and read one at a time; beside the ledger nothing grows.
+//! Rows are sorted by table number and then by key, so the encoding is canonical. They are
+//! streamed, so memory use beyond the ledger itself is bounded.
 
 mod restore;
 
@@ -26,10 +26,10 @@ use wattle_formats::log::tree::Tree;
 
 /// What a snapshot begins with.
 pub const SNAPSHOT_DOMAIN: &[u8] = b"wattle/snapshot/v0\n";
-/// Bytes are handed out when so many have come together.
+/// The chunk size for writing and reading.
 const PIECE_BYTES: usize = 64 * 1024;
 
-/// What a snapshot says of itself before its rows.
+/// The header that precedes a snapshot's rows.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct SnapshotHead {
     /// Park id.
@@ -54,7 +54,7 @@ pub struct Snapshot<'a> {
 }
 
 impl Ledger {
-    /// The snapshot of the present. Writing it is reading: nothing changes meanwhile.
+    /// A snapshot of the current state. It borrows the ledger, which cannot change meanwhile.
     pub fn snapshot(&mut self) -> Snapshot<'_> {
         let state_root = self.state_mut().root();
         let rows = self.state().by_number();
@@ -98,22 +98,22 @@ impl Ledger {
         restoring.finish()
     }
 
-    /// The state root as the seal states it that is the last leaf, if it is one.
+    /// The state root as recorded in the last leaf, provided that leaf is a seal.
     pub fn root_in_seal(&mut self) -> Hash {
         self.state_mut().root_in_seal()
     }
 }
 
 impl Snapshot<'_> {
-    /// What it says before its rows.
+    /// The snapshot's header.
     pub fn head(&self) -> &SnapshotHead {
         &self.head
     }
 
-    /// Hands out the snapshot in pieces, in order, until one is refused; its last 32 bytes.
+    /// Streams the snapshot to `sink` in chunks, and returns its trailing SHA-256 checksum.
     ///
     /// # Errors
-    /// What `sink` gives.
+    /// The first error from `sink`.
     pub fn write<E>(&self, sink: &mut dyn FnMut(&[u8]) -> Result<(), E>) -> Result<Hash, E> {
         let mut writing = Writing {
             piece: SNAPSHOT_DOMAIN.to_vec(),

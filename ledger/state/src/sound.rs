@@ -1,10 +1,10 @@
-//! What the rules rely on of a state that was read back.
+//! Checks the invariants of a restored state.
 //!
-//! A state that a log leads to has all of it, by the checks before each change. Rows that were read
-//! back need not: a quorum that colludes can sign the root of any rows, and a verifier begins with
-//! them (`docs/internals/decisions/0029`). So each part says here what its rules look up without
-//! asking, sum up without room or divide by. It is no proof that the state is true: it may hold
-//! anybody's money, and be followed without a panic.
+//! A state built from a log satisfies them, because each change is validated. Restored rows might
+//! not: a colluding quorum can sign the root of any rows, and a verifier starts from them
+//! (`docs/internals/decisions/0029`). Each part therefore checks the assumptions behind its
+//! unchecked lookups, sums and divisions. This ensures that replay does not panic, not that the
+//! balances are correct.
 
 use crate::rows::{RowError, require};
 use crate::{State, table_number};
@@ -13,11 +13,11 @@ use wattle_formats::registration::ParticipantId;
 use wattle_market::units::{Money, WattHours};
 use wattle_ordered::Map;
 
-/// Energy that sums of a restored row stay below: 2^50 Wh, so that thousands of them fit 64 bits.
+/// The bound on energy in a restored row: 2^50 Wh, so that a sum of thousands fits 64 bits.
 pub(crate) const ENERGY_BOUND: i64 = 1 << 50;
-/// What is summed up in 128 bits stays below this in a restored row.
+/// The bound on 128-bit totals in a restored row.
 pub(crate) const WIDE_BOUND: i128 = 1 << 100;
-/// What a row counts one by one: no month or day has so much.
+/// The bound on counters in a restored row, above anything a month or day can reach.
 pub(crate) const COUNT_MAX: u32 = 1 << 30;
 
 /// Whether an amount lies within a bound, either way.
@@ -37,10 +37,10 @@ impl Within<i128> for i128 {
     }
 }
 
-/// What is held of each participant's money for what is open.
+/// Each participant's total collateral for open orders, positions and pending spot prices.
 pub(crate) type Held = Map<ParticipantId, i128>;
 
-/// Counts what a row holds, which is not below zero.
+/// Adds a row's collateral to `held`, rejecting a negative amount.
 pub(crate) fn hold(
     held: &mut Held,
     table: u8,
@@ -53,10 +53,10 @@ pub(crate) fn hold(
 }
 
 impl State {
-    /// Whether rows that were read back have what every rule relies on.
+    /// Checks the invariants of all restored rows.
     ///
     /// # Errors
-    /// [`RowError::Missing`] and [`RowError::Unsound`], of the first thing that is not so.
+    /// [`RowError::Missing`] or [`RowError::Unsound`], for the first violation.
     pub(super) fn check_sound(&self) -> Result<(), RowError> {
         let leaves = self.clock().leaves;
         let has_room = leaves <= RESTORED_LEAVES_MAX;

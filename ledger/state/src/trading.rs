@@ -36,11 +36,11 @@ pub struct Trading {
     pub bounds: PriceBounds,
     /// Keys that trade for a tenant.
     pub delegations: Delegations,
-    /// What a day's energy came to.
+    /// Daily volume-weighted average prices.
     pub index: PriceIndex,
     /// Standing instructions by weekday and time of day.
     pub schedules: Schedules,
-    /// How orders meet.
+    /// Call auction or continuous trading, by interval.
     pub modes: Modes,
 }
 
@@ -55,7 +55,7 @@ parts!(Trading {
 });
 
 impl Trading {
-    /// Whether rows that were read back bound what they may.
+    /// Validates restored price bounds, turnover and delegations.
     pub(crate) fn check(&self, registry: &Registry) -> Result<(), RowError> {
         self.bounds.check()?;
         self.index.check()?;
@@ -95,7 +95,7 @@ impl State {
         self.trading.bounds.set(clock, from, bounds)
     }
 
-    /// Sets how orders meet from an interval on.
+    /// Sets the market mode from an interval on.
     pub(crate) fn set_market_mode(
         &mut self,
         from: DeliveryInterval,

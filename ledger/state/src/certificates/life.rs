@@ -1,7 +1,7 @@
 //! What becomes of certificates after their issue: who holds them, and how they end.
 //!
-//! All of it begins with a registrar's event; a park without has no row here. Only what is final
-//! has a life, so no later run takes back what has moved.
+//! These tables are empty until the certificate rules are activated. Only final certificates are
+//! tracked, so a later settlement cannot revoke one that was transferred.
 
 mod grouped;
 
@@ -22,10 +22,10 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::units::WattHours;
 
-/// How far certificates have come: the one row of its table, there from the activation on.
+/// The progress of certificate release and expiry: a single row, created at activation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct CertificateCourse {
-    /// The first interval whose certificates have a life.
+    /// The first interval under the certificate rules.
     pub from: DeliveryInterval,
     /// The next interval to become final.
     pub next: DeliveryInterval,
@@ -33,14 +33,14 @@ pub struct CertificateCourse {
     pub next_expiry: DeliveryInterval,
 }
 
-/// One certificate's account: held = what its holders have + the four ends.
+/// A certificate's lifecycle totals. `held` equals the active holdings plus the other four fields.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode, Serialize)]
 pub struct Life {
-    /// What became final.
+    /// The quantity released when the certificate became final.
     pub held: WattHours,
-    /// Used up.
+    /// Cancelled for a consumption claim.
     pub cancelled: WattHours,
-    /// Beyond its time.
+    /// Expired unused.
     pub expired: WattHours,
     /// Taken out by the registrar.
     pub withdrawn: WattHours,
@@ -102,12 +102,12 @@ pub(super) enum End {
 }
 
 impl Holdings {
-    /// How far certificates have come; none before their activation.
+    /// The progress of release and expiry, or `None` before activation.
     pub fn course(&self) -> Option<&CertificateCourse> {
         self.course.get(&())
     }
 
-    /// Whether certificates of an interval have a life.
+    /// Whether an interval is under the certificate rules.
     pub fn covers(&self, interval: DeliveryInterval) -> bool {
         self.course().is_some_and(|course| interval >= course.from)
     }
@@ -203,7 +203,7 @@ impl Holdings {
         );
     }
 
-    /// What became final, in its producer's hands.
+    /// Credits a certificate that has become final to its producer.
     pub(super) fn release(
         &mut self,
         certificate: CertificateId,
@@ -216,7 +216,7 @@ impl Holdings {
         self.assert_conserved(certificate);
     }
 
-    /// Use that certificates may be cancelled for.
+    /// Records consumption that certificates can be cancelled against.
     pub(super) fn open_use(
         &mut self,
         interval: DeliveryInterval,
@@ -259,7 +259,7 @@ impl Holdings {
         self.assert_conserved(certificate);
     }
 
-    /// Whether a holder has so much of a certificate that is final.
+    /// Checks that the certificate is final and that the holder has at least `quantity` of it.
     fn check(
         &self,
         certificate: CertificateId,
@@ -289,7 +289,7 @@ fn fact(fact: CertificateFact) -> Fact {
 }
 
 impl State {
-    /// Gives certificates a life from an interval on, whose gate must still be open.
+    /// Activates the certificate rules from an interval whose gate is still open.
     pub(crate) fn activate_certificates(
         &mut self,
         from: DeliveryInterval,
@@ -345,7 +345,8 @@ impl State {
         Ok(())
     }
 
-    /// Uses a certificate up: for a point's use in its interval, or for somebody who is named.
+    /// Cancels a certificate against a point's consumption in the same interval, or for a named
+    /// beneficiary.
     pub(crate) fn cancel_certificate(
         &mut self,
         participant: ParticipantId,
@@ -383,7 +384,7 @@ impl State {
         Ok(())
     }
 
-    /// Takes a certificate, or a part of it, out for the registrar.
+    /// Withdraws all or part of a holding on the registrar's request.
     pub(crate) fn withdraw_certificate(
         &mut self,
         withdrawal: &Withdrawal,
@@ -407,7 +408,7 @@ impl State {
         Ok(())
     }
 
-    /// Ends all that was generated in an interval, and what could be claimed there.
+    /// Expires the certificates generated in an interval, and drops its unclaimed consumption.
     pub(crate) fn expire_certificates(&mut self, interval: DeliveryInterval, facts: &mut Facts) {
         let is_billing = self.rules_at(interval).is_billing();
         let holdings = &mut self.certificates.holdings;

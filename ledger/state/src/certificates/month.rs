@@ -1,4 +1,4 @@
-//! A month's certificates in units of 1,000 kWh, and what registries outside know them by.
+//! Monthly roll-ups of certificates in units of 1,000 kWh, and their links to external registries.
 
 use crate::certificates::life::End;
 use crate::rows::parts;
@@ -22,7 +22,7 @@ pub const UNIT_WH: i64 = 1_000_000;
 /// What a point has to roll up at the end of the month.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode)]
 pub struct OpenMonth {
-    /// What was held: left over from before, and of this month.
+    /// Energy retained by the producer, as (carried forward, added this month).
     pub tradable: (WattHours, WattHours),
     /// What was used at the point itself, likewise.
     pub self_use: (WattHours, WattHours),
@@ -37,7 +37,7 @@ pub struct ClosedMonth {
     pub self_use: RollUp,
     /// Tradable units that are registered elsewhere.
     pub linked_tradable: u32,
-    /// Units of self-use that are.
+    /// Self-use units that are registered elsewhere.
     pub linked_self_use: u32,
 }
 
@@ -151,7 +151,7 @@ impl State {
         }
     }
 
-    /// Links units of a month to a registry outside; tradable ones leave the park's with that.
+    /// Links a month's units to an external registry. Tradable units leave the producer's holdings.
     pub(crate) fn link_certificates(
         &mut self,
         link: &ExternalLink,
@@ -213,8 +213,9 @@ impl State {
         Ok(())
     }
 
-    /// The producer's own certificates of a point up to the end of a month, oldest first, that
-    /// come to so many watt-hours; none where he has fewer. At most 24 months are looked through.
+    /// Selects `quantity` Wh of the producer's own certificates for a point, oldest first, up to
+    /// the end of `month`. Returns `None` if there are too few. The search covers at most 24
+    /// months.
     fn backing(
         &self,
         point: PointId,

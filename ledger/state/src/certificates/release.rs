@@ -1,4 +1,4 @@
-//! An interval becomes final: its certificates begin to live.
+//! Releases an interval's certificates when it becomes final.
 
 use crate::certificates::storage::Metered;
 use crate::{Facts, State};
@@ -17,8 +17,8 @@ pub(crate) struct LastRun {
 }
 
 impl State {
-    /// The interval's last run is over; none where it was held or nobody took part. Comes in the
-    /// order of the intervals, so storage and months see them one after the other.
+    /// Releases certificates after an interval's last settlement. `run` is `None` if it was held or
+    /// had no points. Storage lots and monthly roll-ups rely on calls being in interval order.
     pub(crate) fn finish_certificates(
         &mut self,
         interval: DeliveryInterval,

@@ -1,4 +1,4 @@
-//! What certificates' accounts rely on.
+//! Checks the invariants of restored certificate tables.
 
 use super::Certificates;
 use super::life::Life;
@@ -15,8 +15,8 @@ const NO_POINT: &str = "refers to an unregistered point";
 const TOO_MUCH: &str = "has an energy value out of range";
 
 impl Certificates {
-    /// Whether every watt-hour is in one place, storages give back a part of what they took, and
-    /// months fit their units.
+    /// Checks that certificate energy is conserved, and that storage yields, lots and monthly
+    /// roll-ups are in range.
     pub(crate) fn check(&self, registry: &Registry) -> Result<(), RowError> {
         let table = table_number::CERTIFICATES;
         for (_, bundle) in self.bundles.scan() {

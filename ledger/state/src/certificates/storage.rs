@@ -1,4 +1,4 @@
-//! Storage that keeps the origin of what it gives back, and the policy that says so.
+//! Tracks the origin of energy stored in batteries, according to the storage policy.
 
 use crate::rows::in_force::InForce;
 use crate::rows::parts;
@@ -113,8 +113,8 @@ impl State {
         Ok(())
     }
 
-    /// What a point's storage did in an interval: the old ends, discharge draws on earlier
-    /// intervals' lots, charge becomes a lot.
+    /// Updates a battery's lots for an interval: drops aged lots, draws the discharge from earlier
+    /// ones and, under the EnergyTag policy, records the charge as a new lot.
     pub(super) fn run_storage(&mut self, metered: &Metered<'_>, facts: &mut Facts) {
         let Metered {
             interval,

@@ -18,7 +18,7 @@ use wattle_market::units::{Money, Price, WattHours};
 use wattle_ordered::Map;
 
 type OpenBundles = Map<OrderId, OpenBundle>;
-/// A bundle's lot stands before its id, so that it decides between equal losses first.
+/// A block order's draw and ID. The draw comes first, so it breaks ties between equal losses.
 type Drawn = (Hash, OrderId);
 type Cleared = JointClearing<OrderId, Drawn>;
 
@@ -104,8 +104,7 @@ impl State {
             .collect()
     }
 
-    /// Midway between what surplus is worth at the least and what a need costs at the most, held
-    /// within the price bounds.
+    /// The midpoint of the feed-in and shortfall prices, clamped to the price bounds.
     fn neutral_price(&self, interval: DeliveryInterval) -> Price {
         let feed_in = self.registry.terms_at(interval).feed_in;
         let shortfall = self.registry.shortfall_price(interval);
@@ -162,8 +161,8 @@ impl State {
         }
     }
 
-    /// Adds an accepted bundle's legs to the positions of its point, with the collateral of each
-    /// at its price, as far as what was held for the bundle goes.
+    /// Adds an accepted block order's legs to its point's positions. Each leg takes collateral at
+    /// its price, up to the total reserved for the order.
     fn take_bundle(&mut self, bundle: &OpenBundle, prices: &[Price]) {
         let mut held = bundle.reserved;
         for (leg, price) in bundle.legs.iter().zip(prices.iter().copied()) {

@@ -23,12 +23,12 @@ pub(crate) struct BundleFigures<'a> {
     pub(crate) point: PointId,
     /// The legs.
     pub(crate) legs: &'a [Leg],
-    /// The least net cash.
+    /// The minimum net proceeds, negative for a maximum net cost.
     pub(crate) limit: Money,
 }
 
 impl BundleFigures<'_> {
-    /// Everything that the figures alone tell; the day they are for.
+    /// Runs the checks that need no state, and returns the first interval of the delivery day.
     pub(super) fn check(&self, utc_offset_minutes: i16) -> Result<DeliveryInterval, Rejection> {
         let legs = self.legs;
         let day = |leg: &Leg| day_of(leg.interval, utc_offset_minutes);
@@ -58,7 +58,7 @@ impl BundleFigures<'_> {
 }
 
 impl State {
-    /// Takes a bundle in until its day's joint auction.
+    /// Validates a block order, reserves its collateral and stores it for the day-ahead auction.
     pub(crate) fn place_bundle(
         &mut self,
         participant: ParticipantId,
@@ -136,7 +136,7 @@ impl State {
         Ok(())
     }
 
-    /// Legs take any price, so each meets whatever stands on the other side.
+    /// Self-trade prevention. A leg has no limit price, so it crosses any order on the other side.
     fn check_legs_cross(&self, participant: ParticipantId, legs: &[Leg]) -> Result<(), Rejection> {
         let meets = |participant: ParticipantId| {
             legs.iter().any(|leg| {

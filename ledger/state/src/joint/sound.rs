@@ -1,4 +1,4 @@
-//! What a joint auction relies on of open bundles.
+//! Checks the invariants of restored block orders.
 
 use super::OpenBundle;
 use super::place::BundleFigures;
@@ -10,8 +10,8 @@ use wattle_market::limits::BUNDLES_MAX;
 use wattle_ordered::Map;
 
 impl State {
-    /// Whether open bundles are what bundles may be, for the day that they wait for and at a point
-    /// of their holder's.
+    /// Checks that each block order is valid for its day and its owner's point, and adds its
+    /// collateral to `held`.
     pub(crate) fn check_bundles(&self, held: &mut Held) -> Result<(), RowError> {
         let table = table_number::BUNDLES;
         let mut counts: Map<DeliveryInterval, usize> = Map::new();

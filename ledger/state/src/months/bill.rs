@@ -17,8 +17,9 @@ use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::units::Money;
 
 impl State {
-    /// The park pays the bill: the grid's account is what it collected less what was paid, and the
-    /// rest of the month goes to the residue.
+    /// Records the utility bill. For a closed month, pays it from the grid account and moves the
+    /// rest of the month's collections to the residue. An open month's bill is kept until its
+    /// close.
     pub(crate) fn record_bill(
         &mut self,
         month: LocalMonth,
@@ -87,7 +88,7 @@ impl State {
         Ok(Vec::new())
     }
 
-    /// The opposite of what the bill's record posted.
+    /// Reverses a utility bill's postings, or discards the bill if its month is open.
     pub(crate) fn reverse_bill(
         &mut self,
         month: LocalMonth,
@@ -118,8 +119,8 @@ impl State {
         Ok(())
     }
 
-    /// Posts a bill and what tenants get back with it, or with sign −1 the opposite; gives the
-    /// residue that the bill leaves.
+    /// Posts a utility bill and the tenants' refunds, or their reversal with sign −1. Returns the
+    /// residue before refunds.
     fn post_bill(
         &mut self,
         collected: Money,
@@ -152,7 +153,7 @@ impl State {
         Ok(residue)
     }
 
-    /// Pays the residue to its owner (above zero), or lets him make it good (below zero).
+    /// Pays residue to its owner (positive), or charges the owner for a deficit (negative).
     pub(crate) fn move_residue(
         &mut self,
         amount: Money,
@@ -179,7 +180,7 @@ impl State {
         Ok(())
     }
 
-    /// Whether only whole fen may be paid out, because month closes are in force.
+    /// Rejects a payout that is not a whole number of fen, once month closes are in force.
     pub(crate) fn check_payout(&self, amount: Money) -> Result<(), Rejection> {
         let from = self.months.from();
         let in_force = from.is_some_and(|from| !self.clock().is_gate_open(from));

@@ -1,5 +1,4 @@
-//! What the connection costs in a month, and the powers that points have contracted (rules.md,
-//! section 18).
+//! The monthly capacity charge and the points' contracted capacity (rules.md, section 18).
 
 use super::{Demand, POINTS, of_month};
 use crate::registry::Registry;
@@ -16,7 +15,7 @@ use wattle_market::point::PointId;
 use wattle_market::units::Money;
 use wattle_ordered::Map;
 
-/// Both.
+/// Capacity prices and each point's contracted capacity.
 #[derive(Debug, Clone)]
 pub struct Capacity {
     prices: InForce<Option<CapacityPrices>>,
@@ -36,7 +35,8 @@ impl Default for Capacity {
 }
 
 impl Capacity {
-    /// What a month costs whose first interval this is; none: demand is charged point by point.
+    /// The capacity prices of the month starting at `interval`, or `None` if each point pays its
+    /// own demand charge.
     pub fn prices_at(&self, interval: DeliveryInterval) -> Option<CapacityPrices> {
         *self.prices.at(interval)?
     }
@@ -53,7 +53,7 @@ impl Capacity {
         self.contracts.iter()
     }
 
-    /// The power that a point has contracted at an interval, and since when; none: never any.
+    /// The start and watts of a point's capacity contract in force at an interval, if any.
     pub fn contract(
         &self,
         point: PointId,
@@ -84,7 +84,7 @@ impl Capacity {
 }
 
 impl State {
-    /// Sets what the connection costs in months that begin to be counted at or after an interval.
+    /// Sets the capacity prices of months whose first invoiced interval is at or after `from`.
     pub(crate) fn set_capacity(
         &mut self,
         from: DeliveryInterval,

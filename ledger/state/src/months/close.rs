@@ -81,7 +81,7 @@ impl State {
                 }
                 self.months.grid.take_close(month, close.resale);
             }
-            // Nothing is posted, and what the close was to be made from stays.
+            // Hold the month: post nothing and keep its running totals.
             Err(reason) => {
                 let held = Fact::MonthHeld { month, reason };
                 facts.push((None, held));
@@ -128,8 +128,8 @@ impl State {
         let (demand, fees) = (park_money(demand)?, park_money(fees)?);
         postings.push((AccountId::Grid, demand));
         postings.push((AccountId::Fees, fees));
-        // Whoever has a point that is counted has an account that is; were that ever wrong, the
-        // month would wait, and no node would stop.
+        // Every charged point's owner has a month account, so the postings balance. If they do not,
+        // hold the month instead of panicking on every node.
         let entry = JournalEntry::new(postings)
             .ok_or_else(|| "the postings do not sum to zero".to_owned())?;
         let sums = self.months.park.get(&month).copied().unwrap_or_default();
@@ -154,7 +154,8 @@ impl State {
         })
     }
 
-    /// What was sold on of grid power, and what each participant paid for it; none: no cap holds.
+    /// The grid energy resold and each participant's payment for it, or `None` without a resale
+    /// cap.
     fn resale(
         &self,
         first: DeliveryInterval,
@@ -290,8 +291,8 @@ impl State {
         })
     }
 
-    /// Keeps what defaults and the utility's bill will need, and drops what the close was made
-    /// from and what is older than a year.
+    /// Stores the totals needed for defaults and the utility bill. Drops the month's running
+    /// totals, and closed months older than a year.
     fn take_close(
         &mut self,
         month: LocalMonth,

@@ -66,7 +66,7 @@ impl State {
         Ok(())
     }
 
-    /// Who is in default places and changes no orders.
+    /// Rejects new and amended orders from a participant in default.
     pub(crate) fn check_solvent(&self, participant: ParticipantId) -> Result<(), Rejection> {
         match self.months.in_default_since(participant) {
             Some(_) => Err(Rejection::ParticipantInDefault),

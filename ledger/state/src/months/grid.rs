@@ -1,5 +1,5 @@
-//! What grid power costs beside tariff and demand, and what the park may keep of what its tenants
-//! pay for it (rules.md, section 18).
+//! Grid charges other than the tariff and demand charge, and the cap on the park's resale markup
+//! (rules.md, section 18).
 
 use super::{Demand, PARTICIPANTS, POINTS, of_month};
 use crate::registry::Registry;
@@ -35,7 +35,7 @@ pub struct GridUse {
 /// A closed month whose resale has a cap.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct Resale {
-    /// How much more than the park its tenants may pay, in hundredths of a percent.
+    /// The maximum markup over the park's cost, in basis points.
     pub cap_bp: u32,
     /// Watt-hours that they took from the grid.
     pub sold: i128,
@@ -44,16 +44,16 @@ pub struct Resale {
 /// A participant's part of it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct ResalePart {
-    /// What he paid for grid power, all lines together.
+    /// The total paid for grid energy, including related charges.
     pub paid: Money,
-    /// What he got back.
+    /// The refund under the resale cap.
     pub repaid: Money,
 }
 
 /// A month's resale, and what each participant paid for it.
 pub(super) type Resold = (Resale, Map<ParticipantId, Money>);
 
-/// Terms, lines, and what both are applied to.
+/// Grid terms, utility bill line items, and monthly purchase and resale totals.
 #[derive(Debug, Clone)]
 pub struct GridCosts {
     terms: InForce<Option<GridTerms>>,
@@ -110,7 +110,7 @@ pub(super) struct Excess {
 }
 
 impl GridCosts {
-    /// What holds for a month whose first counted interval this is.
+    /// The grid terms of the month whose first invoiced interval is `interval`.
     pub fn terms_at(&self, interval: DeliveryInterval) -> Option<&GridTerms> {
         self.terms.at(interval)?.as_ref()
     }
@@ -159,7 +159,7 @@ impl GridCosts {
             .collect()
     }
 
-    /// Notes what participants get back. If the bill was reversed, that is nothing.
+    /// Records each participant's refund, or resets it to zero if the bill was reversed.
     pub(super) fn note_repaid(
         &mut self,
         month: LocalMonth,
@@ -173,8 +173,8 @@ impl GridCosts {
         }
     }
 
-    /// Drops what a closed month was made from, keeps what its bill will be compared with, and
-    /// drops what is older than a year.
+    /// Drops a closed month's purchase totals and stores its resale totals for the cap. Also drops
+    /// rows older than a year.
     pub(super) fn take_close(&mut self, month: LocalMonth, resale: Option<Resold>) {
         let used = of_month(&self.uses, month, POINTS);
         for key in used.map(|(point, _)| (month, point)).collect::<Vec<_>>() {
@@ -234,8 +234,7 @@ impl GridCosts {
 }
 
 impl State {
-    /// Sets what grid power costs beside the tariff, in months that begin to be counted at or after
-    /// an interval.
+    /// Sets the grid terms of months whose first invoiced interval is at or after `from`.
     pub(crate) fn set_grid_terms(
         &mut self,
         from: DeliveryInterval,
@@ -355,8 +354,8 @@ impl State {
         Some(demands.iter().zip(shared).map(charge).collect())
     }
 
-    /// What tenants paid beyond the cap for a month whose bill this is; none: it has no cap, or the
-    /// park bought nothing.
+    /// The amount that tenants paid above the resale cap, or `None` if the month has no cap or the
+    /// park imported nothing.
     pub(super) fn resale_excess(
         &self,
         month: LocalMonth,
@@ -406,7 +405,7 @@ impl State {
     }
 }
 
-/// One leaf for each participant who gets something back, or gives it back.
+/// Emits one fact for each refund or, with sign −1, its reversal.
 pub(super) fn repaid_facts(
     month: LocalMonth,
     parts: &[(ParticipantId, Money)],
@@ -420,7 +419,7 @@ pub(super) fn repaid_facts(
     }
 }
 
-/// Energy of a month as watt-hours, held at the greatest that there are.
+/// Converts a monthly total to `WattHours`, clamped to `0..=i64::MAX`.
 pub(super) fn whole(energy: i128) -> WattHours {
     WattHours(i64::try_from(energy.max(0)).unwrap_or(i64::MAX))
 }

@@ -30,7 +30,7 @@ impl State {
         if !beyond || invoiced.gross.0 <= 0 {
             return Err(Rejection::NotInDefault);
         }
-        // What he owes from other months is theirs to cover.
+        // Cover only this month's invoice. Debt from other months is covered separately.
         let missing = account.balance.checked_neg().unwrap_or(Money(i64::MAX));
         let debt = missing.min(invoiced.gross);
         let gains = self.gains(month, participant);
@@ -71,8 +71,8 @@ impl State {
         Ok(())
     }
 
-    /// What everyone else gained over the grid in a month, as far as no default has taken it.
-    /// Who is in default himself gives nothing: it could only be added to his debt.
+    /// The other participants' savings over the grid-only baseline, less earlier cuts. Participants
+    /// in default are excluded, because a cut would only add to their debt.
     fn gains(&self, month: LocalMonth, defaulter: ParticipantId) -> Vec<(ParticipantId, Money)> {
         of_month(&self.months.invoices, month, PARTICIPANTS)
             .filter(|(other, _)| {

@@ -1,4 +1,4 @@
-//! What closing a month relies on.
+//! Checks the invariants of restored month-close tables.
 
 use super::Months;
 use crate::registry::Registry;
@@ -7,7 +7,7 @@ use crate::sound::{COUNT_MAX, ENERGY_BOUND, WIDE_BOUND, Within as _};
 use crate::table_number;
 
 impl Months {
-    /// Whether a close has its terms, points and participants, and sums with room.
+    /// Checks that terms exist, points and participants are registered, and totals cannot overflow.
     pub(crate) fn check(&self, registry: &Registry) -> Result<(), RowError> {
         self.capacity.check(registry)?;
         self.grid.check(registry)?;

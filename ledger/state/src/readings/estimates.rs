@@ -1,8 +1,8 @@
 //! The stored estimates of parks with the fairness rules (rules.md, section 24).
 //!
-//! A register never forgets, so silence can hide when energy was used and never how much. An
-//! estimate is an advance: what closed months counted of a gap is kept, and comes off what the next
-//! register shows.
+//! Registers are cumulative, so missing readings hide when energy was used, but not how much. An
+//! estimate is billed as an advance, which is stored and deducted from the energy that the next
+//! reading shows.
 
 use super::Readings;
 use crate::readings::registers::Read;
@@ -16,10 +16,11 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::units::WattHours;
 
-/// So many intervals of a meter's gaps in a local month go by the week before in the final run.
+/// The number of gap intervals per meter and local month that final settlement estimates from the
+/// previous week's profile instead of by price.
 pub const FREE_INTERVALS: u64 = DeliveryInterval::PER_DAY;
 
-/// What closed months counted of a gap that had not ended.
+/// The energy that closed months billed for a gap that had not ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct Advance {
     /// The interval at whose end the last register before the gap was read.
@@ -28,21 +29,21 @@ pub struct Advance {
     pub register: WattHours,
     /// The energy that was counted.
     pub energy: WattHours,
-    /// What it was billed at, each part at its own price: nano-yuan.
+    /// The billed value in nano-yuan, with each interval at its own price.
     pub value: i128,
     /// The point that was billed.
     pub point: PointId,
 }
 
-/// What final runs made of gaps.
+/// Final settlement's gap estimates, advances and excused gaps.
 #[derive(Debug, Clone)]
 pub struct Estimates {
     /// The last interval whose gaps are settled.
     until: Table<(), DeliveryInterval>,
-    /// What the final run counts in the gaps of the month that it goes through; no row is nothing.
+    /// The gap estimates of the month being finalized. A missing row means zero.
     pub(super) energies: Groups<(MeterId, DeliveryInterval), WattHours>,
     advances: Table<MeterId, Advance>,
-    /// The first interval after those that the registrar excused, by the first of them.
+    /// The exclusive end of each excused gap, by meter and first interval.
     excuses: Table<(MeterId, DeliveryInterval), DeliveryInterval>,
 }
 
@@ -65,7 +66,7 @@ impl Default for Estimates {
 }
 
 impl Estimates {
-    /// What closed months counted of the gap that a meter is in, or was in last.
+    /// The advance billed for a meter's current or latest gap.
     pub fn advance(&self, meter: MeterId) -> Option<&Advance> {
         self.advances.get(&meter)
     }
@@ -80,7 +81,7 @@ impl Estimates {
         self.until.get(&()).copied()
     }
 
-    /// What the final run counts in the gaps of the month that it goes through.
+    /// The nonzero gap estimates of the month being finalized.
     pub fn energies(&self) -> impl Iterator<Item = ((MeterId, DeliveryInterval), &WattHours)> {
         self.energies.iter()
     }
@@ -90,8 +91,7 @@ impl Estimates {
         self.settled().is_some_and(|until| interval <= until)
     }
 
-    /// Keeps what a month's final run is to count in a meter's gaps, and what of it has to be
-    /// settled later.
+    /// Stores a meter's gap estimates for the month, and replaces or clears its advance.
     pub(crate) fn keep(&mut self, meter: MeterId, gaps: &MonthGaps, advance: Option<Advance>) {
         let counted = gaps.energies.iter().filter(|(_, energy)| energy.0 > 0);
         let rows = counted.map(|(interval, energy)| ((meter, *interval), *energy));
@@ -107,7 +107,8 @@ impl Estimates {
         }
     }
 
-    /// All gaps up to an interval are settled, and excuses for them have had their effect.
+    /// Marks all gaps up to and including `last` as settled, and drops the excuses that end by
+    /// then.
     pub(crate) fn settle_until(&mut self, last: DeliveryInterval) {
         self.until.insert((), last);
         let past = self
@@ -135,7 +136,7 @@ impl Estimates {
         excuses.any(|(_, until)| interval < *until)
     }
 
-    /// The month is closed: nobody asks for its gaps any more.
+    /// Drops the gap estimates of a month that has closed.
     pub(crate) fn forget_energies(&mut self) {
         self.energies.remove_groups(..);
     }
@@ -148,12 +149,12 @@ pub struct OpenPart {
     pub after: DeliveryInterval,
     /// The gap's last interval.
     pub until: DeliveryInterval,
-    /// What the register says, less what closed months counted: below zero if that was more.
+    /// The gap's metered energy minus the advance, negative if closed months billed too much.
     pub energy: i64,
 }
 
 impl OpenPart {
-    /// What there is to share out.
+    /// The energy left to allocate, at least zero.
     pub fn left(&self) -> WattHours {
         WattHours(self.energy.max(0))
     }
@@ -162,7 +163,7 @@ impl OpenPart {
 /// What an estimate rests on.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Estimated {
-    /// The mean of these earlier intervals; of none: nothing, until a register tells.
+    /// The mean of these earlier intervals, or zero if there are none, until a reading arrives.
     Usual {
         /// Latest first.
         of: Vec<DeliveryInterval>,
@@ -181,14 +182,14 @@ pub enum Estimated {
 pub struct MonthGaps {
     /// What is counted in each interval, in order.
     pub energies: Vec<(DeliveryInterval, WattHours)>,
-    /// What closed months counted beyond what the register shows, once it does.
+    /// The energy that closed months overbilled, known once a reading ends the gap.
     pub excess: WattHours,
     /// The register before a gap that reaches beyond the month.
     pub open: Option<Read>,
 }
 
 impl Readings {
-    /// What final runs made of gaps.
+    /// Final settlement's gap estimates, advances and excused gaps.
     pub fn estimates(&self) -> &Estimates {
         &self.estimates
     }

@@ -63,8 +63,7 @@ impl Breaks {
         self.rows.iter()
     }
 
-    /// One meter's breaks. Most meters have none, which is found out here once for all that is
-    /// asked of them.
+    /// One meter's breaks. Most meters have none, so checking that here saves later lookups.
     pub fn of(&self, meter: MeterId) -> OfMeter<'_> {
         let first = self.rows.range((meter, DeliveryInterval(0))..).next();
         let has_some = first.is_some_and(|((of, _), _)| *of == meter);
@@ -84,7 +83,7 @@ impl Breaks {
         rows.map(|((_, at), row)| (*at, *row))
     }
 
-    /// Takes a break in that was checked elsewhere.
+    /// Stores a break that the caller has validated.
     pub fn set(&mut self, meter: MeterId, interval: DeliveryInterval, row: Break) {
         self.rows.insert((meter, interval), row);
     }
@@ -151,7 +150,7 @@ impl OfMeter<'_> {
     }
 }
 
-/// A meter, the interval in which its register breaks, and how.
+/// A meter and the interval of a break.
 type At = (MeterId, DeliveryInterval);
 
 impl State {
@@ -181,7 +180,7 @@ impl State {
         self.break_register(at, Break { last, start, ratio }, leaf, facts)
     }
 
-    /// Another device takes a meter's place: its keys end, and a new one signs.
+    /// Records a meter replacement, revoking the old keys and registering the new one.
     pub(crate) fn replace_meter(
         &mut self,
         at: At,
@@ -244,7 +243,7 @@ impl State {
 }
 
 impl Breaks {
-    /// One meter's breaks with another one; refused if a later one is there.
+    /// A copy of a meter's breaks with `row` added. Rejected if a later break exists.
     pub(crate) fn of_meter_with(
         &self,
         meter: &Meter,
@@ -266,7 +265,7 @@ impl Breaks {
         Ok(breaks)
     }
 
-    /// Takes one break over.
+    /// Copies one break from `other`.
     pub(crate) fn take(&mut self, other: &Breaks, meter: MeterId, interval: DeliveryInterval) {
         self.set(meter, interval, other.of(meter).at(interval));
     }

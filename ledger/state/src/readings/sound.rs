@@ -1,4 +1,4 @@
-//! What sharing out and subtracting registers relies on.
+//! Checks the invariants of restored readings and estimates.
 
 use super::{Readings, check_register, read};
 use crate::readings::registers::Break;
@@ -13,8 +13,8 @@ use wattle_market::limits::PRICE_MAX;
 use wattle_market::units::WattHours;
 
 impl Readings {
-    /// Whether registers and breaks are of meters that there are, and no register falls or jumps
-    /// beyond all reason from one to the next.
+    /// Checks that readings and breaks belong to registered meters, and that consecutive readings
+    /// neither decrease nor exceed the bounds on energy and gap length.
     pub(crate) fn check(&self, registry: &Registry) -> Result<(), RowError> {
         let is_known = |meter: MeterId| registry.device(meter).is_some();
         let table = table_number::REGISTER_BREAKS;
@@ -54,7 +54,7 @@ impl Readings {
         self.check_estimates(registry)
     }
 
-    /// Whether what was counted of gaps can be taken off what their registers show.
+    /// Checks that advances and gap estimates are in range and consistent with later readings.
     fn check_estimates(&self, registry: &Registry) -> Result<(), RowError> {
         let table = table_number::ADVANCES;
         let settled = self.estimates.settled().unwrap_or_default();

@@ -33,7 +33,7 @@ impl Default for BoundaryMeters {
 }
 
 impl BoundaryMeters {
-    /// Whether each is what may be registered at the boundary.
+    /// Checks each main meter's ID and opening register.
     pub(crate) fn check(&self) -> Result<(), RowError> {
         let table = table_number::BOUNDARY_METERS;
         for (id, meter) in self.rows.iter() {
@@ -43,7 +43,7 @@ impl BoundaryMeters {
         Ok(())
     }
 
-    /// One of them.
+    /// The main meter with this ID.
     pub fn get(&self, meter: MeterId) -> Option<&BoundaryMeter> {
         self.rows.get(&meter)
     }
@@ -78,7 +78,7 @@ impl BoundaryMeters {
         }
     }
 
-    /// Another device took the meter's place.
+    /// Sets the key of a replaced meter.
     pub(crate) fn set_key(&mut self, meter: MeterId, key: PublicKey) {
         if let Some(row) = self.rows.get_mut(&meter) {
             row.key = key;
@@ -86,7 +86,7 @@ impl BoundaryMeters {
     }
 }
 
-/// What the boundary counted, each as far as all its meters were read at both ends.
+/// The main meters' totals. Each is `None` unless all its meters were read at both ends.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Crossed {
     /// Taken from the utility.
@@ -129,9 +129,8 @@ impl State {
         Ok(())
     }
 
-    /// What crossed the boundary from the start of one interval to the end of another. Nothing is
-    /// guessed: with a register missing at either end the sum of its kind is not known, and
-    /// without any meter neither is.
+    /// The park's import and export over an inclusive range, without estimates. A total is `None`
+    /// if one of its meters lacks a reading at either end, and both are if there is no main meter.
     pub(crate) fn crossed(&self, range: (DeliveryInterval, DeliveryInterval)) -> Crossed {
         let meters: Vec<&BoundaryMeter> = self.registry.boundary().iter().collect();
         let sum = |kind: MeterKind| {

@@ -11,7 +11,7 @@ use wattle_market::calendar::{Calendar, DayKind};
 use wattle_market::interval::{DeliveryInterval, LocalQuarter};
 use wattle_market::tariff::CalendarTariff;
 
-/// Both.
+/// Yearly calendars and calendar-based tariffs.
 #[derive(Debug, Clone)]
 pub struct Calendars {
     years: Table<u16, Calendar>,
@@ -49,7 +49,7 @@ impl Calendars {
         DayKind::of(interval, utc_offset_minutes, calendar)
     }
 
-    /// A plain tariff takes the place of one with a calendar.
+    /// Removes the calendar tariff that a plain tariff with the same start replaces.
     pub(super) fn replace(&mut self, tariff: TariffId, from: DeliveryInterval) {
         self.tariffs.remove(&(tariff, from));
     }

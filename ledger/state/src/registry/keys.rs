@@ -1,4 +1,4 @@
-//! Keys that sign events: how each comes, hands over to another, and ends.
+//! Registration, rotation and revocation of the keys that sign events.
 
 use super::{KeyRecord, Registry};
 use crate::State;
@@ -159,7 +159,8 @@ impl State {
         Ok(())
     }
 
-    /// Ends a key, and the delegated keys that it answered for: it may have been stolen.
+    /// Revokes a key and, because it may have been stolen, the delegate and browser keys it
+    /// granted.
     pub(crate) fn revoke_key(&mut self, key: &PublicKey, leaf: u64) -> Result<(), Rejection> {
         self.registry.revoke_key(*key, leaf)?;
         let delegations = &mut self.trading.delegations;
@@ -174,7 +175,7 @@ impl State {
         Ok(())
     }
 
-    /// Registers a key that trades for a tenant, within limits that both have signed.
+    /// Registers a delegate key with the tenant's limits. `proof` is that key's signed consent.
     pub(crate) fn delegate(
         &mut self,
         park: &Hash,
@@ -193,7 +194,7 @@ impl State {
         Ok(())
     }
 
-    /// Ends a delegated key. A tenant can end his own, the registrar (no tenant) any.
+    /// Revokes a delegate key. A tenant can revoke their own, and the registrar (`None`) any.
     pub(crate) fn revoke_delegate(
         &mut self,
         tenant: Option<ParticipantId>,

@@ -1,4 +1,4 @@
-//! The park's nodes: who was registered, what each shall be, and what each is.
+//! The park's registered nodes, their desired roles and the current Raft membership.
 //!
 //! The founding nodes have rows only once something of theirs has changed, so that a park which
 //! never changes its voters has no row here.
@@ -48,7 +48,8 @@ impl Members {
         }
     }
 
-    /// Whether what every rule relies on is so: one to seven nodes vote, each member is a node.
+    /// Checks that there are one to seven voters, that all members are registered, and that node
+    /// IDs and keys are unique.
     pub(crate) fn check(&self) -> Result<(), RowError> {
         let Membership {
             voters, learners, ..
@@ -110,7 +111,7 @@ impl Members {
         self.wanted.get(&id).copied().or_else(unchanged)
     }
 
-    /// Who votes and who learns at this place of the log.
+    /// The current Raft voters and learners.
     pub fn membership(&self) -> Membership {
         let founding = || Membership {
             voters: self.founding.iter().map(|record| record.id).collect(),
@@ -153,8 +154,8 @@ impl Members {
             .any(|record| record.keys().iter().any(|(_, own)| own == key))
     }
 
-    /// The steps that lead from what is to what is wanted and may be taken now: removals first, so
-    /// that a dead node is gone before another takes its place, then learners, then promotions.
+    /// The changes toward the desired membership that are allowed now. Removals come first, so that
+    /// a dead node is gone before it is replaced, then new or demoted learners, then promotions.
     pub fn steps(&self) -> Vec<MemberChange> {
         let now = self.membership();
         let step = |standing| move |node| MemberChange { node, standing };
@@ -179,7 +180,7 @@ impl Members {
         steps
     }
 
-    /// Takes a step; none, and nothing is changed, if the registry does not want it.
+    /// Applies a membership change. Returns `None`, and changes nothing, unless `steps` lists it.
     pub(crate) fn take_step(&mut self, change: &MemberChange, leaf: u64) -> Option<Membership> {
         if !self.steps().contains(change) {
             return None;
@@ -252,7 +253,7 @@ impl Members {
         Ok(())
     }
 
-    /// Sets what a node shall be.
+    /// Sets a node's desired role.
     pub(crate) fn set_standing(
         &mut self,
         node: NodeId,
@@ -280,5 +281,5 @@ impl Members {
     }
 }
 
-/// The greatest id of a node: exact in every language, and far below what Raft keeps for itself.
+/// The largest node ID: exact as a 64-bit float, and far below the IDs that Raft reserves.
 const NODE_ID_MAX: u64 = 1 << 53;

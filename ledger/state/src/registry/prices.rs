@@ -12,8 +12,7 @@ use wattle_market::tariff::TariffId;
 use wattle_market::units::Price;
 use wattle_ordered::{Map, Set};
 
-/// Prices of intervals that were asked for. They follow from points, tariffs and terms, and are
-/// all forgotten when one of these changes.
+/// Cached collateral prices by interval, cleared whenever points, tariffs or terms change.
 pub(super) type KeptPrices = Map<DeliveryInterval, CollateralPrices>;
 
 impl State {
@@ -97,8 +96,8 @@ impl Registry {
         self.billing_terms.set(from, terms);
     }
 
-    /// What an interval's orders are covered at. Kept until [`Registry::forget_prices`], so it is
-    /// to be asked for intervals alone that orders may be for.
+    /// An interval's collateral prices. They are cached until [`Registry::forget_prices`], so call
+    /// this only for intervals that can have orders.
     pub(crate) fn cover_prices(&mut self, interval: DeliveryInterval) -> CollateralPrices {
         if let Some(kept) = self.prices.get(&interval) {
             debug_assert_eq!(*kept, self.schedule().collateral(interval));

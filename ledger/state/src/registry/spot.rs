@@ -1,5 +1,4 @@
-//! Prices that follow the market's (rules.md, section 25): formulas, and what the market came
-//! to, as both are signed.
+//! Spot pricing (rules.md, section 25): the signed price formulas and wholesale prices.
 
 use super::Registry;
 use crate::rows::in_force::InForce;
@@ -12,20 +11,20 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::limits::PRICE_MAX;
 use wattle_market::units::Price;
 
-/// Without an estimate an interval is reckoned with what its quarter of an hour cost so many weeks
-/// before, as far as that is known.
+/// Without a signed estimate, the spot price is estimated from the same interval in this many
+/// previous weeks, where known.
 const WEEKS: u64 = 4;
 
-/// What is signed of the market's price in one interval.
+/// The signed spot prices of one interval.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode)]
 pub struct SpotPrice {
     /// What it was expected to be before the gate.
     pub estimate: Option<Price>,
-    /// What it was.
+    /// The actual price.
     pub price: Option<Price>,
 }
 
-/// Both.
+/// Spot pricing terms and spot prices.
 #[derive(Debug, Clone)]
 pub struct Spot {
     terms: InForce<Option<SpotTerms>>,
@@ -44,14 +43,14 @@ impl Default for Spot {
 }
 
 impl Spot {
-    /// All that was signed about formulas, earliest first; none: tariffs count from there on.
+    /// All versions of the spot terms, earliest first. `None` reverts to tariffs.
     pub fn terms(
         &self,
     ) -> impl DoubleEndedIterator<Item = (&DeliveryInterval, &Option<SpotTerms>)> {
         self.terms.iter()
     }
 
-    /// How an interval's prices follow the market's; none if they do not.
+    /// An interval's spot terms, or `None` if it is not spot-priced.
     pub fn at(&self, interval: DeliveryInterval) -> Option<&SpotTerms> {
         self.terms.at(interval)?.as_ref()
     }
@@ -61,8 +60,8 @@ impl Spot {
         self.prices.get(&interval)?.price
     }
 
-    /// What the gate of an interval reckons the market's price to be, with its formulas; none if
-    /// its prices do not follow it.
+    /// An interval's spot terms and the price estimate used at gate closure, or `None` if it is not
+    /// spot-priced.
     pub fn expected(&self, interval: DeliveryInterval) -> Option<(&SpotTerms, Price)> {
         let terms = self.at(interval)?;
         let signed = self.prices.get(&interval).and_then(|row| row.estimate);
@@ -96,7 +95,7 @@ impl Spot {
         range.filter(|interval| self.at(*interval).is_some() && self.price(*interval).is_none())
     }
 
-    /// Whether formulas hold from before an interval on.
+    /// Whether spot pricing starts before `interval`.
     pub(crate) fn begins_before(&self, interval: DeliveryInterval) -> bool {
         let mut rows = self.terms.iter();
         rows.any(|(from, terms)| terms.is_some() && *from < interval)
@@ -117,7 +116,7 @@ impl Spot {
         }
     }
 
-    /// Lets go of prices that no run and no estimate can ask for.
+    /// Drops the prices before `next`, which settlement and estimates must not need again.
     pub(crate) fn forget_before(&mut self, next: DeliveryInterval) {
         let past = self.prices.range(..next).map(|(interval, _)| *interval);
         for interval in past.collect::<Vec<_>>() {

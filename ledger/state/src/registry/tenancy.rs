@@ -1,9 +1,9 @@
 //! Moving out and moving in: points that end, and meters that measure another point from an
 //! interval on.
 //!
-//! A point is one participant at one connection and never changes hands. Who moves out ends his
-//! point; who moves in gets a point of his own, and the meters that stay on the wall are assigned
-//! to it. Both take effect at an interval whose gate is open, unless they are backdated.
+//! A point is one participant at one connection and never changes hands. A move-out ends the point.
+//! A move-in creates a new one, to which the existing meters are assigned. Both take effect at an
+//! interval whose gate is open, unless they are backdated.
 
 use crate::metering::check_metering;
 use crate::rows::table::Table;
@@ -36,7 +36,7 @@ impl Default for Tenancy {
 }
 
 impl Tenancy {
-    /// Whether meters are assigned to points that there are.
+    /// Checks that meters are assigned only to registered points.
     pub(crate) fn check(&self, points: &Table<PointId, Point>) -> Result<(), RowError> {
         let table = table_number::METER_POINTS;
         let mut assigned = self.meters.iter();
@@ -118,7 +118,7 @@ impl State {
         Some(self.point(point).participant)
     }
 
-    /// A point takes no part from an interval on.
+    /// Ends a point, making `from` its first inactive interval.
     pub(crate) fn end_point(
         &mut self,
         point: PointId,
@@ -144,7 +144,7 @@ impl State {
         Ok(())
     }
 
-    /// Whether a fair interval would begin with a register that nobody has read for a day.
+    /// Whether the meter has been unread for over a day and `from` is under `Rules::Fairness`.
     fn is_silent_for_a_day(&self, meter: MeterId, from: DeliveryInterval) -> bool {
         let now = DeliveryInterval::containing(self.clock().time);
         let latest = self.readings.latest(meter);

@@ -1,5 +1,4 @@
-//! A table whose rows belong to delivery intervals: what an interval has is found together, walked
-//! together and taken out together.
+//! A table partitioned by delivery interval, for reading or removing an interval's rows at once.
 //!
 //! Rows that come and go between two seals, as most orders of a replay do, never reach the trie,
 //! and nothing of them is remembered.
@@ -18,17 +17,17 @@ use wattle_ordered::Map;
 #[derive(Debug, Clone)]
 pub struct ByInterval<K, V> {
     number: u8,
-    /// Never one without rows.
+    /// Every entry has at least one row.
     intervals: Map<DeliveryInterval, Interval<K, V>>,
-    /// Rows that the trie has and that are gone.
+    /// Deleted rows that must still be removed from the trie.
     gone: Vec<(DeliveryInterval, K)>,
 }
 
-/// What an interval has.
+/// The rows of one interval.
 #[derive(Debug, Clone)]
 struct Interval<K, V> {
     rows: Map<K, Row<V>>,
-    /// Names of rows that differ from the trie's; also some that are gone again.
+    /// Keys changed since the last commit. Some of these rows may have been deleted since.
     changed: Vec<K>,
 }
 
@@ -298,8 +297,7 @@ mod tests {
     }
 
     proptest! {
-        /// What it says of rows is what a plain table says, and so is its part of the trie,
-        /// whenever that is brought up; what was handed out reads back as the same.
+        /// Rows and trie roots match a plain `Table` at every commit, and rows survive a restore.
         #[test]
         fn rows_and_records_are_those_of_a_plain_table(
             steps in prop::collection::vec(step(), 0..120),
@@ -358,7 +356,7 @@ mod tests {
             });
             prop_assert!(visited.is_continue());
             prop_assert_eq!(handed_out.root(), trie.root());
-            // What was read back is in the trie already, and goes out of it again.
+            // Restored rows are already in the trie, so deleting them must remove them from it.
             Rows::commit(&mut again, &mut handed_out);
             prop_assert_eq!(handed_out.root(), trie.root());
             for at in (0..4).map(DeliveryInterval) {

@@ -2,18 +2,17 @@
 
 use wattle_ordered::sort_once;
 
-/// Below so many keys nothing is sorted before they are asked for.
+/// Below this many keys, deduplication waits until `take`.
 const UNSORTED_MAX: usize = 1_024;
 
 /// Keys of changed rows.
 ///
-/// They are written down as they come, often the same one several times, and sorted only when
-/// they are asked for, or when they have doubled since: there are never many more than twice the
-/// changed rows.
+/// Keys are appended, possibly with duplicates, and are sorted and deduplicated only in `take` or
+/// when the list has doubled. A long list thus stays within twice the number of changed rows.
 #[derive(Debug, Clone)]
 pub(crate) struct Changes<K> {
     keys: Vec<K>,
-    /// With so many keys they are sorted, and each kept once.
+    /// The length that triggers the next deduplication.
     sort_at: usize,
 }
 
@@ -29,7 +28,7 @@ impl<K: Ord + Clone> Changes<K> {
     /// Writes a changed row's key down.
     pub(crate) fn note(&mut self, key: &K) {
         let keys = &mut self.keys;
-        // Who writes a row often writes it again.
+        // Consecutive writes to the same row are common.
         if keys.last() == Some(key) {
             return;
         }
@@ -40,7 +39,7 @@ impl<K: Ord + Clone> Changes<K> {
         }
     }
 
-    /// The keys in order, each once; none has changed from now on.
+    /// Returns the sorted, distinct keys and clears the list.
     pub(crate) fn take(&mut self) -> Vec<K> {
         let mut keys = std::mem::replace(self, Changes::none()).keys;
         sort_once(&mut keys);

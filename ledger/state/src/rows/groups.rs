@@ -32,11 +32,11 @@ struct Group<V> {
     members: Members<V>,
 }
 
-/// One kind of record of the state, many of them to a record of the trie.
+/// A table that stores many rows in each trie record.
 #[derive(Clone)]
 pub struct Groups<K: GroupedKey, V> {
     number: u8,
-    /// Each owner's groups, in order; never none.
+    /// Each owner's groups, sorted by number. No list is empty.
     owners: Map<K::Owner, Vec<Group<V>>>,
     changed: Changes<GroupKey<K>>,
     /// The last owner whose groups were considered for eviction.
@@ -79,18 +79,18 @@ impl<K: GroupedKey, V> Groups<K, V> {
         self.owners.get(owner).map_or(&[], Vec::as_slice)
     }
 
-    /// The place of a key, for one search whatever is then asked of it.
+    /// Locates a key, giving access to its row and its neighbors with one search.
     pub fn place(&self, key: K) -> Place<'_, K, V> {
         Place::of(key, self.groups_of(&key.split().0))
     }
 
-    /// Looks at one key after the other; see [`Walk`].
+    /// A cursor for looking up keys in ascending order; see [`Walk`].
     pub fn walk(&self) -> Walk<'_, K, V> {
         let ahead = self.owners.iter().peekable();
         Walk { rows: self, ahead }
     }
 
-    /// Does something with the rows of one owner, who is looked for once.
+    /// Runs `act` on one owner's rows, looking the owner up only once.
     pub fn with_owner<T>(&mut self, owner: K::Owner, act: impl FnOnce(Owned<'_, K, V>) -> T) -> T {
         let groups = self.owners.entry(owner).or_default();
         let done = act(Owned {
@@ -109,8 +109,7 @@ impl<K: GroupedKey, V> Groups<K, V> {
         self.insert_and_forget(key, value, 0);
     }
 
-    /// Sets a row, and takes its owner's groups out whose numbers lie before one: all with one
-    /// search.
+    /// Sets a row and removes its owner's earlier groups numbered below `before`, with one lookup.
     pub fn insert_and_forget(&mut self, key: K, value: V, before: u64) {
         let (owner, number, _) = key.split();
         let groups = self.owners.entry(owner).or_default();
@@ -119,7 +118,7 @@ impl<K: GroupedKey, V> Groups<K, V> {
         forget(changed, owner, groups, before.min(number), 0);
     }
 
-    /// Sets rows. Each owner is looked for once, where its rows come one after the other.
+    /// Sets rows, with one owner lookup for each run of rows that share an owner.
     pub fn insert_all(&mut self, rows: impl IntoIterator<Item = (K, V)>) {
         let mut rows = rows.into_iter().peekable();
         while let Some((key, value)) = rows.next() {
@@ -147,14 +146,14 @@ impl<K: GroupedKey, V> Groups<K, V> {
         Some(value)
     }
 
-    /// Takes all groups out whose numbers lie before one, save for the latest of each owner.
+    /// Removes each owner's groups numbered below `before`, except the latest of those.
     pub fn forget_all_but_latest(&mut self, before: u64) {
         for (owner, groups) in &mut self.owners {
             forget(&mut self.changed, *owner, groups, before, 1);
         }
     }
 
-    /// Takes all groups of a range of their keys out.
+    /// Removes all groups whose keys are in `range`.
     pub fn remove_groups(&mut self, range: impl RangeBounds<(K::Owner, u64)>) {
         let bound = |bound: Bound<&(K::Owner, u64)>| bound.map(|(owner, _)| *owner);
         let owners = self.owners.range(closed(&range, bound));
@@ -171,7 +170,7 @@ impl<K: GroupedKey, V> Groups<K, V> {
         }
     }
 
-    /// Takes groups of an owner out by their places among them.
+    /// Removes an owner's groups by index.
     fn drain(&mut self, owner: K::Owner, span: Range<usize>) {
         let Some(groups) = self.owners.get_mut(&owner) else {
             return;
@@ -276,7 +275,7 @@ fn put<K: GroupedKey, V>(
     let (owner, number, place) = key.split();
     changed.note(&(owner, number));
     let group = find_group(groups, number).unwrap_or_else(|gap| {
-        // It mostly becomes as large as the one before it.
+        // A group usually grows to the size of the previous one.
         let expected = gap
             .checked_sub(1)
             .and_then(|last| groups[last].members.cached())
@@ -292,7 +291,7 @@ fn put<K: GroupedKey, V>(
     }
 }
 
-/// Takes an owner's groups out whose numbers lie before one, save for the latest `keep` of them.
+/// Removes an owner's groups numbered below `before`, except the latest `keep` of those.
 fn forget<O: Ord + Copy, V>(
     changed: &mut Changes<(O, u64)>,
     owner: O,
@@ -332,7 +331,7 @@ fn find<V>(members: &[(u8, V)], place: u8) -> Result<usize, usize> {
     let Some(((last, _), earlier)) = members.split_last() else {
         return Err(0);
     };
-    // Most rows come in their order, and none lacks.
+    // Fast path: rows usually arrive in order and without gaps.
     let Some(back) = last.checked_sub(place) else {
         return Err(members.len());
     };
@@ -343,7 +342,8 @@ fn find<V>(members: &[(u8, V)], place: u8) -> Result<usize, usize> {
     }
 }
 
-/// The closed range of what bounds have in common with all keys within them.
+/// Maps key bounds to prefix bounds. These are inclusive, because an excluded key can share its
+/// prefix with keys in the range.
 fn closed<K, O>(range: &impl RangeBounds<K>, owner: impl Fn(Bound<&K>) -> Bound<O>) -> Bounds<O> {
     let close = |bound: Bound<O>| match bound {
         Bound::Included(owner) | Bound::Excluded(owner) => Bound::Included(owner),

@@ -29,8 +29,8 @@ impl<V: bincode::Encode> InForce<V> {
         self.rows.iter()
     }
 
-    /// Whether a value from an interval on leaves at most `most` of them. One that begins at the
-    /// same interval is replaced.
+    /// Whether setting a value at `from` keeps the count within `most`. Replacing a value is always
+    /// allowed.
     pub(crate) fn has_room(&self, from: DeliveryInterval, most: usize) -> bool {
         self.rows.len() < most || self.rows.contains(&from)
     }
@@ -40,7 +40,7 @@ impl<V: bincode::Encode> InForce<V> {
         self.rows.insert(from, value);
     }
 
-    /// Drops values that no interval from `next` on has.
+    /// Drops values that are superseded at or before `next`.
     pub(crate) fn forget_before(&mut self, next: DeliveryInterval) {
         let begun = self.rows.range(..=next).map(|(from, _)| *from);
         // The last one is in force at `next`.

@@ -1,4 +1,4 @@
-//! An ordered map that remembers what changed, so that the state root follows changes alone.
+//! An ordered map that tracks changed rows, so that the state root can be updated incrementally.
 
 use crate::rows::changes::Changes;
 use crate::rows::trie::Trie;
@@ -94,7 +94,8 @@ where
         self.rows.is_empty()
     }
 
-    /// Puts a row behind all others without counting it as changed; whether its key comes last.
+    /// Appends a row without marking it as changed. Returns false, and does nothing, unless its key
+    /// is greater than all others.
     pub(crate) fn append(&mut self, key: K, value: V) -> bool {
         let ascends = self
             .rows
@@ -115,7 +116,7 @@ where
     }
 }
 
-/// Room for the bytes of a record of the trie.
+/// Reusable buffers for encoding a trie record.
 #[derive(Default)]
 pub(crate) struct Record {
     path: Vec<u8>,

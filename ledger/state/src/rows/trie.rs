@@ -9,16 +9,16 @@
 use std::sync::Arc;
 use wattle_formats::hash::{Hash, sha256, sha256_pair};
 
-/// The trie. Changes are taken down as they come, and carried into it together when the root is
-/// asked for: each subtree that changed is then gone through once, and hashed once.
+/// A Merkle trie that buffers changes until the root is requested, so that each changed subtree is
+/// visited and hashed once.
 #[derive(Debug, Clone, Default)]
 pub struct Trie {
     root: Node,
-    /// What a path's leaf becomes; of several changes of one path the last one holds.
+    /// Pending changes. The last change to a path wins.
     changes: Vec<Change>,
 }
 
-/// A path, and its leaf's hash from now on; none: no leaf.
+/// A path and its new leaf hash, or `None` for a deletion.
 type Change = (Hash, Option<Hash>);
 
 #[derive(Debug, Clone, Default)]
@@ -105,7 +105,7 @@ impl Node {
         node
     }
 
-    /// Hashes a branch whose children have changed; with at most one leaf below it is that leaf.
+    /// Rehashes a branch whose children changed, or collapses it if at most one leaf remains.
     fn settle(&mut self) {
         let Node::Branch { hash, children } = self else {
             return;
@@ -117,8 +117,8 @@ impl Node {
         }
     }
 
-    /// Carries changes into the subtree: sorted, one for each path, with the subtree's own first
-    /// `depth` bits.
+    /// Applies changes to the subtree. Their paths must be sorted and distinct, and share the
+    /// subtree's first `depth` bits.
     fn apply(&mut self, changes: &[Change], depth: usize) {
         match self {
             Node::Branch { children, .. } => {
@@ -148,7 +148,7 @@ fn leaf((path, hash): &Change) -> Option<(Hash, Hash)> {
     hash.map(|hash| (*path, hash))
 }
 
-/// The leaves after changes where there was one: in the order of their paths.
+/// Merges changes with one existing leaf, and returns the resulting leaves sorted by path.
 fn beside(old: (Hash, Hash), changes: &[Change]) -> Vec<(Hash, Hash)> {
     let place = changes.partition_point(|(path, _)| *path < old.0);
     let is_changed = changes.get(place).is_some_and(|(path, _)| *path == old.0);

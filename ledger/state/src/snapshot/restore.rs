@@ -9,7 +9,7 @@ use wattle_formats::genesis::{Genesis, GenesisError};
 use wattle_formats::hash::{Hash, RunningHash};
 use wattle_formats::limits::{DECODE_BYTES_MAX, SNAPSHOT_BYTES_MAX};
 
-/// Why bytes are no snapshot.
+/// Why a snapshot cannot be restored.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum SnapshotError {
@@ -25,38 +25,38 @@ pub enum SnapshotError {
     /// It, or a part of it, is longer than it may be.
     #[error("the snapshot exceeds the size limit")]
     TooLong,
-    /// Its head has not its form.
+    /// Its header is malformed.
     #[error("the snapshot header is malformed")]
     Head,
     /// Its genesis cannot be used.
     #[error("invalid genesis record in the snapshot: {0}")]
     Genesis(#[from] GenesisError),
-    /// It names another park than its genesis founds.
+    /// Its park ID does not match its genesis.
     #[error("the snapshot's park ID does not match its genesis record")]
     OtherPark,
     /// Its right edge does not hash to the root it names.
     #[error("the snapshot's Merkle tree does not match its recorded root")]
     Root,
-    /// A row is none.
+    /// A row is invalid or missing.
     #[error("cannot load the snapshot: {0}")]
     Row(#[from] RowError),
     /// Its rows do not hash to the state root it names.
     #[error("the snapshot's rows do not match its recorded state root")]
     StateRoot,
-    /// Its clock counts other leaves than its tree has.
+    /// Its clock's leaf count differs from its tree's size.
     #[error("the snapshot's entry count does not match its Merkle tree")]
     Leaves,
-    /// Its bytes do not hash to its end.
+    /// Its trailing checksum does not match.
     #[error("the snapshot's checksum does not match; copy the file again")]
     Digest,
 }
 
-/// How far the reading has come.
+/// The part of the snapshot being parsed.
 #[derive(Debug)]
 enum Place {
-    /// Before the head is whole.
+    /// The header is incomplete.
     Head,
-    /// So many rows are still to come.
+    /// The header is parsed, and `left` rows remain.
     Rows { left: u64 },
 }
 
@@ -65,20 +65,20 @@ enum Place {
 #[derive(Debug)]
 pub struct Restoring {
     signatures: SignatureCheck,
-    /// The park that it should be of, where that is known.
+    /// The expected genesis, if known.
     expected: Option<Genesis>,
     place: Place,
-    /// Read, and not yet understood: less than one row beside the last piece.
+    /// Unparsed bytes: at most one incomplete row or header, plus the latest chunk.
     waiting: Vec<u8>,
     hash: RunningHash,
     bytes: u64,
     head: Option<SnapshotHead>,
-    /// With the head.
+    /// Set once the header is parsed.
     begun: Option<(Genesis, State)>,
 }
 
 impl Restoring {
-    /// Nothing is read yet. The ledger will check signatures as is said here.
+    /// Starts a restore. `signatures` sets how the restored ledger checks signatures.
     pub fn new(signatures: SignatureCheck) -> Restoring {
         Restoring {
             signatures,
@@ -92,8 +92,8 @@ impl Restoring {
         }
     }
 
-    /// The same for a known park: the checks of its genesis, of every key in it above all, take
-    /// longer than a small snapshot does.
+    /// Like [`Restoring::new`], but skips validating a genesis equal to `genesis`. Validating it,
+    /// especially its keys, takes longer than restoring a small snapshot.
     pub fn of(genesis: &Genesis, signatures: SignatureCheck) -> Restoring {
         Restoring {
             expected: Some(genesis.clone()),
@@ -101,7 +101,7 @@ impl Restoring {
         }
     }
 
-    /// What the snapshot says before its rows, once it is read.
+    /// The snapshot's header, once it is parsed.
     pub fn head(&self) -> Option<&SnapshotHead> {
         self.head.as_ref()
     }
@@ -116,7 +116,7 @@ impl Restoring {
     /// # Errors
     /// [`SnapshotError`], after which nothing more can be read.
     pub fn push(&mut self, bytes: &[u8]) -> Result<(), SnapshotError> {
-        // In small pieces, so that what waits stays small however many bytes come at once.
+        // Chunking keeps the buffer small, however large the input is.
         bytes
             .chunks(PIECE_BYTES)
             .try_for_each(|piece| self.take(piece))
@@ -137,7 +137,7 @@ impl Restoring {
         Ok(())
     }
 
-    /// The first `length` bytes that wait are understood.
+    /// Adds the first `length` buffered bytes to the checksum and discards them.
     fn drop_read(&mut self, length: usize) {
         self.hash.update(&self.waiting[..length]);
         self.waiting.drain(..length);
@@ -231,7 +231,7 @@ impl Restoring {
     }
 }
 
-/// A field with its length before it, and how long both are; none: not all of it is there.
+/// Parses a length-prefixed field. Returns it and the bytes consumed, or `None` if incomplete.
 fn field(bytes: &[u8]) -> Result<Option<(&[u8], usize)>, SnapshotError> {
     let Some((length, rest)) = bytes.split_first_chunk::<8>() else {
         return Ok(None);

@@ -20,14 +20,14 @@ use wattle_market::units::WattHours;
 pub struct Delegation {
     /// For whom it trades.
     pub participant: ParticipantId,
-    /// The tenant's key that answers for it.
+    /// The tenant key that granted it, or that key's successor after a rotation.
     pub by: PublicKey,
     /// What it may do.
     pub limits: DelegationLimits,
 }
 
-/// What the orders of a delegated key come to on one delivery day: open ones whole, closed ones
-/// with what was filled.
+/// A delegate's usage of its limits for one delivery day. Open orders count in full, and closed
+/// ones by their filled quantity.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode)]
 pub struct DayUse {
     /// Watt-hours.
@@ -83,8 +83,8 @@ impl Delegations {
         &self.rows
     }
 
-    /// Whether delegated keys are registered as such and in force, and what they used can be
-    /// counted on.
+    /// Checks that each delegation has an active delegate key, and that usage totals cannot
+    /// overflow.
     pub(crate) fn check_keys(&self, registry: &Registry) -> Result<(), RowError> {
         for (key, row) in self.rows.iter() {
             let role = Role::Delegate(row.participant);
@@ -124,7 +124,7 @@ impl Delegations {
         self.rows.remove(key).is_some()
     }
 
-    /// The delegated keys that a tenant's key answers for.
+    /// The delegate keys that a tenant key granted or inherited by rotation.
     pub(crate) fn answered_by(&self, key: &PublicKey) -> Vec<PublicKey> {
         let rows = self.rows.iter();
         rows.filter(|(_, row)| row.by == *key)
@@ -132,7 +132,7 @@ impl Delegations {
             .collect()
     }
 
-    /// Lets a tenant's new key answer for what the old one delegated.
+    /// Moves a rotated key's delegations to its successor.
     pub(crate) fn hand_over(&mut self, old: &PublicKey, new: PublicKey) {
         for key in self.answered_by(old) {
             let row = self.rows.get_mut(&key).expect("the key was just found");
@@ -170,8 +170,8 @@ impl Delegations {
         Ok(())
     }
 
-    /// Counts what a delegated key's order is instead of what it was. An order that was placed
-    /// by a key in force is counted until its day is over, also after the key has ended.
+    /// Replaces an order's `old` contribution to its delegate's daily usage with `new`. The order
+    /// counts until its delivery day ends, even if the key is revoked.
     pub(crate) fn count(
         &mut self,
         order: &OrderId,
@@ -212,7 +212,7 @@ impl Delegations {
     }
 }
 
-/// Limits that mean something, on points of the participant alone.
+/// Checks that the limits are valid and name only the participant's own points.
 pub(crate) fn check_limits(
     registry: &Registry,
     participant: ParticipantId,

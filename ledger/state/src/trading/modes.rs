@@ -1,4 +1,4 @@
-//! The market's mode: orders meet all at once when their gate closes, or each as it is recorded.
+//! The market mode: a call auction at gate closure, or continuous matching.
 
 use crate::clock::Clock;
 use crate::rows::in_force::InForce;
@@ -32,8 +32,8 @@ impl Modes {
         row.unwrap_or(MarketMode::CallAuction)
     }
 
-    /// Sets the mode from an interval on. `in_use` says whether anybody has orders or trades there
-    /// or later: they rely on how they meet.
+    /// Sets the mode from an interval on. `in_use` means that orders or trades exist there or
+    /// later. They rely on the current mode, so the change is rejected.
     pub(crate) fn set(
         &mut self,
         clock: &Clock,

@@ -1,4 +1,4 @@
-//! The price index: what a kilowatt-hour came to on a delivery day, in auction and pool.
+//! The price index: each delivery day's volume-weighted average prices in auction and pool.
 
 use crate::rows::table::Table;
 use crate::rows::{RowError, parts, require};
@@ -12,7 +12,7 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::limits::PRICE_MAX;
 use wattle_market::units::{Price, WattHours};
 
-/// Energy and what it came to.
+/// Traded volume and its value.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode)]
 pub struct Turnover {
     /// Watt-hours.
@@ -22,7 +22,6 @@ pub struct Turnover {
 }
 
 impl Turnover {
-    /// One price for all of it.
     pub(crate) fn of(volume: WattHours, price: Price) -> Turnover {
         Turnover {
             volume,
@@ -37,14 +36,14 @@ impl Turnover {
         }
     }
 
-    /// Whether the value is that of some price, and more can be added.
+    /// Whether the volume leaves room for additions and the value implies a price in range.
     pub(crate) fn is_sound(self) -> bool {
         let volume = i128::from(self.volume.0);
         (0..=i128::from(ENERGY_BOUND)).contains(&volume)
             && self.value.is_within(volume * i128::from(PRICE_MAX))
     }
 
-    /// All of it at one price.
+    /// The volume and its weighted average price, rounded down.
     pub fn average(self) -> AveragePrice {
         let price = (self.volume.0 > 0).then(|| {
             let price = self.value.div_euclid(i128::from(self.volume.0));
@@ -66,7 +65,7 @@ pub struct DayTurnover {
     pub pool: Turnover,
 }
 
-/// From when on the index is published, and the days that are not yet.
+/// The start of the price index, and the turnover of days not yet published.
 #[derive(Debug, Clone)]
 pub struct PriceIndex {
     from: Table<(), DeliveryInterval>,
@@ -86,7 +85,7 @@ impl Default for PriceIndex {
 }
 
 impl PriceIndex {
-    /// Whether each day's turnover has a price.
+    /// Checks that each day's turnover is in range.
     pub(crate) fn check(&self) -> Result<(), RowError> {
         let is_sound = |day: &DayTurnover| day.auction.is_sound() && day.pool.is_sound();
         let holds = self.days.iter().all(|(_, day)| is_sound(day));
@@ -102,7 +101,6 @@ impl PriceIndex {
         self.days.get(&day).copied().unwrap_or_default()
     }
 
-    /// Whether the registrar has chosen that there is one.
     pub(crate) fn is_activated(&self) -> bool {
         self.from.get(&()).is_some()
     }

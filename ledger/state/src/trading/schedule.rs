@@ -43,7 +43,7 @@ impl Schedules {
             .find(|entry| entry.fits(interval, utc_offset_minutes))
     }
 
-    /// A point's terms as its schedule has them; without a fitting entry as they are.
+    /// Overrides a point's pool terms with the matching schedule entry, if any.
     pub(crate) fn apply(
         &self,
         point: PointId,
@@ -62,7 +62,7 @@ impl Schedules {
         }
     }
 
-    /// Sets a tenant's schedule for a point of his; no entries: he has none.
+    /// Sets the schedule of a tenant's point. An empty list removes it.
     pub(crate) fn set(
         &mut self,
         registry: &Registry,

@@ -9,7 +9,7 @@ use wattle_market::substitute;
 use wattle_market::substitute::GapInterval;
 use wattle_market::units::{Price, WattHours};
 
-/// A meter's estimates: what is asked for again and again while they are made.
+/// The shared inputs for estimating one meter's missing readings.
 #[derive(Clone, Copy)]
 pub(crate) struct Estimator<'a> {
     pub(crate) readings: &'a Readings,
@@ -75,7 +75,7 @@ impl Estimator<'_> {
         advance.map(|advance| (advance.since, advance.register))
     }
 
-    /// An advance on a register that is not known yet.
+    /// The estimate for an interval with no later reading.
     pub(crate) fn estimate(&self, interval: DeliveryInterval) -> WattHours {
         let history: Vec<WattHours> = self.history(interval).map(|(_, energy)| energy).collect();
         substitute::estimate(self.meter.kind, &history)
@@ -105,7 +105,7 @@ impl Estimator<'_> {
         let mut total = i128::from(rise(self.readings.breaks.of(self.meter.id), low, high).0);
         let before = self.from.minus(1);
         if low.0 < before {
-            // The older part of the gap followed other rules; its share goes by time.
+            // The earlier part of the gap precedes the fairness rules, so prorate by time.
             let fair = i128::from(high.0.0 - before.0);
             total = total * fair / i128::from(high.0.0 - low.0.0);
         }
@@ -121,8 +121,8 @@ impl Estimator<'_> {
         }
     }
 
-    /// The gaps of a month from its first fair interval to its last, as its final run counts them.
-    /// `price` is what a kilowatt-hour costs the meter's point, or brings it.
+    /// Final settlement's gap estimates for a month's fair intervals. `price` gives the grid price
+    /// that the meter's point pays or receives.
     pub(crate) fn month(
         &self,
         (first, last): (DeliveryInterval, DeliveryInterval),
@@ -141,7 +141,7 @@ impl Estimator<'_> {
             }
             low = Some(high);
         }
-        // Nothing is known yet of how a gap ends that no register ends.
+        // No later reading gives this gap's total, so estimate each interval separately.
         if let Some(low) = low.filter(|low| low.0 < last) {
             let estimated = low.0.next().max(first).0..=last.0;
             let estimate = |at| (DeliveryInterval(at), self.estimate(DeliveryInterval(at)));
@@ -193,7 +193,8 @@ impl Estimator<'_> {
         }
     }
 
-    /// The most that one interval of a long gap gets: twice the greatest of the 28 days before it.
+    /// The cap on one interval of a long gap: twice the peak of the preceding 28 days, or the
+    /// meter's rating if there is no history.
     fn most_before(&self, low: DeliveryInterval) -> WattHours {
         let id = self.meter.id;
         let days = low.minus(4 * DeliveryInterval::PER_WEEK);

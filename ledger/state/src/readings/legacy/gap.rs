@@ -8,7 +8,7 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::substitute;
 use wattle_market::units::WattHours;
 
-/// A known gap, and what falls to each of its intervals.
+/// A gap between two readings, with the energy allocated to each interval.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(in crate::readings) struct Gap {
     /// The last interval before the gap.
@@ -38,7 +38,7 @@ impl Readings {
         ((gap.from, gap.to) == (low.0, high.0)).then_some(gap)
     }
 
-    /// Shares the gap around an interval out, where there is one, for the intervals that follow.
+    /// Caches the allocation of the gap around an interval, if any, for the following intervals.
     pub(crate) fn keep_gap(&mut self, meter: MeterId, interval: DeliveryInterval) {
         if let Span::Gap(low, high) = self.span(meter, interval)
             && self.kept_gap(meter, low, high).is_none()
@@ -56,8 +56,8 @@ impl Readings {
         Gap { from, to, shares }
     }
 
-    /// What a known gap is shared out by: the energies of a week earlier, from the interval after
-    /// `from` to `to`, and nothing where they were not read.
+    /// The weights for allocating a gap: the actual energy one week earlier, or zero if unread, for
+    /// each interval after `from` up to and including `to`.
     pub fn week_earlier(
         &self,
         meter: MeterId,
@@ -114,7 +114,7 @@ mod tests {
         }
     }
 
-    /// Energies of a gap of ten intervals, each asked for anew or after the gap was kept.
+    /// The energies of a ten-interval gap, with or without the cache.
     fn energies(readings: &mut Readings, keep: bool) -> Vec<Metered> {
         let energy = |at| {
             if keep {

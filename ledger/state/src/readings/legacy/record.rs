@@ -1,4 +1,4 @@
-//! The registers of a list that a meter's key signed.
+//! Records a list of one meter's readings.
 
 use crate::readings::registers::OfMeter;
 use crate::readings::{
@@ -17,10 +17,9 @@ use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_market::units::WattHours;
 use wattle_ordered::{Map, Set};
 
-/// Takes down what a meter's key signed. What is the same for all items of a list is looked up
-/// once.
+/// Records one meter's readings, sharing lookups between the items of a list.
 pub(crate) struct Recorder<'a> {
-    /// None: nobody registered it.
+    /// `None` if the meter is not registered.
     meter: Option<Meter>,
     /// The meter's key, or `None` if the office enters the readings.
     key: Option<PublicKey>,
@@ -38,7 +37,7 @@ pub(crate) struct Recorder<'a> {
 }
 
 impl State {
-    /// Does something with what takes down the registers that a meter's key signed.
+    /// Runs `act` with a `Recorder` for the meter.
     pub(crate) fn with_recorder<T>(
         &mut self,
         meter: MeterId,
@@ -101,7 +100,7 @@ impl Recorder<'_> {
         check_register(register)?;
         let id = meter.id;
         let place = self.registers.place((id, interval));
-        // What the key said itself, whatever the registrar made of it.
+        // Compare with the value that the meter signed, even if the registrar corrected it.
         let corrected = self.corrected.get(&(interval, id)).copied();
         if let Some(signed) = corrected.or(place.at().copied()) {
             if signed == register {
@@ -115,7 +114,7 @@ impl Recorder<'_> {
         check_neighbors(self.breaks, meter, &place, register)?;
         // Nothing below can be refused.
         self.registers.insert((id, interval), register);
-        // What was shared out of the meter's gaps may no longer hold.
+        // The new reading invalidates the cached gap allocation.
         self.gaps.remove(&id);
         self.unread.remove(&id);
         Ok(())

@@ -8,19 +8,20 @@ use wattle_market::point::PointId;
 /// A row's key that consists of its owner, the number of one of the owner's groups, and its place
 /// in the group. Keys ascend as owners do, then as groups do, then as places do.
 pub trait GroupedKey: Ord + Copy {
-    /// Whose groups lie together; never many for one owner.
+    /// The key prefix under which groups are stored. Each owner has only a few groups.
     type Owner: Ord + Copy + bincode::Encode + bincode::Decode<()>;
 
     /// The owner, the number of the group, and the place in it.
     fn split(self) -> (Self::Owner, u64, u8);
 
-    /// The key of a place; a place or group that no key has gives another one's.
+    /// The inverse of `split`. An out-of-range group or position yields a key that does not
+    /// round-trip.
     fn join(owner: Self::Owner, group: u64, place: u8) -> Self;
 }
 
-/// So many points of an interval make a group.
+/// The number of point IDs per group.
 const POINTS_TOGETHER: u64 = 64;
-/// So many outcomes of a key make a group.
+/// The number of a key's outcomes per group.
 pub const OUTCOMES_TOGETHER: u64 = 16;
 
 /// The group of a number, and its place in it.
@@ -29,7 +30,7 @@ fn part(number: u64, together: u64) -> (u64, u8) {
     (number / together, place)
 }
 
-/// The number of a place; a group that no number has gives another one.
+/// The inverse of `part`, saturating on overflow.
 fn whole(group: u64, place: u8, together: u64) -> u64 {
     let first = group.saturating_mul(together);
     first.saturating_add(place.into())

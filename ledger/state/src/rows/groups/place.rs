@@ -1,4 +1,4 @@
-//! Ways to rows of which several are asked for, with no search for each.
+//! Cursors for accessing several rows without a separate search for each.
 
 use super::{Group, GroupKey, GroupedKey, Groups, find, find_group, put};
 use crate::rows::changes::Changes;
@@ -75,7 +75,7 @@ impl<'a, K: GroupedKey, V> Place<'a, K, V> {
     }
 }
 
-/// The rows of one owner, who is not looked for again.
+/// Mutable access to one owner's rows, without repeated owner lookups.
 pub struct Owned<'a, K: GroupedKey, V> {
     pub(super) owner: K::Owner,
     pub(super) groups: &'a mut Vec<Group<V>>,
@@ -100,8 +100,8 @@ impl<K: GroupedKey, V> Owned<'_, K, V> {
     }
 }
 
-/// Looks at one key after the other. Where their owners ascend, none is looked for: the walk goes
-/// on from the last one.
+/// A cursor that advances through owners in ascending order. Out-of-order keys fall back to a
+/// search.
 pub struct Walk<'a, K: GroupedKey, V> {
     pub(super) rows: &'a Groups<K, V>,
     pub(super) ahead: Peekable<Iter<'a, K::Owner, Vec<Group<V>>>>,

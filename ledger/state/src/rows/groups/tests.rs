@@ -12,7 +12,6 @@ fn key() -> impl Strategy<Value = Key> {
 }
 
 proptest! {
-    /// Rows set together are what they are set one by one.
     #[test]
     fn rows_set_together_are_rows_set_one_by_one(
         rows in prop::collection::vec((key(), any::<i64>()), 0..60),
@@ -25,7 +24,7 @@ proptest! {
             rows.iter().for_each(|(key, value)| alone.insert(*key, *value));
             together.commit(&mut trie);
             alone.commit(&mut other);
-            // Those of an owner one after the other.
+            // Repeat with each owner's rows adjacent.
             rows.sort();
             together.insert_all(rows.iter().copied());
             rows.iter().for_each(|(key, value)| alone.insert(*key, *value));
@@ -36,7 +35,6 @@ proptest! {
         prop_assert_eq!(trie.root(), other.root());
     }
 
-    /// Groups are a map like any other: what they say of rows is what a plain table says.
     #[test]
     fn rows_are_those_of_a_plain_table(
         steps in prop::collection::vec((key(), prop::option::of(any::<i64>())), 0..200),
@@ -101,8 +99,8 @@ proptest! {
         );
     }
 
-    /// A walk finds what a search finds, in whatever order it is asked; so does who has one owner's
-    /// rows in hand, who sets them too, and whose rows may be none.
+    /// `Walk` matches direct lookups in any order. `with_owner` matches direct lookups and inserts,
+    /// even for an owner without rows.
     #[test]
     fn walks_and_owners_find_what_searches_find(
         rows in prop::collection::vec((key(), any::<i64>()), 0..60),
@@ -133,7 +131,7 @@ proptest! {
         prop_assert_eq!(trie.root(), same.root());
     }
 
-    /// Groups that go, go whole, and nothing else goes with them.
+    /// Removal drops exactly the selected groups, with all their rows.
     #[test]
     fn groups_go_by_their_keys(
         rows in prop::collection::vec((key(), any::<i64>()), 0..60),
@@ -172,7 +170,7 @@ proptest! {
         }
         prop_assert_eq!(left(&kept), expected);
 
-        // Whatever went, the trie follows, whether or not it had the rows before.
+        // The root is the same whether or not the removed rows were ever committed.
         for mut groups in [some, latest, kept] {
             let mut trie = Trie::default();
             let mut changed = Groups::<Key, i64>::new(12);
@@ -187,7 +185,7 @@ proptest! {
         }
     }
 
-    /// The trie follows the content alone, and what was handed out reads back as the same.
+    /// The root depends only on the content, and rows survive a restore.
     #[test]
     fn the_trie_has_one_record_for_each_group(
         steps in prop::collection::vec((key(), prop::option::of(any::<i64>())), 0..100),
