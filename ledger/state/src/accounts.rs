@@ -3,7 +3,7 @@
 use crate::journal::{AccountId, JournalEntry};
 use crate::rows::table::Table;
 use crate::rows::{RowError, parts, require};
-use crate::sound::Held;
+use crate::sound::CollateralTotals;
 use crate::{Facts, State, table_number};
 use bincode::{Decode, Encode};
 use serde::Serialize;
@@ -51,7 +51,7 @@ impl Accounts {
 
     /// Checks that the park's own accounts exist, that amounts are in range, and that each
     /// participant has reserved at least the collateral in `held`.
-    pub(crate) fn check(&self, held: &Held) -> Result<(), RowError> {
+    pub(crate) fn check(&self, held: &CollateralTotals) -> Result<(), RowError> {
         let mut founded = AccountId::OF_THE_PARK.iter();
         if founded.any(|id| !self.rows.contains(id)) {
             return Err(RowError::Missing("the park's own accounts"));

@@ -87,11 +87,11 @@ impl Default for Convictions {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct News {
     evidence: Hash,
-    whom: Whom,
+    whom: Offender,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-enum Whom {
+enum Offender {
     Key {
         key: PublicKey,
         role: Role,
@@ -185,7 +185,7 @@ impl State {
                 };
                 let nodes = convicted.iter().filter_map(|signer| signed(&signer.key));
                 let nodes = self.convict_nodes(nodes.map(|node| node.id).collect())?;
-                Whom::Nodes {
+                Offender::Nodes {
                     nodes,
                     first,
                     second,
@@ -201,14 +201,14 @@ impl State {
         })
     }
 
-    fn convict_key(&self, key: PublicKey, sequence: u64) -> Result<Whom, Rejection> {
+    fn convict_key(&self, key: PublicKey, sequence: u64) -> Result<Offender, Rejection> {
         let record = self.registry.keys().get(&key);
         let record = record.ok_or(Rejection::EvidenceAboutStranger)?;
         let is_known = self.convictions.keys.contains(&(key, sequence));
         if is_known || self.convictions.is_full(&key) {
             return Err(Rejection::EvidenceKnown);
         }
-        Ok(Whom::Key {
+        Ok(Offender::Key {
             key,
             role: record.role,
             sequence,
@@ -238,7 +238,7 @@ impl State {
             node: recording.node,
         };
         match news.whom {
-            Whom::Key {
+            Offender::Key {
                 key,
                 role,
                 sequence,
@@ -260,7 +260,7 @@ impl State {
                 };
                 facts.push((concerned(role), fact));
             }
-            Whom::Nodes {
+            Offender::Nodes {
                 nodes,
                 first,
                 second,

@@ -20,7 +20,7 @@ use crate::outcomes::RecordedOutcome;
 use crate::registry::KeyRecord;
 use crate::registry::members::Members;
 use crate::{Facts, State};
-use checked::Checked;
+use checked::SignatureCache;
 use wattle_formats::batch::{Batch, BatchError, SignedHeader, events_hash};
 use wattle_formats::change::ChangeBatch;
 use wattle_formats::entry::{Dropped, Entry};
@@ -47,7 +47,7 @@ pub struct Ledger {
     state: State,
     tree: Tree,
     signatures: SignatureCheck,
-    checked: Checked,
+    checked: SignatureCache,
 }
 
 /// Whether [`Ledger::apply`] checks signatures itself.
@@ -218,7 +218,7 @@ impl Ledger {
             state: State::found(genesis),
             tree,
             signatures,
-            checked: Checked::default(),
+            checked: SignatureCache::default(),
         }
     }
 
@@ -234,7 +234,7 @@ impl Ledger {
             state,
             tree,
             signatures,
-            checked: Checked::default(),
+            checked: SignatureCache::default(),
         }
     }
 

@@ -74,7 +74,7 @@ parts!(Orders {
 
 /// An order removed from the book at gate closure.
 #[derive(Debug, Clone)]
-struct Due {
+struct ClosingOrder {
     id: OrderId,
     order: OpenOrder,
     minimum: WattHours,
@@ -213,27 +213,27 @@ impl Orders {
         if let Some(book) = self.books.get_mut(&key.0) {
             book.remove(&key.1);
         }
-        self.let_go(order.participant, key);
+        self.remove_from_index(order.participant, key);
         Some(order)
     }
 
     /// Removes and returns an interval's orders, sorted by ID.
-    fn take_interval(&mut self, interval: DeliveryInterval) -> Vec<Due> {
+    fn take_interval(&mut self, interval: DeliveryInterval) -> Vec<ClosingOrder> {
         self.books.remove(&interval);
         self.arrivals.take(interval);
         let minimums: Map<OrderId, WattHours> = self.minimums.take(interval).into_iter().collect();
         let taken = self.open.take(interval).into_iter();
         taken
             .map(|(id, order)| {
-                self.let_go(order.participant, &(interval, id));
+                self.remove_from_index(order.participant, &(interval, id));
                 let minimum = minimums.get(&id).copied().unwrap_or_default();
-                Due { id, order, minimum }
+                ClosingOrder { id, order, minimum }
             })
             .collect()
     }
 
     /// Removes an order from the per-participant index.
-    fn let_go(&mut self, participant: ParticipantId, key: &OrderKey) {
+    fn remove_from_index(&mut self, participant: ParticipantId, key: &OrderKey) {
         let held = self.held.get_mut(&participant);
         let held = held.expect("an open order has its holder");
         // Fast path: the orders for the next gate closure are at the front.

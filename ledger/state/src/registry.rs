@@ -24,7 +24,7 @@ use crate::rows::table::Table;
 use crate::rows::{RowError, parts, require};
 use crate::{State, clock, table_number};
 use bincode::{Decode, Encode};
-use prices::KeptPrices;
+use prices::CollateralPriceCache;
 use serde::Serialize;
 use wattle_formats::genesis::Genesis;
 use wattle_formats::keys::PublicKey;
@@ -98,7 +98,7 @@ pub struct Registry {
     utc_offset_minutes: i16,
     first_interval: DeliveryInterval,
     /// Cached collateral prices, derived from points, tenancy, tariffs and terms.
-    prices: KeptPrices,
+    prices: CollateralPriceCache,
 }
 
 parts!(Registry {
@@ -132,7 +132,7 @@ impl Registry {
             recovery: recovery::Recovery::found(genesis),
             utc_offset_minutes: body.utc_offset_minutes,
             first_interval: first,
-            prices: KeptPrices::new(),
+            prices: CollateralPriceCache::new(),
         };
         registry.insert_key(body.registrar, Role::Registrar, 0);
         registry.insert_key(body.treasurer, Role::Treasurer, 0);

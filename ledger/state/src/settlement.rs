@@ -394,7 +394,7 @@ impl InitialRun {
 
 /// One step of a merge join: advances `rows` to `point` and returns its row, if any. Both the rows
 /// and successive calls must be in ascending point order.
-pub(crate) fn in_step<T>(
+pub(crate) fn advance_to_point<T>(
     rows: &mut Peekable<impl Iterator<Item = (PointId, T)>>,
     point: PointId,
 ) -> Option<T> {

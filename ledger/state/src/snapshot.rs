@@ -115,7 +115,7 @@ impl Snapshot<'_> {
     /// # Errors
     /// The first error from `sink`.
     pub fn write<E>(&self, sink: &mut dyn FnMut(&[u8]) -> Result<(), E>) -> Result<Hash, E> {
-        let mut writing = Writing {
+        let mut writing = SnapshotWriter {
             piece: SNAPSHOT_DOMAIN.to_vec(),
             hash: RunningHash::default(),
             sink,
@@ -155,13 +155,13 @@ impl Snapshot<'_> {
 }
 
 /// A snapshot that is being written.
-struct Writing<'a, E> {
+struct SnapshotWriter<'a, E> {
     piece: Vec<u8>,
     hash: RunningHash,
     sink: &'a mut dyn FnMut(&[u8]) -> Result<(), E>,
 }
 
-impl<E> Writing<'_, E> {
+impl<E> SnapshotWriter<'_, E> {
     fn field(&mut self, bytes: &[u8]) -> Result<(), E> {
         self.piece.extend((bytes.len() as u64).to_le_bytes());
         self.piece.extend_from_slice(bytes);

@@ -38,11 +38,11 @@ impl Within<i128> for i128 {
 }
 
 /// Each participant's total collateral for open orders, positions and pending spot prices.
-pub(crate) type Held = Map<ParticipantId, i128>;
+pub(crate) type CollateralTotals = Map<ParticipantId, i128>;
 
 /// Adds a row's collateral to `held`, rejecting a negative amount.
 pub(crate) fn hold(
-    held: &mut Held,
+    held: &mut CollateralTotals,
     table: u8,
     participant: ParticipantId,
     reserved: Money,
@@ -76,7 +76,7 @@ impl State {
         self.runs.check(registry)?;
         self.certificates.check(registry)?;
         self.months.check(registry)?;
-        let mut held = Held::new();
+        let mut held = CollateralTotals::new();
         self.check_orders(&mut held)?;
         self.check_bundles(&mut held)?;
         self.check_traded()?;

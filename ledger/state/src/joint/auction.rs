@@ -19,8 +19,8 @@ use wattle_ordered::Map;
 
 type OpenBundles = Map<OrderId, OpenBundle>;
 /// A block order's draw and ID. The draw comes first, so it breaks ties between equal losses.
-type Drawn = (Hash, OrderId);
-type Cleared = JointClearing<OrderId, Drawn>;
+type TieBreakKey = (Hash, OrderId);
+type Cleared = JointClearing<OrderId, TieBreakKey>;
 
 impl State {
     /// Clears the local day that begins with `day`. A day without orders and bundles that could
@@ -50,7 +50,7 @@ impl State {
             true => self.lot(day, bundle.participant),
             false => Hash::ZERO,
         };
-        let taking_part: Vec<Bundle<Drawn>> = bundles
+        let taking_part: Vec<Bundle<TieBreakKey>> = bundles
             .iter()
             .filter(|(_, bundle)| bundle.legs.iter().all(takes_part))
             .map(|(id, bundle)| Bundle {
@@ -124,7 +124,7 @@ impl State {
             .iter()
             .map(|one| (one.interval, one.reckoned))
             .collect();
-        let outcomes: Map<OrderId, &BundleClearing<Drawn>> =
+        let outcomes: Map<OrderId, &BundleClearing<TieBreakKey>> =
             cleared.bundles.iter().map(|one| (one.id.1, one)).collect();
         for (id, bundle) in bundles {
             self.joint.bundles.remove(&(day, *id));

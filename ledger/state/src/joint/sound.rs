@@ -3,7 +3,7 @@
 use super::OpenBundle;
 use super::place::BundleFigures;
 use crate::rows::{RowError, require};
-use crate::sound::{Held, hold};
+use crate::sound::{CollateralTotals, hold};
 use crate::{State, table_number};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::limits::BUNDLES_MAX;
@@ -12,7 +12,7 @@ use wattle_ordered::Map;
 impl State {
     /// Checks that each block order is valid for its day and its owner's point, and adds its
     /// collateral to `held`.
-    pub(crate) fn check_bundles(&self, held: &mut Held) -> Result<(), RowError> {
+    pub(crate) fn check_bundles(&self, held: &mut CollateralTotals) -> Result<(), RowError> {
         let table = table_number::BUNDLES;
         let mut counts: Map<DeliveryInterval, usize> = Map::new();
         for ((day, _), bundle) in self.joint.bundles.iter() {

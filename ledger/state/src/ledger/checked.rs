@@ -23,14 +23,14 @@ const KEYS_MAX: usize = 4_096;
 
 /// Hashes of events and batch headers with valid signatures, evicted oldest first.
 #[derive(Debug, Clone, Default)]
-pub(super) struct Checked {
+pub(super) struct SignatureCache {
     events: Set<Hash>,
     order: VecDeque<Hash>,
     keys: Map<PublicKey, DecodedKey>,
     pub(super) judge: Judge,
 }
 
-impl Checked {
+impl SignatureCache {
     pub(super) fn insert(&mut self, event: Hash) {
         if !self.events.insert(event) {
             return;
@@ -92,7 +92,7 @@ mod tests {
     #[test]
     fn the_oldest_are_forgotten() {
         let hash = |number: usize| sha256(&[&number.to_le_bytes()]);
-        let mut checked = Checked::default();
+        let mut checked = SignatureCache::default();
         for number in 0..REMEMBERED_MAX + 2 {
             checked.insert(hash(number));
             checked.insert(hash(number));

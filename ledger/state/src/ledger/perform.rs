@@ -60,7 +60,7 @@ impl Ledger {
         }
         state.registry.recovery().check_payout(role, body)?;
         let by = Signer(role);
-        let recorded = Recorded { body, leaf };
+        let recorded = EventContext { body, leaf };
         let State {
             clock,
             registry,
@@ -483,12 +483,12 @@ impl Ledger {
 
 /// The event being recorded, from which order IDs and time priority are derived.
 #[derive(Debug, Clone, Copy)]
-struct Recorded<'a> {
+struct EventContext<'a> {
     body: &'a EventBody,
     leaf: u64,
 }
 
-impl Recorded<'_> {
+impl EventContext<'_> {
     fn order(&self, item: u16) -> OrderId {
         OrderId {
             key: self.body.author,

@@ -22,7 +22,7 @@ pub(super) struct Match {
 
 /// An incoming order.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Coming<'a> {
+pub(super) struct IncomingOrder<'a> {
     pub(super) participant: ParticipantId,
     pub(super) item: &'a OrderItem,
     pub(super) minimum: WattHours,
@@ -77,26 +77,26 @@ impl IntervalBook {
             .expect("an order that rested fits the book that it rested in");
     }
 
-    fn new_order(&self, coming: &Coming<'_>) -> NewOrder {
+    fn new_order(&self, incoming: &IncomingOrder<'_>) -> NewOrder {
         NewOrder {
             id: self.next,
-            account: coming.participant.0,
-            side: coming.item.side,
-            price: coming.item.limit,
-            quantity: coming.item.quantity,
-            lifetime: coming.lifetime,
-            minimum: coming.minimum,
+            account: incoming.participant.0,
+            side: incoming.item.side,
+            price: incoming.item.limit,
+            quantity: incoming.item.quantity,
+            lifetime: incoming.lifetime,
+            minimum: incoming.minimum,
         }
     }
 
     /// Checks that the book would accept an order.
-    pub(super) fn judge(&self, coming: &Coming<'_>) -> Result<(), Refusal> {
-        self.book.judge(&self.new_order(coming))
+    pub(super) fn judge(&self, incoming: &IncomingOrder<'_>) -> Result<(), Refusal> {
+        self.book.judge(&self.new_order(incoming))
     }
 
     /// Submits an order that has passed `judge`, and returns its trades.
-    pub(super) fn submit(&mut self, order: &OrderId, coming: &Coming<'_>) -> Vec<Match> {
-        let new = self.new_order(coming);
+    pub(super) fn submit(&mut self, order: &OrderId, incoming: &IncomingOrder<'_>) -> Vec<Match> {
+        let new = self.new_order(incoming);
         let number = self.name(order);
         let mut events = Vec::new();
         self.book.submit(&new, &mut |event| events.push(event));

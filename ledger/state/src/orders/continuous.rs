@@ -1,8 +1,8 @@
 //! Continuous trading: orders are matched as they are recorded, at the resting order's price.
 
-use crate::orders::book::{Coming, Match};
+use crate::orders::book::{IncomingOrder, Match};
 use crate::orders::gate::count;
-use crate::orders::{Candidate, Due, OrderKey, Orders};
+use crate::orders::{Candidate, ClosingOrder, OrderKey, Orders};
 use crate::trading::price_index::{Turnover, Venue};
 use crate::{Facts, State};
 use bincode::{Decode, Encode};
@@ -78,11 +78,11 @@ impl State {
             return Err(Rejection::BookFull);
         }
         let book = self.orders.book(interval, &self.trading.bounds);
-        let coming = coming(candidate);
+        let incoming = incoming(candidate);
         let change = candidate
             .replaced
             .and_then(|key| book.judge_change(&key.1, &candidate.item));
-        Ok(change.unwrap_or_else(|| book.judge(&coming))?)
+        Ok(change.unwrap_or_else(|| book.judge(&incoming))?)
     }
 
     /// Matches an order that is already stored in `open`. Any remainder rests in the book or is
@@ -99,7 +99,7 @@ impl State {
         let book = self.orders.book(interval, &self.trading.bounds);
         let changed = book.change(order, &candidate.item);
         let (kept, matches) =
-            changed.unwrap_or_else(|| (false, book.submit(order, &coming(candidate))));
+            changed.unwrap_or_else(|| (false, book.submit(order, &incoming(candidate))));
         for one in &matches {
             self.trade(&key, one, facts);
         }
@@ -150,7 +150,7 @@ impl State {
     pub(super) fn close_session(
         &mut self,
         interval: DeliveryInterval,
-        resting: &[Due],
+        resting: &[ClosingOrder],
         facts: &mut Facts,
     ) {
         let session = self.orders.sessions.remove(&interval);
@@ -172,8 +172,8 @@ impl State {
     }
 }
 
-fn coming(candidate: &Candidate) -> Coming<'_> {
-    Coming {
+fn incoming(candidate: &Candidate) -> IncomingOrder<'_> {
+    IncomingOrder {
         participant: candidate.participant,
         item: &candidate.item,
         minimum: candidate.minimum,

@@ -1,6 +1,6 @@
 //! Gate closure: runs an interval's call auction and closes its orders.
 
-use crate::orders::Due;
+use crate::orders::ClosingOrder;
 use crate::trading::price_index::Venue;
 use crate::{Facts, State};
 use wattle_formats::derived::Fact;
@@ -11,7 +11,7 @@ use wattle_market::minimum::{MinimumQuote, clear_with_minimums, clear_with_minim
 use wattle_market::order::Side;
 use wattle_market::units::{Money, Price, WattHours};
 
-pub(super) fn count(orders: &[Due], side: Side) -> u32 {
+pub(super) fn count(orders: &[ClosingOrder], side: Side) -> u32 {
     let of_side = orders.iter().filter(|due| due.order.item.side == side);
     u32::try_from(of_side.count()).expect("a gate has fewer than 2^32 orders")
 }
@@ -35,7 +35,12 @@ impl State {
         self.registry.forget_prices(interval.next());
     }
 
-    fn release_orders(&mut self, interval: DeliveryInterval, orders: &[Due], facts: &mut Facts) {
+    fn release_orders(
+        &mut self,
+        interval: DeliveryInterval,
+        orders: &[ClosingOrder],
+        facts: &mut Facts,
+    ) {
         let fact = Fact::AuctionHalted {
             interval,
             bids: count(orders, Side::Buy),
@@ -48,7 +53,7 @@ impl State {
     }
 
     /// Runs the call auction, which identifies orders by index. `orders` must be sorted by ID.
-    fn auction(&mut self, interval: DeliveryInterval, orders: &[Due], facts: &mut Facts) {
+    fn auction(&mut self, interval: DeliveryInterval, orders: &[ClosingOrder], facts: &mut Facts) {
         let (floor, cap) = self.trading.bounds.at(interval);
         let quotes = |side: Side| -> Vec<MinimumQuote<usize>> {
             let of_side = orders.iter().enumerate().filter(|(_, due)| {
@@ -98,8 +103,8 @@ impl State {
     }
 
     /// Each order's tie-breaking draw, by index. Only orders with a minimum fill need one.
-    fn lots(&self, interval: DeliveryInterval, orders: &[Due]) -> Vec<Hash> {
-        let lot = |due: &Due| match due.minimum {
+    fn lots(&self, interval: DeliveryInterval, orders: &[ClosingOrder]) -> Vec<Hash> {
+        let lot = |due: &ClosingOrder| match due.minimum {
             WattHours::ZERO => Hash::ZERO,
             _ => self.lot(interval, due.order.participant),
         };
@@ -110,12 +115,12 @@ impl State {
     /// collateral at the clearing price, and the remaining collateral is released.
     pub(super) fn close_order(
         &mut self,
-        due: &Due,
+        due: &ClosingOrder,
         filled: WattHours,
         price: Option<Price>,
         facts: &mut Facts,
     ) {
-        let Due { id, order, .. } = due;
+        let ClosingOrder { id, order, .. } = due;
         let item = order.item;
         let price = price.filter(|_| filled.0 > 0);
         let offset = self.registry.utc_offset_minutes();
@@ -138,7 +143,7 @@ impl State {
     }
 }
 
-fn quote(place: usize, due: &Due) -> MinimumQuote<usize> {
+fn quote(place: usize, due: &ClosingOrder) -> MinimumQuote<usize> {
     MinimumQuote {
         quote: Quote {
             key: place,

@@ -2,7 +2,7 @@
 
 use super::{OpenOrder, OrderKey, Position};
 use crate::rows::{RowError, require};
-use crate::sound::{Held, hold};
+use crate::sound::{CollateralTotals, hold};
 use crate::{State, table_number};
 use wattle_formats::limits::BOOK_ORDERS_MAX;
 use wattle_market::interval::DeliveryInterval;
@@ -15,12 +15,12 @@ use wattle_ordered::Map;
 const TRADES_BOUND: u64 = 1 << 62;
 
 /// An interval, a point and a side (`true` for buying).
-type Place = (DeliveryInterval, PointId, bool);
+type ExposureKey = (DeliveryInterval, PointId, bool);
 
 impl State {
     /// Validates orders, sessions and positions, and adds their collateral to `held`. An order must
     /// be at its owner's point, with a whole amount of collateral per watt-hour.
-    pub(crate) fn check_orders(&self, held: &mut Held) -> Result<(), RowError> {
+    pub(crate) fn check_orders(&self, held: &mut CollateralTotals) -> Result<(), RowError> {
         for (key, order) in self.orders.open.iter() {
             let holds = self.is_order(&key, order);
             let what = "is not a valid order for the participant's point";
@@ -91,7 +91,7 @@ impl State {
     /// Checks that a point's trades, open orders and block orders together stay within the position
     /// limit for each interval and side, so that their sums fit 64 bits.
     pub(crate) fn check_traded(&self) -> Result<(), RowError> {
-        let mut all: Map<Place, i128> = Map::new();
+        let mut all: Map<ExposureKey, i128> = Map::new();
         let mut add = |interval, point, side: Side, quantity: i64| {
             let sum = all.entry((interval, point, side == Side::Buy));
             *sum.or_default() += i128::from(quantity);

@@ -151,13 +151,13 @@ impl OfMeter<'_> {
 }
 
 /// A meter and the interval of a break.
-type At = (MeterId, DeliveryInterval);
+type BreakKey = (MeterId, DeliveryInterval);
 
 impl State {
     /// A register starts anew, at the same ratio.
     pub(crate) fn reset_register(
         &mut self,
-        at: At,
+        at: BreakKey,
         last: WattHours,
         start: WattHours,
         leaf: u64,
@@ -170,7 +170,7 @@ impl State {
     /// A register counts at another ratio from the start of an interval on.
     pub(crate) fn set_ratio(
         &mut self,
-        at: At,
+        at: BreakKey,
         register: WattHours,
         ratio: Ratio,
         leaf: u64,
@@ -183,7 +183,7 @@ impl State {
     /// Records a meter replacement, revoking the old keys and registering the new one.
     pub(crate) fn replace_meter(
         &mut self,
-        at: At,
+        at: BreakKey,
         row: Break,
         key: PublicKey,
         leaf: u64,
@@ -197,7 +197,7 @@ impl State {
 
     fn break_register(
         &mut self,
-        (meter, interval): At,
+        (meter, interval): BreakKey,
         row: Break,
         leaf: u64,
         facts: &mut Facts,

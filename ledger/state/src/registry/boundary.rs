@@ -88,7 +88,7 @@ impl BoundaryMeters {
 
 /// The main meters' totals. Each is `None` unless all its meters were read at both ends.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Crossed {
+pub(crate) struct MainMeterTotals {
     /// Taken from the utility.
     pub(crate) imported: Option<WattHours>,
     /// Given to it.
@@ -131,7 +131,7 @@ impl State {
 
     /// The park's import and export over an inclusive range, without estimates. A total is `None`
     /// if one of its meters lacks a reading at either end, and both are if there is no main meter.
-    pub(crate) fn crossed(&self, range: (DeliveryInterval, DeliveryInterval)) -> Crossed {
+    pub(crate) fn crossed(&self, range: (DeliveryInterval, DeliveryInterval)) -> MainMeterTotals {
         let meters: Vec<&BoundaryMeter> = self.registry.boundary().iter().collect();
         let sum = |kind: MeterKind| {
             if meters.is_empty() {
@@ -143,7 +143,7 @@ impl State {
             }
             i64::try_from(sum).ok().map(WattHours)
         };
-        Crossed {
+        MainMeterTotals {
             imported: sum(MeterKind::Import),
             exported: sum(MeterKind::Export),
         }

@@ -13,7 +13,7 @@ use wattle_market::units::Price;
 use wattle_ordered::{Map, Set};
 
 /// Cached collateral prices by interval, cleared whenever points, tariffs or terms change.
-pub(super) type KeptPrices = Map<DeliveryInterval, CollateralPrices>;
+pub(super) type CollateralPriceCache = Map<DeliveryInterval, CollateralPrices>;
 
 impl State {
     /// The park's prices by interval.

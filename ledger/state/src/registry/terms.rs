@@ -1,7 +1,7 @@
 //! Points' terms at an interval.
 
 use super::{Registry, StandingInstruction};
-use crate::settlement::in_step;
+use crate::settlement::advance_to_point;
 use wattle_formats::registration::{Point, TariffId};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
@@ -47,7 +47,7 @@ impl Registry {
             let retail = *prices
                 .entry(tariff)
                 .or_insert_with(|| self.retail_at(tariff, interval));
-            let instruction = in_step(&mut instructions, *id).unwrap_or_default();
+            let instruction = advance_to_point(&mut instructions, *id).unwrap_or_default();
             let terms = terms_of(point, retail?, instruction);
             debug_assert_eq!(self.point_terms(point, interval), Some(terms));
             Some((*id, terms))

@@ -133,7 +133,7 @@ impl Node {
                 self.settle();
             }
             Node::Leaf { path, hash } => {
-                let leaves = beside((*path, *hash), changes);
+                let leaves = merge_leaves((*path, *hash), changes);
                 *self = Node::build(&leaves, depth);
             }
             Node::Empty => {
@@ -149,7 +149,7 @@ fn leaf((path, hash): &Change) -> Option<(Hash, Hash)> {
 }
 
 /// Merges changes with one existing leaf, and returns the resulting leaves sorted by path.
-fn beside(old: (Hash, Hash), changes: &[Change]) -> Vec<(Hash, Hash)> {
+fn merge_leaves(old: (Hash, Hash), changes: &[Change]) -> Vec<(Hash, Hash)> {
     let place = changes.partition_point(|(path, _)| *path < old.0);
     let is_changed = changes.get(place).is_some_and(|(path, _)| *path == old.0);
     let (before, after) = changes.split_at(place);

@@ -2,7 +2,7 @@
 
 use crate::State;
 use crate::journal::{AccountId, JournalEntry};
-use crate::settlement::in_step;
+use crate::settlement::advance_to_point;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::point::PointId;
 use wattle_market::points::Points;
@@ -69,7 +69,7 @@ impl State {
         let registered = registered.map(|(point, row)| (*point, row.participant));
         let mut registered = registered.peekable();
         let holder = |point: &PointId| {
-            let holder = in_step(&mut registered, *point);
+            let holder = advance_to_point(&mut registered, *point);
             (*point, holder.expect("a pinned point stays registered"))
         };
         Holders(inputs.keys().map(holder).collect())

@@ -2,7 +2,7 @@
 
 use crate::State;
 use crate::readings::Metered;
-use crate::settlement::in_step;
+use crate::settlement::advance_to_point;
 use wattle_formats::registration::{Meter, MeterKind};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
@@ -69,8 +69,8 @@ impl State {
         let mut inputs = Points::new();
         let mut substituted = Points::new();
         for (point, terms) in points {
-            let settled = in_step(&mut settled, point).map(|settled| settled.position);
-            let traded = in_step(&mut traded, point).map(|position| position.forward);
+            let settled = advance_to_point(&mut settled, point).map(|settled| settled.position);
+            let traded = advance_to_point(&mut traded, point).map(|position| position.forward);
             let mut lacking = Vec::new();
             let meters = meters.next_of(point);
             let energy = match &mut billed {

@@ -53,7 +53,7 @@ pub enum SnapshotError {
 
 /// The part of the snapshot being parsed.
 #[derive(Debug)]
-enum Place {
+enum RestoreStage {
     /// The header is incomplete.
     Head,
     /// The header is parsed, and `left` rows remain.
@@ -67,7 +67,7 @@ pub struct Restoring {
     signatures: SignatureCheck,
     /// The expected genesis, if known.
     expected: Option<Genesis>,
-    place: Place,
+    stage: RestoreStage,
     /// Unparsed bytes: at most one incomplete row or header, plus the latest chunk.
     waiting: Vec<u8>,
     hash: RunningHash,
@@ -83,7 +83,7 @@ impl Restoring {
         Restoring {
             signatures,
             expected: None,
-            place: Place::Head,
+            stage: RestoreStage::Head,
             waiting: Vec::new(),
             hash: RunningHash::default(),
             bytes: 0,
@@ -128,10 +128,10 @@ impl Restoring {
             return Err(SnapshotError::TooLong);
         }
         self.waiting.extend_from_slice(piece);
-        if matches!(self.place, Place::Head) {
+        if matches!(self.stage, RestoreStage::Head) {
             self.read_head()?;
         }
-        if let Place::Rows { left } = self.place {
+        if let RestoreStage::Rows { left } = self.stage {
             self.read_rows(left)?;
         }
         Ok(())
@@ -168,7 +168,7 @@ impl Restoring {
             return Err(SnapshotError::Root);
         }
         self.drop_read(known + length);
-        self.place = Place::Rows { left: head.rows };
+        self.stage = RestoreStage::Rows { left: head.rows };
         let state = State::without_rows(&genesis);
         self.begun = Some((genesis, state));
         self.head = Some(head);
@@ -193,7 +193,7 @@ impl Restoring {
             left -= 1;
         }
         state.load(rows.into_iter())?;
-        self.place = Place::Rows { left };
+        self.stage = RestoreStage::Rows { left };
         self.drop_read(at);
         if left == 0 && self.waiting.len() > Hash::default().0.len() {
             return Err(SnapshotError::Trailing);
@@ -206,8 +206,8 @@ impl Restoring {
     /// # Errors
     /// [`SnapshotError`].
     pub fn finish(self) -> Result<Ledger, SnapshotError> {
-        let (Place::Rows { left: 0 }, Some(head), Some((genesis, mut state))) =
-            (self.place, self.head, self.begun)
+        let (RestoreStage::Rows { left: 0 }, Some(head), Some((genesis, mut state))) =
+            (self.stage, self.head, self.begun)
         else {
             return Err(SnapshotError::Short);
         };

@@ -10,10 +10,10 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::units::WattHours;
 
-type Place = (DeliveryInterval, PointId);
+type IntervalPoint = (DeliveryInterval, PointId);
 type Holding = ((CertificateId, ParticipantId), WattHours);
 
-fn places(from: DeliveryInterval, to: DeliveryInterval) -> std::ops::RangeInclusive<Place> {
+fn places(from: DeliveryInterval, to: DeliveryInterval) -> std::ops::RangeInclusive<IntervalPoint> {
     (from, PointId(0))..=(to, PointId(u32::MAX))
 }
 
@@ -77,7 +77,7 @@ impl Holdings {
         &self,
         from: DeliveryInterval,
         to: DeliveryInterval,
-    ) -> impl Iterator<Item = (Place, WattHours)> {
+    ) -> impl Iterator<Item = (IntervalPoint, WattHours)> {
         let earlier = self
             .uncovered_between(from, to)
             .map(|(key, used)| (*key, *used));
@@ -97,7 +97,7 @@ impl Holdings {
     }
 
     /// Reduces the use that can still be covered.
-    pub(super) fn set_unclaimed(&mut self, key: Place, left: i64) {
+    pub(super) fn set_unclaimed(&mut self, key: IntervalPoint, left: i64) {
         if self.unclaimed.remove(&key).is_some() {
             self.open_use(key.0, key.1, WattHours(left));
         } else if left > 0 {
