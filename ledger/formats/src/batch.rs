@@ -1,8 +1,8 @@
 //! A batch: what one Raft entry carries.
 //!
 //! The leader signs a header over the park id, the term, the time and the hashes of the events, so
-//! that an order of events or a time can be laid at one node's door. Followers check it again when
-//! they apply it.
+//! that one node is accountable for their order and time. Followers check it again when they apply
+//! it.
 
 use crate::codec::{self, CodecError};
 use crate::event::event_hash;
@@ -85,7 +85,7 @@ impl SignedHeader {
         })
     }
 
-    /// What the leader says.
+    /// The signed fields.
     pub fn body(&self) -> &HeaderBody {
         &self.body
     }
@@ -115,7 +115,7 @@ fn message(body: &[u8]) -> Vec<u8> {
     [BATCH_DOMAIN, body].concat()
 }
 
-/// The hash that a header commits its events with, in order.
+/// The hash by which a header commits to its events and their order.
 pub fn events_hash<'a>(hashes: impl IntoIterator<Item = &'a Hash>) -> Hash {
     let mut parts: Vec<&[u8]> = vec![EVENTS_DOMAIN];
     parts.extend(hashes.into_iter().map(|hash| &hash.0[..]));

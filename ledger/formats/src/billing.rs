@@ -1,5 +1,5 @@
-//! What is said of a month's bills: by the registrar before it begins, by the treasurer after it
-//! closed.
+//! Billing inputs: the registrar's terms for closing a month, and the utility bill that the
+//! treasurer records.
 
 use crate::limits::REGISTER_MAX;
 use crate::registration::{ParticipantId, is_name};
@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use wattle_market::invoice::MonthPrices;
 use wattle_market::units::{Money, WattHours};
 
-/// Greatest amount of a utility's bill, either way: a billion yuan.
+/// The largest absolute amount of a utility bill: a billion yuan.
 pub const BILL_AMOUNT_MAX: Money = Money(1_000_000_000 * Money::YUAN.0);
 
 /// Billing terms used at month close.
@@ -38,7 +38,7 @@ pub struct UtilityBill {
 }
 
 impl UtilityBill {
-    /// Energies and amount within bounds, under a number.
+    /// Checks that the reference is valid and that the energy and amount are in range.
     pub fn check(&self) -> Result<(), Rejection> {
         if !is_name(&self.reference) {
             return Err(Rejection::BadName);

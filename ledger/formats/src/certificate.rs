@@ -1,7 +1,7 @@
-//! Certificates of origin by name, and what is signed about them and follows from that.
+//! Certificates of origin: their identifiers, actions and derived facts.
 //!
-//! The rules are rules.md, section 17. A park certificate is an instrument of the park: it is no
-//! Chinese GEC, and links to one by its number.
+//! See rules.md, section 17. A park certificate is the park's own instrument, not a Chinese Green
+//! Electricity Certificate (GEC), but it can be linked to one by number.
 
 use crate::registration::ParticipantId;
 use bincode::{Decode, Encode};
@@ -21,18 +21,18 @@ pub struct PointCertificates {
     pub issued: WattHours,
     /// Used at the point itself: cancelled, not tradable.
     pub self_used: WattHours,
-    /// Taken into storage: retired (policy `cn`), or the storage charging record's (`energytag`).
+    /// Charged into storage: retired (policy `cn`) or moved to a charging record (`energytag`).
     pub stored: WattHours,
     /// Lost at the point: retired, never claimable.
     pub lost: WattHours,
-    /// Delivered within the park: cancelled against the receivers' need.
+    /// Delivered within the park: cancelled against the receivers' net demand.
     pub sent: WattHours,
     /// Still with the producer: the energy was exported.
     pub held: WattHours,
 }
 
 impl PointCertificates {
-    /// The certificates of a point's settlement: all zero where an input was a substitute.
+    /// The certificates of a point's settlement. All are zero if any input was estimated.
     pub fn of(line: &PointSettlement) -> PointCertificates {
         let green = line.certified();
         let parts = [
@@ -85,13 +85,13 @@ impl CertificateId {
         }
     }
 
-    /// Whether no storage came in between.
+    /// Whether the energy did not pass through storage.
     pub fn is_direct(&self) -> bool {
         self.origin == self.interval
     }
 }
 
-/// `3-1980928`, or `3-1980928-1980960` for energy that a storage gave back.
+/// `3-1980928`, or `3-1980928-1980960` for energy discharged from storage.
 impl fmt::Display for CertificateId {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(formatter, "{}-{}", self.point.0, self.origin.0)?;
@@ -145,7 +145,7 @@ impl<'de> serde::Deserialize<'de> for CertificateId {
     }
 }
 
-/// What becomes of generation that is charged into a storage.
+/// How certificates treat generation that is charged into storage.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", tag = "policy")]
 pub enum CertificatePolicy {
@@ -153,7 +153,7 @@ pub enum CertificatePolicy {
     Cn,
     /// Discharge carries on the origin, first in, first out, less losses: EnergyTag's rule.
     EnergyTag {
-        /// What a storage gives back of 10,000 Wh: 1 to 10,000.
+        /// The round-trip efficiency in basis points: 1 to 10,000.
         yield_bp: u16,
     },
 }
@@ -164,36 +164,36 @@ pub enum CertificatePolicy {
 pub enum CancelPurpose {
     /// A point's metered use in the certificate's interval.
     Use(PointId),
-    /// Somebody who is named and of whose use the park knows nothing.
+    /// A named beneficiary whose consumption the park does not meter.
     Declared(String),
 }
 
-/// Tenant: a certificate, or a part of one, becomes another's.
+/// A tenant's transfer of all or part of a certificate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct TransferItem {
-    /// Which.
+    /// The certificate.
     pub certificate: CertificateId,
-    /// Whose it becomes.
+    /// The recipient.
     pub to: ParticipantId,
     /// How much of it.
     pub quantity: WattHours,
 }
 
-/// Tenant: a certificate, or a part of one, is used up.
+/// A tenant's cancellation of all or part of a certificate, to claim its energy.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct CancelItem {
-    /// Which.
+    /// The certificate.
     pub certificate: CertificateId,
     /// How much of it.
     pub quantity: WattHours,
-    /// What for.
+    /// The consumption that it covers.
     pub purpose: CancelPurpose,
 }
 
-/// Registrar: a certificate should not have been there.
+/// The registrar's withdrawal of a certificate that was issued in error.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct Withdrawal {
-    /// Which.
+    /// The certificate.
     pub certificate: CertificateId,
     /// Whose it is.
     pub holder: ParticipantId,
@@ -208,7 +208,7 @@ pub struct Withdrawal {
 pub struct ExternalLink {
     /// The generating point.
     pub point: PointId,
-    /// Whose roll-up.
+    /// The month of the roll-up.
     pub month: LocalMonth,
     /// Units of 1,000 kWh.
     pub units: u32,
@@ -232,52 +232,52 @@ pub struct RollUp {
     pub left: WattHours,
 }
 
-/// What follows about certificates after their issue. Variants are only ever appended.
+/// A change in a certificate's lifecycle after issuance. Variants are only ever appended.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize)]
 #[serde(tag = "what", rename_all = "snake_case")]
 pub enum CertificateFact {
-    /// Producer: what he holds of a bundle is final and can move.
+    /// Producer: their holding of a certificate bundle is final and transferable.
     Released {
-        /// Its name from now on.
+        /// The certificate's id from now on.
         certificate: CertificateId,
         /// Watt-hours.
         quantity: WattHours,
     },
-    /// One leg each to who gave and who got.
+    /// A transfer, recorded once for the sender and once for the recipient.
     Transferred {
-        /// Which.
+        /// The certificate.
         certificate: CertificateId,
-        /// Whose it was.
+        /// The sender.
         from: ParticipantId,
-        /// Whose it is.
+        /// The recipient.
         to: ParticipantId,
         /// Watt-hours.
         quantity: WattHours,
     },
-    /// Holder: used up.
+    /// Holder: a certificate was cancelled for a consumption claim.
     Cancelled {
-        /// Which.
+        /// The certificate.
         certificate: CertificateId,
         /// Watt-hours.
         quantity: WattHours,
-        /// What for.
+        /// The consumption that it covers.
         purpose: CancelPurpose,
     },
-    /// Holder: the registrar took it out.
+    /// Holder: the registrar withdrew a certificate.
     Withdrawn {
-        /// Which.
+        /// The certificate.
         certificate: CertificateId,
         /// Watt-hours.
         quantity: WattHours,
     },
-    /// Holder: its time is over.
+    /// Holder: a certificate expired.
     Expired {
-        /// Which.
+        /// The certificate.
         certificate: CertificateId,
         /// Watt-hours.
         quantity: WattHours,
     },
-    /// Producer: a storage charging record, a lot from now on.
+    /// Producer: a storage charging record, which opens a lot of stored energy.
     StorageCharged {
         /// The interval.
         interval: DeliveryInterval,
@@ -290,18 +290,18 @@ pub enum CertificateFact {
     },
     /// Producer: a storage discharge record; taken = lost + covered + held.
     StorageDischarged {
-        /// Names the lot by its origin; what is held has this name.
+        /// The id of the resulting certificate, whose origin identifies the lot.
         certificate: CertificateId,
-        /// Green taken from the lot.
+        /// Green energy taken from the lot.
         taken: WattHours,
         /// The part that is lost.
         lost: WattHours,
         /// The part that covered the point's own use: cancelled, not tradable.
         covered: WattHours,
-        /// The part that left the point: it stays with the producer and can move.
+        /// The part that left the point. The producer keeps its certificates and may transfer them.
         held: WattHours,
     },
-    /// Producer: green that was never discharged.
+    /// Producer: stored green energy that was never discharged.
     StorageLost {
         /// The lot's interval.
         origin: DeliveryInterval,
@@ -316,20 +316,20 @@ pub enum CertificateFact {
         point: PointId,
         /// The local month.
         month: LocalMonth,
-        /// What he held when it became final.
+        /// The certificates that the producer held when they became final.
         tradable: RollUp,
-        /// What he used himself.
+        /// The generation that the producer consumed on site.
         self_use: RollUp,
     },
-    /// Producer: units are registered elsewhere, and move no more.
+    /// Producer: units were registered externally, and cannot be transferred in the park.
     Linked {
         /// The generating point.
         point: PointId,
-        /// Whose roll-up.
+        /// The month of the roll-up.
         month: LocalMonth,
         /// Units of 1,000 kWh.
         units: u32,
-        /// Whether they were his to sell.
+        /// Whether the units are tradable rather than self-consumed.
         tradable: bool,
         /// The other registry's number.
         number: String,

@@ -1,8 +1,8 @@
-//! A change of the voters: one step of Raft's membership, as a batch of its own kind.
+//! A single-node Raft membership change, encoded as a special kind of batch.
 //!
-//! The registrar says what standing each node shall have; the leader brings Raft there one step at
-//! a time. A step is signed like a batch, so that it can be laid at one node's door, and leaves
-//! three leaves: header, voters, seal.
+//! The registrar sets each node's target status, and the leader gets there one change (step) at a
+//! time. A step is signed like a batch, so that one node is accountable for it. It appends three
+//! leaves: header, voters and seal.
 
 use crate::batch::{BatchError, SignedHeader};
 use crate::codec::{self, CodecError};
@@ -13,12 +13,12 @@ use crate::nodes::MemberChange;
 use crate::registration::NodeId;
 use wattle_market::interval::Timestamp;
 
-/// Prefix of the hash over a step, which stands in its header where a batch has that of its events.
+/// Prefix of the hash over a step. In the header, this hash replaces the events hash.
 pub const CHANGE_DOMAIN: &[u8] = b"wattle/change/v0\n";
-/// The first bytes of a step as a Raft entry. Read as a batch they are a length that no batch has.
+/// The first bytes of a step's Raft entry. In an ordinary batch they would be an impossible length.
 pub const CHANGE_MARK: [u8; 8] = [0xff; 8];
 
-/// The hash that a step's header commits it with.
+/// The hash by which a header commits to its step.
 pub fn change_hash(change: &MemberChange) -> Hash {
     sha256(&[CHANGE_DOMAIN, &codec::encode(change)])
 }

@@ -1,17 +1,17 @@
 //! The one encoding of everything that is signed, hashed or stored.
 //!
 //! bincode 2 with `config::legacy()`: fixed-width little-endian integers, `u32` enum variants and
-//! `u64` lengths, so that a value has exactly one encoding and another language needs a page to
-//! read it. Every decode has a byte limit, because a length prefix comes from a stranger, and no
-//! trailing byte is accepted. Nothing outside this file calls bincode.
+//! `u64` lengths, so that a value has exactly one encoding and is easy to decode in another
+//! language. Every decode has a byte limit, because length prefixes are untrusted, and no trailing
+//! byte is accepted. Nothing outside this file calls bincode.
 
 use crate::limits::DECODE_BYTES_MAX;
 use bincode::error::{AllowedEnumVariants, DecodeError};
 
-/// No program ever gets so far: such a number is no newer kind but damage.
+/// Variant numbers at or above this indicate corruption rather than a newer release.
 const KINDS_MAX: u32 = 1_000;
 
-/// What can be wrong with bytes that should be a value.
+/// Why decoding failed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum CodecError {
@@ -22,11 +22,11 @@ pub enum CodecError {
         /// What the decoder said.
         reason: String,
     },
-    /// A kind of something that this program does not know, with a number after those it knows:
-    /// kinds are only ever appended, so a newer program made it.
+    /// An enum variant beyond those that this program knows. Variants are only ever appended, so a
+    /// newer release wrote it.
     #[error("unknown `{of}` type, written by a newer version of Wattle")]
     Newer {
-        /// Of what it is a kind.
+        /// The enum's type name.
         of: &'static str,
     },
     /// The value ended before the bytes did.
@@ -45,7 +45,7 @@ pub fn encode<T: bincode::Encode>(value: &T) -> Vec<u8> {
     bytes
 }
 
-/// Encodes a value behind what a buffer holds already, for who encodes many.
+/// Appends a value's encoding to a buffer, which can be reused for many values.
 #[expect(clippy::disallowed_methods, reason = "this is the codec")]
 pub fn encode_onto<T: bincode::Encode>(value: &T, bytes: &mut Vec<u8>) {
     bincode::encode_into_writer(value, Onto(bytes), bincode::config::legacy())

@@ -1,4 +1,4 @@
-//! What follows from the rules: facts that replay must reproduce byte for byte.
+//! Facts derived by applying the rules, which replay must reproduce byte for byte.
 
 mod billing;
 mod place;
@@ -32,7 +32,7 @@ pub enum Fact {
     IntervalCleared {
         /// The delivery interval.
         interval: DeliveryInterval,
-        /// The one price; none where nothing matched.
+        /// The clearing price, or `None` if nothing matched.
         price: Option<Price>,
         /// Watt-hours traded.
         volume: WattHours,
@@ -41,8 +41,8 @@ pub enum Fact {
         /// Orders to sell that took part.
         offers: u32,
     },
-    /// Participant: what became of an order at the gate. Filled above zero: this is a trade's leg,
-    /// at the price of the interval; the other legs are the orders filled on the other side.
+    /// Participant: an order's result at gate closure. A nonzero fill is one leg of a trade at the
+    /// clearing price; the other legs are the orders filled on the other side.
     OrderClosed {
         /// The order.
         #[serde(serialize_with = "as_text")]
@@ -54,7 +54,7 @@ pub enum Fact {
         /// The clearing price; none where nothing was filled.
         price: Option<Price>,
     },
-    /// Participant: one point's settlement of one interval, with the postings to his account.
+    /// Participant: one point's settlement of one interval, with the postings to their account.
     PointSettled {
         /// The delivery interval.
         interval: DeliveryInterval,
@@ -64,7 +64,7 @@ pub enum Fact {
         run: Run,
         /// Prices and limits of the point, as pinned at gate closure.
         terms: PointTerms,
-        /// Meters whose energy is a substitute.
+        /// Meters whose energy is estimated.
         substituted: Vec<MeterKind>,
         /// Quantities and sums, step by step.
         line: Box<PointSettlement>,
@@ -97,7 +97,7 @@ pub enum Fact {
     },
     /// Producer: certificates issued for metered generation; the parts sum to the quantity.
     CertificateIssued {
-        /// The delivery interval: with the point, the bundle's name.
+        /// The delivery interval. Together with the point, it identifies the certificate bundle.
         interval: DeliveryInterval,
         /// The generating point.
         point: PointId,
@@ -114,8 +114,8 @@ pub enum Fact {
         /// Left with the producer: exported.
         held: WattHours,
     },
-    /// One leg each to sender and receiver: certificates moved and cancelled against the
-    /// receiver's need of the same interval.
+    /// Sender and receiver, one leaf each: certificates were delivered and cancelled against the
+    /// receiver's net demand in the same interval.
     CertificateDelivered {
         /// The delivery interval.
         interval: DeliveryInterval,
@@ -131,7 +131,7 @@ pub enum Fact {
         /// Nano-yuan.
         amount: Money,
     },
-    /// Participant: a later run found other figures for one point and interval; the postings are
+    /// Participant: a later run changed the settlement of one point and interval. The postings are
     /// the differences.
     PointAdjusted {
         /// The delivery interval.
@@ -142,11 +142,11 @@ pub enum Fact {
         run: Run,
         /// Prices and limits of the point, as pinned at gate closure.
         terms: PointTerms,
-        /// Meters whose energy is a substitute in this run.
+        /// Meters whose energy is estimated in this run.
         substituted: Vec<MeterKind>,
-        /// What the run before found; none where it was held.
+        /// The previous run's result, or `None` if that run was put on hold.
         before: Option<Box<PointSettlement>>,
-        /// What this run found.
+        /// This run's result.
         line: Box<PointSettlement>,
         /// Differences to the participant's account, by kind; their sum is that of the credits.
         postings: Vec<(PostingKind, Money)>,
@@ -172,7 +172,7 @@ pub enum Fact {
         /// Differences to clearing, grid, balancing and network.
         postings: Vec<(Account, PostingKind, Money)>,
     },
-    /// Producer: a bundle as it was and as a later run leaves it; all zero: there is none.
+    /// Producer: a certificate bundle before and after a later run. All zeros mean no bundle.
     CertificateAdjusted {
         /// The delivery interval.
         interval: DeliveryInterval,
@@ -183,8 +183,8 @@ pub enum Fact {
         /// The bundle after it.
         after: PointCertificates,
     },
-    /// One leg each to sender and receiver: what moved between the two before and after a later
-    /// run.
+    /// Sender and receiver, one leaf each: the certificates delivered between them, before and
+    /// after a later run.
     DeliveryAdjusted {
         /// The delivery interval.
         interval: DeliveryInterval,
@@ -222,18 +222,18 @@ pub enum Fact {
         /// Those of them that were adjusted.
         adjusted: u32,
     },
-    /// Participant: the registrar replaced a register of one of his meters.
+    /// Participant: the registrar corrected a reading of one of their meters.
     ReadingCorrected {
         /// The meter.
         meter: MeterId,
-        /// The interval at whose end the register stood.
+        /// The interval at whose end the register was read.
         interval: DeliveryInterval,
         /// What was recorded before.
         before: WattHours,
         /// What is recorded now.
         after: WattHours,
     },
-    /// Park: a meter's key signed two registers for one interval, and is frozen.
+    /// Park: a meter's key signed two conflicting readings for one interval, and is frozen.
     KeyFrozen {
         /// The meter.
         meter: MeterId,
@@ -254,7 +254,7 @@ pub enum Fact {
         order: OrderId,
         /// The delivery interval.
         interval: DeliveryInterval,
-        /// The least that the order accepts.
+        /// The order's minimum fill quantity.
         minimum: WattHours,
         /// What the round that left it out would have filled.
         offered: WattHours,
@@ -268,14 +268,14 @@ pub enum Fact {
         /// Orders to sell that were released.
         offers: u32,
     },
-    /// Participant: he took back all orders that he could.
+    /// Participant: they cancelled their open orders in bulk, except for firm ones.
     OrdersCancelled {
-        /// Orders taken back.
+        /// The number of orders cancelled.
         cancelled: u32,
         /// Orders that stay because they are firm.
         firm: u32,
     },
-    /// Participant: a register of one of his meters started anew, or at another ratio.
+    /// Participant: a register of one of their meters was restarted, or its ratio changed.
     RegisterRestarted {
         /// The meter.
         meter: MeterId,
@@ -285,9 +285,9 @@ pub enum Fact {
         last: WattHours,
         /// The register at the start of the new one.
         start: WattHours,
-        /// Watt-hours of the register are multiplied with this from there on
+        /// The numerator of the new segment's transformer ratio.
         numerator: u32,
-        /// and divided by this.
+        /// The denominator of that ratio.
         denominator: u32,
     },
     /// Park: the price index of a local day whose last interval was settled.
@@ -301,24 +301,24 @@ pub enum Fact {
         /// Both.
         together: AveragePrice,
     },
-    /// What follows about certificates after their issue.
+    /// A change in a certificate's lifecycle after issuance.
     Certificate(CertificateFact),
-    /// Participant: one leg of a continuous trade. The leaf of the order that rested comes first,
-    /// and right after it that of the order that met it, at the same price and quantity.
+    /// Participant: one leg of a continuous trade. The maker's leaf is immediately followed by the
+    /// taker's, with the same price and quantity.
     OrderMatched {
         /// The order.
         #[serde(serialize_with = "as_text")]
         order: OrderId,
-        /// What was ordered; its quantity is what was open of it just before.
+        /// The order, with the quantity that was open before this fill.
         item: OrderItem,
         /// Watt-hours traded.
         filled: WattHours,
-        /// The limit of the order that rested.
+        /// The resting order's limit price.
         price: Price,
-        /// Which of the two it was.
+        /// Whether this order was the maker or the taker.
         role: TradeRole,
     },
-    /// Participant: what an immediate order could not trade at once was cancelled.
+    /// Participant: the unfilled remainder of an immediate order was cancelled.
     RemainderCancelled {
         /// The order.
         #[serde(serialize_with = "as_text")]
@@ -339,13 +339,13 @@ pub enum Fact {
         /// Orders to sell that still rested.
         offers: u32,
     },
-    /// Participant: what a closed month costs one of his points beside its energy.
+    /// Participant: a point's demand charge and fixed fee for a closed month.
     PointCharged {
         /// Which month.
         month: LocalMonth,
         /// The point.
         point: PointId,
-        /// Its greatest import of a quarter of an hour, whoever gave it.
+        /// Its peak 15-minute import, from any source.
         need: WattHours,
         /// The first interval with that import.
         at: DeliveryInterval,
@@ -354,24 +354,24 @@ pub enum Fact {
         /// The fixed fee.
         fee: Money,
     },
-    /// Participant: his invoice for a closed month. Demand charges and fees are posted with it;
+    /// Participant: their invoice for a closed month. Demand charges and fees are posted with it;
     /// the energy was posted as it was settled.
     MonthInvoiced {
         /// Which month.
         month: LocalMonth,
         /// What was posted for the month's intervals by all runs, by kind, zeros left out.
         postings: Vec<(PostingKind, Money)>,
-        /// Demand charges of all his points.
+        /// Demand charges of all their points.
         demand: Money,
-        /// Fixed fees of all his points.
+        /// Fixed fees of all their points.
         fees: Money,
-        /// What the month costs him; below zero: what it brings him.
+        /// The total payable, which is negative for a net credit.
         gross: Money,
         /// The VAT rate, in hundredths of a percent.
         vat_basis_points: u32,
         /// The VAT that the gross sum contains, with its sign.
         vat: Money,
-        /// What the same energy would have brought with the grid alone.
+        /// The net revenue for the same energy under the grid-only baseline.
         grid_alone: Money,
     },
     /// Park: the sums of a closed month, and the park's energy against its boundary meters.
@@ -382,18 +382,17 @@ pub enum Fact {
         first: DeliveryInterval,
         /// The last.
         last: DeliveryInterval,
-        /// What it was closed with.
+        /// The terms under which it was closed.
         terms: MonthCloseTerms,
-        /// What the boundary meters took from the utility; none: a register lacks, or there is no
-        /// boundary meter.
+        /// The import at the boundary meters, or `None` if there are none or a reading is missing.
         imported: Option<WattHours>,
-        /// What they gave to it.
+        /// The export at the boundary meters.
         exported: Option<WattHours>,
-        /// What all points together gave; below zero: took.
+        /// The net export of all points, which is negative for a net import.
         net: WattHours,
         /// Imported less exported plus net; none where any of it is not known.
         losses: Option<WattHours>,
-        /// Points' intervals that rest on a substitute.
+        /// The number of point-intervals that use an estimate.
         substituted: u32,
         /// Intervals that the final run could not settle.
         held: u32,
@@ -410,7 +409,7 @@ pub enum Fact {
     MonthHeld {
         /// Which month.
         month: LocalMonth,
-        /// What does not fit.
+        /// Why the close failed.
         reason: String,
     },
     /// Park: the utility's bill for a month was paid, and what was collected beyond it became
@@ -427,7 +426,7 @@ pub enum Fact {
         /// To whom it belongs.
         residue_owner: ParticipantId,
     },
-    /// Park: the postings of a bill were taken back.
+    /// Park: the postings of a utility bill were reversed.
     UtilityBillReversed {
         /// Which month.
         month: LocalMonth,
@@ -441,33 +440,33 @@ pub enum Fact {
         /// Nano-yuan.
         amount: Money,
     },
-    /// The defaulter: who bears what he owes for a month.
+    /// The defaulter: how their debt for a month was covered.
     DefaultCovered {
         /// Which month.
         month: LocalMonth,
-        /// What he owed; the sum of the three below.
+        /// The debt, which is the sum of the next three fields.
         debt: Money,
-        /// Taken from the balancing account, for him.
+        /// The part covered by the balancing account.
         from_balancing: Money,
-        /// Taken from others' gains over the grid, for him.
+        /// The part covered from other participants' savings against the grid-only baseline.
         from_gains: Money,
         /// Still owed.
         uncovered: Money,
     },
-    /// Participant: a part of what he gained over the grid in a month covers another's default.
+    /// Participant: part of their trading savings in a month covers another's default.
     GainCut {
         /// Which month.
         month: LocalMonth,
-        /// His gain of the month, before any cut.
+        /// Their savings in the month, before any cut.
         gain: Money,
         /// Taken now.
         cut: Money,
         /// Taken by all defaults of the month so far; never more than the gain.
         cut_in_all: Money,
     },
-    /// Participant: he may trade again.
+    /// Participant: their default is cleared, and they may trade again.
     DefaultCleared,
-    /// Park: the joint auction of a day for which there were orders or bundles.
+    /// Park: the day-ahead auction of a day that had orders or block orders (bundles).
     JointCleared {
         /// The first interval of the day.
         day: DeliveryInterval,
@@ -481,15 +480,15 @@ pub enum Fact {
         accepted: u32,
         /// Bundles that were rejected.
         rejected: u32,
-        /// Those of them that the final prices would have given more than their limits.
+        /// Rejected bundles that would have beaten their limits at the final prices.
         profitable: u32,
         /// Bundles that took no part, because the market is halted in one of their intervals.
         left_out: u32,
-        /// How often intervals were cleared.
+        /// The number of clearing rounds.
         rounds: u32,
     },
-    /// Participant: what became of a bundle. Accepted: each leg is a trade's leg at the price of
-    /// its interval.
+    /// Participant: the result of a block order. If it is accepted, each leg trades at the clearing
+    /// price of its interval.
     BundleClosed {
         /// The bundle.
         #[serde(serialize_with = "as_text")]
@@ -500,16 +499,17 @@ pub enum Fact {
         point: PointId,
         /// Its legs.
         legs: Vec<Leg>,
-        /// What each leg is reckoned at: the price of its interval, or the neutral price where
-        /// nothing was traded. None at all if the bundle was left out.
+        /// The price at which each leg is valued: its interval's clearing price, or the neutral
+        /// price if nothing was traded. Empty if the bundle was left out.
         prices: Vec<Price>,
-        /// The least net cash.
+        /// The minimum net proceeds.
         limit: Money,
-        /// What became of it.
+        /// Its outcome.
         state: BundleState,
         /// Its net cash at these prices; none if it was left out.
         cash: Option<Money>,
-        /// That less its limit. Above zero and rejected: rejected though profitable.
+        /// `cash` minus `limit`. If positive for a rejected bundle, it was rejected though
+        /// profitable.
         surplus: Option<Money>,
     },
     /// Participant: what a joint auction filled of an order. The rest stays open until its gate.
@@ -517,15 +517,15 @@ pub enum Fact {
         /// The order.
         #[serde(serialize_with = "as_text")]
         order: OrderId,
-        /// What was ordered; its quantity is what was open of it just before.
+        /// The order, with the quantity that was open before this fill.
         item: OrderItem,
         /// Watt-hours filled.
         filled: WattHours,
         /// The price of the interval.
         price: Price,
     },
-    /// Whose key it was, or the park: a key signed two events with one sequence. The event before
-    /// this leaf brings both.
+    /// The key's owner, or the park: a key signed two events with the same sequence number. The
+    /// event before this leaf contains both as evidence.
     KeyConvicted {
         /// The key.
         key: PublicKey,
@@ -535,11 +535,11 @@ pub enum Fact {
         sequence: u64,
         /// SHA-256 of the evidence file.
         evidence: Hash,
-        /// Whether it is a meter's key in force, which signs nothing until the registrar lifts it.
+        /// Whether it is an active meter key, which is frozen until the registrar lifts the freeze.
         frozen: bool,
     },
-    /// Park: nodes signed two heads of the log of which at most one can be true. The event before
-    /// this leaf brings both.
+    /// Park: nodes signed two inconsistent tree heads. The event before this leaf contains both as
+    /// evidence.
     NodesConvicted {
         /// Those that were not convicted before, ids ascending.
         nodes: Vec<NodeId>,
@@ -554,8 +554,8 @@ pub enum Fact {
         /// SHA-256 of the evidence file.
         evidence: Hash,
     },
-    /// A register has shown that closed months counted too much for a silent meter: the rest is
-    /// paid back.
+    /// A reading has shown that closed months overestimated a non-reporting meter's energy, and the
+    /// excess is refunded.
     ///
     /// Under the billing rules this is a true-up, and `energy` can be negative.
     EstimateRepaid {
@@ -565,34 +565,34 @@ pub enum Fact {
         since: DeliveryInterval,
         /// The last interval of the month in which it is paid back.
         last: DeliveryInterval,
-        /// What was counted too much.
+        /// The overestimated energy.
         energy: WattHours,
         /// What the closed months' estimate was billed at on average.
         price: Price,
         /// Above zero where the participant receives it.
         amount: Money,
     },
-    /// Park: the final run of a month began before all of the market's prices were signed. Where
-    /// one is missing, the estimate stands.
+    /// Park: a month's final settlement began before all its spot prices were recorded. The
+    /// estimates apply in place of the missing ones.
     EstimatesStand {
         /// The first interval without a price.
         first: DeliveryInterval,
         /// How many of the month have none.
         intervals: u32,
     },
-    /// Park: what the connection costs in a closed month. The demand charges of the points that
-    /// follow are their parts of it.
+    /// Park: the capacity charge of a closed month. The points' demand charges that follow are
+    /// their shares of it.
     CapacityShared {
         /// Which month.
         month: LocalMonth,
         /// The utility's prices.
         prices: CapacityPrices,
-        /// What they come to.
+        /// The total capacity charge.
         bill: Money,
-        /// The part of what is connected and not contracted, which nobody is charged.
+        /// The part for uncontracted capacity, which no tenant is charged.
         unlet: Money,
     },
-    /// What a point pays for a closed month's grid power beside tariff and demand.
+    /// A point's grid surcharges for a closed month, beyond its tariff and demand charge.
     GridCharged {
         /// Which month.
         month: LocalMonth,
@@ -600,32 +600,32 @@ pub enum Fact {
         point: PointId,
         /// What it took from the grid.
         energy: WattHours,
-        /// What steps of the price add.
+        /// The surcharge from tiered pricing.
         steps: Money,
-        /// Its part of the line for the power factor.
+        /// Its share of the utility's power factor adjustment.
         power_factor: Money,
-        /// Its part of the line for too much power.
+        /// Its share of the utility's excess demand charge.
         overrun: Money,
     },
     /// Park: the utility's bill of a month was compared with what tenants paid for grid power.
     ResaleCapped {
         /// Which month.
         month: LocalMonth,
-        /// What was sold on.
+        /// The grid energy that was resold.
         sold: WattHours,
         /// What tenants paid for it.
         paid: Money,
         /// What they may pay at most.
         allowed: Money,
-        /// What is given back.
+        /// The total refund.
         excess: Money,
     },
-    /// What a participant gets back for a month, because grid power was sold on too dearly; below
-    /// zero: the bill was reversed.
+    /// A participant's refund for grid energy resold above the cap. It is negative when the utility
+    /// bill is reversed.
     ResaleRepaid {
         /// Which month.
         month: LocalMonth,
-        /// His part.
+        /// Their share of the refund.
         amount: Money,
     },
     /// The registrar changed metering data under the billing rules.
@@ -641,7 +641,7 @@ pub enum Fact {
 pub struct JointInterval {
     /// The delivery interval.
     pub interval: DeliveryInterval,
-    /// The one price.
+    /// The clearing price.
     pub price: Price,
     /// Watt-hours traded, in bundles or not.
     pub volume: WattHours,
@@ -676,7 +676,7 @@ pub enum TradeRole {
 }
 
 impl TradeRole {
-    /// The part in one word.
+    /// The role's name in lower case.
     pub fn name(self) -> &'static str {
         match self {
             TradeRole::Maker => "maker",
@@ -714,7 +714,7 @@ pub enum Standing {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Run {
-    /// An hour after delivery, with substitutes where a reading lacked.
+    /// An hour after delivery, with estimates for missing readings.
     Initial,
     /// On the 8th of the next month, on the readings as they are by then.
     Final,

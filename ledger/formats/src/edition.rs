@@ -1,7 +1,8 @@
-//! Which programs know an event. All nodes of a park must, before one may record it: a node that
-//! does not know an action leaves it out of the log that it computes, and the log forks.
+//! Editions: which releases support which events. All nodes of a park must support an event before
+//! it is recorded. A node that does not know an action omits it from the log that it computes, and
+//! the log forks.
 //!
-//! Programs tell each other a number, their edition. Nodes of the first release say nothing, which
+//! Nodes announce their edition to each other. Nodes of the first release announce none, which
 //! counts as edition 0.
 
 use crate::bill::LineKind;
@@ -12,7 +13,7 @@ use crate::hash::Hash;
 use crate::keys::{PublicKey, Signature};
 use crate::registration::{Registration, Role, RuleSet};
 
-/// How many kinds an edition knows.
+/// The number of variants that an edition supports.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Edition {
     /// Of [`Action`].
@@ -21,7 +22,7 @@ pub struct Edition {
     pub rules: u32,
 }
 
-/// A list of editions, each with all that the one before it knows.
+/// A list of editions, each a superset of the one before.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Editions(pub &'static [Edition]);
 
@@ -72,7 +73,7 @@ pub const FIRST_RECORDED: u32 = 5;
 /// The first edition that knows [`Role::Clerk`].
 const FIRST_WITH_CLERKS: u32 = 5;
 
-/// Where an event's bytes name the action: behind version, author, sequence and time.
+/// The offset of the action's variant number, after version, author, sequence and time.
 const ACTION_OFFSET: usize = 1 + 32 + 8 + 8;
 
 impl Editions {
@@ -131,7 +132,7 @@ fn names_clerk(item: &Registration) -> bool {
     matches!(item, Registration::Key { role, .. } if *role == Role::Clerk)
 }
 
-/// Whether bytes that are no event to this program are one to a newer one.
+/// Whether the bytes look like an event of a newer release: a later version or an unknown variant.
 pub fn is_newer(bytes: &[u8]) -> bool {
     let Some((body, _)) = bytes.split_last_chunk::<64>() else {
         return false;
@@ -181,7 +182,7 @@ mod tests {
         }
     }
 
-    /// An event with another number in the place of its action's.
+    /// An encoded event whose action variant is overwritten with `number`.
     fn with_action(number: u32) -> Vec<u8> {
         let mut bytes = signed(Action::SubmitReadings(Vec::new())).bytes().to_vec();
         bytes[ACTION_OFFSET..][..4].copy_from_slice(&number.to_le_bytes());

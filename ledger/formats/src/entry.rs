@@ -8,7 +8,7 @@ use crate::recovery::Request;
 use crate::registration::{NodeId, ParticipantId};
 use bincode::{Decode, Encode};
 
-/// What one leaf says; its bytes are this value's encoding. Variants are only ever appended.
+/// The content of a leaf, whose bytes are this value's encoding. Variants are only ever appended.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub enum Entry {
     /// Leaf 0: the signed genesis.
@@ -17,10 +17,10 @@ pub enum Entry {
     Batch {
         /// The signed header.
         header: Vec<u8>,
-        /// Events of the batch that left no leaf, by their place in it.
+        /// Events of the batch that were not recorded, in batch order.
         dropped: Vec<Dropped>,
     },
-    /// A signed event with what became of it.
+    /// A signed event with its outcome.
     Event {
         /// The author's bytes.
         signed: Vec<u8>,
@@ -28,13 +28,13 @@ pub enum Entry {
         /// number where the action is not a list or was refused whole.
         outcome: Vec<u16>,
     },
-    /// What follows from the rules.
+    /// A fact derived by applying the rules.
     Derived {
-        /// Whom it concerns; none: the park.
+        /// The participant concerned, or `None` for the whole park.
         participant: Option<ParticipantId>,
-        /// Keeps the leaf's hash from being guessed open in a redacted export.
+        /// A blinding value that prevents guessing a redacted leaf's content from its hash.
         blind: Hash,
-        /// What follows.
+        /// The fact.
         fact: Fact,
     },
     /// The last leaf of a batch that seals.
@@ -42,13 +42,13 @@ pub enum Entry {
         /// Root of the state trie with everything before this leaf applied.
         state_root: Hash,
     },
-    /// A step of the membership, the second leaf of its batch.
+    /// A membership change, the second leaf of its batch.
     Voters {
-        /// The step.
+        /// The change.
         change: MemberChange,
-        /// Who votes from here on, ids ascending.
+        /// The voters after the change, in ascending order.
         voters: Vec<NodeId>,
-        /// Who learns from here on, ids ascending.
+        /// The learners after the change, in ascending order.
         learners: Vec<NodeId>,
     },
     /// A restore. It takes the place of a batch header, and a seal follows.
@@ -59,7 +59,7 @@ pub enum Entry {
 /// sequence.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct Dropped {
-    /// Its place among the batch's events.
+    /// Its index among the batch's events.
     pub place: u16,
     /// SHA-256 of its bytes.
     pub event: Hash,

@@ -1,4 +1,4 @@
-//! What authors sign.
+//! Events: the actions that authors sign and submit to the ledger.
 //!
 //! `SignedEvent = body ‖ Ed25519 signature` over `"wattle/event/v0\n" ‖ park id (32) ‖ body`, so
 //! that no event can be replayed into another park. The bytes are stored and hashed exactly as
@@ -55,22 +55,23 @@ pub const DELEGATION_DOMAIN: &[u8] = b"wattle/delegation/v0\n";
 /// The version of events this program reads and writes.
 pub const EVENT_VERSION: u8 = 0;
 
-/// What an author says.
+/// The signed content of an event.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct EventBody {
     /// [`EVENT_VERSION`].
     pub version: u8,
-    /// Whose signature follows.
+    /// The key that signs the event.
     pub author: PublicKey,
     /// The key's last recorded sequence plus 1; the first is 1.
     pub sequence: u64,
     /// When the author says it was signed; only a payout during a recovery depends on it.
     pub issued_at: Timestamp,
-    /// What is to be done.
+    /// The requested action.
     pub action: Action,
 }
 
-/// One thing to be done. Variants are only ever appended.
+/// An operation on the ledger. Each variant names the role that may sign it. Variants are only ever
+/// appended.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, IntoStaticStr)]
 #[strum(serialize_all = "snake_case")]
 pub enum Action {
@@ -80,21 +81,21 @@ pub enum Action {
     RegisterPoint(Point),
     /// Registrar: a new meter at a point, with its key.
     RegisterMeter(Meter),
-    /// Registrar: a further key with a role. Meter keys come with their meters.
+    /// Registrar: adds a key with a role. Meter keys are registered with their meters.
     AddKey {
         /// The new key.
         key: PublicKey,
         /// What it may sign.
         role: Role,
     },
-    /// Any key: a new key takes over the author's role, and the author's key ends.
+    /// Any key: transfers the author's role to a new key, and revokes the author's key.
     RotateKey {
         /// The new key.
         new: PublicKey,
         /// The new key's signature over [`rotation_message`].
         proof: Signature,
     },
-    /// Registrar: a key ends.
+    /// Registrar: revokes a key.
     RevokeKey {
         /// The key.
         key: PublicKey,
@@ -122,7 +123,7 @@ pub enum Action {
         /// The factor.
         factor: CarbonFactor,
     },
-    /// Treasurer: money that arrived for a participant.
+    /// Treasurer: records a payment received from a participant.
     Deposit {
         /// Whose account.
         participant: ParticipantId,
@@ -140,18 +141,18 @@ pub enum Action {
         /// The bank's reference.
         reference: String,
     },
-    /// Treasurer: how far below zero a participant may trade.
+    /// Treasurer: sets how far below zero a participant's balance may go through trading.
     SetCreditLimit {
         /// Whose account.
         participant: ParticipantId,
         /// Nano-yuan, zero or above.
         limit: Money,
     },
-    /// Meter: registers at the ends of intervals.
+    /// Meter: submits register readings taken at the ends of intervals.
     SubmitReadings(Vec<Reading>),
     /// Tenant: orders for delivery intervals.
     PlaceOrders(Vec<OrderItem>),
-    /// Tenant: open orders to be taken back.
+    /// Tenant: cancels open orders.
     CancelOrders(Vec<OrderId>),
     /// Tenant: how a point takes part in the surplus pool from the next open gate on.
     SetStandingInstruction {
@@ -159,9 +160,9 @@ pub enum Action {
         point: PointId,
         /// Whether it takes part in the pool.
         enrolled: bool,
-        /// The least it wants for surplus.
+        /// The lowest price at which it sells its surplus.
         ask_limit: Price,
-        /// The most it pays for need; none: whatever saves money.
+        /// The highest price at which it buys, or `None` for any price that saves money.
         bid_limit: Option<Price>,
     },
     /// Registrar: a set of rules is in force from an interval on.
@@ -171,13 +172,13 @@ pub enum Action {
         /// The first interval, whose gate must still be open.
         from: DeliveryInterval,
     },
-    /// Registrar: a recorded register was wrong, and another takes its place.
+    /// Registrar: replaces a wrong register reading.
     CorrectReading {
         /// The meter.
         meter: MeterId,
-        /// The interval at whose end the register stood.
+        /// The interval at whose end the register was read.
         interval: DeliveryInterval,
-        /// The right register.
+        /// The corrected reading.
         register: WattHours,
         /// Why: 1 to 64 bytes.
         reason: String,
@@ -187,46 +188,46 @@ pub enum Action {
         /// The key.
         key: PublicKey,
     },
-    /// Tenant: orders for delivery intervals, each with the least that it accepts.
+    /// Tenant: places orders, each with a minimum fill quantity.
     PlaceOrdersWith(Vec<OrderWithMinimum>),
-    /// Tenant: another quantity and limit for open orders.
+    /// Tenant: changes the quantity and limit price of open orders.
     ChangeOrders(Vec<OrderChange>),
-    /// Tenant: all open orders to be taken back, of one point or interval if it is named.
+    /// Tenant: cancels all open orders, optionally only those of one point or interval.
     CancelAll {
         /// Only orders of this point.
         point: Option<PointId>,
         /// Only orders for this interval.
         interval: Option<DeliveryInterval>,
     },
-    /// Registrar: participants that count as one where orders cross.
+    /// Registrar: groups participants that count as one party for self-trade prevention.
     SetAffiliates {
         /// Which group.
         group: AffiliateGroupId,
-        /// All its members, ids ascending; none dissolves it.
+        /// All members, in ascending order of id. An empty list dissolves the group.
         members: Vec<ParticipantId>,
     },
-    /// Registrar: no orders and no auction from an interval on.
+    /// Registrar: suspends orders and auctions from an interval on.
     HaltMarket {
         /// The first interval, whose gate must still be open.
         from: DeliveryInterval,
-        /// The first interval that is not halted; none: until the market is resumed.
+        /// The first interval after the halt, or `None` to halt until the market is resumed.
         until: Option<DeliveryInterval>,
     },
-    /// Registrar: every halt ends.
+    /// Registrar: ends all market halts.
     ResumeMarket {
         /// The first interval that is not halted, whose gate must still be open.
         from: DeliveryInterval,
     },
-    /// Registrar: the least and the greatest limit of an order from an interval on.
+    /// Registrar: sets the allowed range of limit prices from an interval on.
     SetPriceBounds {
         /// The first interval, whose gate must still be open.
         from: DeliveryInterval,
-        /// The least limit.
+        /// The lowest limit price.
         floor: Price,
-        /// The greatest limit.
+        /// The highest limit price.
         cap: Price,
     },
-    /// Registrar: a meter's register started anew in the course of an interval.
+    /// Registrar: records that a meter's register was reset during an interval.
     ResetRegister {
         /// The meter.
         meter: MeterId,
@@ -237,7 +238,7 @@ pub enum Action {
         /// The register just after.
         start: WattHours,
     },
-    /// Registrar: another device took a meter's place in the course of an interval.
+    /// Registrar: records that a meter's device was replaced during an interval.
     ReplaceMeter {
         /// The meter, whose id, point, kind and rating stay.
         meter: MeterId,
@@ -249,10 +250,10 @@ pub enum Action {
         start: WattHours,
         /// The transformer ratio from there on.
         ratio: Ratio,
-        /// Signs the readings from now on; the meter's keys so far end.
+        /// The key that signs future readings. The meter's earlier keys are revoked.
         key: PublicKey,
     },
-    /// Registrar: a meter counts behind other transformers from the start of an interval on.
+    /// Registrar: changes a meter's transformer ratio from the start of an interval.
     SetRatio {
         /// The meter.
         meter: MeterId,
@@ -263,7 +264,7 @@ pub enum Action {
         /// The ratio from there on.
         ratio: Ratio,
     },
-    /// Registrar: a point takes no part from an interval on.
+    /// Registrar: deactivates a metering point from an interval on.
     EndPoint {
         /// The point.
         point: PointId,
@@ -279,7 +280,7 @@ pub enum Action {
         /// The first interval, whose gate must still be open.
         from: DeliveryInterval,
     },
-    /// Tenant: a key that may order for him within limits.
+    /// Tenant: authorizes a key to trade on their behalf, within limits.
     Delegate {
         /// The new key.
         key: PublicKey,
@@ -297,37 +298,37 @@ pub enum Action {
     SetSchedule {
         /// The point.
         point: PointId,
-        /// The first that fits holds; where none does, the standing instruction.
+        /// The first matching entry applies. If none matches, the standing instruction does.
         entries: Vec<ScheduleEntry>,
     },
-    /// Tenant: certificates that become another's.
+    /// Tenant: transfers certificates to other participants.
     TransferCertificates(Vec<TransferItem>),
-    /// Tenant: certificates that are used up.
+    /// Tenant: cancels certificates to claim their energy.
     CancelCertificates(Vec<CancelItem>),
-    /// Registrar: a certificate that should not have been there.
+    /// Registrar: withdraws a certificate that was issued in error.
     WithdrawCertificate(Withdrawal),
     /// Registrar: units of certificates that are registered elsewhere.
     LinkCertificates(ExternalLink),
-    /// Registrar: what becomes of stored generation from an interval on.
+    /// Registrar: sets the certificate policy for stored generation from an interval on.
     SetCertificatePolicy {
         /// The first interval, whose gate must still be open.
         from: DeliveryInterval,
         /// The policy.
         policy: CertificatePolicy,
     },
-    /// Registrar: how orders meet from an interval on.
+    /// Registrar: sets how orders are matched from an interval on.
     SetMarketMode {
         /// The first interval, whose gate must still be open and which nobody has traded for.
         from: DeliveryInterval,
         /// The mode.
         mode: MarketMode,
     },
-    /// Tenant: orders that trade at once what they can, at least their minimum, and whose rest is
-    /// cancelled. For continuous intervals.
+    /// Tenant: places immediate-or-cancel orders, each with a minimum fill quantity. Only for
+    /// intervals with continuous trading.
     PlaceImmediate(Vec<OrderWithMinimum>),
     /// Registrar: a meter at a connection of the park to the utility, with its key.
     RegisterBoundaryMeter(BoundaryMeter),
-    /// Registrar: what months are closed with that begin to be counted at or after an interval.
+    /// Registrar: sets the closing terms of months whose accounting starts at or after an interval.
     SetMonthClose {
         /// The first interval, whose gate must still be open.
         from: DeliveryInterval,
@@ -341,50 +342,51 @@ pub enum Action {
         /// What the bill says.
         bill: UtilityBill,
     },
-    /// Treasurer: a bill was recorded wrongly, and its postings are taken back.
+    /// Treasurer: reverses the postings of a utility bill that was recorded wrongly.
     ReverseUtilityBill {
         /// Which month.
         month: LocalMonth,
         /// Why: 1 to 64 bytes.
         reason: String,
     },
-    /// Treasurer: money from the residue to its owner, or from him to it.
+    /// Treasurer: transfers money between the residue account and its owner.
     MoveResidue {
-        /// Nano-yuan; above zero: to the owner.
+        /// Nano-yuan. A positive amount goes to the owner.
         amount: Money,
-        /// What for.
+        /// The purpose of the transfer.
         reference: String,
     },
-    /// Treasurer: a participant cannot pay what he owes for a closed month.
+    /// Treasurer: declares that a participant cannot pay their debt for a closed month.
     DeclareDefault {
-        /// Who.
+        /// The participant in default.
         participant: ParticipantId,
         /// For which month.
         month: LocalMonth,
     },
     /// Treasurer: a participant in default may trade again.
     ClearDefault {
-        /// Who.
+        /// The participant in default.
         participant: ParticipantId,
     },
-    /// Tenant: legs in several intervals of a day that are filled all or not at all, in the day's
-    /// joint auction.
+    /// Tenant: places a block order in the day-ahead auction. Its legs cover several intervals of
+    /// one day, and either all are filled or none.
     PlaceBundle {
         /// The author's point.
         point: PointId,
-        /// One in an interval, intervals ascending.
+        /// At most one leg per interval, in ascending order of interval.
         legs: Vec<Leg>,
-        /// The least net cash of all legs, sales less purchases; below zero: the most to pay.
+        /// The minimum net proceeds of all legs, sales less purchases. A negative limit is the
+        /// maximum net payment.
         limit: Money,
     },
-    /// Tenant: an open bundle to be taken back.
+    /// Tenant: cancels an open block order.
     CancelBundle {
         /// The bundle.
         bundle: OrderId,
     },
-    /// Registrar: a node that gets the log as a learner, until it is made a voter.
+    /// Registrar: adds a node, which replicates the log as a learner until it is promoted to voter.
     RegisterNode(NodeRecord),
-    /// Registrar: what a node shall be from now on.
+    /// Registrar: sets a node's target membership status.
     SetNodeStanding {
         /// Which node.
         node: NodeId,
@@ -393,7 +395,7 @@ pub enum Action {
     },
     /// Registrar: the park follows another log, whose checkpoints its nodes record.
     FollowLog {
-        /// The other log's policy (C2SP tlog-policy), by which its checkpoints are judged.
+        /// The other log's policy (C2SP tlog-policy), against which its checkpoints are verified.
         policy: String,
     },
     /// Node: a checkpoint of a log that the park follows.
@@ -403,13 +405,13 @@ pub enum Action {
         /// Consistency proof from the checkpoint that is recorded; empty for the first.
         proof: Vec<Hash>,
     },
-    /// Node: something that was signed twice.
+    /// Node: records evidence of double-signing.
     RecordEvidence {
         /// The evidence file (formats.md, section 15), whole.
         file: Vec<u8>,
     },
-    /// Registrar: a meter's readings lack through no fault of its tenant, so that the final run
-    /// bills these intervals by the week before (rules.md, section 24).
+    /// Registrar: declares that missing readings are not the tenant's fault, so that final
+    /// settlement estimates them from the previous week's profile (rules.md, section 24).
     ExcuseGap {
         /// Which meter.
         meter: MeterId,
@@ -420,9 +422,9 @@ pub enum Action {
         /// Why; 1 to 64 bytes.
         reason: String,
     },
-    /// Registrar: several registrations, each judged by itself when those before it are done.
+    /// Registrar: applies several registrations in order. Each is accepted or rejected separately.
     Register(Vec<Registration>),
-    /// Registrar: holidays and worked weekends of a year, in the place of those given before.
+    /// Registrar: sets or replaces a year's holidays and working weekends.
     SetCalendar(Calendar),
     /// Registrar: a retail tariff that differs between kinds of days, from an interval on.
     SetCalendarTariff {
@@ -433,30 +435,30 @@ pub enum Action {
         /// Its prices.
         prices: CalendarTariff,
     },
-    /// Registrar: from an interval on prices follow the market's, or no longer do.
+    /// Registrar: starts or ends spot-indexed pricing from an interval on.
     SetSpotTerms {
         /// The first interval, whose gate must still be open.
         from: DeliveryInterval,
-        /// How; none: tariffs and terms count again.
+        /// The pricing terms, or `None` to return to the fixed tariffs and terms.
         terms: Option<SpotTerms>,
     },
-    /// Registrar: the market's prices of intervals that follow each other.
+    /// Registrar: records the spot prices of consecutive intervals.
     SetSpotPrices {
         /// The first interval.
         first: DeliveryInterval,
         /// One for each interval.
         prices: Vec<Price>,
-        /// Whether they are expected before the gate, and not what the market came to.
+        /// Whether these are forecasts made before gate closure rather than actual prices.
         is_estimate: bool,
         /// Where they were published, and why they replace others.
         source: String,
     },
-    /// Registrar: what the park's connection costs in months that begin to be counted at or after
-    /// an interval.
+    /// Registrar: sets the capacity prices of the park's grid connection, for months whose
+    /// accounting starts at or after an interval.
     SetCapacity {
         /// The first interval, whose gate must still be open.
         from: DeliveryInterval,
-        /// Its prices; none: points pay for their own demand again.
+        /// The prices, or `None` to return to a demand charge per point.
         prices: Option<CapacityPrices>,
     },
     /// Registrar: the power that a point has contracted.
@@ -468,41 +470,40 @@ pub enum Action {
         /// Watts.
         watts: u32,
     },
-    /// Registrar: how green energy is traced to who used it, from an interval on.
+    /// Registrar: sets how green energy is attributed to consumers from an interval on.
     SetTrace {
         /// The first interval, whose gate must still be open.
         from: DeliveryInterval,
         /// The settings.
         terms: TraceTerms,
     },
-    /// Registrar: what grid power costs beside the tariff in months that begin to be counted at or
-    /// after an interval, and what the park may keep.
+    /// Registrar: sets the grid charges beyond the tariff and the park's resale cap, for months
+    /// whose accounting starts at or after an interval.
     SetGridTerms {
         /// The first interval, whose gate must still be open.
         from: DeliveryInterval,
-        /// The terms; none: the tariff counts alone.
+        /// The terms, or `None` if only the tariff applies.
         terms: Option<GridTerms>,
     },
-    /// Treasurer: lines of the utility's bill for a month that is not closed yet, in the place of
-    /// those given before.
+    /// Treasurer: sets or replaces the line items of the utility bill for an unclosed month.
     SetGridLines {
         /// The month.
         month: LocalMonth,
         /// The lines.
         lines: GridLines,
-        /// The bill that they stand in; 1 to 64 bytes.
+        /// The bill that they come from; 1 to 64 bytes.
         source: String,
     },
-    /// Tenant or registrar: a figure of a year that no meter of the park sees. The latest of the
-    /// same input counts.
+    /// Tenant or registrar: declares an annual figure that the park does not meter. The latest
+    /// declaration of each input applies.
     DeclareYearly {
         /// The year.
         year: u16,
-        /// What it is.
+        /// The kind of figure.
         input: YearlyInput,
         /// How much, in the input's unit.
         quantity: i64,
-        /// Where it stands; 1 to 64 bytes.
+        /// The source of the figure; 1 to 64 bytes.
         source: String,
     },
     /// Registrar: registers a meter with its billing attributes.
@@ -647,8 +648,9 @@ impl From<Registration> for Action {
 }
 
 impl Action {
-    /// What was done as a whole, given the codes of the event's leaf: each accepted item of a list
-    /// of registrations as an action of its own, any other accepted action as it is.
+    /// The actions that took effect, given the outcome codes in the event's leaf. Each accepted
+    /// item of a registration list is a separate action. A backdated action is unwrapped, and a
+    /// meter installation appears as its registration.
     pub fn accepted(&self, outcome: &[u16]) -> impl Iterator<Item = Cow<'_, Action>> {
         let (whole, items): (_, &[Registration]) = match self {
             Action::Register(items) => (None, items),
@@ -691,8 +693,8 @@ pub fn rotation_message(park: &Hash, old: &PublicKey, new: &PublicKey) -> Vec<u8
     [ROTATION_DOMAIN, &park.0, &old.0, &new.0].concat()
 }
 
-/// What a key signs to trade for the tenant of another key, so that nobody takes over a key that
-/// is not his.
+/// The message that a delegate key signs to accept a delegation. It proves possession, so that a
+/// tenant cannot claim someone else's key.
 pub fn delegation_message(park: &Hash, tenant: &PublicKey, key: &PublicKey) -> Vec<u8> {
     [DELEGATION_DOMAIN, &park.0, &tenant.0, &key.0].concat()
 }

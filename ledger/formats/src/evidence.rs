@@ -1,15 +1,13 @@
-//! Portable evidence: a file that shows, to whoever trusts only the park's keys, that somebody
-//! signed two things of which at most one can be true.
+//! Portable evidence of double-signing: a file that can be verified with the park's keys alone.
 //!
-//! There are two kinds. *Two events* of one key with one sequence and different bodies: a key
-//! numbers its events, so that it can sign each number once. *Two heads* of one log: checkpoints
-//! of one size with different roots, or a larger one that does not continue the smaller. What a
-//! file proves, whom it names and what it leaves open is [`Evidence::judge`]'s to say. The format
-//! is that of `docs/reference/formats.md`, section 15.
+//! There are two kinds. *Two events* have the same key and sequence number but different bodies,
+//! although a key may sign each number only once. *Two heads* are checkpoints of one log that have
+//! the same size and different roots, or of which the larger does not extend the smaller.
+//! [`Evidence::judge`] determines what a file proves and against whom. The format is in
+//! `docs/reference/formats.md`, section 15.
 //!
-//! A node that finds some lets the ledger record it (`wattle_state::convictions`), so that it
-//! stands where nobody can lose it. A promise that was broken is evidence too, with a file of its
-//! own: [`crate::receipt`].
+//! A node that finds evidence records it in the ledger (`wattle_state::convictions`), so that it
+//! cannot be lost. Evidence of a broken inclusion promise has its own format: [`crate::receipt`].
 //!
 //! ```
 //! use wattle_formats::evidence::{Evidence, EvidenceError};
@@ -52,14 +50,14 @@ pub struct Evidence {
     bytes: Vec<u8>,
 }
 
-/// The two things that were signed.
+/// The two conflicting signed statements.
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Statement {
     Events(Box<[SignedEvent; 2]>),
     Heads(Box<Heads>),
 }
 
-/// Two checkpoints: the smaller first, of one size that with the smaller root.
+/// Two checkpoints, ordered by size and then by root hash.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Heads {
     notes: [Note; 2],
@@ -68,7 +66,7 @@ struct Heads {
     path: Vec<Hash>,
 }
 
-/// The file behind its first bytes.
+/// The file's content after [`EVIDENCE_MAGIC`].
 #[derive(Encode, Decode)]
 struct File {
     genesis: Vec<u8>,
@@ -76,15 +74,15 @@ struct File {
     statement: Bytes,
 }
 
-/// A statement as it is written. Variants are only ever appended.
+/// The encoded form of a statement. Variants are only ever appended.
 #[derive(Encode, Decode)]
 enum Bytes {
     Events([Vec<u8>; 2]),
     Heads([Vec<u8>; 2], Vec<Hash>),
 }
 
-/// What a piece of evidence is about: two files about one subject tell the same story, perhaps
-/// with other signatures.
+/// Identifies a conflict. Two files with the same subject prove the same conflict, possibly with
+/// different signatures.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Subject {
     /// A key that signed a sequence twice.
@@ -103,7 +101,7 @@ pub enum Subject {
     },
 }
 
-/// Why bytes are no evidence, or evidence proves nothing.
+/// Why evidence is malformed or proves nothing.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum EvidenceError {
@@ -116,25 +114,25 @@ pub enum EvidenceError {
     /// The bytes do not decode.
     #[error("cannot decode the evidence: {0}")]
     Malformed(#[from] CodecError),
-    /// The genesis in it is none.
+    /// The embedded genesis is invalid.
     #[error("invalid genesis record in the evidence: {0}")]
     Genesis(#[from] GenesisError),
-    /// A part that should be an event is none.
+    /// An embedded event is malformed.
     #[error("invalid signed event in the evidence: {}", .0.sentence())]
     Event(Rejection),
-    /// A part that should be a signed checkpoint is no note.
+    /// An embedded signed note is malformed.
     #[error("invalid checkpoint in the evidence: {0}")]
     Note(#[from] NoteError),
-    /// A note that is no checkpoint.
+    /// A note's text is not a checkpoint.
     #[error("invalid checkpoint in the evidence: {0}")]
     Checkpoint(#[from] CheckpointError),
     /// Too many registrations or too long a path.
     #[error("the evidence has too many parts")]
     TooManyParts,
-    /// The two statements are in the wrong order, of which there is one.
+    /// The two statements are not in canonical order.
     #[error("the two signed statements are out of order, so the file has been modified")]
     Order,
-    /// A registration does not hold.
+    /// A registration is invalid.
     #[error("invalid registration {place} in the evidence: {error}")]
     Registration {
         /// Which one, from 1.
@@ -148,19 +146,19 @@ pub enum EvidenceError {
          identical content"
     )]
     NoContradiction,
-    /// The author's key is not one that any ledger takes.
+    /// The author's key is not an acceptable public key.
     #[error("invalid event signing key: {0}")]
     Key(#[from] KeyError),
-    /// A signature of an event does not hold for the genesis' park.
+    /// An event's signature is invalid for this park.
     #[error("the signature of event {0} is not valid for this park")]
     EventSignature(Hash),
-    /// A checkpoint is of another log than the genesis'.
+    /// A checkpoint's origin differs from that of the genesis.
     #[error("a checkpoint belongs to ledger {0:?}, which does not match the genesis record")]
     OtherOrigin(String),
-    /// A known key's line does not hold.
+    /// A known key's signature line is invalid.
     #[error("invalid checkpoint signature from {0}")]
     BadLine(String),
-    /// Nobody known signed one of the heads.
+    /// One of the heads has no signature from a known key.
     #[error(
         "the checkpoint of size {0} is not signed by any key in the genesis record or trust policy"
     )]
@@ -183,7 +181,7 @@ impl Evidence {
     /// Two events of one key and sequence, in either order.
     ///
     /// # Errors
-    /// Where they prove nothing: what [`Evidence::judge`] says.
+    /// If they are malformed or [`Evidence::judge`] rejects them.
     pub fn two_events(
         genesis: &Genesis,
         registrations: Vec<SignedEvent>,
@@ -204,7 +202,7 @@ impl Evidence {
     /// empty where both have one size.
     ///
     /// # Errors
-    /// Where they prove nothing: what [`Evidence::judge`] says.
+    /// If they are malformed or [`Evidence::judge`] rejects them.
     pub fn two_heads(
         genesis: &Genesis,
         registrations: Vec<SignedEvent>,
@@ -215,11 +213,11 @@ impl Evidence {
         Evidence::of_heads(genesis, registrations, [one, other], (path, None))
     }
 
-    /// The same, signed by keys that a policy knows: those of voters that came after the founding
-    /// are in no genesis. Whoever verifies the file needs a policy that names them.
+    /// Like [`Evidence::two_heads`], but also trusts a policy's keys, such as those of voters added
+    /// after the genesis. Verifying the file then requires a policy that names them.
     ///
     /// # Errors
-    /// Where they prove nothing by this policy: what [`Evidence::judge`] says.
+    /// If they are malformed or [`Evidence::judge`] rejects them under this policy.
     pub fn two_heads_by(
         policy: &Policy,
         genesis: &Genesis,
@@ -233,7 +231,7 @@ impl Evidence {
     /// not hold.
     ///
     /// # Errors
-    /// Where it proves nothing with them: what [`Evidence::judge`] says.
+    /// If the result is malformed or [`Evidence::judge`] rejects it.
     pub fn with_registrations(
         self,
         registrations: Vec<SignedEvent>,
@@ -278,7 +276,8 @@ impl Evidence {
             statement: statement.bytes(),
         };
         let bytes = [EVIDENCE_MAGIC, &codec::encode(&file)].concat();
-        // What is made is what is read, so that nobody's file is refused elsewhere.
+        // Parse and verify the encoded bytes, so that no file is produced that a reader would
+        // reject.
         let evidence = Evidence::parse(&bytes)?;
         evidence.judge(policy)?;
         Ok(evidence)
@@ -314,7 +313,7 @@ impl Evidence {
         &self.bytes
     }
 
-    /// The evidence's name: SHA-256 of its bytes.
+    /// The evidence id: SHA-256 of its bytes.
     pub fn id(&self) -> Hash {
         sha256(&[&self.bytes])
     }
@@ -341,8 +340,8 @@ impl Evidence {
         }
     }
 
-    /// Signature lines under its heads; none where it is about events. Of two files about one
-    /// subject the one with more says more.
+    /// The number of signature lines on its heads, or 0 for events. Of two files with the same
+    /// subject, the one with more lines is the stronger evidence.
     pub fn lines(&self) -> usize {
         match &self.statement {
             Statement::Events(_) => 0,

@@ -1,7 +1,7 @@
 //! An exported log as a folder of files, read without trusting it.
 //!
-//! Nothing is verified here but the form: whoever must not trust an export verifies it first
-//! (`wattle-verify`), and then reads the same files.
+//! Only the format is checked here. Verify an untrusted export with `wattle-verify` before reading
+//! the same files.
 
 mod entries;
 pub mod gzip;
@@ -14,7 +14,7 @@ use crate::log::note::Note;
 use crate::log::tiles::{TileKind, TilePath};
 use std::io;
 
-/// The file by which an export is known that begins later than its log.
+/// The file that marks a cut export, which omits the start of its log.
 pub const START_FILE: &str = "start";
 /// The longest start file: a seal and a path of at most 40 hashes.
 pub const START_BYTES_MAX: usize = 4_096;
@@ -38,7 +38,7 @@ pub trait Source {
     fn list(&self) -> io::Result<Vec<String>>;
 }
 
-/// How far somebody has come who reads a log.
+/// Progress in reading a log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Progress {
     /// Leaves done.
@@ -47,7 +47,7 @@ pub struct Progress {
     pub of: u64,
 }
 
-/// Whether an export begins later than its log.
+/// Whether an export omits the start of its log.
 ///
 /// # Errors
 /// If its files cannot be read.
@@ -59,7 +59,7 @@ pub fn is_cut(source: &dyn Source) -> std::io::Result<bool> {
 /// The bytes of the checkpoint.
 ///
 /// # Errors
-/// Why there are none, as a sentence.
+/// A message if the file is missing or unreadable.
 pub fn checkpoint_bytes(source: &dyn Source) -> Result<Vec<u8>, String> {
     match source.read("checkpoint", CHECKPOINT_BYTES_MAX) {
         Ok(Some(bytes)) => Ok(bytes),
@@ -84,11 +84,11 @@ pub fn checkpoint(source: &dyn Source) -> Result<(Note, Checkpoint), String> {
     }
 }
 
-/// The bytes of a tile or bundle, and its path. A partial one may be gone once the full one at its
-/// place is there (C2SP tlog-tiles), which begins with the same content.
+/// The path and bytes of a tile or bundle. A missing partial tile falls back to the full tile,
+/// which begins with the same content and may have replaced it (C2SP tlog-tiles).
 ///
 /// # Errors
-/// Why there is none, as a sentence.
+/// A message if the file is missing, unreadable or of the wrong length.
 pub fn tile_bytes(source: &dyn Source, path: TilePath) -> Result<(TilePath, Vec<u8>), String> {
     let candidates = [Some(path), path.full().filter(|_| !path.is_full())];
     for candidate in candidates.into_iter().flatten() {

@@ -1,4 +1,4 @@
-//! Leaf 0: what a park is founded with.
+//! The genesis, leaf 0: a park's initial configuration.
 //!
 //! The genesis is signed by the registrar's key with park id zero. Its leaf hash is the *park id*,
 //! which every later signature covers, and the log's origin ends in its hex.
@@ -31,7 +31,7 @@ pub struct GenesisBody {
     /// [`FoundingBilling`] follows those.
     /// [`Genesis::sign_with_rules`] sets it.
     pub version: u8,
-    /// The park's name: 1 to 40 of `a-z`, `0-9` and `-`; it stands in the log's origin.
+    /// The park's name: 1 to 40 of `a-z`, `0-9` and `-`. It is part of the log's origin.
     pub name: String,
     /// The park's local clock, in minutes ahead of UTC (Shanghai: 480).
     pub utc_offset_minutes: i16,
@@ -94,16 +94,16 @@ pub enum GenesisError {
     /// A version that this program does not know.
     #[error("unsupported genesis version {0}: expected 0, 1 or 2; upgrade Wattle")]
     UnknownVersion(u8),
-    /// The name cannot stand in an origin.
+    /// The name is not valid in a log origin.
     #[error("invalid park name {0:?}: expected 1 to 40 characters from a-z, 0-9 and '-'")]
     BadName(String),
-    /// The local clock is more than a day off.
+    /// The UTC offset exceeds 14 hours.
     #[error("invalid UTC offset of {0} minutes: expected at most 14 hours from UTC")]
     BadUtcOffset(i16),
     /// No voters, too many, or not in the order of their ids.
     #[error("a new park needs 1 to 7 nodes, listed in ascending ID order")]
     BadNodes,
-    /// One key stands in two places.
+    /// A key is listed twice.
     #[error("key {0} is used twice; use a separate key for each role")]
     KeyUsedTwice(PublicKey),
     /// A key that must not be registered.
@@ -152,7 +152,7 @@ fn message(body: &[u8]) -> Vec<u8> {
     [GENESIS_DOMAIN, &[0; 32], body].concat()
 }
 
-/// The body and its rule sets. The version stands first, so that a later one is named as such
+/// Decodes the content. The version byte comes first, so a newer version is reported as such
 /// whatever follows it.
 fn read(bytes: &[u8]) -> Result<Content, GenesisError> {
     let read = match bytes.first() {
@@ -171,7 +171,7 @@ fn read(bytes: &[u8]) -> Result<Content, GenesisError> {
     })
 }
 
-/// Why a park cannot begin with these rule sets.
+/// Checks that a park can begin with these rule sets.
 fn check_rules(
     rules: &[RuleSet],
     move_in: Option<&FoundingBilling>,
@@ -232,8 +232,8 @@ impl Genesis {
     /// Without rule sets it is a genesis of version 0, which the first release reads too.
     ///
     /// # Errors
-    /// What [`Genesis::parse`] says of the result. Rule sets must ascend, each once; a park can
-    /// begin with those that need nothing else (docs/reference/formats/genesis.md).
+    /// As [`Genesis::parse`]. Rule sets must be strictly ascending and have no unmet prerequisites
+    /// (docs/reference/formats/genesis.md).
     pub fn sign_with_rules(
         body: &GenesisBody,
         rules: &[RuleSet],
@@ -245,7 +245,7 @@ impl Genesis {
     /// Signs a genesis as [`Genesis::sign_with_rules`] does. With `billing`, it is of version 2.
     ///
     /// # Errors
-    /// What [`Genesis::parse`] says of the result.
+    /// As [`Genesis::parse`].
     pub fn sign_with_billing(
         body: &GenesisBody,
         rules: &[RuleSet],
@@ -366,8 +366,8 @@ impl Genesis {
     }
 
     /// The policy (C2SP tlog-policy) that trusts the founding nodes' keys. A regulator pins its
-    /// text when the park is founded; what an export says of itself is never trusted. For the
-    /// voters of a later day it is [`policy`].
+    /// text when the park is founded, and never trusts a policy from an export. For a later voter
+    /// set, use [`policy`].
     pub fn policy(&self) -> Policy {
         policy(self, &self.body.nodes)
     }

@@ -11,12 +11,12 @@ use crate::hex::hex_text;
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Default, Encode, Decode)]
 pub struct Hash(#[cfg_attr(feature = "schema", schemars(with = "String"))] pub [u8; 32]);
 
-/// The order of 32 bytes as they stand. Values that anybody compares differ in their first eight
-/// nearly always, and these are one number: a search goes through many.
+/// Implements lexicographic order for 32 bytes. Values almost always differ in their first eight
+/// bytes, so comparing those as one integer speeds up searches.
 macro_rules! ordered_bytes {
     ($name:ident) => {
         impl Ord for $name {
-            // Other packages search by it.
+            // Inlined because other crates call it in searches.
             #[inline]
             fn cmp(&self, other: &Self) -> std::cmp::Ordering {
                 let first = |bytes: &[u8; 32]| {
@@ -59,11 +59,11 @@ impl AsRef<[u8]> for Hash {
     }
 }
 
-/// SHA-256 (FIPS 180-4) over `parts` joined without any separator. Who hashes parts of variable
-/// length puts lengths or a domain string between them.
+/// SHA-256 (FIPS 180-4) over `parts` joined without any separator. Callers must delimit parts of
+/// variable length with lengths or a domain string.
 pub fn sha256(parts: &[&[u8]]) -> Hash {
     let length = parts.iter().map(|part| part.len()).sum();
-    // Nearly all that is hashed is short: it is laid out and hashed in one call.
+    // Most inputs are short, so pad them on the stack and compress them in one call.
     if length <= SHORTEST {
         return of_blocks::<2>(parts, length);
     }
@@ -80,12 +80,12 @@ pub fn sha256(parts: &[&[u8]]) -> Hash {
     Hash(hasher.finalize().into())
 }
 
-/// The longest messages of two, four and eight blocks: one bit and their length come after them.
+/// The longest messages that fit two, four and eight blocks with nine bytes of padding.
 const SHORTEST: usize = 2 * 64 - 9;
 const SHORT: usize = 4 * 64 - 9;
 const LONG: usize = 8 * 64 - 9;
 
-/// SHA-256 over a message that fits so many blocks with its padding.
+/// SHA-256 over a message that fits in `BLOCKS` blocks with its padding.
 fn of_blocks<const BLOCKS: usize>(parts: &[&[u8]], length: usize) -> Hash {
     let mut blocks = [[0; 64]; BLOCKS];
     let flat = blocks.as_flattened_mut();
@@ -106,7 +106,7 @@ fn of_blocks<const BLOCKS: usize>(parts: &[&[u8]], length: usize) -> Hash {
 pub struct RunningHash(Sha256);
 
 impl RunningHash {
-    /// Takes the next bytes in.
+    /// Hashes the next bytes.
     pub fn update(&mut self, bytes: &[u8]) {
         self.0.update(bytes);
     }
@@ -167,7 +167,7 @@ mod tests {
             prop_assert_eq!(sha256_pair(domain, &Hash(left), &Hash(right)), expected);
         }
 
-        /// Also where the first bytes are the same, which only who chooses keys brings about.
+        /// Includes long common prefixes, which occur only with deliberately chosen keys.
         #[test]
         fn hashes_have_the_order_of_their_bytes(
             left: [u8; 32],

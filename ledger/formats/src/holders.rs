@@ -1,9 +1,8 @@
 //! Who holds which key, point, meter and name, read from the leaves alone.
 //!
-//! Everybody who needs to know this without the state machine reads it here. Only registrations
-//! that the log says were accepted count, and nothing else about them is checked. Nothing is
-//! forgotten either: a key that has ended still has its role, so that what it signed before can be
-//! judged. Whether a key may still sign is for others to know.
+//! This serves readers that do not run the state machine. It applies the registrations that the log
+//! marks as accepted, without checking them further. A revoked key keeps its role, so that its
+//! earlier events can be attributed. Whether a key may still sign is not tracked here.
 
 use crate::entry::Entry;
 use crate::event::{Action, SignedEvent};
@@ -17,7 +16,7 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_ordered::Map;
 
-/// Whose a point is, and when it takes part.
+/// A point's owner and active period.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct HeldPoint {
     /// The participant, who never changes.
@@ -35,7 +34,7 @@ impl HeldPoint {
     }
 }
 
-/// Who holds what, as far as the leaves were read.
+/// The ownership of keys, points and meters, according to the leaves read so far.
 #[derive(Debug, Clone, Default)]
 pub struct Holders {
     /// None if the genesis was not read.
@@ -100,7 +99,7 @@ impl Holders {
         }
     }
 
-    /// Takes in the next leaf of the log.
+    /// Applies the next leaf of the log.
     pub fn gather(&mut self, entry: &Entry) {
         if let Entry::Genesis(signed) = entry
             && let Ok(genesis) = Genesis::parse(signed)
@@ -119,7 +118,7 @@ impl Holders {
         }
     }
 
-    /// Takes in the next accepted action of an author; gives the key that it registers.
+    /// Applies an accepted action, and returns the key that it registers, if any.
     pub fn accept(&mut self, author: PublicKey, action: &Action) -> Option<PublicKey> {
         match action {
             Action::RegisterParticipant(participant) => {
@@ -155,12 +154,12 @@ impl Holders {
         Some(key)
     }
 
-    /// Gives a key its role, where no leaf that is read says so.
+    /// Sets a key's role directly, without reading its registration.
     pub fn hold_key(&mut self, key: PublicKey, role: Role) {
         self.keys.insert(key, role);
     }
 
-    /// Gives a participant a name, where no leaf that is read says so.
+    /// Sets a participant's name directly, without reading their registration.
     pub fn hold_name(&mut self, participant: ParticipantId, name: String) {
         self.participants.insert(participant, name);
     }
@@ -170,7 +169,7 @@ impl Holders {
         self.points.insert(point, held);
     }
 
-    /// What a key was registered to sign, whether it has ended or not.
+    /// A key's registered role, even if the key was revoked.
     pub fn role(&self, key: &PublicKey) -> Option<Role> {
         self.keys.get(key).copied()
     }
@@ -193,7 +192,7 @@ impl Holders {
         participants.map(|(id, name)| (*id, name.as_str()))
     }
 
-    /// The same for reports, which keep it.
+    /// An owned copy of the participants' names, for reports.
     pub fn names(&self) -> BTreeMap<ParticipantId, String> {
         let participants = self.participants.iter();
         participants.map(|(id, name)| (*id, name.clone())).collect()

@@ -42,7 +42,7 @@ pub enum KeyError {
     /// The bytes decode to no point of the curve.
     #[error("invalid Ed25519 public key; ask its owner for the key again")]
     NotOnCurve,
-    /// The bytes are a second spelling of a point, which some verifiers refuse.
+    /// The bytes are a non-canonical encoding of a point, which some verifiers reject.
     #[error("the public key has a non-canonical encoding; generate a new key")]
     NotCanonical,
     /// The point has small order: one signature would fit many messages.
@@ -59,7 +59,7 @@ pub enum KeyError {
     Torsion,
 }
 
-/// A signature does not hold for this key and message under [`PublicKey::verify`].
+/// A signature is invalid for this key and message under [`PublicKey::verify`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
     "invalid signature: the message was modified, or signed with a different key or for a \
@@ -98,7 +98,7 @@ impl PublicKey {
     /// canonical, and neither R nor the key of small order.
     ///
     /// # Errors
-    /// [`SignatureError`] where the rule does not hold, also for bytes that are no key at all.
+    /// [`SignatureError`] if the signature is invalid or the key does not decode.
     pub fn verify(&self, message: &[u8], signature: &Signature) -> Result<(), SignatureError> {
         let key = self.decode().ok_or(SignatureError)?;
         let signature = ed25519_dalek::Signature::from_bytes(&signature.0);
@@ -120,7 +120,7 @@ impl PublicKey {
     }
 }
 
-/// A [`PublicKey`] whose point is decoded already: a tenth of what one signature costs.
+/// A [`PublicKey`] whose point is already decoded, which saves a tenth of each verification.
 ///
 /// It accepts exactly what the key itself accepts, since the point follows from the bytes alone.
 #[derive(Clone, Debug)]
@@ -214,7 +214,7 @@ mod tests {
 
     #[test]
     fn second_spellings_of_a_point_are_refused() {
-        // y = p + 1 spells the identity a second time.
+        // y = p + 1 is a non-canonical encoding of the identity.
         let mut second = [0xff; 32];
         second[0] = 0xee;
         second[31] = 0x7f;

@@ -1,20 +1,20 @@
-//! What stands in a park's log, and the log itself.
+//! The formats of a park's log and its entries.
 //!
-//! Whoever writes a verifier, a gateway or a witness needs this package alone: it says how every
-//! value is encoded, signed and hashed, and how leaves become a C2SP transparency log. What follows
-//! from them is the state machine's to say (`wattle-state`).
+//! A verifier, gateway or witness needs only this package. It defines how every value is encoded,
+//! signed and hashed, and how leaves form a C2SP transparency log. Their effects are defined by the
+//! state machine (`wattle-state`).
 //!
 //! # Layout
 //!
-//! * what is signed: [`genesis`] · [`event`] · [`batch`] · [`change`] · [`receipt`]; who knows it:
-//!   [`edition`]
-//! * what stands in the log: [`entry`] · [`derived`]
-//! * names in them: [`registration`] · [`nodes`] · [`certificate`] · [`billing`] · [`rejection`] ·
+//! * what is signed: [`genesis`] · [`event`] · [`batch`] · [`change`] · [`receipt`]
+//! * compatibility between releases: [`edition`]
+//! * log entries: [`entry`] · [`derived`]
+//! * shared types: [`registration`] · [`nodes`] · [`certificate`] · [`billing`] · [`rejection`] ·
 //!   [`limits`] · [`browser`] · [`identifier`] · [`record`]
 //! * the log: [`log`] (tree, tiles, proofs, signed notes, checkpoints, cosignatures, policy)
 //! * files for others: [`export`] · [`view`] · [`evidence`]
-//! * read out of it: [`books`] · [`holders`]
-//! * below all of them: [`codec`] · [`hash`] · [`keys`] · [`hex`]
+//! * log readers: [`books`] · [`holders`]
+//! * primitives: [`codec`] · [`hash`] · [`keys`] · [`hex`]
 //!
 //! ```
 //! use wattle_formats::keys::SigningKey;

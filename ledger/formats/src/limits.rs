@@ -14,8 +14,8 @@ pub const EVIDENCE_REGISTRATIONS_MAX: usize = 16;
 /// An evidence file that is recorded has at most this many bytes, so that it fits an event; a
 /// longer one is refused, and stays a file.
 pub const EVIDENCE_RECORDED_BYTES_MAX: usize = 56 * 1024;
-/// Sequences of one key that evidence is recorded of; the first convicts it already, and a further
-/// one is refused.
+/// Sequence numbers of one key for which evidence is recorded. The first already convicts the key;
+/// evidence beyond the limit is rejected.
 pub const CONVICTIONS_PER_KEY_MAX: usize = 16;
 /// An encoded batch is at most this long; the leader closes a batch before it.
 pub const BATCH_BYTES_MAX: usize = 64 * 1024;
@@ -25,7 +25,8 @@ pub const BATCH_EVENTS_MAX: usize = 1_024;
 pub const ITEMS_MAX: usize = 1_000;
 /// A name or reason has at most this many bytes where the rules of fairness are not activated.
 pub const NAME_BYTES_MAX: usize = 64;
-/// A name, reason or reference has at most this many bytes where they are: 85 Chinese characters.
+/// Under the fairness rules, a name, reason or reference has at most this many bytes: 85 Chinese
+/// characters.
 pub const TEXT_BYTES_MAX: usize = 256;
 /// A key records at most this many events an hour of park time; further ones leave no leaf.
 pub const EVENTS_PER_KEY_AND_HOUR_MAX: u32 = 3_600;
@@ -58,8 +59,8 @@ pub const CERTIFICATE_POLICIES_MAX: usize = 64;
 /// A storage lot older than this is lost: 180 days, within the six months over which EnergyTag
 /// wants losses counted.
 pub const LOT_AGE_INTERVALS_MAX: u64 = 180 * 96;
-/// Intervals from the oldest certificate that has not expired to the newest that is final, in a
-/// state that is read back: 27 months. A state with more is not read.
+/// Intervals from the oldest unexpired certificate to the newest final one in a loaded state: 27
+/// months. A state with more is rejected.
 pub const CERTIFICATE_LIFE_INTERVALS_MAX: u64 = 27 * 31 * 96;
 /// Open orders of one continuous interval; the next one that might rest is refused.
 pub const BOOK_ORDERS_MAX: u32 = 1 << 20;
@@ -67,8 +68,8 @@ pub const BOOK_ORDERS_MAX: u32 = 1 << 20;
 pub const MARKET_MODES_MAX: usize = 64;
 /// A reading is for an interval at most this old: the final run is on the 8th of the next month.
 pub const READING_AGE_INTERVALS_MAX: u64 = 40 * 96;
-/// How far before an interval that is still open registers and certificates are kept: the longest
-/// month, whose boundary is measured from its start; a substitute looks back a week.
+/// How far before an open interval readings and certificates are retained. This covers the longest
+/// month, whose boundary meters need its opening reading, and an estimate's one-week lookback.
 pub const RETENTION_INTERVALS: u64 = 32 * 96;
 /// Participants, points and meters in a park; the next registration is refused.
 pub const REGISTRATIONS_MAX: usize = 10_000;
@@ -131,7 +132,7 @@ pub const FOREIGN_NOTE_BYTES_MAX: usize = 8 * 1024;
 pub const VOTERS_MAX: usize = 7;
 /// Voters and learners that a park shall have at a time; the next registration is refused.
 pub const MEMBERS_MAX: usize = 64;
-/// Nodes of a park in all its life, removed ones included, since ids and keys never come back.
+/// Nodes over a park's lifetime, including removed ones, since ids and keys are never reused.
 pub const NODES_MAX: usize = 1_024;
 /// Signatures on a recovery request. A request with more is rejected.
 pub const APPROVALS_MAX: usize = 8;
@@ -141,11 +142,11 @@ pub const RESTORE_SEQUENCE_MAX: u64 = 1 << 52;
 pub const SEAL_INTERVAL_MS: u64 = 60_000;
 /// Money moved by one deposit, withdrawal or credit limit: ten million yuan, in nano-yuan.
 pub const TREASURY_AMOUNT_MAX: i64 = 10_000_000 * 1_000_000_000;
-/// Leaves of a log whose state is read back: half of what a tree can hold, so that what follows
-/// has room. A longer one is not read.
+/// Leaves of a log whose state is loaded: half the maximum tree size, to leave room for growth. A
+/// longer log is rejected.
 pub const RESTORED_LEAVES_MAX: u64 = 1 << 39;
-/// Intervals between two registers of a meter in a state that is read back, about 480 years:
-/// what lies between them is shared out in memory. A state with a longer gap is not read.
+/// Intervals between two readings of a meter in a loaded state, about 480 years. The energy between
+/// them is apportioned in memory, so a state with a longer gap is rejected.
 pub const GAP_INTERVALS_MAX: u64 = 1 << 24;
 /// A snapshot of the state is at most this long, 64 GiB: a hundred times the readings of ten
 /// thousand meters in the days that are kept. A longer one is not read.

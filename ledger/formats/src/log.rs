@@ -1,20 +1,20 @@
 //! The transparency log: an append-only Merkle tree, its files, and its signed checkpoints.
 //!
-//! Everything here is a published format, byte for byte, so that tools that nobody here wrote can
-//! check a park's log: RFC 6962 and RFC 9162 for the tree and its proofs, and C2SP's signed-note,
+//! Everything here follows a published format byte for byte, so that third-party tools can check a
+//! park's log: RFC 6962 and RFC 9162 for the tree and its proofs, and C2SP's signed-note,
 //! tlog-checkpoint, tlog-cosignature, tlog-tiles, tlog-proof and tlog-policy for the rest. Parsers
-//! are strict: each value has one spelling, and what parses is formatted back to the same bytes.
+//! are strict: each value has one canonical encoding, and formats back to the same bytes.
 //!
 //! * [`tree`]: leaf and node hashes, and the tree as its right edge
 //! * [`proof`]: inclusion and consistency
-//! * [`difference`]: where two logs part
+//! * [`difference`]: where two logs diverge
 //! * [`tiles`]: the files that a log consists of: their paths and contents, the incremental
 //!   builder, and the reader that proofs are made with
 //! * [`note`]: signed text, signature lines and verifier keys
 //! * [`checkpoint`]: origin, size and root, as the text of a note
 //! * [`cosignature`]: a timestamped statement that a checkpoint was seen
 //! * [`policy`]: which logs and how many cosigners a verifier trusts
-//! * [`witness`]: what a log asks of a witness, and when he may agree
+//! * [`witness`]: cosigning requests, and when a witness may accept them
 //! * [`tlog_proof`]: one leaf's inclusion proof and checkpoint in one file
 
 pub mod checkpoint;

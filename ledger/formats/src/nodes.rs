@@ -1,4 +1,4 @@
-//! The park's nodes: their keys, and who of them votes.
+//! The park's nodes: their keys and Raft membership.
 
 use crate::keys::PublicKey;
 use crate::registration::NodeId;
@@ -53,28 +53,28 @@ pub enum NodeStanding {
     Removed,
 }
 
-/// One step of the membership.
+/// A single-node membership change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize)]
 pub struct MemberChange {
-    /// Who.
+    /// The node.
     pub node: NodeId,
-    /// What it becomes.
+    /// Its new status.
     pub standing: NodeStanding,
 }
 
-/// Who votes and who learns.
+/// The Raft voters and learners.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
 pub struct Membership {
     /// Voters, ids ascending.
     pub voters: Vec<NodeId>,
     /// Learners, ids ascending.
     pub learners: Vec<NodeId>,
-    /// Index of the leaf that says so; 0 for the founding.
+    /// The index of the leaf that established this membership; 0 for the genesis.
     pub since: u64,
 }
 
 impl Membership {
-    /// What a node is; none if it has no part.
+    /// A node's status, or `None` if it is not a member.
     pub fn standing(&self, node: NodeId) -> Option<NodeStanding> {
         if self.voters.binary_search(&node).is_ok() {
             return Some(NodeStanding::Voter);
@@ -88,7 +88,7 @@ impl Membership {
         self.voters.iter().chain(&self.learners).copied()
     }
 
-    /// The membership after a step, which stands in a leaf.
+    /// The membership after a change that is recorded at index `leaf`.
     #[must_use]
     pub fn after(&self, change: &MemberChange, leaf: u64) -> Membership {
         let MemberChange { node, standing } = *change;

@@ -1,9 +1,9 @@
-//! Promise receipts: a node's signed word that an event will stand in the log in time.
+//! Receipts: a node's signed promise that an event will be included in the log by a deadline.
 //!
-//! A node gives one for each event that it takes from a client, after it has stored the event; the
-//! leader gives one to the node that carried the event to him. Whoever holds the receipts of an
-//! event can show from an export alone that a promise was broken, and by whom: see
-//! `wattle_verify::promise`. The formats are those of `docs/reference/formats.md`, section 12.
+//! A node issues one for each event that it accepts from a client, after storing the event. The
+//! leader issues one to the node that forwarded it. With the receipts and an export, anyone can
+//! prove that a promise was broken, and by whom: see `wattle_verify::promise`. The formats are in
+//! `docs/reference/formats.md`, section 12.
 
 use crate::codec::{self, CodecError};
 use crate::event::{Action, OrderItem, SignedEvent};
@@ -19,7 +19,7 @@ use wattle_market::interval::Timestamp;
 pub const RECEIPT_DOMAIN: &[u8] = b"wattle/receipt/v0\n";
 /// The version of receipts this program reads and writes.
 pub const RECEIPT_VERSION: u8 = 0;
-/// Receipts in one file: the node's and those of the leaders that it carried the event to.
+/// The most receipts in one file: the accepting node's, and those of leaders that it forwarded to.
 pub const RECEIPTS_MAX: usize = 16;
 
 /// What a node promises.
@@ -39,7 +39,7 @@ pub struct ReceiptBody {
     pub sequence: u64,
     /// When the node took the event, in its park time.
     pub promised_at: Timestamp,
-    /// The park time by which the event stands in the log.
+    /// The park time by which the event must be in the log.
     pub deadline: Timestamp,
 }
 
@@ -52,7 +52,7 @@ pub struct Receipt {
 }
 
 impl Receipt {
-    /// Promises an event for a node.
+    /// Signs a node's receipt for an event.
     pub fn sign(
         park: Hash,
         (node, key): (NodeId, &SigningKey),
@@ -111,8 +111,8 @@ impl Receipt {
         &self.bytes
     }
 
-    /// Checks that a node of the park promised this event. `nodes` are all that the park ever had,
-    /// as far as the caller knows: what a node promised it has to keep, also after it is removed.
+    /// Checks that a node of the park promised this event. `nodes` should include removed nodes,
+    /// whose promises remain binding.
     ///
     /// # Errors
     /// The first [`ReceiptError`] that applies.
@@ -145,13 +145,13 @@ fn message(body: &[u8]) -> Vec<u8> {
     [RECEIPT_DOMAIN, body].concat()
 }
 
-/// By when a node that takes an event at `now` says that it stands in the log: within
-/// `patience_ms`, and before the first gate that one of its orders waits for.
+/// The inclusion deadline for an event accepted at `now`: after `patience_ms`, or at the next gate
+/// closure of one of its orders if that is earlier.
 pub fn deadline(action: &Action, now: Timestamp, patience_ms: u64) -> Timestamp {
     let latest = now.plus_millis(patience_ms);
     let gates = orders(action)
         .map(|item| item.interval)
-        // An interval near the end of all numbers has no gate that could be reckoned with.
+        // Skip huge interval numbers, whose gate closure time could overflow.
         .filter(|interval| interval.0 < u64::from(u32::MAX))
         .map(|interval| interval.gate_closure())
         .filter(|gate| *gate > now);
@@ -166,7 +166,7 @@ fn orders(action: &Action) -> Box<dyn Iterator<Item = OrderItem> + '_> {
     }
 }
 
-/// Why a receipt promises nothing.
+/// Why a receipt is invalid.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum ReceiptError {
@@ -189,7 +189,7 @@ pub enum ReceiptError {
 pub struct Promise {
     /// The event.
     pub event: SignedEvent,
-    /// The node's that took it, then those of leaders that it was carried to.
+    /// The accepting node's receipt, then those of the leaders that it forwarded the event to.
     pub receipts: Vec<Receipt>,
 }
 
@@ -200,7 +200,7 @@ pub enum PromiseError {
     /// They do not decode.
     #[error("invalid receipt file: {0}")]
     Malformed(#[from] CodecError),
-    /// The event in it is none.
+    /// The embedded event is malformed.
     #[error("the file does not contain a valid signed event: {}", .0.sentence())]
     Event(Rejection),
     /// It has no receipt, or too many.
@@ -232,11 +232,11 @@ impl Promise {
         })
     }
 
-    /// Checks every receipt, and that the event is its author's.
+    /// Verifies the event's signature and every receipt.
     ///
     /// # Errors
-    /// The first [`ReceiptError`]; [`ReceiptError::OtherEvent`] where the event's own signature
-    /// does not hold, since nobody has to record that.
+    /// The first [`ReceiptError`]. An invalid event signature gives [`ReceiptError::OtherEvent`],
+    /// since no node is obliged to record such an event.
     pub fn verify(&self, park: Hash, nodes: &[NodeRecord]) -> Result<(), ReceiptError> {
         let signed = self.event.verify(&park);
         signed.map_err(|_| ReceiptError::OtherEvent(self.event.hash()))?;

@@ -129,7 +129,7 @@ pub struct Ratio {
 }
 
 impl Ratio {
-    /// No transformers, or a meter that counts for them.
+    /// The ratio of a meter that has no transformers, or already applies their ratio.
     pub const ONE: Ratio = Ratio {
         numerator: 1,
         denominator: 1,
@@ -265,11 +265,11 @@ pub enum MarketMode {
 pub struct DelegationLimits {
     /// Points it may order for: 1 to 64, ids ascending.
     pub points: Vec<PointId>,
-    /// The most that one order may have.
+    /// The maximum energy of one order.
     pub order_energy: WattHours,
-    /// The most that its orders for one local delivery day may come to.
+    /// The maximum total energy of its orders for one local delivery day.
     pub day_energy: WattHours,
-    /// The most that these orders may come to at their limits, in nano-yuan.
+    /// The maximum total value of those orders at their limit prices, in nano-yuan.
     pub day_money: Money,
     /// The first delivery interval it may order for.
     pub from: DeliveryInterval,
@@ -324,9 +324,9 @@ impl CarbonFactor {
     }
 }
 
-/// Whether people can read and tell apart what stands there: 1 to 256 bytes that are no blank at
-/// either end and have no character that controls, hides or turns text. The marks that Arabic and
-/// Hebrew need within a word (U+200C to U+200F) stay.
+/// Whether a text is safe to display: 1 to 256 bytes, without leading or trailing spaces, and
+/// without control, invisible or bidirectional override characters. The marks that Arabic and
+/// Hebrew need within a word (U+200C to U+200F) are allowed.
 pub fn is_text(text: &str) -> bool {
     let is_blank = |c| matches!(c, ' ' | '\u{a0}' | '\u{3000}');
     let is_unseen = |c| {
@@ -344,7 +344,8 @@ pub fn is_name(text: &str) -> bool {
     (1..=NAME_BYTES_MAX).contains(&text.len()) && !text.chars().any(char::is_control)
 }
 
-/// Prices of the park within the market's bounds, and export no dearer than feed-in.
+/// Checks that the park's prices are in range, and that the export price is at most the feed-in
+/// price.
 pub fn check_terms(terms: &ParkTerms) -> Result<(), String> {
     for (name, price) in [
         ("feed-in", terms.feed_in),

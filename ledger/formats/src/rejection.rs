@@ -1,4 +1,4 @@
-//! Why a rule refused: stable numbers, each with a name and a sentence.
+//! Rejection codes: stable numbers, each with a name and a message.
 //!
 //! Numbers are recorded in leaves and never change their meaning. 1 to 99 leave **no leaf** (the
 //! event cannot be attributed to a key in good standing); 100 and above are recorded.

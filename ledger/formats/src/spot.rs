@@ -1,6 +1,6 @@
-//! How a park's prices follow the market's, as the registrar signs it (rules.md, section 25).
+//! The registrar's terms for spot-indexed pricing (rules.md, section 25).
 
 pub use wattle_market::spot::{SPOT_TARIFFS_MAX, SpotTerms};
 
-/// Prices under one signature: a month of quarters of an hour. More are refused.
+/// The most spot prices in one event: a month of 15-minute intervals. More are rejected.
 pub const SPOT_PRICES_MAX: usize = 31 * 96;

@@ -1,12 +1,12 @@
-//! How a park's green energy is traced to who used it, as the registrar signs it beforehand
-//! (rules.md, section 26).
+//! The terms for attributing a park's green energy to consumers, which the registrar sets in
+//! advance (rules.md, section 26).
 
 use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 use wattle_market::green::Rule;
 use wattle_market::point::PointId;
 
-/// Points whose plants are their own; more are refused.
+/// The most points whose plants count as their own rather than the park's; more are rejected.
 pub const OWN_POINTS_MAX: usize = 1_000;
 
 /// Green energy allocation settings, which must be fixed in advance.
@@ -23,7 +23,7 @@ pub struct TraceTerms {
 }
 
 impl Default for TraceTerms {
-    /// What holds where nothing was signed: all plants are the park's, and storages lose nothing.
+    /// By default, all plants belong to the park and storage is lossless.
     fn default() -> TraceTerms {
         TraceTerms {
             is_hourly: false,
@@ -34,7 +34,7 @@ impl Default for TraceTerms {
 }
 
 impl TraceTerms {
-    /// The same, as the market's rules take it.
+    /// These terms as the market's tracing rule.
     pub fn rule(&self) -> Rule<'_> {
         Rule {
             is_hourly: self.is_hourly,
@@ -43,7 +43,7 @@ impl TraceTerms {
         }
     }
 
-    /// Whether the yield is one, and points are named once, in order, and not too many.
+    /// Whether the yield is in range, and the points are strictly ascending and within the limit.
     pub fn is_valid(&self) -> bool {
         let mut pairs = self.own.windows(2);
         (1..=10_000).contains(&self.yield_bp)

@@ -1,10 +1,10 @@
-//! One participant's view of a log: its hash tiles, and the leaves that are his or everyone's.
+//! One participant's view of a log: all hash tiles, and the leaves visible to that participant.
 //!
-//! The view is a folder beside which nothing else is needed: `checkpoint` and the hash tiles as in
-//! the whole export, no entry bundles, and instead of them the file [`HEADER_PATH`] and the parts
-//! [`part_path`] with the leaves of the view by their index (formats.md, section 14). The root
-//! still rebuilds from the hash tiles, and each leaf that is there hashes to its place, so that
-//! nobody can put a leaf into a view that the log has not. `wattle_verify::view` checks it.
+//! A view is a self-contained folder. It has the `checkpoint` and hash tiles of a full export. In
+//! place of entry bundles, it has the file [`HEADER_PATH`] and the parts [`part_path`], which hold
+//! the view's leaves with their indices (formats.md, section 14). The root can be recomputed from
+//! the hash tiles, and each leaf must match the hash at its index, so no leaf can be forged.
+//! `wattle_verify::view` checks this.
 
 mod concerns;
 mod make;
@@ -30,7 +30,7 @@ pub fn part_path(number: u64) -> String {
     format!("own/{number}")
 }
 
-/// What the file `view` says: whose view it is, and how much there is of it.
+/// The content of the `view` file: the view's participant and size.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Header {
     /// Whose view it is.
@@ -41,7 +41,7 @@ pub struct Header {
     pub parts: u64,
 }
 
-/// Why a file is no header of a view.
+/// A view's header is malformed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error(
     "invalid view header: expected the four lines wattle/view/v0, participant, leaves and parts; \
@@ -50,7 +50,7 @@ pub struct Header {
 pub struct HeaderError;
 
 impl Header {
-    /// Reads the file. Each header has exactly one text.
+    /// Parses the file, accepting only the canonical form.
     ///
     /// # Errors
     /// [`HeaderError`].

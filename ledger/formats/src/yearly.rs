@@ -1,5 +1,5 @@
-//! Figures of a year that no meter of a park sees, signed by who answers for them (rules.md,
-//! section 26).
+//! Annual figures that the park does not meter, signed by the responsible party (rules.md, section
+//! 26).
 
 use crate::limits::REGISTER_MAX;
 use crate::registration::is_name;

@@ -1,4 +1,5 @@
-//! Where a fact belongs. A new fact gets its place here, and everybody who sorts facts reads it.
+//! Classifies facts by topic and interval. All code that groups facts uses this, so a new fact is
+//! classified only here.
 
 use super::{BillingFact, Fact};
 use wattle_market::interval::DeliveryInterval;
@@ -8,15 +9,15 @@ use wattle_market::interval::DeliveryInterval;
 pub enum Topic {
     /// Orders, auctions and prices.
     Trades,
-    /// What was delivered, and what it came to.
+    /// Delivered energy and its cost.
     Settlement,
     /// Certificates of origin.
     Certificates,
-    /// Money beside that of settlements: funds, months, bills and defaults.
+    /// Money outside interval settlement: funds, months, bills and defaults.
     Money,
-    /// Registers that were put right or started again.
+    /// Corrected readings and restarted registers.
     Readings,
-    /// Keys and nodes that signed two things of which at most one can be true.
+    /// Double-signing by keys and nodes.
     Contradictions,
 }
 
@@ -25,13 +26,13 @@ pub enum Topic {
 pub struct Place {
     /// What it is about.
     pub topic: Topic,
-    /// The interval whose sums hold within the batch of this fact: at its gate, or in one run. None
-    /// for facts whose sums run over many batches or many intervals, and for those without sums.
+    /// The interval whose totals balance within this fact's batch, at gate closure or in one
+    /// settlement run. `None` if the totals span several batches or intervals, or there are none.
     pub interval: Option<DeliveryInterval>,
 }
 
 impl Fact {
-    /// Where the fact belongs.
+    /// The fact's topic and interval.
     pub fn place(&self) -> Place {
         let (topic, interval) = match self {
             Fact::IntervalCleared { interval, .. }

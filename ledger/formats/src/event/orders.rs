@@ -31,11 +31,11 @@ pub struct OrderItem {
 pub struct OrderWithMinimum {
     /// The order.
     pub order: OrderItem,
-    /// The least it accepts: 0 is anything, its quantity is fill or kill.
+    /// The minimum fill. Zero accepts any fill, and the full quantity means fill-or-kill.
     pub minimum: WattHours,
 }
 
-/// Another quantity and limit for an open order, which keeps its name.
+/// A new quantity and limit price for an open order, which keeps its id.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct OrderChange {
     /// The open order.
@@ -73,8 +73,8 @@ impl ScheduleEntry {
     }
 }
 
-/// An order's name: the author's key, the event's sequence and the item's place in the list. A
-/// bundle has one too, with the item 0.
+/// An order's id: the author's key, the event's sequence number and the item's index. A block order
+/// has item 0.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
 pub struct OrderId {
     /// The author.
@@ -86,7 +86,7 @@ pub struct OrderId {
 }
 
 impl OrderId {
-    /// Before every other.
+    /// The smallest id in sort order.
     pub const LEAST: OrderId = OrderId {
         key: PublicKey([0; 32]),
         sequence: 0,

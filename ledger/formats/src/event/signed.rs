@@ -20,7 +20,7 @@ impl SignedEvent {
     /// Signs a body for a park.
     ///
     /// # Panics
-    /// If the body is longer than an event may be; the caller bounds his lists.
+    /// If the event exceeds the size limit. The caller must bound its lists.
     pub fn sign(park: &Hash, body: &EventBody, key: &SigningKey) -> SignedEvent {
         let mut bytes = codec::encode(body);
         let signature = key.sign(&message(park, &bytes));
@@ -49,7 +49,7 @@ impl SignedEvent {
         message(park, &self.bytes[..self.bytes.len() - 64])
     }
 
-    /// What the author says.
+    /// The signed content.
     pub fn body(&self) -> &EventBody {
         &self.body
     }
@@ -64,31 +64,31 @@ impl SignedEvent {
         &self.bytes
     }
 
-    /// SHA-256 of the bytes: the event's name outside the log.
+    /// SHA-256 of the bytes, which identifies the event outside the log.
     pub fn hash(&self) -> Hash {
         self.hash
     }
 }
 
-/// What an author signs who does it elsewhere, as in a browser: the last [`body_len`] bytes of it,
-/// with the signature behind them, are the event.
+/// The message for an external signer, such as a browser. The event is its last [`body_len`] bytes,
+/// followed by the signature.
 pub fn message_to_sign(park: &Hash, body: &EventBody) -> Vec<u8> {
     message(park, &codec::encode(body))
 }
 
-/// How many bytes of a [`message_to_sign`] are the event's own.
+/// The length of the event body within a [`message_to_sign`].
 pub fn body_len(message: &[u8]) -> usize {
     let park = std::mem::size_of::<Hash>();
     message.len().saturating_sub(EVENT_DOMAIN.len() + park)
 }
 
-/// An event read where its bytes lie, which are not copied.
+/// A parsed event that borrows its bytes.
 pub struct ReadEvent<'a> {
-    /// What the author says.
+    /// The signed content.
     pub body: EventBody,
     /// The author's signature, not checked yet.
     pub signature: Signature,
-    /// The event's name outside the log.
+    /// The hash that identifies the event outside the log.
     pub hash: Hash,
     signed: &'a [u8],
 }

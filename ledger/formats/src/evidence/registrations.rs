@@ -1,4 +1,4 @@
-//! How a file names keys that the genesis does not hold: by the events that registered them.
+//! Identifies keys that are not in the genesis, from the registration events in an evidence file.
 
 use super::{Evidence, EvidenceError};
 use crate::event::{Action, SignedEvent};
@@ -21,17 +21,17 @@ pub enum RegistrationError {
     /// It registers no key, or one that is named already.
     #[error("it does not register a new key")]
     NothingNew,
-    /// The signature does not hold for the park.
+    /// The signature is invalid for this park.
     #[error("the signature is not valid for this park")]
     BadSignature,
-    /// A key that it registers is not one that any ledger takes.
+    /// A key that it registers is not acceptable.
     #[error("a registered key is weak, non-canonical or used twice by one node")]
     KeyRefused,
 }
 
-/// Whom a file names: by the genesis in it, and by its registrations.
+/// The keys and nodes that a file's genesis and registrations identify.
 pub(super) struct Named {
-    /// Keys that sign events, with the roles that somebody who could gave them.
+    /// Keys that sign events, with the roles that an authorized key gave them.
     pub(super) holders: Holders,
     /// Nodes that are not of the genesis, in the order of their registrations.
     pub(super) nodes: Vec<NodeRecord>,
@@ -39,14 +39,13 @@ pub(super) struct Named {
 
 /// What one registration adds.
 enum Newcomer {
-    /// Each once.
     Keys(Map<PublicKey, Role>),
     Node(NodeRecord),
 }
 
 impl Evidence {
-    /// Whom the file names: the genesis' keys, then each registration's by a key that is named
-    /// before it.
+    /// Collects the genesis keys, then applies each registration, whose author must already be
+    /// known.
     pub(super) fn named(&self) -> Result<Named, EvidenceError> {
         let mut named = Named {
             holders: Holders::found(&self.genesis),
@@ -90,7 +89,7 @@ impl Evidence {
                 if keys.is_empty() {
                     return Err(RegistrationError::KeyRefused);
                 }
-                // Of a key that is there twice, the ledger takes the first.
+                // If a key is listed twice, the ledger accepts the first occurrence.
                 keys.reverse();
                 Newcomer::Keys(keys.into_iter().collect())
             }
@@ -101,7 +100,7 @@ impl Evidence {
         Ok(newcomer)
     }
 
-    /// A node of a new id, whose keys are accepted, differ and are nobody's who is named.
+    /// Checks that the node's id is new and that its keys are valid, distinct and unused.
     fn check_node(&self, named: &Named, node: &NodeRecord) -> Result<(), RegistrationError> {
         let keys = node.keys().map(|(_, key)| key);
         let distinct: Set<PublicKey> = keys.into_iter().collect();
@@ -145,7 +144,7 @@ fn registration(action: &Action, author: Role) -> Result<(PublicKey, Role), Regi
         (Action::Recovery(_) | Action::GrantBrowserKey(_), _) => Err(RegistrationError::NothingNew),
         (Action::RotateKey { .. } | Action::Delegate { .. }, Some(named)) => Ok(named),
         (_, Some(named)) if author == Role::Registrar => Ok(named),
-        // A registrar's RegisterNode was taken before; nobody else may sign one.
+        // The caller handles a registrar's `RegisterNode`; nobody else may sign one.
         (_, Some(_)) | (Action::Delegate { .. } | Action::RegisterNode(_), None) => {
             Err(RegistrationError::NotAllowed)
         }

@@ -14,17 +14,17 @@ use crate::nodes::NodeRecord;
 use crate::registration::{NodeId, Role};
 use std::collections::BTreeSet;
 
-/// What a file proves to whoever trusts the keys in it: the policy's, where one was given, and
-/// otherwise the genesis' in the file, whose park id he compares himself.
+/// What a file proves, assuming that its keys are trusted. They are pinned by the policy, if one
+/// was given. Otherwise they come from the file's genesis, whose park id the caller must check.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Verdict {
     /// The park.
     pub park: Hash,
     /// Its log.
     pub origin: String,
-    /// Whether a policy named the log; without one the keys are only the file's own word.
+    /// Whether a policy named the log. Without one, only the file itself vouches for the keys.
     pub is_pinned: bool,
-    /// What cannot be true together.
+    /// The conflicting statements.
     pub contradiction: Contradiction,
 }
 
@@ -42,14 +42,14 @@ pub enum Contradiction {
         /// Hash and action of each event.
         events: [(Hash, &'static str); 2],
     },
-    /// The log was signed with two heads that no one log has.
+    /// Two inconsistent tree heads were signed for the log.
     Heads {
-        /// The smaller, or of one size that with the smaller root.
+        /// The head with the smaller size or, at equal sizes, the smaller root.
         first: Head,
         /// The larger.
         second: Head,
-        /// The root that the larger log has at the smaller size: another than the smaller head's.
-        /// None for one size, where the roots themselves differ.
+        /// The larger tree's root at the smaller size, which differs from the smaller head's root.
+        /// `None` at equal sizes, where the roots themselves differ.
         prefix: Option<Hash>,
         /// The keys that signed both, which are convicted. There may be none: then one side
         /// signed what is wrong, and the file does not say which.
@@ -60,13 +60,13 @@ pub enum Contradiction {
 /// A signed head of the log.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Head {
-    /// Leaves.
+    /// The tree size.
     pub size: u64,
-    /// Root over them.
+    /// The root hash.
     pub root: Hash,
     /// The known keys that signed it.
     pub signers: BTreeSet<Signer>,
-    /// Lines of keys that nobody here knows; they count for nothing.
+    /// The number of signature lines from unknown keys, which are ignored.
     pub unknown: usize,
     /// Whether a quorum cosigned it, by the policy, or else by the genesis.
     pub is_sealed: bool,
@@ -137,14 +137,14 @@ impl Evidence {
     }
 }
 
-/// By whose keys heads are judged.
+/// The keys and policies against which heads are verified.
 struct Trust<'a> {
     genesis: &'a Genesis,
     /// The genesis' nodes and those that the file registers.
     nodes: Vec<NodeRecord>,
     /// The founding nodes' policy, that of nodes that the file registers, and the reader's.
     policies: Vec<Policy>,
-    /// Which of them says whether a head is sealed.
+    /// The index of the policy that decides whether a head is sealed.
     deciding: usize,
 }
 
@@ -213,8 +213,8 @@ fn contradicted(
     Ok(Some(root))
 }
 
-/// Judges one head's lines. A known key's line that does not hold spoils the file: whoever made it
-/// had no reason to keep such a line.
+/// Verifies one head's signature lines. An invalid line from a known key invalidates the file,
+/// since an honest author has no reason to include one.
 fn head(trust: &Trust<'_>, checkpoint: &Checkpoint, note: &Note) -> Result<Head, EvidenceError> {
     let policies = trust.policies.iter();
     let verdicts: Vec<_> = policies.map(|policy| policy.evaluate(note)).collect();

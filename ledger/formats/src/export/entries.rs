@@ -8,12 +8,12 @@ use crate::log::checkpoint::Checkpoint;
 use crate::log::tiles::{TILE_WIDTH, TileKind, TilePath, parse_bundle};
 use thiserror::Error;
 
-/// An entry with its place in the log.
+/// An entry with its index in the log.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct IndexedEntry {
     /// Index of the leaf.
     pub index: u64,
-    /// What the leaf says.
+    /// The decoded leaf.
     pub entry: Entry,
 }
 
@@ -27,7 +27,7 @@ pub enum EntriesError {
         /// What is wrong with it.
         reason: String,
     },
-    /// A bundle is missing, cannot be read or has not its form.
+    /// A bundle is missing, unreadable or malformed.
     #[error("cannot read entries starting at {first}: {reason}; export the ledger again")]
     Bundle {
         /// Its first entry.
@@ -50,10 +50,10 @@ pub enum EntriesError {
         #[source]
         source: CodecError,
     },
-    /// The export begins later than its log.
+    /// The export omits the start of its log.
     #[error("this export is partial, but the operation needs the full ledger; use a full export")]
     Cut,
-    /// Leaf 0 is no genesis.
+    /// Leaf 0 is not a genesis.
     #[error("entry 0 is not a genesis record; export the ledger again")]
     NoGenesis,
     /// Leaf 0 holds a genesis that cannot be used.
@@ -98,12 +98,12 @@ impl<'a> Entries<'a> {
         })
     }
 
-    /// What the export says of its own size and root.
+    /// The export's checkpoint, which has not been verified.
     pub fn checkpoint(&self) -> &Checkpoint {
         &self.checkpoint
     }
 
-    /// Goes on with the entry of an index, as if those before it had been read.
+    /// Iterates from the entry at `index`.
     pub fn starting_at(
         mut self,
         index: u64,

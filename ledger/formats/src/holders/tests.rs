@@ -9,7 +9,7 @@ const METER: MeterId = MeterId(7);
 const ALICE: ParticipantId = ParticipantId(1);
 const FIRST: DeliveryInterval = DeliveryInterval(100);
 
-/// Keys are only names here.
+/// These keys are only identifiers, and need not be valid.
 fn key(seed: u8) -> PublicKey {
     PublicKey([seed; 32])
 }

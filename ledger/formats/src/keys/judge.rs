@@ -1,18 +1,18 @@
-//! Who finds out whether a signature holds.
+//! Signature verification with an optional shared cache.
 //!
-//! The verdict follows from the key, the message and the signature alone. A process that runs a
-//! whole park, as the simulator does, would find out the same as often as the park has nodes. It
-//! can hand its nodes a [`Recall`] of its own. A node that runs alone has none, and neither has a
-//! verifier: for them [`Judge::default`] asks [`PublicKey::verify`] each time.
+//! The result depends only on the key, the message and the signature. A process that runs a whole
+//! park, such as the simulator, would repeat each verification on every node, so it can give its
+//! nodes a shared [`Recall`]. Standalone nodes and verifiers use [`Judge::default`], which calls
+//! [`PublicKey::verify`] each time.
 
 use std::fmt;
 use std::sync::Arc;
 
 use super::{PublicKey, Signature, SignatureError};
 
-/// Verdicts that several nodes of one process share.
+/// A cache of verification results, shared by the nodes of one process.
 pub trait Recall: fmt::Debug + Send + Sync {
-    /// What [`PublicKey::verify`] says of these very bytes, found out or remembered.
+    /// The result of [`PublicKey::verify`] for exactly these bytes, computed or cached.
     ///
     /// # Errors
     /// As [`PublicKey::verify`].
@@ -24,22 +24,22 @@ pub trait Recall: fmt::Debug + Send + Sync {
     ) -> Result<(), SignatureError>;
 }
 
-/// The one rule of acceptance, as a node asks for it.
+/// Verifies signatures directly or through a shared cache.
 #[derive(Clone, Debug, Default)]
 pub struct Judge(Option<Arc<dyn Recall>>);
 
 impl Judge {
-    /// Asks `recall` instead of the rule itself.
+    /// A verifier that uses `recall` as its cache.
     pub fn sharing(recall: Arc<dyn Recall>) -> Judge {
         Judge(Some(recall))
     }
 
-    /// Whether verdicts are shared, so that to check signatures together saves nothing.
+    /// Whether results are cached, in which case verifying signatures together saves nothing.
     pub fn is_sharing(&self) -> bool {
         self.0.is_some()
     }
 
-    /// Whether a signature holds.
+    /// Verifies a signature.
     ///
     /// # Errors
     /// As [`PublicKey::verify`].

@@ -1,8 +1,8 @@
-//! Many signatures under the one rule, cheaper than one by one and with the same verdicts.
+//! Verifies many signatures faster than one by one, with identical results.
 //!
-//! This is no batch verification: no equation is summed with another, so that no verdict rests on
-//! chance or on a cofactor. Each signature has its own R' = \[S\]B − \[k\]A computed, by the same
-//! call that ed25519-dalek makes. Two things are saved beside it.
+//! This is not batch verification: equations are never summed, so no result depends on chance or on
+//! a cofactor. Each signature has its own R' = \[S\]B − \[k\]A computed, by the same call that
+//! ed25519-dalek makes. The savings come from two other steps.
 //!
 //! * **Encoding R' takes a field inversion.** Those of many points are done at once, by
 //!   [`EdwardsPoint::compress_batch_alloc`]; the encodings are those of single points.
@@ -22,7 +22,7 @@ use super::{DecodedKey, Signature};
 /// One signature to be checked with others.
 #[derive(Debug, Clone, Copy)]
 pub struct Check<'a> {
-    /// Who is said to have signed.
+    /// The claimed signer.
     pub key: &'a DecodedKey,
     /// The signed message.
     pub message: &'a [u8],
@@ -30,8 +30,8 @@ pub struct Check<'a> {
     pub signature: &'a Signature,
 }
 
-/// For each of the checks what [`PublicKey::verify`](super::PublicKey::verify) says of it: whether
-/// the signature holds.
+/// Whether each signature is valid, exactly as [`PublicKey::verify`](super::PublicKey::verify)
+/// would decide.
 pub fn hold<'a>(checks: impl IntoIterator<Item = Check<'a>>) -> Vec<bool> {
     let mut verdicts = Vec::new();
     let mut open = Vec::new();
@@ -50,7 +50,7 @@ pub fn hold<'a>(checks: impl IntoIterator<Item = Check<'a>>) -> Vec<bool> {
     verdicts
 }
 
-/// R' of a signature; none where the key is no key or of small order, or S is not below L.
+/// A signature's R', or `None` if the key is undecodable or of small order, or S is not below L.
 fn recompute(check: &Check) -> Option<EdwardsPoint> {
     let key = check.key.0.as_ref().filter(|key| !key.is_weak)?;
     let (r, s) = check.signature.0.split_first_chunk::<32>()?;
@@ -79,8 +79,8 @@ mod tests {
         signature: Signature,
     }
 
-    /// A signature whose key and R have torsion parts of the forger's choice. He knows the secret
-    /// scalars of both, and S solves the equation as far as it can be solved.
+    /// A signature whose key and R have torsion components chosen by a forger who knows both secret
+    /// scalars. S solves the prime-order part of the equation.
     fn torsioned(secret: u64, nonce: u64, on_key: usize, on_r: usize, message: &[u8]) -> Case {
         let (secret, nonce) = (Scalar::from(secret), Scalar::from(nonce));
         let base = ED25519_BASEPOINT_POINT;
@@ -110,7 +110,7 @@ mod tests {
         }
     }
 
-    /// Encodings at the edges: points of small order, second spellings, what is no point.
+    /// Edge cases: points of small order, non-canonical encodings and bytes off the curve.
     fn odd_encoding() -> impl Strategy<Value = [u8; 32]> {
         let low = (0usize..8).prop_map(|at| EIGHT_TORSION[at].compress().to_bytes());
         let near_p = (0u8..=40, any::<bool>()).prop_map(|(low, sign)| {

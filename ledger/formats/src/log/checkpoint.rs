@@ -21,14 +21,14 @@ pub struct Checkpoint {
     root: Hash,
 }
 
-/// Why something is not a checkpoint, or one that cannot be.
+/// Why a checkpoint is invalid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum CheckpointError {
-    /// The origin cannot be a key's name, which it is.
+    /// The origin is not a valid key name, although it also names the log key.
     #[error("line 1: the origin is not a valid key name: {0}")]
     Origin(#[source] NameError),
-    /// The text has not exactly three lines.
+    /// The text does not have exactly three lines.
     #[error(
         "invalid checkpoint: expected exactly three lines (origin, size and root), without \
          extensions"
@@ -52,16 +52,16 @@ pub enum CheckpointError {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum SignedCheckpointError {
-    /// The text is no checkpoint.
+    /// The text is not a checkpoint.
     #[error(transparent)]
     Checkpoint(#[from] CheckpointError),
     /// The key is not a log key (type 0x01) under the checkpoint's origin.
     #[error("the key is not a log key for this checkpoint's ledger; check its park and role")]
     OtherOrigin,
-    /// No line is of this key.
+    /// The note has no signature from this key.
     #[error("the checkpoint is not signed by this log key; use the key of a node that signed it")]
     NotSigned,
-    /// A line is of this key and does not hold.
+    /// A signature from this key is invalid.
     #[error("the log key's signature is invalid")]
     Signature(#[source] NoteVerifyError),
 }
@@ -157,7 +157,7 @@ impl Checkpoint {
 }
 
 impl fmt::Display for Checkpoint {
-    /// The text that is signed: three lines, each ended.
+    /// The signed text: three lines, each ending in a line feed.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(
             f,

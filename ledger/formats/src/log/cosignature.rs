@@ -22,11 +22,11 @@ pub struct Cosignature {
     pub signature: Signature,
 }
 
-/// Why a cosignature does not hold.
+/// Why a cosignature is invalid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum CosignatureError {
-    /// It has not 8 bytes of time and 64 of signature.
+    /// It is not an 8-byte time followed by a 64-byte signature.
     #[error("the cosignature is {found} bytes, expected 72; download the checkpoint again")]
     Length {
         /// Bytes after the key id.
@@ -38,12 +38,12 @@ pub enum CosignatureError {
         /// Seconds since 1970.
         time: u64,
     },
-    /// The Ed25519 signature does not hold.
+    /// The Ed25519 signature is invalid.
     #[error(transparent)]
     Signature(#[from] SignatureError),
 }
 
-/// The bytes that a cosigner signs. They do not name him, so each cosigner has a key of his own
+/// The bytes that a cosigner signs. They do not identify the cosigner, so each needs its own key
 /// that signs nothing else.
 pub fn message(checkpoint_text: &str, time: u64) -> Vec<u8> {
     format!("cosignature/v1\ntime {time}\n{checkpoint_text}").into_bytes()
@@ -77,7 +77,7 @@ impl Cosignature {
         self.verify_by(&Judge::default(), checkpoint_text, key)
     }
 
-    /// The same, by a judge of the caller's.
+    /// Like [`verify`](Self::verify), with the given signature verifier.
     ///
     /// # Errors
     /// As [`verify`](Self::verify).

@@ -1,4 +1,4 @@
-//! Where two logs part: the first leaf that differs, found from subtree hashes alone.
+//! Finds the first leaf at which two logs diverge, from subtree hashes alone.
 
 use super::proof::HashReader;
 

@@ -1,9 +1,9 @@
 //! Signed notes and verifier keys (C2SP signed-note).
 //!
 //! A note is a text, a blank line, and signature lines that begin with an em dash. A signature
-//! names its key by a name and a 32-bit id; a verifier looks these up among the keys that he
-//! already has, and ignores lines of keys that he does not know. So unknown lines are kept here,
-//! while a line that is no signature line at all makes the note malformed.
+//! names its key by a name and a 32-bit id. A verifier looks these up among its trusted keys and
+//! ignores unknown ones. Lines of unknown keys are therefore kept here, while a line that does not
+//! parse as a signature makes the note malformed.
 
 #[cfg(test)]
 mod tests;
@@ -26,7 +26,7 @@ pub const MAX_NOTE_BYTES: usize = 1_000_000;
 
 const LINE_START: &str = "\u{2014} ";
 
-/// A text with its signatures. What [`parse`](Note::parse) takes, `to_string` gives back.
+/// A text with its signatures. It round-trips through [`parse`](Note::parse) and `to_string`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Note {
     text: String,
@@ -103,13 +103,13 @@ pub enum LineError {
     /// It has no second space.
     #[error("expected a space between the key name and the signature")]
     Parts,
-    /// The key name is not one.
+    /// The key name is invalid.
     #[error(transparent)]
     Name(#[from] NameError),
     /// The signature is not standard base64.
     #[error("the signature is not canonical base64")]
     Base64,
-    /// The decoded signature has not even one byte after the key id.
+    /// The decoded signature has no bytes after the key id.
     #[error("the signature is too short")]
     TooShort,
 }

@@ -1,8 +1,8 @@
-//! Whom a verifier trusts (C2SP tlog-policy): logs, cosigners, and how many of them it takes.
+//! Trust policies (C2SP tlog-policy): the trusted logs and cosigners, and the required quorum.
 //!
-//! A policy is the one file that a regulator must get from somewhere else than the export that he
-//! checks. `witness` is that format's word for a cosigner; a park's own nodes are witnesses of
-//! their park's log in this sense.
+//! A policy is the one file that a regulator must obtain independently of the export being checked.
+//! `witness` is that format's word for a cosigner; a park's own nodes are witnesses of their park's
+//! log in this sense.
 
 #[cfg(test)]
 mod tests;
@@ -51,13 +51,13 @@ pub struct PolicyWitness {
 pub struct PolicyGroup {
     /// Name inside the policy.
     pub name: String,
-    /// How many members it takes.
+    /// How many members must cosign.
     pub threshold: Threshold,
     /// Names of cosigners and earlier groups, each a member of one group at most.
     pub members: Vec<String>,
 }
 
-/// How many members of a group it takes.
+/// How many members of a group must cosign.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Threshold {
     /// Every member.
@@ -130,7 +130,7 @@ pub enum PolicyRule {
     /// Too few or too many words.
     #[error("expected `{0}`")]
     Form(&'static str),
-    /// The verifier key is not one.
+    /// The verifier key is invalid.
     #[error("verifier key: {0}")]
     Key(#[from] VerifierKeyError),
     /// A cosigner's key in a log line.
@@ -139,10 +139,10 @@ pub enum PolicyRule {
     /// A log's key in a witness line.
     #[error("expected a witness key (type 0x04), found a log key (type 0x01)")]
     NotCosignerKey,
-    /// The name is not one.
+    /// The name is invalid.
     #[error(transparent)]
     Name(#[from] NameError),
-    /// The name means that there is no quorum.
+    /// The name `none` is reserved for a policy without a quorum.
     #[error("the name `none` is reserved; choose another")]
     ReservedName,
     /// A name defined twice.
@@ -163,9 +163,9 @@ pub enum PolicyRule {
     /// The threshold is zero or more than the members.
     #[error("invalid threshold {threshold} for {members} members; use 1 to {members}")]
     ThresholdRange {
-        /// Members that it takes.
+        /// The number of members required.
         threshold: u64,
-        /// Members that there are.
+        /// The number of members in the group.
         members: usize,
     },
     /// A second quorum line.
@@ -261,7 +261,7 @@ impl Policy {
         for witness in &self.witnesses {
             holds.insert(witness.name.as_str(), cosigned(&witness.name));
         }
-        // Groups stand after their members, so one pass in order suffices.
+        // Groups are defined after their members, so one pass in order suffices.
         for group in &self.groups {
             let count = group
                 .members
@@ -315,8 +315,7 @@ impl fmt::Display for Policy {
     }
 }
 
-/// A policy of which the lines so far are known. Each method adds one line or says which rule the
-/// line breaks.
+/// A policy under construction. Each method adds one line or returns the rule that it breaks.
 struct Draft {
     policy: Policy,
     names: Set<String>,

@@ -1,4 +1,4 @@
-//! Proofs over the tree: that a leaf is in it, and that a later tree only appended.
+//! Merkle inclusion and consistency proofs.
 //!
 //! Verification follows RFC 9162, sections 2.1.3.2 and 2.1.4.2, and never panics, whatever
 //! numbers and hashes it is given. Proving reads hashes of complete subtrees from a
@@ -46,7 +46,7 @@ pub enum ProofError {
          checkpoint belong together"
     )]
     Root,
-    /// The path does not lead to the older tree's root: the newer tree is no continuation.
+    /// The path does not lead to the older tree's root, so consistency is not proved.
     #[error("the newer checkpoint does not extend the older one; keep both as evidence")]
     OldRoot,
 }
@@ -128,10 +128,10 @@ pub fn verify_consistency(
     }
 }
 
-/// The root of the first `old` leaves of the tree of `new` leaves with this root, as the path
-/// shows it. Whoever signed both roots has signed that root too: another one for `old` leaves is
-/// a contradiction. The path is [`verify_consistency`]'s, but where `old` is a power of two it
-/// begins with the root of those leaves, which here is not known already.
+/// Derives the root of the first `old` leaves from a path to `new_root`. Signing `new_root` commits
+/// to that prefix root, so signing a different root for `old` leaves is a contradiction. The path
+/// is that of [`verify_consistency`], except that it begins with the prefix root if `old` is a
+/// power of two, since that root is not an input here.
 ///
 /// # Errors
 /// [`ProofError::Shrunk`], unless `0 < old < new`; [`ProofError::Length`]; [`ProofError::Root`].
@@ -149,8 +149,8 @@ pub fn prefix_root(old: u64, new: u64, new_root: &Hash, path: &[Hash]) -> Result
     }
 }
 
-/// The roots of `old` and of `new` leaves, from the largest subtree that both share at the older
-/// one's right end on; `None` where the path has a wrong length.
+/// Computes the roots for sizes `old` and `new`, starting from `first`, the older tree's rightmost
+/// complete subtree. Returns `None` if the path has the wrong length.
 fn fold_prefix(old: u64, new: u64, first: &Hash, rest: &[Hash]) -> Option<(Hash, Hash)> {
     let (mut position, mut last) = (old - 1, new - 1);
     let shared = position.trailing_ones();

@@ -1,4 +1,4 @@
-//! Numbers and bytes as the C2SP formats spell them: one spelling for each value.
+//! The canonical text encodings of numbers and bytes in the C2SP formats.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;

@@ -37,12 +37,12 @@ pub struct TileFile {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum TileError {
-    /// A hash tile of another length than its width makes.
+    /// A hash tile's length does not match its width.
     #[error("the tile is {found} bytes, expected {expected}; copy the file again")]
     TileLength {
-        /// Bytes that its width makes.
+        /// The length that its width requires, in bytes.
         expected: usize,
-        /// Bytes there are.
+        /// The actual length.
         found: usize,
     },
     /// A bundle ends inside an entry.
@@ -54,7 +54,7 @@ pub enum TileError {
     /// A bundle goes on after its last entry.
     #[error("the entry bundle has {bytes} trailing bytes; copy the file again")]
     Trailing {
-        /// Bytes that are too many.
+        /// The number of trailing bytes.
         bytes: usize,
     },
 }
@@ -97,8 +97,7 @@ pub fn parse_bundle(bytes: &[u8], width: u16) -> Result<Vec<&[u8]>, TileError> {
     }
 }
 
-/// The part of a wider file at the same place that a path asks for; `None` where the file is not
-/// what it should be.
+/// Truncates a tile or bundle to the width of `path`. Returns `None` if it is too short.
 pub fn beginning(mut bytes: Vec<u8>, path: &TilePath) -> Option<Vec<u8>> {
     let length = match path.kind() {
         TileKind::Hashes(_) => usize::from(path.width()) * HASH_BYTES,

@@ -17,11 +17,10 @@ const HEADER: &str = "c2sp.org/tlog-proof@v1";
 /// The most hashes that a path may have: a tree of 2^63 leaves has no more levels.
 const MAX_PATH: usize = 63;
 
-/// A proof that a leaf is in a log. What [`parse`](TlogProof::parse) takes, `to_string` gives
-/// back.
+/// An inclusion proof. It round-trips through [`parse`](TlogProof::parse) and `to_string`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TlogProof {
-    /// Bytes that nobody signed and that nothing may be concluded from. Never empty.
+    /// Unauthenticated extra data, which must not be trusted. Never empty.
     extra: Option<Vec<u8>>,
     index: u64,
     path: Vec<Hash>,
@@ -59,12 +58,12 @@ pub enum TlogProofError {
     /// No blank line ends the path.
     #[error("the proof is truncated after its hashes; download it again")]
     NoCheckpoint,
-    /// The checkpoint is no note. Its lines are counted from the checkpoint's first.
+    /// The checkpoint is not a signed note. Line numbers are relative to the checkpoint.
     #[error("invalid checkpoint in the proof: {0}")]
     Note(#[source] NoteError),
 }
 
-/// Why a proof does not convince.
+/// Why a proof fails verification.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum TlogProofVerifyError {
@@ -73,7 +72,7 @@ pub enum TlogProofVerifyError {
         "the checkpoint's signatures do not satisfy the trust policy; wait for a sealed checkpoint"
     )]
     Policy,
-    /// The note is no checkpoint.
+    /// The note is not a checkpoint.
     #[error(transparent)]
     Checkpoint(#[from] CheckpointError),
     /// The path does not lead from the leaf to the checkpoint's root.
@@ -126,7 +125,7 @@ impl TlogProof {
         &self.checkpoint
     }
 
-    /// Bytes that nobody signed.
+    /// The unauthenticated extra data.
     pub fn extra(&self) -> Option<&[u8]> {
         self.extra.as_deref()
     }

@@ -1,9 +1,9 @@
-//! What a log asks of a witness (C2SP tlog-witness, `add-checkpoint`), and when he may agree.
+//! Cosigning requests (C2SP tlog-witness, `add-checkpoint`), and when a witness may accept them.
 //!
-//! A witness keeps the last checkpoint that he accepted of each log, and cosigns only one that
-//! continues it. The specification lets one log key vouch for a checkpoint. Here the log's whole
-//! policy must: where nodes of a park have a log key each, one of them alone could otherwise lead
-//! a witness onto a branch that the others never saw, and lock them out.
+//! A witness keeps the last checkpoint that it accepted from each log, and cosigns only consistent
+//! ones. The specification lets one log key vouch for a checkpoint, but here the log's whole policy
+//! must be satisfied. Each node of a park has a log key, so a single node could otherwise lead a
+//! witness onto a fork that the others never saw, and lock them out.
 
 #[cfg(test)]
 mod tests;
@@ -27,14 +27,14 @@ pub const REQUEST_BYTES_MAX: usize = 64 * 1024;
 /// The size and root of the last checkpoint that was accepted of a log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Head {
-    /// Leaves.
+    /// The tree size.
     pub size: u64,
-    /// Root over them.
+    /// The root hash.
     pub root: Hash,
 }
 
 impl Head {
-    /// What is known of every log: that it began empty.
+    /// The head of the empty tree, from which every log starts.
     pub const EMPTY: Head = Head {
         size: 0,
         root: EMPTY_ROOT,
@@ -60,7 +60,7 @@ pub struct AddCheckpoint {
     checkpoint: Checkpoint,
 }
 
-/// Why bytes are no such request.
+/// Why a request is malformed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum RequestError {
@@ -70,10 +70,10 @@ pub enum RequestError {
         /// Its bytes.
         bytes: usize,
     },
-    /// There is no empty line before the note, or what stands before it is no text.
+    /// There is no empty line before the note, or the preceding text is not UTF-8.
     #[error("invalid request: expected proof lines, a blank line and a signed note")]
     Parts,
-    /// The first line is not `old` and a size in its one spelling.
+    /// The first line is not `old` followed by a canonical decimal size.
     #[error("line 1: expected `old` and a decimal size")]
     Old,
     /// A line of the proof is not base64 of 32 bytes.
@@ -85,7 +85,7 @@ pub enum RequestError {
     /// The proof is longer than [`PROOF_HASHES_MAX`].
     #[error("the proof has more than {PROOF_HASHES_MAX} hashes")]
     ProofTooLong,
-    /// The rest is no signed note.
+    /// The rest is not a signed note.
     #[error("invalid signed note in the request")]
     Note(#[from] NoteError),
     /// The note holds no checkpoint.
@@ -93,7 +93,7 @@ pub enum RequestError {
     Checkpoint(#[from] CheckpointError),
 }
 
-/// Why a witness does not cosign. In the order in which it is looked for.
+/// Why a witness refuses to cosign, in the order of the checks.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum Refusal {
@@ -103,9 +103,9 @@ pub enum Refusal {
          invalid signatures from trusted keys"
     )]
     Policy {
-        /// Cosigners whose cosignature holds.
+        /// The number of cosigners with a valid cosignature.
         cosigned: usize,
-        /// Lines of trusted keys that do not hold.
+        /// The number of invalid lines from trusted keys.
         bad: usize,
     },
     /// The same size was accepted with another root, and both satisfy the policy: the log has
@@ -182,7 +182,7 @@ impl AddCheckpoint {
         &self.note
     }
 
-    /// The checkpoint in it, whose signatures are not checked by itself.
+    /// The note's checkpoint. Its signatures have not been verified.
     pub const fn checkpoint(&self) -> &Checkpoint {
         &self.checkpoint
     }
@@ -199,10 +199,10 @@ impl fmt::Display for AddCheckpoint {
     }
 }
 
-/// Whether a witness that accepted `known` last, or nothing, may cosign what is asked.
+/// Checks whether a witness may cosign a request. `known` is the last head that it accepted.
 ///
 /// # Errors
-/// Any [`Refusal`]; what was known stays so.
+/// Any [`Refusal`], in which case the witness keeps its known head.
 pub fn judge(
     request: &AddCheckpoint,
     policy: &Policy,
@@ -231,7 +231,7 @@ pub fn judge(
     Ok(verdict)
 }
 
-/// The one origin of a policy's log keys; none where there is no log key, or of several logs.
+/// The common origin of a policy's log keys, or `None` if it has none or their origins differ.
 pub fn origin_of(policy: &Policy) -> Option<&str> {
     let mut names = policy.logs().iter().map(|log| log.key.name());
     let first = names.next()?;

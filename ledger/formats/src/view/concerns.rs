@@ -1,9 +1,8 @@
 //! Whom an entry concerns: everyone, some participants, or the park's offices alone.
 //!
-//! The rule is formats.md, section 14. It needs to know who holds which key and meter at any time
-//! of the log, so [`Holders`] must have read all leaves: then the answer for a leaf does not depend
-//! on how far one has read. A view has all leaves that are needed to give the same answer for each
-//! of its own.
+//! The rule is in formats.md, section 14. It depends on the ownership of keys and meters throughout
+//! the log, so [`Holders`] must have read all leaves first. The result is then independent of the
+//! reader's position. A view contains every leaf needed to reproduce the result for its own leaves.
 
 use crate::entry::Entry;
 use crate::event::{Action, SignedEvent};
@@ -67,8 +66,8 @@ impl Holders {
 
     fn of_event(&self, author: PublicKey, action: &Action) -> Whose {
         match (self.role(&author), action) {
-            // Whoever is to check a later signature has to know the key; only delegates of others
-            // need not be known.
+            // Everyone needs rotated keys to verify later signatures, except those of other
+            // participants' delegates.
             (Some(Role::Delegate(participant)), _) => Whose::one(participant),
             (_, Action::RotateKey { .. }) => Whose::Everyone,
             (Some(Role::Tenant(participant)), _) => Whose::one(participant),
@@ -92,7 +91,7 @@ impl Holders {
         }
     }
 
-    /// What an office signs: the registry, the prices and the rules are everyone's.
+    /// The audience of an office's action. The registry, prices and rules are visible to everyone.
     fn of_office(&self, action: &Action) -> Whose {
         match action {
             Action::Register(_)
@@ -178,9 +177,9 @@ impl Holders {
             }
             Action::WithdrawCertificate(withdrawal) => Whose::one(withdrawal.holder),
             Action::LinkCertificates(link) => self.of_point(link.point),
-            // Who receives the residue has a leaf of his own about it.
+            // The residue's owner gets a separate derived leaf.
             Action::MoveResidue { .. } => Whose::offices(),
-            // What only tenants, meters and nodes may sign is refused to an office.
+            // An office may not sign the actions of tenants, meters and nodes.
             Action::SubmitReadings(_)
             | Action::SubmitBillingReads(_)
             | Action::SubmitEnergy(_)
@@ -205,7 +204,7 @@ impl Holders {
         }
     }
 
-    /// Heads concern everybody who relies on the log; two events are as private as each of them.
+    /// Conflicting tree heads concern everyone. Conflicting events are as private as the events.
     fn of_evidence(&self, file: &[u8]) -> Whose {
         let evidence = match file.len() > EVIDENCE_RECORDED_BYTES_MAX {
             true => return Whose::offices(),
@@ -236,8 +235,8 @@ impl Holders {
         Whose::Participants(self.owners(meter))
     }
 
-    /// Whose points a meter measures in the intervals of a list of readings. A list in which no
-    /// interval tells is everybody's whose points it ever measures.
+    /// The owners of a meter's points in the given intervals. If no interval has an owner, it is
+    /// everyone whose point the meter ever measures.
     fn of_readings(
         &self,
         meter: MeterId,

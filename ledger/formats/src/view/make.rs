@@ -1,4 +1,4 @@
-//! A view made out of a whole export.
+//! Builds a participant's view from a full export.
 
 use crate::export::{Entries, EntriesError, Progress, Source, checkpoint_bytes, tile_bytes};
 use crate::holders::gather;
@@ -7,7 +7,7 @@ use crate::registration::ParticipantId;
 use crate::view::{HEADER_PATH, Header, PartWriter, Record, part_path};
 use std::io;
 
-/// What a view came to.
+/// A summary of a written view.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Made {
     /// Its header.
@@ -20,7 +20,7 @@ pub struct Made {
     pub bytes: u64,
 }
 
-/// Why there is no view.
+/// Why a view could not be built.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum MakeError {
@@ -38,14 +38,14 @@ pub enum MakeError {
     Write {
         /// Its path.
         path: String,
-        /// What the system said.
+        /// The I/O error.
         #[source]
         source: io::Error,
     },
 }
 
-/// Makes a participant's view of an export that was verified before, and hands its files to
-/// `write`: `checkpoint` comes last. The leaves are read twice, first for who holds what.
+/// Builds a participant's view of a verified export, and passes its files to `write`, with
+/// `checkpoint` last. The leaves are read twice, the first time to determine ownership.
 ///
 /// # Errors
 /// Any [`MakeError`].

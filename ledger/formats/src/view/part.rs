@@ -10,7 +10,7 @@ pub const PART_BYTES_MAX: usize = 4 * 1024 * 1024;
 /// Bytes before a leaf: its index and its length.
 const HEAD_BYTES: usize = 16;
 
-/// A leaf with its place in the log.
+/// A leaf with its index in the log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Record<'a> {
     /// Index of the leaf.
@@ -26,7 +26,7 @@ impl Record<'_> {
     }
 }
 
-/// Why bytes are no part of a view.
+/// Why a part of a view is malformed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum PartError {
@@ -96,7 +96,7 @@ pub struct PartWriter {
 }
 
 impl PartWriter {
-    /// Takes in a leaf; gives the part that it found full.
+    /// Appends a leaf. If it does not fit, returns the finished part and starts a new one.
     pub fn push(&mut self, record: Record<'_>) -> Option<Vec<u8>> {
         let is_full = self.part.len() + record.encoded_bytes() > PART_BYTES_MAX;
         let full = is_full.then(|| std::mem::take(&mut self.part));

@@ -50,7 +50,7 @@ struct Reconciler<'a> {
     balances: Check,
 }
 
-/// One month in hand.
+/// The month being reconciled.
 struct ClosedMonth<'a> {
     all: &'a Reconciler<'a>,
     month: LocalMonth,

@@ -27,7 +27,7 @@ pub const LIMITS: Limits = Limits {
     negligible_use_wh: 1_000,
 };
 
-/// The limits of a reconciliation. Both ends of a range are usual.
+/// The limits of a reconciliation. Ranges include both ends.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct Limits {
@@ -63,7 +63,7 @@ pub struct Limits {
     pub short_period_use_factor: i128,
     /// A period of fewer days is short, because it may be mostly weekend.
     pub short_period_days: u64,
-    /// Of the tenants between the usual and the extreme range, only so many fail.
+    /// The most tenants that fail for use between the usual and the extreme range.
     pub furthest_tenants: usize,
     /// The lower limits of January and February, in which the Spring Festival falls.
     pub festival_percent: i128,

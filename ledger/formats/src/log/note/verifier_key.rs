@@ -1,4 +1,4 @@
-//! Verifier keys: what a verifier pins, and how one of them judges a signature line.
+//! Verifier keys, which a verifier pins and checks signature lines with.
 
 use std::fmt;
 use std::str::FromStr;
@@ -18,7 +18,7 @@ pub enum SignatureType {
     Ed25519,
     /// 0x04: Ed25519 over a time and the note's text, as cosigners sign (cosignature/v1).
     Cosignature,
-    /// Another type, as ML-DSA-44 is, whose signatures are not read here.
+    /// An unsupported type, such as ML-DSA-44.
     Unread(u8),
 }
 
@@ -42,7 +42,7 @@ pub struct VerifierKey {
     kind: SignatureType,
     key: PublicKey,
     id: u32,
-    /// The key of a type that is not read here.
+    /// The key bytes, if the type is unsupported.
     unread: Vec<u8>,
 }
 
@@ -50,10 +50,10 @@ pub struct VerifierKey {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum VerifierKeyError {
-    /// The name is not one.
+    /// The name is invalid.
     #[error(transparent)]
     Name(#[from] NameError),
-    /// It has not three parts.
+    /// It does not have three parts.
     #[error("invalid verifier key: expected <name>+<8 hex digits>+<base64>; copy the whole line")]
     Parts,
     /// The id is not eight lower-case hexadecimal digits.
@@ -62,10 +62,10 @@ pub enum VerifierKeyError {
     /// The last part is not base64 of at least a type and a key.
     #[error("the key data is not canonical base64; copy the whole line")]
     Base64,
-    /// A type that is not read here.
+    /// The signature type is unsupported.
     #[error("unsupported signature type {0:#04x}; use an Ed25519 key (type 0x01 or 0x04)")]
     UnknownType(u8),
-    /// The key has not 32 bytes.
+    /// The key is not 32 bytes long.
     #[error("the Ed25519 key is {found} bytes, expected 32; copy the whole line")]
     Length {
         /// Bytes after the type.
@@ -85,23 +85,23 @@ pub enum VerifierKeyError {
     Key(#[from] KeyError),
 }
 
-/// Why a signature line does not hold.
+/// Why a signature line fails verification.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum NoteVerifyError {
     /// The line names another key; by itself that is no fault of the note.
     #[error("the signature is from a different key")]
     OtherKey,
-    /// The signature has not the length that its type has.
+    /// The signature has the wrong length for its type.
     #[error("the signature is {found} bytes, expected 64; download the checkpoint again")]
     Length {
         /// Bytes after the key id.
         found: usize,
     },
-    /// The Ed25519 signature does not hold.
+    /// The Ed25519 signature is invalid.
     #[error(transparent)]
     Signature(#[from] SignatureError),
-    /// The cosignature does not hold.
+    /// The cosignature is invalid.
     #[error(transparent)]
     Cosignature(#[from] CosignatureError),
 }
@@ -129,11 +129,11 @@ impl VerifierKey {
         })
     }
 
-    /// Reads a key of any type, since a policy is valid with those of types that are not read here.
-    /// No line counts as one of such a key.
+    /// Parses a key of any type, since a valid policy may list unsupported ones. No signature line
+    /// matches such a key.
     ///
     /// # Errors
-    /// As [`FromStr`], but for [`VerifierKeyError::UnknownType`].
+    /// As [`FromStr`], except for [`VerifierKeyError::UnknownType`].
     pub fn of_any_type(text: &str) -> Result<Self, VerifierKeyError> {
         let Err(VerifierKeyError::UnknownType(kind)) = text.parse::<Self>() else {
             return text.parse();
@@ -164,12 +164,12 @@ impl VerifierKey {
         self.kind
     }
 
-    /// The Ed25519 key; zeros for a type that is not read here.
+    /// The Ed25519 key, or zeros for an unsupported type.
     pub const fn key(&self) -> &PublicKey {
         &self.key
     }
 
-    /// The id that stands in signature lines.
+    /// The key id in signature lines.
     pub const fn id(&self) -> u32 {
         self.id
     }
@@ -193,7 +193,7 @@ impl VerifierKey {
         self.verify_by(&Judge::default(), text, signature)
     }
 
-    /// The same, by a judge of the caller's.
+    /// Like [`verify`](Self::verify), with the given signature verifier.
     ///
     /// # Errors
     /// As [`verify`](Self::verify).
@@ -269,7 +269,7 @@ impl fmt::Debug for VerifierKey {
     }
 }
 
-/// Name, id, and the type with the key behind it.
+/// Splits a key into its name, id and payload, which is the type byte followed by the key.
 fn parts(text: &str) -> Result<(&str, u32, Vec<u8>), VerifierKeyError> {
     let (name, rest) = text.split_once('+').ok_or(VerifierKeyError::Parts)?;
     // Base64 may contain a plus, so only the first two separate.

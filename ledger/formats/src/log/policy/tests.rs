@@ -102,7 +102,7 @@ fn lines_of_unknown_keys_count_for_nothing() {
     );
 }
 
-/// New witnesses sign with ML-DSA-44 (type 0x06), which is not read here.
+/// New witnesses sign with ML-DSA-44 (type 0x06), which is unsupported.
 #[test]
 fn a_witness_of_another_type_spoils_neither_the_policy_nor_its_quorum() {
     let payload = [&[6u8][..], &[7; 1_312]].concat();

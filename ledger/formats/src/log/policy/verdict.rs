@@ -1,4 +1,4 @@
-//! What a policy says about a note.
+//! Evaluates a signed note against a policy.
 
 use std::collections::BTreeMap;
 
@@ -6,38 +6,38 @@ use super::Policy;
 use crate::keys::judge::Judge;
 use crate::log::note::{Note, NoteSignature, NoteVerifyError, VerifierKey};
 
-/// The signature lines of a note, sorted by what a policy knows of them.
+/// A note's signature lines, classified under a policy.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PolicyVerdict {
-    /// The trusted log keys whose signatures hold, each once.
+    /// The trusted log keys with valid signatures, without duplicates.
     pub log_signatures: Vec<VerifierKey>,
-    /// The trusted cosigners whose cosignatures hold, by their names in the policy, each with the
-    /// latest time that he cosigned at, in seconds since 1970.
+    /// The trusted cosigners with valid cosignatures, by their names in the policy, each with its
+    /// latest timestamp in seconds since 1970.
     pub cosigned: BTreeMap<String, u64>,
-    /// Lines of keys that the policy does not know. They count for nothing and against nothing.
+    /// Lines of keys that the policy does not know, which are ignored.
     pub unknown: Vec<NoteSignature>,
-    /// Lines that name a trusted key and do not hold. One of these spoils the note, as
-    /// signed-note advises: an honest export has none.
+    /// Invalid lines that name a trusted key. Any one invalidates the note, as signed-note advises:
+    /// an honest export has none.
     pub bad: Vec<BadLine>,
     /// Whether the note is acceptable: a log signature, a quorum of cosigners, no bad line. A
     /// policy without log lines accepts nothing.
     pub satisfied: bool,
 }
 
-/// A signature line that names a trusted key and does not hold.
+/// An invalid signature line that names a trusted key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BadLine {
     /// The line.
     pub signature: NoteSignature,
-    /// Why it does not hold.
+    /// Why it is invalid.
     pub reason: BadLineReason,
 }
 
-/// Why a line of a trusted key does not hold.
+/// Why a trusted key's line is invalid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum BadLineReason {
-    /// The signature itself.
+    /// The signature fails verification.
     #[error(transparent)]
     Signature(#[from] NoteVerifyError),
     /// A log key signed a text whose first line is not its name: another log's checkpoint.
@@ -46,12 +46,12 @@ pub enum BadLineReason {
 }
 
 impl Policy {
-    /// Judges every signature line of a note.
+    /// Verifies every signature line of a note.
     pub fn evaluate(&self, note: &Note) -> PolicyVerdict {
         self.evaluate_by(&Judge::default(), note)
     }
 
-    /// The same, by a judge of the caller's.
+    /// Like [`Policy::evaluate`], with the given signature verifier.
     pub fn evaluate_by(&self, judge: &Judge, note: &Note) -> PolicyVerdict {
         let mut verdict = PolicyVerdict {
             log_signatures: Vec::new(),

@@ -1,8 +1,8 @@
 //! Full tiles and bundles, which can be checked one by one against a right edge that is trusted.
 //!
-//! A full tile's root is one hash of the tile above it, and so on up to a tile that is still open.
-//! Whoever trusts the open tiles, as one trusts what has a root that he knows, can thus check any
-//! file of the log by itself, without the leaves before it.
+//! A full tile's root is one hash in the tile above it, and so on up to a partial (open) tile. Once
+//! the partial tiles match a trusted root, any file of the log can be verified on its own, without
+//! the leaves before it.
 
 use super::path::{TileKind, TilePath, path_in};
 use super::{TILE_WIDTH, TileFile, parse_bundle, parse_hash_tile};
@@ -13,9 +13,9 @@ use wattle_ordered::Map;
 /// Bytes of a leaf's length before it in a bundle.
 const LENGTH_BYTES: usize = 2;
 
-/// Reads full files of a log of `size` leaves and hands out what belongs to its open tiles, or
-/// says by the type ([`UncheckedBundle`]) that nobody looked. The last tile of each level is kept,
-/// so that files in order are read once each.
+/// Reads the full files of a log of `size` leaves and verifies them against its partial tiles.
+/// Unverified data is returned only as an [`UncheckedBundle`]. The last tile of each level is
+/// cached, so that a sequential scan reads each file once.
 #[derive(Debug)]
 pub struct BoundTiles<F> {
     size: u64,
@@ -25,14 +25,14 @@ pub struct BoundTiles<F> {
     checked: Map<u8, (u64, Vec<Hash>)>,
 }
 
-/// Leaves of a full bundle, every one of them under the root that is trusted.
+/// The leaves of a full bundle, verified against the trusted root.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct BoundBundle {
     first: u64,
     leaves: UncheckedBundle,
 }
 
-/// Leaves of a full bundle as its file has them.
+/// The unverified leaves of a full bundle.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct UncheckedBundle {
     /// The file.
@@ -41,10 +41,10 @@ pub struct UncheckedBundle {
     places: Vec<(usize, usize)>,
 }
 
-/// Why a file is not handed out.
+/// Why a file cannot be read or verified.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum BoundError<E> {
-    /// A file is missing, or does not belong to the log's open tiles.
+    /// A file is missing, malformed or inconsistent with the trusted partial tiles.
     #[error("{path} is missing or damaged; copy it from another node")]
     Damaged {
         /// The file.
@@ -82,9 +82,9 @@ impl UncheckedBundle {
 }
 
 impl<E, F: FnMut(&TilePath) -> Result<Option<Vec<u8>>, E>> BoundTiles<F> {
-    /// A reader of the full files of a log of `size` leaves. `open` are its partial files, as a
-    /// [`TileBuilder`](super::TileBuilder) of a root that is trusted gives them; `read` gives a
-    /// full file's bytes, or nothing where it is missing.
+    /// A reader of the full files of a log of `size` leaves. `open` holds its partial files, from a
+    /// [`TileBuilder`](super::TileBuilder) with a trusted root. `read` returns a full file's bytes,
+    /// or `None` if it is missing.
     pub const fn new(size: u64, open: Vec<TileFile>, read: F) -> Self {
         Self {
             size,
@@ -99,11 +99,10 @@ impl<E, F: FnMut(&TilePath) -> Result<Option<Vec<u8>>, E>> BoundTiles<F> {
         self.size / TILE_WIDTH as u64
     }
 
-    /// A full bundle, by its number. Its leaves are hashed up to the tile above the one of their
-    /// own hashes, which is not read.
+    /// Reads a full bundle and verifies it against level 1, without reading its level-0 tile.
     ///
     /// # Errors
-    /// [`BoundError`]: it, or a tile above it, is not what the log holds.
+    /// [`BoundError`] if it, or a tile above it, is unreadable or damaged.
     ///
     /// # Panics
     /// If the log has no such full bundle.
@@ -119,11 +118,11 @@ impl<E, F: FnMut(&TilePath) -> Result<Option<Vec<u8>>, E>> BoundTiles<F> {
         Ok(BoundBundle { first, leaves })
     }
 
-    /// A full bundle, by its number, as its file has it: for who sees otherwise whether the leaves
-    /// were the log's.
+    /// Reads a full bundle without verifying it, for callers that authenticate the leaves
+    /// themselves.
     ///
     /// # Errors
-    /// [`BoundError`]: it is missing, or no bundle.
+    /// [`BoundError`] if it is missing, unreadable or malformed.
     ///
     /// # Panics
     /// If the log has no such full bundle.
@@ -146,7 +145,7 @@ impl<E, F: FnMut(&TilePath) -> Result<Option<Vec<u8>>, E>> BoundTiles<F> {
     /// Checks a full bundle, the tile of its leaves' hashes, and the tiles above.
     ///
     /// # Errors
-    /// [`BoundError`]: one of them is not what the log holds.
+    /// [`BoundError`] if one of them is unreadable or damaged.
     ///
     /// # Panics
     /// If the log has no such full bundle.
@@ -173,7 +172,7 @@ impl<E, F: FnMut(&TilePath) -> Result<Option<Vec<u8>>, E>> BoundTiles<F> {
         Ok(&self.checked[&level].1)
     }
 
-    /// One hash of a level, by its place in all of the level's tiles.
+    /// One hash of a level, by its index across all of the level's tiles.
     fn hash(&mut self, level: u8, place: u64) -> Result<Hash, BoundError<E>> {
         let width = u64::from(TILE_WIDTH);
         let (tile, within) = (place / width, place % width);

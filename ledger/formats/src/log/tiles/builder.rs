@@ -53,7 +53,7 @@ pub enum ResumeError {
         /// Leaves of the log.
         size: u64,
     },
-    /// A file has not the content that its path says.
+    /// A file's content does not match its path.
     #[error("{path}: {error}")]
     Content {
         /// The file.
@@ -80,9 +80,9 @@ impl TileBuilder {
         }
     }
 
-    /// Continues a log of `size` leaves from its [`partials`](Self::partials), in any order.
-    /// Leaves are checked against their hashes; who resumes compares [`root`](Self::root) with
-    /// the root that he knows.
+    /// Continues a log of `size` leaves from its [`partials`](Self::partials), in any order. Leaves
+    /// are checked against their hashes. The caller must compare [`root`](Self::root) with a
+    /// trusted root.
     ///
     /// # Errors
     /// Any [`ResumeError`].
@@ -173,7 +173,7 @@ impl TileBuilder {
         hash
     }
 
-    /// Adds a leaf's hash to the open tile; a tile that is full by it is done, and its root goes
+    /// Adds a leaf's hash to the open tile. A tile that fills up is emitted, and its root is added
     /// to the level above.
     fn push_hash(&mut self, leaf: Hash) {
         let mut hash = leaf;

@@ -37,7 +37,7 @@ pub struct TilePath {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum TilePathError {
-    /// Another form, or a second spelling of a path.
+    /// The path is malformed or not canonical.
     #[error("expected tile/<level>/<index>[.p/<width>] or tile/entries/<index>[.p/<width>]")]
     Form,
     /// The width is not between 1 and 256 (in a text: 255, since full files do not say it).
@@ -68,7 +68,7 @@ impl TilePath {
         }
     }
 
-    /// The full file at the same place.
+    /// The full file of the same kind and index.
     ///
     /// A partial file may be gone once the full one exists; the full one begins with its content.
     /// `None` where the full file would not fit into a log of [`MAX_SIZE`] leaves.
@@ -165,7 +165,7 @@ impl FromStr for TilePath {
             }
         };
         let path = Self::new(kind, parse_index(index)?, width)?;
-        // Leading groups of zeros are the one second spelling that is left at this point.
+        // Leading groups of zeros are the only non-canonical form not yet rejected.
         if path.to_string() == text {
             Ok(path)
         } else {

@@ -32,7 +32,7 @@ pub enum TileReadError<E> {
         /// Leaves in the tree.
         size: u64,
     },
-    /// A tile has not the content that its path says.
+    /// A tile's content does not match its path.
     #[error("{path}: {error}")]
     Content {
         /// The tile.

@@ -26,7 +26,7 @@ fn policy() -> Policy {
 }
 
 fn leaves(branch: u8, size: u64) -> Vec<Hash> {
-    // Branches part after the third leaf.
+    // The branches diverge after the third leaf.
     let leaf = |index: u64| match index {
         0..3 => leaf_hash(&index.to_le_bytes()),
         _ => leaf_hash(&[&[branch][..], &index.to_le_bytes()].concat()),
@@ -176,7 +176,7 @@ fn one_node_alone_does_not_move_a_witness() {
             }
         );
     }
-    // A line that names a trusted key and does not hold spoils the note.
+    // An invalid line that names a trusted key invalidates the note.
     let other = signed(&checkpoint(0, 9), &[2]);
     let mut spoilt = signed(&fork, &[1, 2]);
     spoilt.add(other.signatures()[1].clone()).unwrap();
