@@ -1,4 +1,4 @@
-//! Bodies of requests and answers: JSON in snake case.
+//! Request and response bodies: JSON in snake case.
 //!
 //! Energy is in whole watt-hours, prices in micro-yuan per kWh, money in nano-yuan, times in
 //! milliseconds of park time since 1970-01-01 UTC, intervals as the count of quarters of an hour

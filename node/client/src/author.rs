@@ -1,4 +1,4 @@
-//! A key that signs actions, one after the other.
+//! Signs actions with consecutive sequence numbers.
 
 use crate::client::{Client, ClientError};
 use crate::outbox::Outbox;
@@ -28,21 +28,21 @@ impl Author {
     /// Asks the park for the key's next sequence.
     ///
     /// # Errors
-    /// [`ClientError::Problem`] with status 404 where the key is not registered, and whatever
-    /// keeps the nodes from answering.
+    /// [`ClientError::Problem`] with status 404 if the key is not registered, or any other request
+    /// failure.
     pub fn fetch(client: &Client, park: Hash, key: SigningKey) -> Result<Author, ClientError> {
         let next_sequence = client.key(&key.public())?.next_sequence;
         Ok(Author::new(park, key, next_sequence))
     }
 
-    /// Goes on after the events of this key that still wait in an outbox.
+    /// Advances the sequence number past this key's events in the outbox.
     pub fn skip_waiting(&mut self, outbox: &Outbox) -> std::io::Result<()> {
         let last = outbox.last_sequence(&self.key.public())?;
         last.into_iter().for_each(|last| self.skip_through(last));
         Ok(())
     }
 
-    /// Goes on after a sequence number that is in use.
+    /// Advances past a sequence number that is in use.
     pub(crate) fn skip_through(&mut self, sequence: u64) {
         self.next_sequence = self.next_sequence.max(sequence.saturating_add(1));
     }

@@ -1,8 +1,8 @@
-//! A building's battery, asked and told through the gateway beside it.
+//! Queries and controls a building's battery through its gateway.
 //!
-//! The gateway listens at a socket in its data folder, so that only who may read the folder reaches
-//! it. Each line is a question in JSON, and has one line as its answer;
-//! docs/guides/operator/gateway.md describes both for other programs.
+//! The gateway listens on a socket in its data folder, so the folder's permissions control access.
+//! Each request and each response is one line of JSON; docs/guides/operator/gateway.md describes
+//! both for other programs.
 
 use std::io::{self, BufRead as _, BufReader, Write as _};
 use std::os::unix::net::UnixStream;
@@ -15,55 +15,55 @@ use wattle_market::units::WattHours;
 
 /// The socket in a gateway's data folder.
 pub const SOCKET: &str = "batteries.sock";
-/// How long an answer may take: the device may be slow and asked several times.
+/// The response timeout, which allows for a slow device and for retries.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// A question about a battery.
+/// A request for a battery's state, with an optional command.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Question {
     /// Its name. It can be left out where there is only one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub battery: Option<String>,
-    /// What it has to do; nothing is changed without.
+    /// The command, or `None` to only read the state.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub order: Option<Order>,
 }
 
-/// What a battery has to do.
+/// A battery command.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Order {
-    /// To hold a power for some time, and then to follow its own device again.
+    /// Holds a power setpoint for a time, then returns control to the device.
     Power {
-        /// Above zero it charges, below zero it gives, and at zero it rests.
+        /// Positive to charge, negative to discharge, and zero to idle.
         watts: i64,
         /// For how long: 10 to 900.
         seconds: u16,
     },
-    /// To follow its own device again, at once.
+    /// Returns control to the device immediately.
     Release,
 }
 
-/// What a battery does.
+/// A battery's current state.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct BatteryState {
     /// Its name.
     pub battery: String,
-    /// What it holds, in hundredths of what it can hold; none: it has not said so lately.
+    /// The state of charge in percent, or `None` without a recent reading.
     pub level: Option<u8>,
-    /// What it can hold, if it tells.
+    /// Its capacity, if reported.
     pub capacity: Option<WattHours>,
-    /// Its power in watts, if it tells: above zero while it charges.
+    /// Its power in watts, if reported. Positive while charging.
     pub power_w: Option<i64>,
-    /// Power at the connection to the grid, if a device shows it: above zero comes from the grid.
+    /// The power at the grid connection, if measured. Positive for import.
     pub grid_w: Option<i64>,
     /// How old these figures are.
     pub age_ms: u64,
-    /// The power that it was told to hold, after the limits; none: it follows its own device.
+    /// The setpoint after applying limits, or `None` while the device controls itself.
     pub told_w: Option<i64>,
-    /// Why it was told something else than what was asked for.
+    /// The limit that made the setpoint differ from the request.
     pub limit: Option<Limit>,
     /// Whether the device may still follow a setpoint, and the gateway is trying to release it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -74,7 +74,7 @@ pub struct BatteryState {
 }
 
 impl BatteryState {
-    /// A battery that has said nothing yet.
+    /// The state of a battery that has not reported yet.
     #[must_use]
     pub fn new(battery: &str) -> BatteryState {
         BatteryState {
@@ -97,23 +97,23 @@ impl BatteryState {
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum Limit {
-    /// The greatest power.
+    /// The maximum power.
     Power,
-    /// It holds as little, or as much, as it may.
+    /// The minimum or maximum state of charge.
     Level,
 }
 
-/// A line that answers a question.
+/// The gateway's response.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Answer {
-    /// What the battery does now.
+    /// The battery's current state.
     State(BatteryState),
-    /// Why there is no answer, and what to do.
+    /// An error message with a remedy.
     Error(String),
 }
 
-/// Why a battery cannot be asked.
+/// Why a battery request failed.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum BatteryError {
@@ -123,19 +123,19 @@ pub enum BatteryError {
     NoGateway {
         /// Its socket.
         socket: PathBuf,
-        /// What the system says.
+        /// The I/O error.
         error: io::Error,
     },
-    /// The gateway refuses the question, or the battery's device does not answer.
+    /// The gateway rejected the request, or the device did not respond.
     #[error("{}", tr!("the gateway rejected the request: {0}", _0))]
     Refused(String),
-    /// The gateway's answer is none.
+    /// The gateway's response cannot be parsed.
     #[error("{}", tr!("invalid response from the gateway ({0}); use the same version of wattle \
          and wattle-gateway", _0))]
     Odd(#[from] serde_json::Error),
 }
 
-/// Asks the gateway of a data folder.
+/// Sends a request to the gateway that uses this data folder.
 ///
 /// # Errors
 /// [`BatteryError`].

@@ -1,10 +1,9 @@
-//! The client: blocking, over several nodes of one park.
+//! A blocking client with failover between the nodes of one park.
 //!
-//! Every request here may be repeated safely: reading changes nothing, and a signed event that
-//! comes twice gets its first outcome. So a request that fails at one node goes to the next, and
-//! after a round of failures to all of them again, until the time for retries is over.
-//! A response that is not Wattle's counts as a failure. A stale one is used only if no node has a
-//! current one; see [`Client::stale_ms`].
+//! Every request is safe to retry: reads change nothing, and a resubmitted event returns its
+//! original outcome. A request that fails at one node therefore goes to the next, in rounds over
+//! all nodes, until the retry period ends. A response that is not Wattle's counts as a failure. A
+//! stale one is used only if no node has a current one; see [`Client::stale_ms`].
 
 mod billing;
 mod connection;
@@ -50,17 +49,17 @@ use wattle_market::interval::{DeliveryInterval, Timestamp};
 
 /// A node is asked to hold a submission at most this long before it answers "pending".
 const WAIT_MAX: Duration = Duration::from_secs(10);
-/// Between two rounds over all nodes.
+/// The delay between two rounds over all nodes.
 const PAUSE: Duration = Duration::from_millis(100);
 /// A park time that was fetched is used for signed requests this long.
 const TIME_KEPT: Duration = Duration::from_secs(60);
 
-/// What became of a submission.
+/// The result of a submission.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Outcome {
     /// It is in the log. Rules may have refused it or some of its items.
     Committed(EventOutcome),
-    /// A node carries it to the leader; nothing more was heard within the time waited.
+    /// A node is forwarding it to the leader, but no commit was confirmed before the timeout.
     Pending(EventPending),
 }
 
@@ -89,7 +88,7 @@ impl Client {
     /// A client of nodes at base URLs such as `https://10.0.0.1:8080`, tried in this order.
     ///
     /// # Errors
-    /// [`ClientError::BadUrl`], also where there is none.
+    /// [`ClientError::BadUrl`] if a URL is invalid or the list is empty.
     pub fn new(urls: &[String]) -> Result<Client, ClientError> {
         let urls: Vec<String> = urls
             .iter()
@@ -116,8 +115,7 @@ impl Client {
         })
     }
 
-    /// Whom it takes for a node where an address begins with `https`; the authorities of the
-    /// operating system unless told.
+    /// Sets the TLS roots for `https` URLs. The default is the operating system's CAs.
     #[must_use]
     pub fn with_trust(mut self, trust: Trust) -> Client {
         self.trust = trust;
@@ -125,22 +123,21 @@ impl Client {
         self
     }
 
-    /// Signs requests for what is private with this key.
+    /// Signs requests for private data with this key.
     #[must_use]
     pub fn with_credentials(mut self, credentials: Credentials) -> Client {
         self.credentials = Some(credentials);
         self
     }
 
-    /// How long one node may take to answer; 10 seconds unless told.
+    /// Sets the response timeout per node. The default is 10 seconds.
     #[must_use]
     pub fn with_timeout(mut self, timeout: Duration) -> Client {
         self.timeout = timeout;
         self
     }
 
-    /// How long a request is repeated where no node can serve it; without, each node is asked
-    /// once.
+    /// Sets how long to retry when no node can serve a request. By default each is tried once.
     #[must_use]
     pub fn with_retries(mut self, retry_for: Duration) -> Client {
         self.retry_for = retry_for;
@@ -186,8 +183,8 @@ impl Client {
     /// Hands a signed event to the park and waits for its outcome up to `wait`.
     ///
     /// # Errors
-    /// [`ClientError::Refused`] where the event leaves no leaf. That items were refused by a rule
-    /// is an outcome.
+    /// [`ClientError::Refused`] if the event is rejected without being recorded. Rejected items of
+    /// a recorded event are reported in the outcome.
     pub fn submit(&self, event: &SignedEvent, wait: Duration) -> Result<Outcome, ClientError> {
         let start = Instant::now();
         loop {
@@ -206,7 +203,7 @@ impl Client {
         }
     }
 
-    /// The same, and asks again where no node can serve it at first.
+    /// Like [`Client::submit`], but retries during an outage until `wait` has passed.
     pub(crate) fn submit_patiently(
         &self,
         event: &SignedEvent,
@@ -222,7 +219,7 @@ impl Client {
         }
     }
 
-    /// What the answering node says of itself.
+    /// The responding node's status.
     pub fn status(&self) -> Result<Status, ClientError> {
         self.get("/v1/status", false, |response| {
             let status: Status = response.json()?;
@@ -235,17 +232,16 @@ impl Client {
         })
     }
 
-    /// The park's genesis, whose signature was checked; whether it is the park that was meant
-    /// is for the caller to compare.
+    /// The park's genesis, with its signature verified. The caller must check that it belongs to
+    /// the intended park.
     pub fn genesis(&self) -> Result<Genesis, ClientError> {
         self.get("/v1/genesis", false, |response| {
             Ok(Genesis::parse(&response.body)?)
         })
     }
 
-    /// The genesis of a park of which nothing is known yet; who asks pins it. Over TLS the nodes
-    /// must show a certificate of an authority that is trusted, or of the very park whose genesis
-    /// they tell.
+    /// Fetches an unknown park's genesis for the caller to pin (trust on first use). Over TLS, the
+    /// node's certificate must chain to a trusted CA or to the park whose genesis it serves.
     ///
     /// # Errors
     /// As [`Client::genesis`].
@@ -259,7 +255,7 @@ impl Client {
         };
         match self.genesis() {
             Err(ClientError::Tls { .. }) if self.trust.is_open() => {
-                // A genesis proves itself, and names the key that the certificate is checked with.
+                // A genesis is self-signed, and names the key that verifies the certificate.
                 let told = of(Trust::anyone())?;
                 of(Trust::of_park(&told))
             }
@@ -276,7 +272,7 @@ impl Client {
         }
     }
 
-    /// What became of an event.
+    /// The state of a submitted event.
     pub fn event(&self, event: &Hash) -> Result<EventState, ClientError> {
         self.json(&format!("/v1/events/{event}"))
     }
@@ -291,23 +287,23 @@ impl Client {
         self.private("/v1/evidence")
     }
 
-    /// One file of it; needs credentials.
+    /// One evidence file; needs credentials.
     pub fn evidence(&self, id: &Hash) -> Result<Vec<u8>, ClientError> {
         self.get(&format!("/v1/evidence/{id}"), true, |response| {
             Ok(Evidence::parse(&response.body)?.bytes().to_vec())
         })
     }
 
-    /// Brings a piece of evidence to a node, which keeps it; needs credentials.
+    /// Uploads an evidence file for a node to store; needs credentials.
     pub fn give_evidence(&self, file: &[u8]) -> Result<EvidenceGiven, ClientError> {
         self.post("/v1/evidence", true, (file, Duration::ZERO), Response::json)
     }
 
-    /// Tells the first node that answers what is out of order with a meter; nothing where all is
-    /// well. Needs the meter's credentials.
+    /// Reports a meter fault to the first node that responds. An empty text clears the notice.
+    /// Needs the meter's credentials.
     ///
     /// # Errors
-    /// Whatever keeps the nodes from taking it.
+    /// If no node accepts the notice.
     pub fn tell_notice(&self, meter: MeterId, text: &str) -> Result<(), ClientError> {
         let body = (text.as_bytes(), Duration::ZERO);
         self.post(
@@ -484,7 +480,7 @@ impl Client {
         self.private(&ranged("statement", participant, from, to))
     }
 
-    /// What a participant's days came to, `from` to `to`; needs credentials.
+    /// A participant's daily totals, `from` to `to`; needs credentials.
     pub fn days(
         &self,
         participant: ParticipantId,
@@ -517,7 +513,7 @@ impl Client {
         self.private("/v1/months")
     }
 
-    /// What a participant holds that was generated from `from` up to and including `to`.
+    /// A participant's certificates for energy generated from `from` up to and including `to`.
     pub fn certificates(
         &self,
         participant: ParticipantId,

@@ -21,14 +21,13 @@ pub const CONFIRM_WITHIN_MS: u64 = 5 * 60_000;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ClockSettings {
-    /// Milliseconds of park time in one of real time: 1 in production, more in a testnet.
+    /// Milliseconds of park time per real millisecond: 1 in production, more in a testnet.
     pub speed: u32,
     /// The wall clock's reading at which park time has the value `base_ms`.
     pub wall_base_ms: u64,
     /// Park time at that moment.
     pub base_ms: u64,
-    /// Park time from which it runs as fast as real time: the end of what a testnet lives through
-    /// quickly.
+    /// The park time at which a testnet's accelerated phase ends and real speed begins.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub slow_from_ms: Option<u64>,
     /// A file that gives park time instead of the wall clock. `speed` then only scales timeouts.
@@ -89,7 +88,7 @@ impl ClockSettings {
         let wall = i128::from(wall_ms) - i128::from(self.wall_base_ms);
         let mut park = i128::from(self.base_ms) + wall * i128::from(self.speed);
         if let Some(slow_from) = self.slow_from_ms.map(i128::from) {
-            // What is past that point took `speed` times as long as it counts.
+            // Undo the acceleration for the time after `slow_from`.
             park = park.min(slow_from + (park - slow_from) / i128::from(self.speed.max(1)));
         }
         Timestamp(u64::try_from(park.max(0)).unwrap_or(u64::MAX))
@@ -157,7 +156,7 @@ impl Clock {
         own_ms.min(wall_ms) <= CONFIRM_WITHIN_MS || !self.settings.is_real()
     }
 
-    /// Milliseconds of park time in one of real time, as it goes now.
+    /// The current speed, in milliseconds of park time per real millisecond.
     pub fn speed(&self) -> u32 {
         let slow_from = self.settings.slow_from_ms;
         let step = self.settings.step_file.and_then(StepFile::read);

@@ -1,14 +1,14 @@
-//! Files that are there whole or not at all, also after a power cut.
+//! Atomic file writes that survive a power cut.
 
 use std::fs::{self, DirBuilder, File, OpenOptions};
 use std::io::{self, Write as _};
 use std::os::unix::fs::{DirBuilderExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
 
-/// Makes a folder and those above it; what is new is the owner's alone.
+/// Creates a folder and any missing parents, accessible only to their owner.
 ///
 /// # Errors
-/// Whatever the system says.
+/// Any I/O error.
 pub fn create_folder(path: &Path) -> io::Result<()> {
     DirBuilder::new().recursive(true).mode(0o700).create(path)
 }
@@ -16,7 +16,7 @@ pub fn create_folder(path: &Path) -> io::Result<()> {
 /// Writes a file that must not exist yet, readable by its owner alone.
 ///
 /// # Errors
-/// `AlreadyExists` where it does; nothing is changed then.
+/// `AlreadyExists` if the file exists, in which case it is unchanged.
 pub fn create(path: &Path, bytes: &[u8]) -> io::Result<()> {
     let temporary = write_temporary(path, bytes)?;
     // Unlike a rename, a link never replaces what is there.
@@ -29,13 +29,13 @@ pub fn create(path: &Path, bytes: &[u8]) -> io::Result<()> {
     sync_folder_of(path)
 }
 
-/// Whether a file system may know no hard links, as those of most USB sticks.
+/// Whether the error suggests a file system without hard links, as on most USB sticks.
 fn has_no_links(error: &io::Error) -> bool {
     let kinds = [io::ErrorKind::PermissionDenied, io::ErrorKind::Unsupported];
     kinds.contains(&error.kind())
 }
 
-/// Takes a name that nobody has, and puts the file in its place.
+/// Reserves `path` by creating it exclusively, then renames the temporary file over it.
 fn take_name(temporary: &Path, path: &Path) -> io::Result<()> {
     let mut options = OpenOptions::new();
     options
@@ -46,10 +46,10 @@ fn take_name(temporary: &Path, path: &Path) -> io::Result<()> {
     fs::rename(temporary, path)
 }
 
-/// Writes or replaces a file: temporary, sync, rename, sync of the folder.
+/// Writes or replaces a file by syncing a temporary file, renaming it and syncing the folder.
 ///
 /// # Errors
-/// Whatever the system says; the file is then the old or the new one, whole.
+/// Any I/O error. The file then has either its old or its new content in full.
 pub fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
     let temporary = write_temporary(path, bytes)?;
     fs::rename(&temporary, path)?;

@@ -1,9 +1,9 @@
 //! A copy of the log as a directory in the C2SP tlog-tiles format, over HTTP.
 //!
-//! The checkpoint is fetched first and written last, by rename: a directory with a `checkpoint`
-//! holds every file of its size. Where the voters have changed, checkpoints from before that lie in
-//! `checkpoints/`, as far as the node keeps them. What was copied is still to be verified
-//! (`wattle_verify`): this only copies. An earlier export in the directory is extended.
+//! The checkpoint is fetched first and written last, by rename, so a directory with a `checkpoint`
+//! has every file for that tree size. Checkpoints from before a membership change go into
+//! `checkpoints/`, if the node has retained them. The copy must still be verified with
+//! `wattle_verify`. An earlier export in the directory is extended.
 
 mod earlier;
 mod older;
@@ -26,9 +26,9 @@ use wattle_formats::log::Checkpoint;
 use wattle_formats::log::note::Note;
 use wattle_formats::log::tiles::{TilePath, files_of, partials_of};
 
-/// How long a file of the log is asked for again where no node answers.
+/// How long to retry fetching a log file during an outage.
 const PATIENCE: Duration = Duration::from_secs(60);
-/// Between two tries.
+/// The delay between retries.
 const PAUSE: Duration = Duration::from_secs(1);
 
 /// What was copied.
@@ -50,7 +50,7 @@ pub struct Exported {
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum ExportError {
-    /// No node answered as it should.
+    /// No node returned a valid response.
     #[error("{}", tr!("cannot download ledger file {0}", path))]
     Fetch {
         /// Path below the log's address.
@@ -59,7 +59,7 @@ pub enum ExportError {
         #[source]
         source: ClientError,
     },
-    /// The answer is no checkpoint.
+    /// The checkpoint is malformed.
     #[error("{}", tr!("the node's checkpoint is malformed ({0}); try another node", reason))]
     Checkpoint {
         /// What is wrong.
@@ -70,7 +70,7 @@ pub enum ExportError {
     Write {
         /// The file.
         path: PathBuf,
-        /// What the system said.
+        /// The I/O error.
         #[source]
         source: io::Error,
     },
@@ -79,7 +79,7 @@ pub enum ExportError {
     Read {
         /// The file.
         path: PathBuf,
-        /// What the system said.
+        /// The I/O error.
         #[source]
         source: io::Error,
     },
@@ -105,8 +105,8 @@ pub enum ExportError {
 }
 
 /// Copies the log up to its last checkpoint into a folder. Entry bundles are private: the client
-/// needs the credentials of a node, registrar, treasurer or regulator. `progress` is told the
-/// number of files copied and of all.
+/// needs the credentials of a node, registrar, treasurer or regulator. `progress` receives the
+/// number of files copied and the total.
 ///
 /// # Errors
 /// Any [`ExportError`].
@@ -119,8 +119,7 @@ pub fn export(
     export_of(client, &note, folder, progress)
 }
 
-/// Copies the log up to a checkpoint that the caller has already, such as one with witnesses'
-/// lines.
+/// Copies the log up to a given checkpoint, such as one with witness cosignatures.
 ///
 /// # Errors
 /// Any [`ExportError`].
@@ -139,8 +138,8 @@ pub fn export_of(
     )
 }
 
-/// The same from a log's files as they lie in a folder, be it a node's while it writes, or behind
-/// any file server. Nobody's key is needed, and no node is asked.
+/// Copies the log from a file server or a folder, which a node may still be writing. It needs
+/// neither credentials nor a node's API.
 ///
 /// # Errors
 /// Any [`ExportError`].
@@ -285,7 +284,7 @@ fn copy(
     })
 }
 
-/// Asks again where no node can be reached for a moment: a long copy outlives restarts.
+/// Retries during an outage, so that a long export survives node restarts.
 fn patiently<T>(ask: impl Fn() -> Result<T, ClientError>) -> Result<T, ClientError> {
     let start = Instant::now();
     loop {

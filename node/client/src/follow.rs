@@ -1,4 +1,4 @@
-//! Finds what is new in another park's log, and makes of it what a node's key signs.
+//! Fetches another park's latest checkpoint and builds the action with which a node records it.
 
 use tr::tr;
 use wattle_formats::event::Action;
@@ -11,10 +11,10 @@ use wattle_formats::log::witness::{AddCheckpoint, Head, Refusal, judge};
 use crate::api::FollowedLog;
 use crate::client::{Client, ClientError};
 
-/// What a look at another log came to.
+/// The result of polling a followed log.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Found {
-    /// Nothing larger than what is recorded.
+    /// There is no new checkpoint to record.
     NothingNew {
         /// The log.
         origin: String,
@@ -34,7 +34,7 @@ pub enum Found {
     },
 }
 
-/// Why nothing of another log can be recorded.
+/// Why a followed log's checkpoint cannot be recorded.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum FollowError {
@@ -47,7 +47,7 @@ pub enum FollowError {
         #[source]
         source: ClientError,
     },
-    /// What it answers is no checkpoint.
+    /// The checkpoint or the log's policy is malformed.
     #[error("{}", tr!("the other ledger's checkpoint is malformed ({0}); try another of its nodes", reason))]
     Malformed {
         /// What is wrong.
@@ -59,7 +59,7 @@ pub enum FollowError {
         /// The log.
         origin: String,
     },
-    /// No proof from what is recorded can be made of the other log's tiles.
+    /// The log's tiles yield no consistency proof from the recorded size.
     #[error("{}", tr!("cannot build a consistency proof from size {0} for the other ledger: {1}", old, reason))]
     Proof {
         /// The size that is recorded.
@@ -67,7 +67,7 @@ pub enum FollowError {
         /// What is wrong.
         reason: String,
     },
-    /// The checkpoint does not hold, or does not continue what is recorded.
+    /// The checkpoint is invalid, or inconsistent with the recorded one.
     #[error("{}", tr!("the other ledger's checkpoint of size {0} was not recorded; keep a copy", size))]
     Refused {
         /// Its size.
@@ -78,7 +78,7 @@ pub enum FollowError {
     },
 }
 
-/// Looks at another log, whose node `other` reaches: what is new of it, against what the park has
+/// Fetches the latest checkpoint from `other` and compares it with the one that the park has
 /// recorded. Everything that the ledger will check is checked here first.
 ///
 /// # Errors

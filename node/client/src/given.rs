@@ -1,4 +1,4 @@
-//! Files that somebody else gives: they may be endless, or no files at all.
+//! Bounded reads of untrusted paths, which may name huge files, pipes or devices.
 
 use std::fs::{self, File};
 use std::io::{self, Read as _};
@@ -6,13 +6,13 @@ use std::path::Path;
 
 use tr::tr;
 
-/// Reads a whole file of at most so many bytes.
+/// Reads a whole file of at most `bytes_max` bytes.
 ///
 /// # Errors
-/// Whatever the system says; `InvalidInput` where it is a pipe, a device or a folder, and
-/// `FileTooLarge` where it is longer.
+/// `InvalidInput` for a pipe, device or folder, `FileTooLarge` if the file exceeds the limit, or
+/// any other I/O error.
 pub fn read(path: &Path, bytes_max: u64) -> io::Result<Vec<u8>> {
-    // Opening a pipe would wait for who writes it.
+    // Opening a pipe would block until it has a writer.
     if !fs::metadata(path)?.is_file() {
         let reason = "expected a regular file, found a pipe, device or directory";
         return Err(io::Error::new(io::ErrorKind::InvalidInput, reason));

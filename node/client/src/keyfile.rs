@@ -17,7 +17,7 @@ use tr::tr;
 use wattle_formats::keys::SigningKey;
 use zeroize::Zeroizing;
 
-/// A key file is shorter than this; a longer one is no key file and is not read.
+/// Larger files are rejected without being read.
 const FILE_BYTES_MAX: u64 = 16 * 1024;
 
 /// Why a key file could not be read or written.
@@ -35,7 +35,7 @@ pub enum KeyFileError {
     Read {
         /// The file.
         path: PathBuf,
-        /// What the system said.
+        /// The I/O error.
         #[source]
         source: io::Error,
     },
@@ -44,11 +44,11 @@ pub enum KeyFileError {
     Write {
         /// The file.
         path: PathBuf,
-        /// What the system said.
+        /// The I/O error.
         #[source]
         source: io::Error,
     },
-    /// Others than the owner may read the file.
+    /// Users other than the owner have access to the file.
     #[error("{}", tr!("the key file {0} is accessible to other users (mode {1}); run: chmod 600 {2}", path.display(), format!("{mode:03o}"), path.display()))]
     TooOpen {
         /// The file.
@@ -70,7 +70,7 @@ pub enum KeyFileError {
         /// The file.
         path: PathBuf,
     },
-    /// The file is encrypted in a way that is not read here.
+    /// The file uses an unsupported encryption scheme.
     #[error("{}", tr!("{0} uses unsupported legacy encryption; convert it: openssl pkcs8 -topk8 \
          -in {1} -out new.pem", path.display(), path.display()))]
     OldEncryption {
@@ -156,7 +156,7 @@ fn write_encoded(
 /// Whether the key file is encrypted, so that one knows to ask for a passphrase.
 ///
 /// # Errors
-/// As [`read`], but for the passphrase.
+/// As [`read`], except for passphrase errors.
 pub fn is_encrypted(path: &Path) -> Result<bool, KeyFileError> {
     let text = read_text(path)?;
     Ok(text.contains("-----BEGIN ENCRYPTED PRIVATE KEY-----"))
@@ -197,8 +197,8 @@ pub fn read_seed(
         Err(error) if is_old(&error) => Err(KeyFileError::OldEncryption {
             path: path.to_owned(),
         }),
-        // A wrong key mostly breaks the padding, and else yields bytes that are no key; the
-        // outer form was sound if the error lies in what was decrypted.
+        // A wrong passphrase yields bad padding or an invalid key. If the envelope parses, the
+        // error lies in the decrypted data, so blame the passphrase.
         Err(_) if has_sound_envelope(&text) => Err(KeyFileError::WrongPassphrase {
             path: path.to_owned(),
         }),
@@ -206,10 +206,10 @@ pub fn read_seed(
     }
 }
 
-/// Reads a private key of any kind: PEM that is not encrypted any more.
+/// Reads a private key of any type, and returns it as unencrypted PEM.
 ///
 /// # Errors
-/// As [`read`]; what kind of key it is, is for the caller to find out.
+/// As [`read`]. The caller must check the key type.
 pub fn read_pem(path: &Path, passphrase: Option<&str>) -> Result<Zeroizing<String>, KeyFileError> {
     let text = read_text(path)?;
     if !text.contains("-----BEGIN ENCRYPTED PRIVATE KEY-----") {
@@ -236,7 +236,7 @@ pub fn read_pem(path: &Path, passphrase: Option<&str>) -> Result<Zeroizing<Strin
     pem.map_err(|error| not_a_key(error.to_string()))
 }
 
-/// Whether a file is encrypted in a way that is not read here, as OpenSSL 1.0 did.
+/// Whether the error means an unsupported encryption scheme, such as that of OpenSSL 1.0.
 fn is_old(error: &pkcs8::Error) -> bool {
     use pkcs8::pkcs5::Error::{AlgorithmParametersInvalid, UnsupportedAlgorithm};
     matches!(
@@ -286,7 +286,7 @@ mod tests {
     use std::io::Write as _;
     use std::os::unix::fs::PermissionsExt as _;
 
-    /// `openssl pkcs8 -topk8 -v2 aes-256-cbc -v2prf hmacWithSHA1`, as version 1.0 did unasked.
+    /// `openssl pkcs8 -topk8 -v2 aes-256-cbc -v2prf hmacWithSHA1`, the default PRF of version 1.0.
     const OLD: &str = "-----BEGIN ENCRYPTED PRIVATE KEY-----
 MIGNMEkGCSqGSIb3DQEFDTA8MBsGCSqGSIb3DQEFDDAOBAhmVzYyqETynwICCAAw
 HQYJYIZIAWUDBAEqBBCiW5dmBapETOHFQm3nGOvRBEDUd+wX1dZIbdTMUUtKGzBs
@@ -383,7 +383,7 @@ quJ/QPWAJfgSvTB3Rr9MSkSa7V+gVF6m2Dj091ypTzp13hQmSAeyH5SrhHAc1KR4
         }
     }
 
-    /// Runs `openssl` if there is one; `None` prints why the test says nothing.
+    /// Runs `openssl`. If it is unavailable, prints why the test is skipped and returns `None`.
     fn openssl(arguments: &[&str]) -> Option<std::process::Output> {
         match std::process::Command::new("openssl")
             .args(arguments)

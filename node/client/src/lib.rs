@@ -1,22 +1,22 @@
-//! The HTTP client of a Wattle node, and the types that its API speaks.
+//! The HTTP client of a Wattle node, and the types of its API.
 //!
 //! # Layout
-//! - [`api`]: bodies of requests and answers, the same types at both ends
+//! - [`api`]: request and response bodies, shared by client and server
 //! - [`client`]: [`Client`], blocking, over several nodes with failover
-//! - [`trust`]: whom it believes to be a node of the park, over TLS
+//! - [`trust`]: TLS authentication of the park's nodes
 //! - [`clock`]: park time
-//! - [`request`]: how a request for something private is signed
+//! - [`request`]: signed requests for private data
 //! - [`author`]: a key that signs actions, in sequence
 //! - [`local`]: a node's own records, and the owner of its files
 //! - [`outbox`]: signed events on disk until each has its outcome
-//! - [`sender`]: signs an action, stores it, sends it, and waits for what becomes of it
-//! - [`receipts`]: what nodes promised for events, on disk
+//! - [`sender`]: signs an action, stores it, sends it, and waits for its outcome
+//! - [`receipts`]: nodes' receipts for submitted events, on disk
 //! - [`keyfile`]: private keys as PKCS#8 files
 //! - [`export`]: a copy of the log as a directory, over HTTP
-//! - [`follow`]: what is new of a log that the park follows
-//! - [`witness`]: asks a witness for his cosignature
-//! - [`battery`]: what a building's battery does, and what it has to do
-//! - [`durable`]: files that are there whole or not at all
+//! - [`follow`]: new checkpoints of a log that the park follows
+//! - [`witness`]: requests a witness's cosignature
+//! - [`battery`]: battery status and control
+//! - [`durable`]: atomic, crash-safe file writes
 //!
 //! # Example
 //! ```

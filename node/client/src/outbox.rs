@@ -1,8 +1,8 @@
 //! Signed events on disk until each has its outcome.
 //!
-//! An event is stored before it is sent. Whatever happens to the process or the network, exactly
-//! those bytes are sent again until the park has said what became of them; since the park answers
-//! a repeated event with its first outcome, nothing acts twice.
+//! An event is stored before it is sent. After a crash or network failure, the same bytes are
+//! resent until the park reports an outcome. The park answers a duplicate with the original
+//! outcome, so no event takes effect twice.
 
 mod discarded;
 mod journal;
@@ -23,11 +23,11 @@ use wattle_formats::keys::{PublicKey, SigningKey};
 use wattle_formats::limits::EVENT_BYTES_MAX;
 use wattle_market::interval::Timestamp;
 
-/// Who signs holds its lock.
+/// The file that a process locks while it signs.
 const LOCK_FILE: &str = "lock";
-/// How often a process looks whether another one has sent a key's events.
+/// How often to retry a key's send lock while another process holds it.
 const TURN_POLL: Duration = Duration::from_millis(20);
-/// How long a node may take to say what became of an event whose sequence is used.
+/// How long to wait for the outcome of an event whose sequence number is already used.
 const CATCH_UP: Duration = Duration::from_secs(2);
 
 /// A folder of files `<key>-<sequence>.event`.
@@ -41,7 +41,7 @@ pub struct Outbox {
 pub struct Resent {
     /// The event.
     pub event: SignedEvent,
-    /// What became of it.
+    /// The result of resending it.
     pub result: Result<Outcome, OutboxError>,
 }
 
@@ -49,8 +49,8 @@ pub struct Resent {
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum OutboxError {
-    /// Another event of this key and sequence waits already: signing a second one would break
-    /// the key's chain.
+    /// A different event with this key and sequence number is already queued. Sending both would be
+    /// double-signing.
     #[error("{}", tr!("another event with sequence number {0} is pending for this key in {1}; send it first", sequence, path.display()))]
     SequenceTaken {
         /// The sequence.
@@ -63,7 +63,7 @@ pub enum OutboxError {
     File {
         /// The file or folder.
         path: PathBuf,
-        /// What the system said.
+        /// The I/O error.
         #[source]
         source: io::Error,
     },
@@ -93,14 +93,14 @@ impl Outbox {
         })
     }
 
-    /// Signs an action as a key's next event and stores it. Meanwhile no other process signs with
-    /// this folder, so that no two of its events get one sequence. A key that has signed here
-    /// before signs without the park too. A recorded sequence number is never used again, whatever
-    /// a node reports.
+    /// Signs an action as a key's next event and stores it. The folder is locked meanwhile, so that
+    /// no two of its events get the same sequence number. A key that has signed here before can
+    /// also sign during an outage. A recorded sequence number is never used again, whatever a node
+    /// reports.
     ///
     /// # Errors
-    /// [`OutboxError::File`], and [`OutboxError::Client`] where the park does not say the key's
-    /// sequence.
+    /// [`OutboxError::File`], or [`OutboxError::Client`] if the key's sequence number cannot be
+    /// fetched.
     pub fn sign(
         &self,
         client: &Client,
@@ -120,8 +120,8 @@ impl Outbox {
         self.sign_with(author, action, issued_at)
     }
 
-    /// Signs an action as a key's next event and stores it, without asking the park: for an outage
-    /// that is known. Nothing where the key has never signed here.
+    /// Signs an action as a key's next event and stores it without contacting the park, for use
+    /// during a known outage. Returns `None` if the key has never signed here.
     ///
     /// # Errors
     /// [`OutboxError::File`].
@@ -138,7 +138,7 @@ impl Outbox {
         self.sign_with(author, action, issued_at).map(Some)
     }
 
-    /// Signs behind what waits of the author, and stores it. The caller holds the lock.
+    /// Signs and stores an event that follows the author's queued ones. The caller holds the lock.
     fn sign_with(
         &self,
         mut author: Author,
@@ -155,8 +155,8 @@ impl Outbox {
         Ok(event)
     }
 
-    /// Signs what waits of a key from a sequence on again, in order, with the sequences that come
-    /// next in the park. None of it may be on its way. Returns the old hashes with the new events.
+    /// Re-signs a key's queued events from sequence number `from`, in order, with the numbers that
+    /// the park expects next. None may be in flight. Returns the old hashes with the new events.
     pub(crate) fn renew(
         &self,
         client: &Client,
@@ -190,7 +190,7 @@ impl Outbox {
             let new = author.sign(action, issued_at);
             renewed.push((old, new));
         }
-        // In an order in which none takes the name of one that is still to come.
+        // Order the renames so that none overwrites a file that has yet to be moved.
         let is_later =
             |(old, new): &&(SignedEvent, SignedEvent)| new.body().sequence > old.body().sequence;
         let later = renewed.iter().rev().filter(is_later);
@@ -209,7 +209,7 @@ impl Outbox {
         Ok(renewed.map(|(old, new)| (old.hash(), new)).collect())
     }
 
-    /// What waits of a key, in sequence.
+    /// A key's queued events, in sequence.
     pub(crate) fn waiting_of(&self, key: &PublicKey) -> Result<Vec<SignedEvent>, OutboxError> {
         let mut events = self.waiting()?;
         events.retain(|event| event.body().author == *key);
@@ -234,8 +234,8 @@ impl Outbox {
         }
     }
 
-    /// Held by who sends a key's events, which the park records one after the other anyhow. Nothing
-    /// where another process holds it for all that time.
+    /// Takes a key's send lock (its turn). The park records a key's events serially in any case.
+    /// Returns `None` if another process holds the lock for all of `patience`.
     pub(crate) fn turn(
         &self,
         key: &PublicKey,
@@ -259,14 +259,14 @@ impl Outbox {
         held().map_err(|source| OutboxError::File { path, source })
     }
 
-    /// Held by who signs.
+    /// Takes the folder's signing lock.
     fn lock(&self) -> Result<File, OutboxError> {
         let path = self.folder.join(LOCK_FILE);
         let lock = File::create(&path).and_then(|lock| lock.lock().map(|()| lock));
         lock.map_err(|source| OutboxError::File { path, source })
     }
 
-    /// What the last event of a key left as its next sequence.
+    /// The next sequence number, as saved when the key last signed here.
     fn next_sequence(&self, key: &PublicKey) -> Option<u64> {
         let text = fs::read_to_string(self.next_path(key)).ok()?;
         text.trim().parse().ok()
@@ -322,8 +322,7 @@ impl Outbox {
         }
     }
 
-    /// Stores an event, sends it, and forgets it once the park has said what became of it: an
-    /// outcome in the log, or a refusal that no resending can change.
+    /// Stores and sends an event. It leaves the outbox once committed or permanently rejected.
     ///
     /// # Errors
     /// Any [`OutboxError`]; unless it is a refusal, the event stays for [`Outbox::resend_all`].
@@ -343,11 +342,11 @@ impl Outbox {
         Ok(result?)
     }
 
-    /// Sends everything that waits, by key and sequence.
+    /// Sends all queued events, ordered by key and sequence number.
     ///
     /// # Errors
-    /// [`OutboxError::File`] and [`OutboxError::NotAnEvent`]; what became of each event is in the
-    /// list.
+    /// [`OutboxError::File`] and [`OutboxError::NotAnEvent`]. Each event's own result is in the
+    /// returned list.
     pub fn resend_all(&self, client: &Client, wait: Duration) -> Result<Vec<Resent>, OutboxError> {
         let mut results = Vec::new();
         for event in self.waiting()? {
@@ -357,7 +356,7 @@ impl Outbox {
         Ok(results)
     }
 
-    /// Everything that waits, by key and sequence.
+    /// All queued events, ordered by key and sequence number.
     ///
     /// # Errors
     /// [`OutboxError::File`] and [`OutboxError::NotAnEvent`].
@@ -379,7 +378,7 @@ impl Outbox {
             }
             let bytes = fs::read(&path).map_err(failed)?;
             let event = SignedEvent::parse(&bytes).map_err(|_| not_an_event())?;
-            // A power cut came between the two steps of signing again.
+            // Re-signing was interrupted between replacing the file and renaming it.
             if path != self.path(&event) {
                 fs::rename(&path, self.path(&event)).map_err(failed)?;
             }
@@ -389,7 +388,7 @@ impl Outbox {
         Ok(events)
     }
 
-    /// The highest sequence of a key that waits.
+    /// The highest sequence number among a key's queued events.
     pub(crate) fn last_sequence(&self, key: &PublicKey) -> io::Result<Option<u64>> {
         Ok(self.sequences(key)?.into_iter().max())
     }
@@ -444,7 +443,7 @@ impl Outbox {
     }
 }
 
-/// The outcome of an event whose sequence is used, if it is the one that used it.
+/// The event's outcome if it was recorded, or `None` if another event took its sequence number.
 fn recorded(
     client: &Client,
     event: &SignedEvent,

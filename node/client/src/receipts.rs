@@ -1,4 +1,4 @@
-//! Receipts on disk: for each event that a node took, the event and what was promised for it.
+//! Stores each submitted event with its receipt, a node's signed promise to have it recorded.
 
 use crate::durable;
 use std::path::{Path, PathBuf};
@@ -7,7 +7,7 @@ use wattle_formats::event::SignedEvent;
 use wattle_formats::hex;
 use wattle_formats::receipt::{Promise, Receipt};
 
-/// How the files end.
+/// The extension of receipt files.
 pub const ENDING: &str = "promise";
 
 /// A folder of files `<key>-<sequence>.promise`, which is made once there is a receipt.
@@ -24,11 +24,11 @@ impl Receipts {
         }
     }
 
-    /// Keeps a receipt that a node gave for an event; the first one stays. False where the answer
-    /// is no receipt of this event: the event itself is safe in the outbox.
+    /// Saves a node's receipt for an event, unless one is saved already. Returns `false` if the
+    /// receipt is malformed or belongs to another event; the event itself is safe in the outbox.
     ///
     /// # Errors
-    /// Whatever the system says of the folder or the file.
+    /// If the folder or the file cannot be written.
     pub fn keep(&self, event: &SignedEvent, receipt: &str) -> io::Result<bool> {
         let parsed = hex::decode(receipt)
             .ok()
@@ -54,7 +54,7 @@ impl Receipts {
     /// The files, by name.
     ///
     /// # Errors
-    /// Whatever the system says of the folder.
+    /// If the folder cannot be read.
     pub fn files(&self) -> io::Result<Vec<PathBuf>> {
         if !self.folder.exists() {
             return Ok(Vec::new());

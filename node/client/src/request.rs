@@ -1,4 +1,4 @@
-//! How a request for something private is signed.
+//! Signed requests for private data.
 //!
 //! Three headers go with a `GET`: `wattle-key` (the public key), `wattle-time` (milliseconds of
 //! park time) and `wattle-signature`, the key's Ed25519 signature over
@@ -25,7 +25,7 @@ pub const SIGNATURE_HEADER: &str = "wattle-signature";
 /// How far the time may be from the node's clock: ten minutes of real time, in milliseconds.
 pub const WINDOW_MS: u64 = 600_000;
 
-/// A key with which one reads what is private in a park.
+/// A key for reading a park's private data.
 #[derive(Clone)]
 pub struct Credentials {
     /// The park; a signature is good for no other.
@@ -52,25 +52,25 @@ impl Credentials {
     }
 }
 
-/// What the three headers say.
+/// The values of the three authentication headers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct SignedRequest {
-    /// Who asks.
+    /// The requester's key.
     pub key: PublicKey,
     /// When, in park time.
     pub time: Timestamp,
-    /// Over the request's message.
+    /// The signature over the request's message.
     pub signature: Signature,
 }
 
-/// Why three headers do not let a request pass. The sentences are for whoever asked.
+/// Why a request failed authentication. The messages are addressed to the requester.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum RequestError {
     /// A header is missing.
     #[error("{}", tr!("authentication required: send the headers wattle-key, wattle-time and wattle-signature"))]
     Unsigned,
-    /// A header has another form.
+    /// A header is malformed.
     #[error("{}", tr!("invalid {0} header; upgrade the client", _0))]
     Malformed(&'static str),
     /// The signature does not verify.

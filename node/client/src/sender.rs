@@ -1,8 +1,8 @@
-//! The one way to record an action: signed, stored, sent, and waited for.
+//! Records an action: signs it, stores it, submits it and waits for its outcome.
 //!
-//! Tenants, meters and nodes go it alike. What is signed is on disk before it is sent, so that an
-//! outage or a power cut loses nothing. An event whose sequence another computer has used meanwhile
-//! can never be recorded: what it says is signed again.
+//! Tenants, meters and nodes all use this path. An event is on disk before it is sent, so that an
+//! outage or a power cut loses nothing. An event whose sequence number another computer has used
+//! meanwhile can never be recorded, so its action is signed again with a new number.
 
 use crate::api::EventOutcome;
 use crate::client::{Client, ClientError, Outcome, Refusal};
@@ -17,12 +17,12 @@ use wattle_formats::hash::Hash;
 use wattle_formats::keys::SigningKey;
 use wattle_market::interval::Timestamp;
 
-/// A park that has not recorded an event by then is one that a person should hear about.
+/// How long the first submission waits for a commit before [`Progress::Slow`] is reported.
 const QUIET: Duration = Duration::from_secs(2);
-/// How often an action is signed while other computers use the key's sequences.
+/// The most attempts for one action while other computers keep taking its sequence number.
 const SIGNED_MAX: usize = 8;
 
-/// Sends what keys sign to one park.
+/// Signs events and submits them to one park.
 pub struct Sender<'a> {
     client: &'a Client,
     outbox: &'a Outbox,
@@ -32,35 +32,35 @@ pub struct Sender<'a> {
     tell: Option<&'a dyn Fn(&Progress<'_>)>,
 }
 
-/// What a person would like to know while an event is on its way.
+/// A progress notification for the user during a submission.
 #[derive(Debug)]
 #[non_exhaustive]
 pub enum Progress<'e> {
-    /// An earlier event of the key waits still, and is sent first.
+    /// An earlier event of the key is still queued, and is sent first.
     Earlier(&'e SignedEvent),
-    /// What became of it.
+    /// The earlier event was committed with this outcome.
     EarlierRecorded(&'e EventOutcome),
-    /// It can never be recorded.
+    /// The earlier event was permanently rejected.
     EarlierRefused(&'e Refusal),
     /// The new event is signed, and waits behind the earlier one.
     Behind(&'e SignedEvent),
-    /// A restore discarded so many of the key's events, which are now resent.
+    /// A restore discarded this many of the key's events, which are now resent.
     Discarded(usize),
-    /// The park takes its time.
+    /// The first attempt was not confirmed, and the sender keeps trying.
     Slow(&'e SignedEvent),
-    /// Another computer has used the key at the same moment.
+    /// The event was signed again because another computer took its sequence number.
     SignedAgain(&'e SignedEvent),
-    /// The node's answer has no receipt of this event in the place of one.
+    /// The node returned a receipt that is malformed or belongs to another event.
     NoReceipt(&'e SignedEvent),
 }
 
-/// An event that is in the log, with what rules said to it.
+/// A committed event and its outcome.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Sent {
     /// The event.
     pub event: SignedEvent,
-    /// What became of it.
+    /// Which of its items were accepted or rejected.
     pub outcome: EventOutcome,
 }
 
@@ -71,18 +71,18 @@ pub enum SendError {
     /// It was not signed, stored or sent, or it was refused.
     #[error(transparent)]
     Outbox(#[from] OutboxError),
-    /// Nodes took it, and the park did not record it in time.
+    /// The event was not confirmed in time, or another process held the key's send lock throughout.
     #[error("{}", tr!("the park did not confirm the submission within {0} s", waited.as_secs()))]
     Pending {
-        /// How long was waited.
+        /// The timeout that expired.
         waited: Duration,
     },
-    /// The receipt cannot be kept.
+    /// The receipt cannot be saved.
     #[error("{}", tr!("cannot save a receipt in {0}; check the directory and its permissions", folder.display()))]
     Receipt {
         /// Where receipts are kept.
         folder: PathBuf,
-        /// What the system said.
+        /// The I/O error.
         #[source]
         source: io::Error,
     },
@@ -97,7 +97,7 @@ impl SendError {
         }
     }
 
-    /// Whether the park or the way to it is out of order, so that waiting helps.
+    /// Whether the park is unavailable or unreachable, so that a later retry may succeed.
     pub fn is_outage(&self) -> bool {
         match self {
             SendError::Pending { .. } => true,
@@ -121,29 +121,29 @@ impl<'a> Sender<'a> {
         }
     }
 
-    /// How long the outcome of one event is waited for.
+    /// Sets how long to wait for the outcome of each event.
     #[must_use]
     pub fn with_patience(mut self, patience: Duration) -> Sender<'a> {
         self.patience = patience;
         self
     }
 
-    /// Keeps what nodes promise.
+    /// Saves the receipts that nodes return.
     #[must_use]
     pub fn with_receipts(mut self, receipts: Receipts) -> Sender<'a> {
         self.receipts = Some(receipts);
         self
     }
 
-    /// Tells somebody how it goes.
+    /// Sets a callback for progress notifications.
     #[must_use]
     pub fn telling(mut self, tell: &'a dyn Fn(&Progress<'_>)) -> Sender<'a> {
         self.tell = Some(tell);
         self
     }
 
-    /// Records an action as the key's next event; what waits of the key goes first. During an
-    /// outage it is signed all the same and waits behind the others.
+    /// Records an action as the key's next event, after sending the key's queued events. During an
+    /// outage the action is still signed, and is queued behind them.
     ///
     /// # Errors
     /// [`SendError`].
@@ -201,7 +201,7 @@ impl<'a> Sender<'a> {
     /// them, so that the caller can restore several keys' events in their original order.
     ///
     /// # Errors
-    /// If the key's turn, its status or the outbox cannot be had.
+    /// If the key's send lock, its status or the outbox is unavailable.
     pub fn list_discarded(&self, key: &SigningKey) -> Result<(), SendError> {
         let _turn = self
             .outbox
@@ -219,11 +219,11 @@ impl<'a> Sender<'a> {
         Ok(discarded)
     }
 
-    /// Sends what waits of a key, in sequence, including what a restore has discarded.
+    /// Sends a key's queued events in sequence, including those that a restore has discarded.
     ///
     /// # Errors
-    /// [`SendError`], with what has no outcome yet. What is refused for good leaves the outbox, and
-    /// the next goes on.
+    /// The [`SendError`] of the first event that gets no outcome. A permanently rejected event is
+    /// removed from the outbox, and sending continues with the next.
     pub fn send_waiting(&self, key: &SigningKey) -> Result<(), SendError> {
         match self.outbox.turn(&key.public(), self.patience)? {
             Some(_turn) => self.send_queue(key, None).map(|_| ()),
@@ -231,9 +231,9 @@ impl<'a> Sender<'a> {
         }
     }
 
-    /// Sends one event that is signed already, until it has an outcome or patience ends. Where it,
-    /// or what waits behind it, has to be signed again, it stays for [`Sender::send_waiting`].
-    /// Those behind it must not be sent before.
+    /// Sends an already signed event until it has an outcome or the timeout expires. If it or its
+    /// successors must be signed again, it stays queued for [`Sender::send_waiting`]. Its
+    /// successors must not be sent before then.
     ///
     /// # Errors
     /// [`SendError`].
@@ -260,8 +260,8 @@ impl<'a> Sender<'a> {
         }
     }
 
-    /// Sends what waits of a key, in sequence, up to the event that somebody waits for. Only the
-    /// first one is ever on its way, so that those behind it can be signed again.
+    /// Sends a key's queued events in sequence, stopping after `wanted`. Only the first is ever in
+    /// flight, so the others can safely be signed again.
     fn send_queue(
         &self,
         key: &SigningKey,
@@ -269,7 +269,7 @@ impl<'a> Sender<'a> {
     ) -> Result<Option<Sent>, SendError> {
         let mut overtaken = 0;
         self.requeue(key)?;
-        // This also completes a renewal that a power cut interrupted.
+        // This also completes any re-signing that a power cut interrupted.
         self.outbox.waiting()?;
         while let Some(event) = self.outbox.first_of(&key.public())? {
             let is_wanted = wanted.as_ref() == Some(&event);
@@ -296,7 +296,8 @@ impl<'a> Sender<'a> {
             if is_overtaken && !self.requeue(key)?.is_empty() {
                 continue;
             }
-            // What is refused makes room for those behind it.
+            // After a sequence conflict, re-sign this event too. Otherwise only its successors may
+            // need new numbers, to close the gap.
             let from = event.body().sequence + u64::from(!is_overtaken);
             let renewed = if is_overtaken || refusal.leaves_a_gap() {
                 self.outbox.renew(self.client, (self.park, key), from)?
@@ -331,7 +332,8 @@ impl<'a> Sender<'a> {
         }
     }
 
-    /// Sends the bytes once, and once more with all patience where the park is slow.
+    /// Submits with a short timeout. If the event is still pending or there is no quorum, retries
+    /// for the rest of `patience`.
     fn attempt(&self, event: &SignedEvent) -> Result<EventOutcome, SendError> {
         let start = Instant::now();
         self.outbox.store(event)?;

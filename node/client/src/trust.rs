@@ -1,10 +1,10 @@
-//! Whom a client believes to be a node of the park, where an address begins with `https://`.
+//! How a client authenticates the park's nodes at `https://` URLs.
 //!
-//! A data folder pins its park's genesis, and the genesis names the registrar's key. That key is
-//! the root: the registrar has signed the certificate of the park's authority, which has signed
-//! those of the nodes, and a node shows both. So whoever knows the genesis needs no further file
-//! (docs/internals/decisions/0031-tls.md). The authorities of the operating system count too, for
-//! nodes with a certificate from elsewhere. Trust moves on with the registrar's key (`roots`).
+//! A data folder pins its park's genesis, which names the registrar's key. That key is the trust
+//! anchor: it signs the park's CA certificate, the CA signs the nodes' certificates, and a node
+//! presents both. A client with the genesis therefore needs no further file
+//! (docs/internals/decisions/0031-tls.md). The operating system's CAs are trusted too, for nodes
+//! with an externally issued certificate. Trust follows changes of the registrar's key (`roots`).
 
 mod roots;
 mod succession;
@@ -20,7 +20,7 @@ use ureq::tls::{Certificate, PemItem, RootCerts, TlsConfig, TlsProvider, parse_p
 use wattle_formats::genesis::Genesis;
 use wattle_formats::keys::{PublicKey, Signature};
 
-/// Whose certificates a client takes; by default those of the operating system's authorities.
+/// The certificate authorities that a client trusts; by default the operating system's.
 #[derive(Debug, Clone, Default)]
 pub struct Trust(Kind);
 
@@ -32,11 +32,11 @@ enum Kind {
     Park(Arc<Mutex<Roots>>),
     /// These authorities and no others.
     Only(Arc<Vec<Certificate<'static>>>),
-    /// Whoever answers.
+    /// No certificate verification.
     Anyone,
 }
 
-/// Why a file names no authorities.
+/// Why CA certificates cannot be loaded from a file.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum TrustError {
@@ -45,7 +45,7 @@ pub enum TrustError {
     Read {
         /// The file.
         path: PathBuf,
-        /// What the system said.
+        /// The I/O error.
         #[source]
         source: io::Error,
     },
@@ -59,8 +59,7 @@ pub enum TrustError {
 }
 
 impl Trust {
-    /// Nodes of this park, and those whose certificate is from an authority of the operating
-    /// system.
+    /// Trusts this park's CA and those of the operating system.
     pub fn of_park(genesis: &Genesis) -> Trust {
         Trust(Kind::Park(Arc::new(Mutex::new(Roots::new(genesis)))))
     }
@@ -79,7 +78,7 @@ impl Trust {
         matches!(self.0, Kind::Park(_))
     }
 
-    /// Takes over an update from an authenticated node. Returns whether its roots changed.
+    /// Applies an update from an authenticated node. Returns whether its roots changed.
     pub(crate) fn learn(&self, url: &str, update: &TrustUpdate) -> bool {
         self.roots().is_some_and(|mut roots| {
             let before = roots.certificates(url);
@@ -122,13 +121,13 @@ impl Trust {
         }
     }
 
-    /// Whoever answers. That is right only where nobody else can: at a socket of this very process;
-    /// and for bytes that prove themselves.
+    /// Disables certificate verification. This is safe only for a socket of this same process, or
+    /// for self-authenticating data.
     pub fn anyone() -> Trust {
         Trust(Kind::Anyone)
     }
 
-    /// Whether a park that is met for the first time may name its own authority.
+    /// Whether an unknown park's own CA may be trusted on first use.
     pub(crate) fn is_open(&self) -> bool {
         matches!(self.0, Kind::System)
     }
@@ -189,9 +188,9 @@ fn system() -> Arc<Vec<Certificate<'static>>> {
     Arc::clone(SYSTEM.get_or_init(read))
 }
 
-/// The registrar's key in the form in which TLS libraries take authorities: a certificate (RFC
-/// 5280) of which only the name and the key are read. Nobody has signed it. The name is the key in
-/// hexadecimal digits, and the authority's certificate names it as its issuer.
+/// Wraps the registrar's key in an unsigned certificate (RFC 5280), the form in which TLS libraries
+/// take trust anchors. They read only its subject and key. The subject is the key in hexadecimal,
+/// which the park's CA certificate names as its issuer.
 fn root(registrar: &PublicKey) -> Vec<u8> {
     const ED25519: [u8; 5] = [0x06, 3, 0x2b, 0x65, 0x70];
     const COMMON_NAME: [u8; 5] = [0x06, 3, 0x55, 0x04, 0x03];
@@ -230,7 +229,7 @@ fn der(tag: u8, parts: &[&[u8]]) -> Vec<u8> {
     [head, &content].concat()
 }
 
-/// What is wrong with the other side's TLS and what to do next; none where it is something else.
+/// Describes a TLS error and its remedy. Returns `None` for other errors.
 pub(crate) fn trouble(error: &ureq::Error) -> Option<String> {
     let error = match error {
         ureq::Error::Rustls(error) => error,
@@ -255,7 +254,7 @@ pub(crate) fn trouble(error: &ureq::Error) -> Option<String> {
 
 fn of_certificate(error: &CertificateError) -> String {
     match error {
-        // A bad signature is that of another authority with the same name.
+        // A bad signature indicates a different CA with the same name.
         CertificateError::UnknownIssuer | CertificateError::BadSignature => {
             tr!(
                 "the certificate was issued by an untrusted certificate authority (CA); check the \
@@ -295,7 +294,7 @@ fn of_certificate(error: &CertificateError) -> String {
     .to_owned()
 }
 
-/// A name without its kind, which comes as `DnsName("node-1.example")`.
+/// Extracts the name from a form such as `DnsName("node-1.example")`.
 fn bare(name: &str) -> &str {
     let inner = name.split_once('(').map_or(name, |(_, inner)| inner);
     inner.trim_end_matches(')').trim_matches('"')

@@ -1,6 +1,6 @@
-//! Asks a witness for his cosignature (C2SP tlog-witness). Blocking, and without TLS where the
-//! address says so: everything that is said is signed and none of it secret; who stands in between
-//! can only keep silent.
+//! A blocking client that requests cosignatures from a witness (C2SP tlog-witness). Plain HTTP is
+//! allowed: checkpoints and cosignatures are signed and public, so an on-path attacker can only
+//! deny service.
 
 use std::time::Duration;
 
@@ -14,16 +14,16 @@ use crate::client::{ClientError, Proxy, agent, base_url};
 use crate::retry_after::Pause;
 use crate::trust::{Trust, trouble};
 
-/// An answer is at most this long; a longer one is malformed.
+/// The maximum size of a response body.
 const ANSWER_BYTES_MAX: u64 = 256 * 1024;
-/// How often a witness that says another size is asked again before it is left for later.
+/// The most attempts per call while the witness keeps reporting a different tree size.
 const ROUNDS_MAX: usize = 3;
 
 /// Why a witness gave no cosignature.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum WitnessError {
-    /// He did not answer.
+    /// The witness did not respond.
     #[error("{}", tr!("cannot reach {0} ({1}); check the URL and that the witness is running", url, reason))]
     Unreachable {
         /// The address.
@@ -31,29 +31,29 @@ pub enum WitnessError {
         /// What happened.
         reason: String,
     },
-    /// He has a larger checkpoint than this one.
+    /// The witness has a larger checkpoint than this one.
     #[error("{}", tr!("the witness has already cosigned a newer checkpoint of size {0}; submit \
          the latest checkpoint", size))]
     Ahead {
-        /// His size.
+        /// The witness's tree size.
         size: u64,
     },
-    /// He has another root at this size.
+    /// The witness has a different root hash at this size.
     #[error("{}", tr!("the witness cosigned a different root at size {0}; keep this checkpoint \
          and download the witness's as evidence of double-signing", size))]
     Contradicted {
         /// The size.
         size: u64,
     },
-    /// He refused.
+    /// The witness rejected the request.
     #[error("{}", tr!("the witness returned HTTP {0}: {1}", status, text))]
     Refused {
         /// The HTTP status.
         status: u16,
-        /// What he said.
+        /// The response text.
         text: String,
     },
-    /// The answer is not a witness's.
+    /// The response does not follow the witness protocol.
     #[error("{}", tr!("unexpected response from {0}, which may not be a witness: {1}", url, reason))]
     Malformed {
         /// The address.
@@ -64,17 +64,17 @@ pub enum WitnessError {
     /// The consistency proof cannot be made from this log.
     #[error("{}", tr!("cannot build a proof from the witness's checkpoint of size {0}: {1}", old, reason))]
     Proof {
-        /// His size.
+        /// The witness's tree size.
         old: u64,
         /// What is wrong.
         reason: String,
     },
-    /// What is to be cosigned cannot be asked for.
+    /// No valid request can be built from the note.
     #[error(transparent)]
     Request(#[from] RequestError),
 }
 
-/// Reaches one witness.
+/// A client of one witness.
 #[derive(Debug)]
 pub struct WitnessClient {
     url: String,
@@ -89,8 +89,8 @@ struct Answer {
 }
 
 impl WitnessClient {
-    /// A client of the witness with this submission prefix, such as `http://10.0.0.9:7070`, who
-    /// has so long to answer.
+    /// A client of the witness with this submission prefix, such as `http://10.0.0.9:7070`.
+    /// `timeout` applies to each request.
     ///
     /// # Errors
     /// [`ClientError::BadUrl`].
@@ -98,7 +98,7 @@ impl WitnessClient {
         WitnessClient::with_trust(url, timeout, &Trust::default())
     }
 
-    /// The same, and whom it takes for the witness where the address begins with `https`.
+    /// Like [`WitnessClient::new`], with the TLS roots for an `https` URL.
     ///
     /// # Errors
     /// [`ClientError::BadUrl`].
@@ -131,9 +131,8 @@ impl WitnessClient {
         })
     }
 
-    /// The cosignature of the witness with this key over a note, of whose size he is thought to be
-    /// at `known`. `prove` makes consistency proofs from an older to a newer size. Gives the line,
-    /// which is checked.
+    /// Requests a cosignature on `note` and verifies it with `vkey`. `known` is the witness's last
+    /// known tree size. `prove` builds a consistency proof from an older to a newer size.
     ///
     /// # Errors
     /// Any [`WitnessError`].
@@ -165,7 +164,8 @@ impl WitnessClient {
                     }
                     old = said;
                 }
-                // The proof is from the log's own history, so that its root is not the witness's.
+                // The proof comes from the log's own history, so the witness must have another
+                // root.
                 422 => {
                     let size = if old == 0 { size } else { old };
                     return Err(WitnessError::Contradicted { size });
@@ -179,8 +179,7 @@ impl WitnessClient {
         Err(WitnessError::Ahead { size: old })
     }
 
-    /// The last note of a log that the witness cosigned, as monitors get it; none where there is
-    /// none.
+    /// The latest checkpoint of a log that the witness has cosigned, if any, as served to monitors.
     ///
     /// # Errors
     /// [`WitnessError::Unreachable`], [`WitnessError::Refused`], [`WitnessError::Malformed`].
@@ -196,7 +195,7 @@ impl WitnessClient {
         }
     }
 
-    /// What the witness says of itself. Only Wattle's has this.
+    /// The witness's status. Only Wattle's own witness serves this.
     ///
     /// # Errors
     /// As [`WitnessClient::checkpoint`].
@@ -237,7 +236,7 @@ impl WitnessClient {
         })
     }
 
-    /// The size in a conflict's answer.
+    /// Parses the tree size in a 409 Conflict response.
     fn size(&self, answer: &Answer) -> Result<u64, WitnessError> {
         let line = answer.body.strip_suffix('\n');
         let size = line.filter(|line| line.bytes().all(|byte| byte.is_ascii_digit()));
@@ -250,7 +249,7 @@ impl WitnessClient {
         }
     }
 
-    /// The line of this key among those of the answer; lines of other keys are ignored.
+    /// Finds and verifies this key's signature line in the response, ignoring those of other keys.
     fn line_of(
         &self,
         vkey: &VerifierKey,

@@ -1,4 +1,4 @@
-//! Bundles of the day-ahead joint auction.
+//! Block orders (bundles) in the day-ahead auction.
 
 use super::Extent;
 use serde::{Deserialize, Serialize};

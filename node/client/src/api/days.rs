@@ -1,4 +1,4 @@
-//! What a participant's days came to.
+//! A participant's daily energy and money totals.
 
 use super::{Extent, SettledLine, Statement};
 use serde::{Deserialize, Serialize};
@@ -131,7 +131,7 @@ pub struct StorageGain {
 }
 
 impl Days {
-    /// The days of an answer.
+    /// Creates a response with these days.
     pub fn new(participant: ParticipantId, days: Vec<Day>, log: Extent) -> Days {
         Days {
             participant,
@@ -146,7 +146,7 @@ impl Days {
 }
 
 impl Day {
-    /// Sums the lines of a statement that is of one day.
+    /// Sums the lines of a one-day statement.
     pub fn of(first: DeliveryInterval, statement: &Statement) -> Day {
         Day::of_lines(first, &statement.lines)
     }
@@ -210,8 +210,8 @@ impl Day {
         };
     }
 
-    /// Adds what storages changed, where the grid paid `feed_in` for a kilowatt-hour of sun in an
-    /// interval.
+    /// Adds the gain from battery storage, compared with having none. `feed_in` gives each
+    /// interval's feed-in price.
     #[must_use]
     pub fn with_storage(
         mut self,
@@ -289,8 +289,7 @@ mod tests {
     const RETAIL: i64 = 900_000;
     const FEED_IN: i64 = 400_000;
 
-    /// A point that used and generated some energy, and whose storage took some, or below zero
-    /// gave.
+    /// A settled line in which the battery charged by `taken`, or discharged if that is negative.
     fn line(load: i64, generated: i64, taken: i64) -> SettledLine {
         let net = generated - load - taken;
         let (surplus, need) = (WattHours(net.max(0)), WattHours((-net).max(0)));
@@ -349,7 +348,7 @@ mod tests {
 
     #[test]
     fn storages_save_what_the_sun_would_not_have_earned() {
-        // 10 kWh of sun go into the storage and not to the grid. 9 come out in the evening.
+        // 10 kWh of solar energy is stored instead of exported, and 9 kWh is discharged later.
         let lines = [line(2_000, 12_000, 10_000), line(9_500, 0, -9_000)];
         let gain = storage(&lines).unwrap();
         assert_eq!(gain.money, Money(9_000 * RETAIL - 10_000 * FEED_IN));

@@ -1,4 +1,4 @@
-//! What became of an event.
+//! Event outcomes.
 
 use super::Extent;
 use serde::{Deserialize, Serialize};
@@ -98,7 +98,7 @@ pub struct KeyStatus {
 }
 
 impl EventOutcome {
-    /// An outcome as the ledger records it: 0 or a refusal's number for each item.
+    /// Builds an outcome from the ledger's code for each item: 0 or a rejection code.
     pub fn from_codes(event: Hash, leaf: u64, codes: &[u16]) -> EventOutcome {
         EventOutcome {
             event,
@@ -109,14 +109,14 @@ impl EventOutcome {
         }
     }
 
-    /// The same, in a log of which so much is sealed.
+    /// Marks the outcome as sealed if the sealed part of `log` includes its leaf.
     #[must_use]
     pub fn within(self, log: &Extent) -> EventOutcome {
         let sealed = (self.leaf < log.sealed).then_some(log.sealed);
         EventOutcome { sealed, ..self }
     }
 
-    /// The first item that was refused, with its place.
+    /// The first rejected item, with its index.
     pub fn first_refusal(&self) -> Option<(usize, &ItemOutcome)> {
         self.items
             .iter()
@@ -126,7 +126,7 @@ impl EventOutcome {
 }
 
 impl ItemOutcome {
-    /// Whether no rule refused.
+    /// Whether the item was accepted.
     pub fn is_accepted(&self) -> bool {
         self.code == 0
     }

@@ -1,4 +1,4 @@
-//! What a node found signed twice.
+//! A node's evidence of double-signing.
 
 use super::Extent;
 use serde::{Deserialize, Serialize};

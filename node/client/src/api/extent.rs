@@ -1,4 +1,4 @@
-//! How far what an answer says is committed and sealed.
+//! How much of the log was committed and sealed when a response was produced.
 
 use serde::{Deserialize, Serialize};
 use wattle_formats::registration::NodeId;
@@ -23,7 +23,7 @@ pub struct Extent {
 }
 
 impl Extent {
-    /// What holds of an entry.
+    /// Whether a committed entry is also sealed.
     pub fn stage(&self, entry: u64) -> Stage {
         if entry < self.sealed {
             Stage::Sealed
@@ -45,7 +45,7 @@ pub enum Stage {
 }
 
 impl Stage {
-    /// The word for it.
+    /// The stage's name in lower case.
     pub fn name(self) -> &'static str {
         match self {
             Stage::Committed => "committed",

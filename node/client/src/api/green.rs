@@ -1,4 +1,4 @@
-//! Who used the park's green energy, by share of use.
+//! The park's green energy, allocated in proportion to consumption.
 
 use super::Extent;
 use serde::{Deserialize, Serialize};
@@ -96,7 +96,7 @@ pub struct GreenSettings {
 }
 
 impl GreenMonth {
-    /// A month of which nothing is known yet.
+    /// An empty report for a month.
     #[must_use]
     pub fn new(participant: ParticipantId, month: LocalMonth, log: Extent) -> GreenMonth {
         GreenMonth {

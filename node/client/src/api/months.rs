@@ -134,7 +134,7 @@ pub struct Charge {
 }
 
 impl Charge {
-    /// What a leaf moves on its participant's account for a closed month.
+    /// The charges that a leaf posts to its participant's account for a closed month.
     pub fn of(leaf: u64, fact: &Fact) -> Vec<Charge> {
         let charge = |(kind, amount)| Charge { leaf, kind, amount };
         movements(fact).map(charge).collect()
@@ -166,7 +166,7 @@ impl Invoices {
         all
     }
 
-    /// Takes one leaf of the participant in.
+    /// Applies one of the participant's leaves. `points` holds point charges until their invoice.
     pub fn take(&mut self, leaf: u64, fact: &Fact, points: &mut Vec<PointCharge>) {
         match fact {
             Fact::MeteringCorrected(correction) => self.corrections.push(correction.clone()),
@@ -225,7 +225,7 @@ impl Invoices {
                     closed_ms: None,
                     month: *month,
                     postings: postings.iter().map(posting).collect(),
-                    // A close charges a participant's points before it invoices him.
+                    // A month close records a participant's point charges before the invoice.
                     points: std::mem::take(points),
                     demand: *demand,
                     fees: *fees,
@@ -389,7 +389,7 @@ pub struct Resale {
 }
 
 impl ClosedMonth {
-    /// Takes one of the park's leaves in.
+    /// Applies a park-wide leaf to the list of closed months.
     pub fn take(months: &mut Vec<ClosedMonth>, leaf: u64, fact: &Fact) {
         match fact {
             Fact::MonthBalanced {

@@ -1,11 +1,11 @@
-//! What the gateways of meters report to be out of order.
+//! Meter faults reported by gateways.
 
 use serde::{Deserialize, Serialize};
 use wattle_formats::hash::{Hash, sha256};
 use wattle_formats::registration::MeterId;
 use wattle_market::interval::Timestamp;
 
-/// A notice has at most so many bytes.
+/// The maximum length of a notice, in bytes.
 pub const NOTICE_BYTES_MAX: usize = 500;
 /// A notice contains these words while the gateway withholds the readings of a working meter.
 pub const HELD_NOTICE: &str = "held until the office decides";
@@ -24,7 +24,7 @@ pub struct MeterNotice {
 }
 
 impl MeterNotice {
-    /// What a meter's gateway says of it since a time.
+    /// A notice about a meter, in effect since `since_ms`.
     #[must_use]
     pub fn new(meter: MeterId, since_ms: Timestamp, text: String) -> MeterNotice {
         MeterNotice {
@@ -59,10 +59,10 @@ pub struct MeterNotices {
 }
 
 impl MeterNotices {
-    /// So many are shown.
+    /// The maximum number of notices listed.
     pub const SHOWN_MAX: usize = 20;
 
-    /// Some notices, by meter.
+    /// Counts all notices and keeps the first [`Self::SHOWN_MAX`].
     #[must_use]
     pub fn of(all: Vec<MeterNotice>) -> MeterNotices {
         let mut first = all;

@@ -1,9 +1,9 @@
-//! Why a node did not do what it was asked (RFC 9457, `application/problem+json`).
+//! Error responses (RFC 9457, `application/problem+json`).
 
 use serde::{Deserialize, Serialize};
 use wattle_formats::rejection::Rejection;
 
-/// The name of the problem that a request without TLS meets where a node speaks TLS.
+/// The problem name for a plain HTTP request to a node that requires TLS.
 pub const TLS_ONLY: &str = "tls_only";
 
 /// A problem document.
@@ -27,7 +27,7 @@ pub struct Problem {
 }
 
 impl Problem {
-    /// A problem that is not a rule's refusal.
+    /// A problem without a ledger rejection code.
     pub fn new(status: u16, name: &str, detail: impl Into<String>) -> Problem {
         Problem {
             kind: format!("urn:wattle:problem:{name}"),
@@ -39,7 +39,7 @@ impl Problem {
         }
     }
 
-    /// A rule's refusal of an event that leaves no leaf.
+    /// The problem for an event that was rejected without being recorded in the log.
     pub fn refusal(rejection: Rejection) -> Problem {
         let status = match rejection {
             Rejection::MalformedEvent => 400,

@@ -1,4 +1,4 @@
-//! Deposits and withdrawals, by what the bank calls them.
+//! Deposits and withdrawals, looked up by bank reference.
 
 use super::Extent;
 use serde::{Deserialize, Serialize};
@@ -7,7 +7,7 @@ use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::Timestamp;
 use wattle_market::units::Money;
 
-/// What a reference is asked for by, so that any text fits an address: the SHA-256 of its bytes.
+/// The lookup key of a reference: its SHA-256 hash, so that any text fits in a URL.
 pub fn reference_hash(reference: &str) -> Hash {
     sha256(&[reference.as_bytes()])
 }

@@ -151,8 +151,7 @@ pub struct RegisteredSpotTerms {
 }
 
 impl RegisteredSpot {
-    /// How an interval's prices follow the market's, and what that is expected to be; none if they
-    /// do not.
+    /// An interval's spot terms and expected spot price, or `None` without spot pricing.
     pub fn at(&self, interval: DeliveryInterval) -> Option<(&SpotTerms, Price)> {
         let begun = self.terms.iter().filter(|row| row.from <= interval);
         let terms = begun.max_by_key(|row| row.from)?.terms.as_ref()?;
@@ -227,7 +226,7 @@ pub struct RegisteredContract {
 }
 
 impl RegisteredCapacity {
-    /// Both as they were signed.
+    /// Combines the recorded prices and contracts. Returns `None` if both are empty.
     pub fn new(
         prices: Vec<RegisteredCapacityPrices>,
         contracts: Vec<RegisteredContract>,
@@ -240,13 +239,14 @@ impl RegisteredCapacity {
         })
     }
 
-    /// What a month costs whose first counted interval this is; none: nobody shares a bill.
+    /// The capacity prices of a month whose accounting starts at `interval`, or `None` if no
+    /// capacity charge is shared.
     pub fn at(&self, interval: DeliveryInterval) -> Option<CapacityPrices> {
         let begun = self.prices.iter().filter(|row| row.from <= interval);
         begun.max_by_key(|row| row.from)?.prices
     }
 
-    /// What a point has contracted at an interval; none: never any, so that its connection counts.
+    /// A point's contracted power in an interval. With `None`, its connection rating applies.
     pub fn contract(&self, point: PointId, interval: DeliveryInterval) -> Option<u32> {
         let own = self.contracts.iter().filter(|row| row.point == point);
         let begun = own.filter(|row| row.from <= interval);
@@ -289,7 +289,7 @@ pub struct PriceBounds {
 }
 
 impl PriceBounds {
-    /// Whether they refuse any price at all that an order can have.
+    /// Whether the bounds are narrower than the full range of valid prices.
     pub fn is_set(&self) -> bool {
         self.floor > Price::ZERO || self.cap.0 < PRICE_MAX
     }
@@ -367,7 +367,7 @@ pub struct RegisteredNode {
 }
 
 impl RegisteredNode {
-    /// A node's record as it is shown; what it is and shall be is left out.
+    /// Converts a node's record, leaving its current and target membership status unset.
     pub fn of(record: &NodeRecord) -> RegisteredNode {
         RegisteredNode {
             id: record.id,

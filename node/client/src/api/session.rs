@@ -1,4 +1,4 @@
-//! How a browser is let in.
+//! Browser sign-in.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-//! A participant's settled intervals, by all runs so far.
+//! A participant's settled intervals, including every settlement run so far.
 
 use super::{Charge, Extent};
 use serde::{Deserialize, Serialize};
@@ -94,7 +94,8 @@ impl SettledLine {
         }
     }
 
-    /// The figures in force: those of the last run that found any. None in no answer of a node.
+    /// The figures in force: the adjusted ones, or else the initial ones. Never `None` in a node's
+    /// response.
     pub fn last(&self) -> Option<&RunLine> {
         self.adjusted.as_ref().or(self.initial.as_ref())
     }
@@ -151,9 +152,9 @@ impl Statement {
         }
     }
 
-    /// Takes in a leaf of his, in the order of the log; one that settles nothing is passed over.
-    /// What the final run found goes into the line of the initial run.
-    /// The park's settlement leaf adds the feed-in price to the lines of its interval.
+    /// Applies one of the participant's leaves, in log order, ignoring any that is not a
+    /// settlement. Final settlement updates the line of the initial settlement. The park's
+    /// settlement leaf adds the feed-in price to the lines of its interval.
     pub fn take(&mut self, leaf: u64, fact: Fact, standing: impl Fn(DeliveryInterval) -> Standing) {
         let found = match Booking::of(&fact) {
             Booking::Point(run) => run,

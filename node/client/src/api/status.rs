@@ -1,4 +1,4 @@
-//! What a node says of itself.
+//! Node status.
 
 use super::{EvidenceCounts, MeterNotices, Sealing};
 use serde::{Deserialize, Serialize};
@@ -115,7 +115,7 @@ pub struct Status {
 }
 
 impl Status {
-    /// Milliseconds of park time in one of real time, as the clock goes now.
+    /// The clock's current speed, in milliseconds of park time per real millisecond.
     pub fn speed(&self) -> u64 {
         u64::from(self.clock_speed_now.unwrap_or(self.clock_speed).max(1))
     }

@@ -1,5 +1,4 @@
-//! What a witness says of itself, and a node of its witnesses and of the logs that its park
-//! follows.
+//! The status of a witness, of a node's witnesses and of the logs that its park follows.
 
 use super::Extent;
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,4 @@
-//! What can go wrong between a client and a park.
+//! Client errors, and which of them allow failover.
 
 use super::Proxy;
 use crate::api::{OVERLOADED, Problem, TLS_ONLY};
@@ -11,14 +11,14 @@ fn attempts(tried: &[(String, String)]) -> String {
     each.collect::<Vec<_>>().join("; ")
 }
 
-/// Why a request has no answer.
+/// Why a request failed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum ClientError {
     /// Not the address of a node.
     #[error("{}", tr!("invalid node URL {0}; use a URL such as https://10.0.0.1:8080", format!("{url:?}")))]
     BadUrl {
-        /// What was given.
+        /// The invalid URL.
         url: String,
     },
     /// No node answered.
@@ -27,7 +27,7 @@ pub enum ClientError {
         /// Each address with what happened.
         tried: Vec<(String, String)>,
     },
-    /// A node cannot be spoken with over TLS, or only over TLS.
+    /// The TLS connection failed, or the node requires TLS.
     #[error("{}", tr!("cannot connect securely to {0}: {1}", url, reason))]
     Tls {
         /// The address.
@@ -42,7 +42,7 @@ pub enum ClientError {
         /// What a node said.
         detail: String,
     },
-    /// The node has too much to do.
+    /// The node is overloaded.
     #[error("{}", tr!("the node is busy ({0}); try again shortly", detail))]
     Busy {
         /// What the node said.
@@ -54,7 +54,7 @@ pub enum ClientError {
         /// What the node said.
         detail: String,
     },
-    /// A rule of the ledger refused the event, which leaves no leaf.
+    /// A ledger rule rejected the event, and it was not recorded.
     #[error(transparent)]
     Refused(Refusal),
     /// The node did not do what it was asked, for another reason.
@@ -76,13 +76,13 @@ pub enum ClientError {
 }
 
 impl ClientError {
-    /// Whether a node that is behind says so of an event whose forerunners it has not seen yet.
+    /// Whether the rejection may come from a lagging node that lacks the key's preceding events.
     pub fn may_be_behind(&self) -> bool {
         let code = Rejection::WrongSequence.code();
         matches!(self, ClientError::Refused(refusal) if refusal.code == code)
     }
 
-    /// Whether one node failed, and another one or the same may do better the next time.
+    /// Whether the failure is specific to one node, so that a retry or another node may succeed.
     pub fn is_of_a_node(&self) -> bool {
         match self {
             ClientError::Problem(problem) => is_of_this_node(problem.status),
@@ -90,12 +90,11 @@ impl ClientError {
         }
     }
 
-    /// Whether the node has not what was asked for.
     pub(super) fn is_not_found(&self) -> bool {
         matches!(self, ClientError::Problem(problem) if problem.status == 404)
     }
 
-    /// Whether the park or the way to it is out of order, so that waiting helps.
+    /// Whether the park is unavailable or unreachable, so that a later retry may succeed.
     pub fn is_outage(&self) -> bool {
         matches!(
             self,
@@ -108,7 +107,7 @@ impl ClientError {
     }
 }
 
-/// A rule's refusal.
+/// A rejection by a ledger rule.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{}", tr!("rejected, {0} ({1}): {2}", name, code, translated(sentence)))]
 pub struct Refusal {
@@ -121,8 +120,8 @@ pub struct Refusal {
 }
 
 impl Refusal {
-    /// Whether resending the same bytes can never help. An hour's quota passes, and a key that is
-    /// not known yet may be registered.
+    /// Whether resending the same bytes can never help. An hourly quota resets, and an unknown key
+    /// may yet be registered.
     pub fn is_final(&self) -> bool {
         !matches!(self.name.as_str(), "quota_exceeded" | "unknown_key")
     }
@@ -133,14 +132,14 @@ impl Refusal {
         rules.iter().any(|rule| rule.code() == self.code)
     }
 
-    /// Whether the next event of the key can only be recorded with this one's sequence.
+    /// Whether the sequence number stays unused, so that the key's next event must take it.
     pub(crate) fn leaves_a_gap(&self) -> bool {
         let rules = [Rejection::MalformedEvent, Rejection::NodesTooOld];
         rules.iter().any(|rule| rule.code() == self.code)
     }
 }
 
-/// One node's failure: whether another node may do better.
+/// One node's failure, classified by whether to try another node.
 pub(super) enum Failure {
     Elsewhere(ClientError),
     Final(ClientError),
@@ -198,15 +197,16 @@ fn translated(message: &str) -> String {
     tr!(message)
 }
 
-/// Whether a status speaks of the node that answers, or of a gateway before it, and not of the
+/// Whether an HTTP status indicates a fault of the node or its reverse proxy rather than of the
 /// request (RFC 9110, 15.5.9 and 15.6).
 fn is_of_this_node(status: u16) -> bool {
     matches!(status, 408 | 500 | 502 | 504)
 }
 
 impl ClientError {
-    /// What to report where every node failed: a park without a leader tells more than a node
-    /// that is down, and a busy node more than both. A foreign server matters only if all are.
+    /// Picks the most informative error when every node failed: a busy node ranks above a missing
+    /// quorum, which ranks above an unreachable node. A malformed response is chosen only if all
+    /// responses were malformed.
     pub(super) fn of_all(failures: Vec<ClientError>) -> ClientError {
         let rank = |error: &ClientError| match error {
             ClientError::Tls { .. } => 0,

@@ -4,7 +4,7 @@ use std::io::{Read as _, Write as _};
 use std::net::TcpListener;
 use wattle_formats::rejection::Rejection;
 
-/// A server that answers each request alike, and closes.
+/// Starts a server that sends a fixed response to each request and closes the connection.
 fn answers(answer: &str) -> String {
     let answer = answer.to_owned();
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
@@ -84,7 +84,7 @@ fn only_addresses_of_http_are_base_urls() {
     assert!(Client::new(&[]).is_err());
 }
 
-/// A node whose key list was read from so many entries.
+/// A node whose key list reflects `committed` entries.
 fn node(committed: u64, stale_ms: Option<u64>) -> String {
     let header = stale_ms.map_or_else(String::new, |age| format!("\nwattle-stale-ms: {age}"));
     let body = serde_json::json!({ "keys": [], "log": { "committed": committed, "sealed": 0 } });

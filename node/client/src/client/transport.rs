@@ -15,8 +15,7 @@ use ureq::typestate::AgentScope;
 use wattle_formats::export::gzip;
 use wattle_formats::log::note::Note;
 
-/// An answer is at most this long; a longer one is malformed. A full bundle of the longest leaves
-/// has 16 MiB.
+/// The maximum size of a response body. A full entry bundle of the longest leaves has 16 MiB.
 const ANSWER_BYTES_MAX: u64 = 17 * 1024 * 1024;
 /// After finding no current node, the client stays with the stale one this long. Otherwise every
 /// request of a command would wait for the same unreachable nodes.
@@ -195,14 +194,14 @@ impl Client {
         })
     }
 
-    /// Repeats rounds over all nodes as long as one of them may do better.
+    /// Tries all nodes in rounds, until there is a result, retrying cannot help or time runs out.
     fn try_nodes<T>(
         &self,
         target: &str,
         parse: Parser<'_, T>,
         send: &dyn Fn(&ureq::Agent, String) -> Sent,
     ) -> Result<T, ClientError> {
-        // An older checkpoint that no node keeps does not come by waiting.
+        // Retrying cannot produce an old checkpoint that no node has retained.
         let size = target.strip_prefix("/checkpoint/");
         let is_older = size.is_some_and(|size| size.parse::<u64>().is_ok());
         let is_refusal =
@@ -282,8 +281,8 @@ impl Client {
     }
 }
 
-/// What every request here has in common. No redirect is followed, so that nobody is led from TLS
-/// to plain HTTP.
+/// The HTTP settings of all requests. Redirects are disabled to prevent a downgrade from TLS to
+/// plain HTTP.
 pub(crate) fn agent(url: &str, trust: &Trust, proxy: Option<&Proxy>) -> ConfigBuilder<AgentScope> {
     let config = ureq::Agent::config_builder()
         .http_status_as_error(false)

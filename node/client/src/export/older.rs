@@ -1,5 +1,5 @@
-//! Older checkpoints: from before the voters changed, for who has the policy of those who voted
-//! then, and from the ends of months, with which a month can be cut out.
+//! Selects the older checkpoints to export: those before membership changes, for verifiers with the
+//! policy of the earlier voters, and those at month ends, which allow extracting one month.
 
 use super::{ExportError, Origin, ReadTile, Sink};
 use std::collections::BTreeSet;
@@ -9,24 +9,25 @@ use wattle_formats::genesis::Genesis;
 use wattle_formats::log::tiles::{TILE_WIDTH, TileKind, TilePath, parse_bundle};
 use wattle_market::interval::{DeliveryInterval, Timestamp};
 
-/// How a leaf begins that says who votes: the variant's number.
+/// The prefix of a voter-set entry: its variant number.
 const VOTERS: [u8; 4] = [5, 0, 0, 0];
-/// How a recovery entry begins.
+/// The prefix of a recovery entry.
 const RECOVERY: [u8; 4] = [6, 0, 0, 0];
-/// How the header of a batch begins.
+/// The prefix of a batch header entry.
 const BATCH: [u8; 4] = [1, 0, 0, 0];
-/// How a seal begins.
+/// The prefix of a seal entry.
 const SEAL: [u8; 4] = [4, 0, 0, 0];
-/// How a derived entry of the whole park begins, and the number of the fact that closes a month,
-/// which stands behind the entry's blind.
+/// The prefix of a park-wide derived entry. Its blinding value and its fact's variant number
+/// follow.
 const OF_THE_PARK: [u8; 5] = [3, 0, 0, 0, 0];
 const MONTH_CLOSED: [u8; 4] = [13, 0, 0, 0];
 const FACT_AT: usize = OF_THE_PARK.len() + 32;
-/// Seals before a change that are asked for: the last one need not have had its quorum.
+/// How many seals to try before a membership change, since the last may not have reached a quorum.
 const ASKED_MAX: usize = 3;
-/// Seals after a month's end that are asked for: the node keeps the first that it published.
+/// How many seals to try after a month's end. The node retains the first that it published.
 const SEALS_OF_MONTH_MAX: usize = 8;
-/// Reasons for which checkpoints are asked for: 25 years have 600 ends of months.
+/// The most membership changes and month ends to fetch checkpoints for. The months of 25 years
+/// account for 600.
 const REASONS_MAX: usize = 700;
 
 fn closes_a_month(leaf: &[u8]) -> bool {
@@ -45,7 +46,7 @@ pub(super) struct Scan {
     changes: Vec<Vec<u64>>,
     months: Vec<Vec<u64>>,
     utc_offset_minutes: i16,
-    /// When a month was complete last.
+    /// When the most recent month was completed.
     completed: Option<Timestamp>,
 }
 
@@ -127,7 +128,7 @@ impl Scan {
                     .map(|restore| vec![restore.sealed]),
             );
         } else if closes_a_month(leaf) {
-            // The final run of a month takes its time.
+            // Final settlement closes a month well after its end, so this needs its own checkpoint.
             self.months.push(Vec::new());
         } else if leaf.starts_with(&BATCH) {
             self.batch(index, leaf);
@@ -139,7 +140,7 @@ impl Scan {
         }
     }
 
-    /// Begins another list of seals where a month was completed since the batch before.
+    /// Starts a new list of seals if a month was completed since the previous batch.
     fn batch(&mut self, index: u64, leaf: &[u8]) {
         let Ok(Entry::Batch { header, .. }) = Entry::decode(leaf) else {
             return;

@@ -8,7 +8,7 @@ use tr::tr;
 use wattle_formats::export::{FILE_BYTES_MAX, gzip};
 use wattle_formats::log::tiles::{TILE_WIDTH, TilePath, beginning, files_of};
 
-/// Older checkpoints of a folder that are tried where a newer one lacks files.
+/// How many older checkpoints to try if the newest one lacks files.
 const OLDER_MAX: usize = 64;
 
 /// Where the files are.
@@ -24,7 +24,7 @@ impl Plain {
     /// A folder's path, or the `http://` or `https://` address of a file server.
     ///
     /// # Errors
-    /// [`ClientError::BadUrl`] where an address is not one.
+    /// [`ClientError::BadUrl`] if the URL is invalid.
     pub fn at(place: &str) -> Result<Plain, ClientError> {
         match Plain::is_server(place) {
             true => Ok(Plain::Server(Box::new(Client::new(&[place.to_owned()])?))),
@@ -32,13 +32,13 @@ impl Plain {
         }
     }
 
-    /// Whether this is a file server's address and no folder's path.
+    /// Whether `place` is a URL rather than a folder's path.
     pub fn is_server(place: &str) -> bool {
         place.contains("://")
     }
 
-    /// The newest checkpoint whose files are all there. A copy that was made while the node went
-    /// on may have a `checkpoint` that is newer than its files; the older ones are beside it.
+    /// The newest checkpoint whose files are all present. A copy taken from a running node may have
+    /// a `checkpoint` that is ahead of its tiles, so older checkpoints are tried too.
     pub(super) fn checkpoint(&self) -> Result<String, ExportError> {
         let folder = match self {
             Plain::Server(client) => return fetch("checkpoint", client.checkpoint()),
@@ -57,7 +57,7 @@ impl Plain {
             let size = parse(&note)?.size();
             match files_of(size).find(|path| !is_there(folder, path)) {
                 None => return Ok(note),
-                // What is said is what the newest one lacks.
+                // Report the file that the newest checkpoint lacks.
                 Some(path) if place == 0 => {
                     missing = ExportError::Missing {
                         path: path.to_string(),
@@ -69,7 +69,7 @@ impl Plain {
         Err(missing)
     }
 
-    /// A file of the log, if need be cut from a wider one at its place.
+    /// Reads a tile or bundle, truncating a wider one with the same index if necessary.
     pub(super) fn tile(&self, path: &TilePath) -> Result<Vec<u8>, ExportError> {
         let found = match self {
             Plain::Folder(folder) => in_folder(folder, path)?,
@@ -145,7 +145,7 @@ fn in_folder(folder: &Path, path: &TilePath) -> Result<Option<Vec<u8>>, ExportEr
     Ok(None)
 }
 
-/// A partial file may be gone once the full one at its place is there.
+/// Falls back to the full tile, since a server may delete partial tiles once that exists.
 fn served(client: &Client, path: &TilePath) -> Result<Vec<u8>, ExportError> {
     match (client.tile(path), path.full()) {
         (Err(_), Some(full)) if !path.is_full() => fetch(&full.to_string(), client.tile(&full)),

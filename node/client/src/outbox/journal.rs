@@ -91,8 +91,8 @@ impl Outbox {
         serde_json::from_slice(&bytes).unwrap_or_default()
     }
 
-    /// Queues what a restore discarded of a key's events, once, and returns it. The caller holds
-    /// the key's turn.
+    /// Queues and returns a key's events that a restore discarded, once per restore. The caller
+    /// holds the key's send lock.
     pub(crate) fn requeue(
         &self,
         client: &Client,

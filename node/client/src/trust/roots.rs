@@ -69,7 +69,7 @@ impl Roots {
         active.map(|(key, _)| root(key)).chain(kept).collect()
     }
 
-    /// Takes over whatever can be verified in a node's update.
+    /// Applies the verifiable parts of a node's update.
     pub(super) fn learn(&mut self, url: &str, update: &TrustUpdate) {
         self.load();
         let (known, keys) = (self.known.clone(), self.keys.clone());
