@@ -9,7 +9,7 @@ use crate::limits::DECODE_BYTES_MAX;
 use bincode::error::{AllowedEnumVariants, DecodeError};
 
 /// Variant numbers at or above this indicate corruption rather than a newer release.
-const KINDS_MAX: u32 = 1_000;
+const VARIANTS_MAX: u32 = 1_000;
 
 /// Why decoding failed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -48,14 +48,14 @@ pub fn encode<T: bincode::Encode>(value: &T) -> Vec<u8> {
 /// Appends a value's encoding to a buffer, which can be reused for many values.
 #[expect(clippy::disallowed_methods, reason = "this is the codec")]
 pub fn encode_onto<T: bincode::Encode>(value: &T, bytes: &mut Vec<u8>) {
-    bincode::encode_into_writer(value, Onto(bytes), bincode::config::legacy())
+    bincode::encode_into_writer(value, VecWriter(bytes), bincode::config::legacy())
         .expect("encoding into memory fails for no type of this package");
 }
 
 /// The one writer, so that no type's encoding is compiled twice.
-struct Onto<'a>(&'a mut Vec<u8>);
+struct VecWriter<'a>(&'a mut Vec<u8>);
 
-impl bincode::enc::write::Writer for Onto<'_> {
+impl bincode::enc::write::Writer for VecWriter<'_> {
     // Called for each field, from other packages too.
     #[inline]
     fn write(&mut self, bytes: &[u8]) -> Result<(), bincode::error::EncodeError> {
@@ -92,7 +92,7 @@ fn refused(error: DecodeError) -> CodecError {
             type_name: of,
             allowed: AllowedEnumVariants::Range { max, .. },
             found,
-        } if *max < found && found < KINDS_MAX => CodecError::Newer { of },
+        } if *max < found && found < VARIANTS_MAX => CodecError::Newer { of },
         error => CodecError::Malformed {
             reason: error.to_string(),
         },

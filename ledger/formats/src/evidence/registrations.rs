@@ -30,7 +30,7 @@ pub enum RegistrationError {
 }
 
 /// The keys and nodes that a file's genesis and registrations identify.
-pub(super) struct Named {
+pub(super) struct KnownSigners {
     /// Keys that sign events, with the roles that an authorized key gave them.
     pub(super) holders: Holders,
     /// Nodes that are not of the genesis, in the order of their registrations.
@@ -38,7 +38,7 @@ pub(super) struct Named {
 }
 
 /// What one registration adds.
-enum Newcomer {
+enum NewSigners {
     Keys(Map<PublicKey, Role>),
     Node(NodeRecord),
 }
@@ -46,8 +46,8 @@ enum Newcomer {
 impl Evidence {
     /// Collects the genesis keys, then applies each registration, whose author must already be
     /// known.
-    pub(super) fn named(&self) -> Result<Named, EvidenceError> {
-        let mut named = Named {
+    pub(super) fn named(&self) -> Result<KnownSigners, EvidenceError> {
+        let mut named = KnownSigners {
             holders: Holders::found(&self.genesis),
             nodes: Vec::new(),
         };
@@ -55,12 +55,12 @@ impl Evidence {
             let place = at + 1;
             let registered = self.registered(&named, event);
             match registered.map_err(|error| EvidenceError::Registration { place, error })? {
-                Newcomer::Keys(keys) => {
+                NewSigners::Keys(keys) => {
                     for (key, role) in keys {
                         named.holders.hold_key(key, role);
                     }
                 }
-                Newcomer::Node(node) => named.nodes.push(node),
+                NewSigners::Node(node) => named.nodes.push(node),
             }
         }
         Ok(named)
@@ -68,15 +68,15 @@ impl Evidence {
 
     fn registered(
         &self,
-        named: &Named,
+        named: &KnownSigners,
         event: &SignedEvent,
-    ) -> Result<Newcomer, RegistrationError> {
+    ) -> Result<NewSigners, RegistrationError> {
         let author = named.holders.role(&event.body().author);
         let author = author.ok_or(RegistrationError::UnknownAuthor)?;
         let newcomer = match &event.body().action {
             Action::RegisterNode(node) if author == Role::Registrar => {
                 self.check_node(named, node)?;
-                Newcomer::Node(node.clone())
+                NewSigners::Node(node.clone())
             }
             action => {
                 let mut keys = registrations(action, author)?;
@@ -91,7 +91,7 @@ impl Evidence {
                 }
                 // If a key is listed twice, the ledger accepts the first occurrence.
                 keys.reverse();
-                Newcomer::Keys(keys.into_iter().collect())
+                NewSigners::Keys(keys.into_iter().collect())
             }
         };
         event
@@ -101,7 +101,7 @@ impl Evidence {
     }
 
     /// Checks that the node's id is new and that its keys are valid, distinct and unused.
-    fn check_node(&self, named: &Named, node: &NodeRecord) -> Result<(), RegistrationError> {
+    fn check_node(&self, named: &KnownSigners, node: &NodeRecord) -> Result<(), RegistrationError> {
         let keys = node.keys().map(|(_, key)| key);
         let distinct: Set<PublicKey> = keys.into_iter().collect();
         let is_sound = |key: &PublicKey| key.check().is_ok();

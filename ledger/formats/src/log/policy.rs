@@ -186,7 +186,7 @@ impl Policy {
         cosigners: &[(String, PublicKey)],
         quorum: u64,
     ) -> Result<Self, PolicyRule> {
-        let mut draft = Draft::default();
+        let mut draft = PolicyBuilder::default();
         for key in log_keys {
             draft.log(
                 VerifierKey::new(origin, SignatureType::Ed25519, *key)?,
@@ -219,7 +219,7 @@ impl Policy {
             return Err(PolicyError::NoQuorum);
         }
         let lines = text.strip_suffix('\n').ok_or(PolicyError::NotEnded)?;
-        let mut draft = Draft::default();
+        let mut draft = PolicyBuilder::default();
         for (i, line) in lines.split('\n').enumerate() {
             draft
                 .line(line)
@@ -316,7 +316,7 @@ impl fmt::Display for Policy {
 }
 
 /// A policy under construction. Each method adds one line or returns the rule that it breaks.
-struct Draft {
+struct PolicyBuilder {
     policy: Policy,
     names: Set<String>,
     members: Set<String>,
@@ -328,7 +328,7 @@ enum GroupSize<'a> {
     Number(u64),
 }
 
-impl Default for Draft {
+impl Default for PolicyBuilder {
     fn default() -> Self {
         Self {
             policy: Policy {
@@ -344,7 +344,7 @@ impl Default for Draft {
     }
 }
 
-impl Draft {
+impl PolicyBuilder {
     fn line(&mut self, line: &str) -> Result<(), PolicyRule> {
         if let Some(control) = line
             .chars()
