@@ -16,7 +16,7 @@ use wattle_market::units::WattHours;
 /// The socket in a gateway's data folder.
 pub const SOCKET: &str = "batteries.sock";
 /// The response timeout, which allows for a slow device and for retries.
-const PATIENCE: Duration = Duration::from_secs(60);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A request for a battery's state, with an optional command.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -152,7 +152,7 @@ pub fn ask(folder: &Path, question: &Question) -> Result<BatteryState, BatteryEr
 
 fn exchange(socket: &Path, line: &str) -> io::Result<String> {
     let mut stream = UnixStream::connect(socket)?;
-    stream.set_read_timeout(Some(PATIENCE))?;
+    stream.set_read_timeout(Some(RESPONSE_TIMEOUT))?;
     stream.write_all(format!("{line}\n").as_bytes())?;
     let mut answer = String::new();
     BufReader::new(stream).read_line(&mut answer)?;

@@ -256,8 +256,8 @@ impl Client {
         match self.genesis() {
             Err(ClientError::Tls { .. }) if self.trust.is_open() => {
                 // A genesis is self-signed, and names the key that verifies the certificate.
-                let told = of(Trust::anyone())?;
-                of(Trust::of_park(&told))
+                let unverified = of(Trust::anyone())?;
+                of(Trust::of_park(&unverified))
             }
             result => result,
         }

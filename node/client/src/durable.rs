@@ -21,7 +21,7 @@ pub fn create(path: &Path, bytes: &[u8]) -> io::Result<()> {
     let temporary = write_temporary(path, bytes)?;
     // Unlike a rename, a link never replaces what is there.
     let linked = match fs::hard_link(&temporary, path) {
-        Err(error) if has_no_links(&error) => take_name(&temporary, path),
+        Err(error) if has_no_links(&error) => reserve_and_rename(&temporary, path),
         linked => linked,
     };
     let _ = fs::remove_file(&temporary);
@@ -36,7 +36,7 @@ fn has_no_links(error: &io::Error) -> bool {
 }
 
 /// Reserves `path` by creating it exclusively, then renames the temporary file over it.
-fn take_name(temporary: &Path, path: &Path) -> io::Result<()> {
+fn reserve_and_rename(temporary: &Path, path: &Path) -> io::Result<()> {
     let mut options = OpenOptions::new();
     options
         .write(true)
@@ -88,9 +88,9 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let (temporary, path) = (folder.path().join("new"), folder.path().join("key"));
         fs::write(&temporary, "first").unwrap();
-        take_name(&temporary, &path).unwrap();
+        reserve_and_rename(&temporary, &path).unwrap();
         fs::write(&temporary, "second").unwrap();
-        let error = take_name(&temporary, &path).unwrap_err();
+        let error = reserve_and_rename(&temporary, &path).unwrap_err();
         assert_eq!(error.kind(), io::ErrorKind::AlreadyExists);
         assert_eq!(fs::read_to_string(&path).unwrap(), "first");
     }

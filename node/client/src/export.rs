@@ -27,7 +27,7 @@ use wattle_formats::log::note::Note;
 use wattle_formats::log::tiles::{TilePath, files_of, partials_of};
 
 /// How long to retry fetching a log file during an outage.
-const PATIENCE: Duration = Duration::from_secs(60);
+const RETRY_PERIOD: Duration = Duration::from_secs(60);
 /// The delay between retries.
 const PAUSE: Duration = Duration::from_secs(1);
 
@@ -285,11 +285,11 @@ fn copy(
 }
 
 /// Retries during an outage, so that a long export survives node restarts.
-fn patiently<T>(ask: impl Fn() -> Result<T, ClientError>) -> Result<T, ClientError> {
+fn retry_during_outage<T>(ask: impl Fn() -> Result<T, ClientError>) -> Result<T, ClientError> {
     let start = Instant::now();
     loop {
         match ask() {
-            Err(error) if error.is_outage() && start.elapsed() < PATIENCE => {
+            Err(error) if error.is_outage() && start.elapsed() < RETRY_PERIOD => {
                 std::thread::sleep(PAUSE);
             }
             result => return result,

@@ -18,9 +18,9 @@ use wattle_formats::keys::SigningKey;
 use wattle_market::interval::Timestamp;
 
 /// How long the first submission waits for a commit before [`Progress::Slow`] is reported.
-const QUIET: Duration = Duration::from_secs(2);
+const FIRST_ATTEMPT_TIMEOUT: Duration = Duration::from_secs(2);
 /// The most attempts for one action while other computers keep taking its sequence number.
-const SIGNED_MAX: usize = 8;
+const SIGNING_ATTEMPTS_MAX: usize = 8;
 
 /// Signs events and submits them to one park.
 pub struct Sender<'a> {
@@ -290,7 +290,7 @@ impl<'a> Sender<'a> {
             };
             let is_overtaken = refusal.is_overtaken();
             overtaken += usize::from(is_overtaken);
-            if overtaken == SIGNED_MAX {
+            if overtaken == SIGNING_ATTEMPTS_MAX {
                 return Err(error);
             }
             if is_overtaken && !self.requeue(key)?.is_empty() {
@@ -337,7 +337,9 @@ impl<'a> Sender<'a> {
     fn attempt(&self, event: &SignedEvent) -> Result<EventOutcome, SendError> {
         let start = Instant::now();
         self.outbox.store(event)?;
-        let first = self.client.submit(event, self.patience.min(QUIET));
+        let first = self
+            .client
+            .submit(event, self.patience.min(FIRST_ATTEMPT_TIMEOUT));
         self.keep_receipt(event, &first)?;
         let left = self.patience.saturating_sub(start.elapsed());
         let last = match first {

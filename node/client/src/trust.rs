@@ -230,7 +230,7 @@ fn der(tag: u8, parts: &[&[u8]]) -> Vec<u8> {
 }
 
 /// Describes a TLS error and its remedy. Returns `None` for other errors.
-pub(crate) fn trouble(error: &ureq::Error) -> Option<String> {
+pub(crate) fn describe_tls_error(error: &ureq::Error) -> Option<String> {
     let error = match error {
         ureq::Error::Rustls(error) => error,
         ureq::Error::Io(error) => error.get_ref()?.downcast_ref::<rustls::Error>()?,

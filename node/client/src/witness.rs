@@ -12,7 +12,7 @@ use wattle_formats::log::witness::{AddCheckpoint, RequestError, log_id};
 use crate::api::WitnessStatus;
 use crate::client::{ClientError, Proxy, agent, base_url};
 use crate::retry_after::Pause;
-use crate::trust::{Trust, trouble};
+use crate::trust::{Trust, describe_tls_error};
 
 /// The maximum size of a response body.
 const ANSWER_BYTES_MAX: u64 = 256 * 1024;
@@ -221,7 +221,7 @@ impl WitnessClient {
     ) -> Result<Answer, WitnessError> {
         let unreachable = |error: ureq::Error| WitnessError::Unreachable {
             url: self.url.clone(),
-            reason: trouble(&error).unwrap_or_else(|| error.to_string()),
+            reason: describe_tls_error(&error).unwrap_or_else(|| error.to_string()),
         };
         let mut response = self.pause.send(request).map_err(unreachable)?;
         let content_type = response.headers().get("content-type");

@@ -2,7 +2,7 @@
 
 use super::{Client, agent};
 use crate::api::TrustUpdate;
-use crate::trust::{Trust, trouble};
+use crate::trust::{Trust, describe_tls_error};
 use std::time::{Duration, Instant};
 use ureq::Agent;
 
@@ -22,7 +22,7 @@ impl Client {
         if let Some((agent, _)) = cached.filter(|(_, since)| since.elapsed() < REFRESH) {
             match request(&agent) {
                 // The node may have a certificate from a new registrar key.
-                Err(error) if trouble(&error).is_some() => {}
+                Err(error) if describe_tls_error(&error).is_some() => {}
                 result => return result,
             }
         }
@@ -39,7 +39,9 @@ impl Client {
             return Ok(agent);
         }
         let update = match self.fetch_update(url, &agent) {
-            Err(error) if trouble(&error).is_some() => Some(self.bootstrap(url).ok_or(error)?),
+            Err(error) if describe_tls_error(&error).is_some() => {
+                Some(self.bootstrap(url).ok_or(error)?)
+            }
             result => result?,
         };
         match update.is_some_and(|update| self.trust.learn(url, &update)) {

@@ -2,7 +2,7 @@
 
 use super::Proxy;
 use crate::api::{OVERLOADED, Problem, TLS_ONLY};
-use crate::trust::trouble;
+use crate::trust::describe_tls_error;
 use tr::tr;
 use wattle_formats::rejection::Rejection;
 
@@ -149,7 +149,7 @@ impl Failure {
     pub(super) fn unreachable(url: &str, error: &ureq::Error, proxy: Option<&Proxy>) -> Failure {
         let via = proxy.map_or_else(String::new, |proxy| tr!(", via proxy {proxy}", proxy));
         let url = url.to_owned();
-        Failure::Elsewhere(match trouble(error) {
+        Failure::Elsewhere(match describe_tls_error(error) {
             Some(reason) => ClientError::Tls { url, reason },
             None => ClientError::Unreachable {
                 tried: vec![(url, translated(&error.to_string()) + &via)],
@@ -216,19 +216,23 @@ impl ClientError {
         let is_foreign = |error: &ClientError| matches!(error, ClientError::Malformed { .. });
         let has_node = !failures.iter().all(is_foreign);
         let mut unreachable = Vec::new();
-        let mut told: Option<ClientError> = None;
+        let mut selected: Option<ClientError> = None;
         for failure in failures {
             match failure {
                 ClientError::Unreachable { tried } => unreachable.extend(tried),
                 ClientError::Malformed { url, reason } if has_node => {
                     unreachable.push((url, reason))
                 }
-                other if told.as_ref().is_none_or(|best| rank(best) < rank(&other)) => {
-                    told = Some(other);
+                other
+                    if selected
+                        .as_ref()
+                        .is_none_or(|best| rank(best) < rank(&other)) =>
+                {
+                    selected = Some(other);
                 }
                 _ => {}
             }
         }
-        told.unwrap_or(ClientError::Unreachable { tried: unreachable })
+        selected.unwrap_or(ClientError::Unreachable { tried: unreachable })
     }
 }

@@ -23,7 +23,7 @@ const OF_THE_PARK: [u8; 5] = [3, 0, 0, 0, 0];
 const MONTH_CLOSED: [u8; 4] = [13, 0, 0, 0];
 const FACT_AT: usize = OF_THE_PARK.len() + 32;
 /// How many seals to try before a membership change, since the last may not have reached a quorum.
-const ASKED_MAX: usize = 3;
+const SEALS_BEFORE_CHANGE_MAX: usize = 3;
 /// How many seals to try after a month's end. The node retains the first that it published.
 const SEALS_OF_MONTH_MAX: usize = 8;
 /// The most membership changes and month ends to fetch checkpoints for. The months of 25 years
@@ -107,7 +107,7 @@ impl Scan {
     fn leaf(&mut self, index: u64, leaf: &[u8]) {
         if leaf.starts_with(&SEAL) {
             self.seals.push(index + 1);
-            if self.seals.len() > ASKED_MAX {
+            if self.seals.len() > SEALS_BEFORE_CHANGE_MAX {
                 self.seals.remove(0);
             }
             if let Some(month) = self.months.last_mut()

@@ -2,7 +2,8 @@
 
 use super::older::Scan;
 use super::{
-    ExportError, Exported, Options, Plain, copy, earlier, fetch, files_after, parse, patiently,
+    ExportError, Exported, Options, Plain, copy, earlier, fetch, files_after, parse,
+    retry_during_outage,
 };
 use crate::client::{Client, ClientError};
 use std::fs;
@@ -107,7 +108,7 @@ impl Origin<'_> {
     pub(super) fn tile(self, path: &TilePath) -> Result<Vec<u8>, ExportError> {
         let name = path.to_string();
         let source = match self {
-            Origin::Node(client) => return fetch(&name, patiently(|| client.tile(path))),
+            Origin::Node(client) => return fetch(&name, retry_during_outage(|| client.tile(path))),
             Origin::Plain(plain) => return plain.tile(path),
             Origin::Files(source) => source,
         };

@@ -17,13 +17,13 @@ use wattle_formats::keys::PublicKey;
 #[derive(Debug, Clone)]
 pub(super) struct Roots {
     keys: Succession,
-    known: Known,
+    known: StoredTrust,
     file: Option<PathBuf>,
 }
 
 /// The content of `trust.json`, in the encoding of [`TrustUpdate`].
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-struct Known {
+struct StoredTrust {
     events: Vec<String>,
     /// CA certificates, each with the URLs at which it has been replaced.
     authorities: BTreeMap<String, BTreeSet<String>>,
@@ -33,7 +33,7 @@ impl Roots {
     pub(super) fn new(genesis: &Genesis) -> Roots {
         Roots {
             keys: Succession::new(genesis),
-            known: Known::default(),
+            known: StoredTrust::default(),
             file: None,
         }
     }
@@ -106,7 +106,8 @@ impl Roots {
     /// Merges the file, which other processes also write.
     fn load(&mut self) {
         let bytes = self.file.as_ref().and_then(|file| std::fs::read(file).ok());
-        let stored: Known = serde_json::from_slice(&bytes.unwrap_or_default()).unwrap_or_default();
+        let stored: StoredTrust =
+            serde_json::from_slice(&bytes.unwrap_or_default()).unwrap_or_default();
         self.apply(&stored.events);
         for (authority, replaced) in stored.authorities {
             self.known
