@@ -129,7 +129,8 @@ impl EfficiencyReport {
         if let Some(hours) = &schedule {
             let mut rest = year.to_vec();
             findings.extend(
-                rise::lasting(&alerts).map(|it| rise::extract(it, &site.days, &mut rest, hours)),
+                rise::lasting(&alerts)
+                    .and_then(|it| rise::extract(it, &site.days, &mut rest, hours)),
             );
             findings.extend(findings::outside_operation(&rest, hours));
         }

@@ -9,6 +9,8 @@ use crate::statistics::mean;
 
 /// A shorter rise may be a spell of weather or overtime.
 const DAYS_MIN: i32 = 28;
+/// A smaller share of the consumption is within the noise.
+const SHARE_MIN: f64 = 0.01;
 
 /// The oldest rise that has lasted, and continues.
 pub(crate) fn lasting(alerts: &[WasteAlert]) -> Option<&WasteAlert> {
@@ -26,13 +28,15 @@ pub(crate) fn extract(
     all: &[Day],
     year: &mut [Day],
     schedule: &Schedule,
-) -> Finding {
+) -> Option<Finding> {
     let before = between(all, alert.from.plus(-42), alert.from);
     let first = year.partition_point(|day| day.date < alert.from);
     let after = &mut year[first..];
     let measured: Vec<f64> = after.iter().map(Day::total).collect();
     // Only the nights are adjusted for the weather, so no other hour counts with more.
     let night_kw = alert.kwh_per_day.max(0.0) / NIGHT_HOURS.len() as f64;
+    // A site that is busier in its opening hours may use as much more outside them.
+    let growth = (open_level(after, schedule) / open_level(before, schedule)).max(1.0);
     let (mut kwh, mut cny) = (0.0, 0.0);
     for (is_workday, hour) in (0..48).map(|it| (it < 24, it % 24)) {
         let is_closed = |day: &Day| day.is_workday == is_workday && schedule.is_closed(day, hour);
@@ -43,7 +47,7 @@ pub(crate) fn extract(
                     .map(|it| it.kwh[hour]),
             )
         };
-        let added = (level(after) - level(before)).clamp(0.0, night_kw);
+        let added = (level(after) - growth * level(before)).clamp(0.0, night_kw);
         for day in after.iter_mut().filter(|it| is_closed(it)) {
             let added = added.min(day.kwh[hour]);
             day.kwh[hour] -= added;
@@ -61,12 +65,23 @@ pub(crate) fn extract(
             )
         });
     let per_year = 365.0 / after.len() as f64;
-    Finding {
+    (kwh > SHARE_MIN * measured.iter().sum::<f64>()).then(|| Finding {
         kind: FindingKind::OutOfHours,
         kwh_per_year: kwh * per_year,
         cny_per_year: cny * per_year,
         chart: Chart::new(Quantity::DailyConsumption, weeks.collect()),
-    }
+    })
+}
+
+fn open_level(days: &[Day], schedule: &Schedule) -> f64 {
+    let hours = days
+        .iter()
+        .flat_map(|day| (0..24).map(move |hour| (day, hour)));
+    mean(
+        hours
+            .filter(|(day, hour)| !schedule.is_closed(day, *hour))
+            .map(|(day, hour)| day.kwh[hour]),
+    )
 }
 
 impl Finding {
