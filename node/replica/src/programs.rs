@@ -80,6 +80,11 @@ impl Replica {
         }
     }
 
+    /// Whether a node is this one, or has announced its edition since it last connected.
+    pub fn has_heard(&self, node: NodeId) -> bool {
+        node == self.node || self.programs.announced.contains_key(&node)
+    }
+
     /// The registered nodes that are not known to support an event.
     pub(crate) fn too_old_for(&self, event: &SignedEvent) -> Vec<NodeId> {
         let needed = self.programs.own.of_event(event);
@@ -100,9 +105,9 @@ impl Replica {
     /// so one that went offline since is no objection. Otherwise the event would block its key,
     /// and with it the removal of that node.
     pub(crate) fn may_order(&self, event: &SignedEvent) -> bool {
-        let is_offline =
-            |node: &NodeId| *node != self.node && !self.programs.announced.contains_key(node);
-        self.too_old_for(event).iter().all(is_offline)
+        self.too_old_for(event)
+            .iter()
+            .all(|node| !self.has_heard(*node))
     }
 
     /// The park's edition.

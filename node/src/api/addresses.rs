@@ -29,6 +29,10 @@ pub(super) async fn list(State(api): State<Api>) -> Result<Json<Addresses>, Fail
     let ((members, _), mut all) = (api.ask(members).await?, Addresses::default());
     all.nodes
         .extend(members.iter().map(|it| api.network.addresses().get(it.id)));
+    let ids = members.into_iter().map(|it| it.id);
+    all.unheard = api
+        .ask(|view| ids.filter(|id| !view.replica.has_heard(*id)).collect())
+        .await?;
     Ok(Json(all))
 }
 

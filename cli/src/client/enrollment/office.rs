@@ -30,6 +30,8 @@ const ATTEMPTS_MAX: usize = 3;
 const PARK_FILES: [&str; 3] = ["genesis", "network.key", "display-name"];
 /// How long nodes usually take to start.
 const START_TIME: Duration = Duration::from_secs(15);
+/// How long running nodes may take to connect to each other.
+const LINK_TIME_MAX: Duration = Duration::from_secs(90);
 
 /// The machines that a command wants.
 pub(crate) struct Vacancies {
@@ -198,7 +200,7 @@ impl<'a> Office<'a> {
                     .map(|it| format!("{} ({})", it.record.node.id, printable(&it.api))),
             );
             if missing.is_empty() {
-                return Ok(());
+                return self.await_links();
             }
             let what = tr!(
                 "these nodes do not answer as members yet: {}",
@@ -238,6 +240,37 @@ impl<'a> Office<'a> {
             }
             std::thread::sleep(POLL);
         }
+    }
+
+    /// Until the new nodes have heard from each other, they reject the events of later editions.
+    fn await_links(&self) -> Result<(), Failure> {
+        let unheard = |it: &Application| {
+            let list = addresses::client_of(&it.api, self.settings)
+                .ok()?
+                .addresses()
+                .ok()?;
+            let other = self
+                .applications
+                .iter()
+                .find(|other| list.unheard.contains(&other.record.node.id))?;
+            Some(tr!(
+                "node {0} cannot reach {1}",
+                it.record.node.id,
+                printable(&other.p2p)
+            ))
+        };
+        let start = Instant::now();
+        while let Some(what) = self.applications.iter().find_map(unheard) {
+            if start.elapsed() > LINK_TIME_MAX {
+                return Err(Failure::new(
+                    Exit::Failure,
+                    what,
+                    tr!("check the firewalls, and repeat this command"),
+                ));
+            }
+            std::thread::sleep(POLL);
+        }
+        Ok(())
     }
 
     fn is_done(&self, application: &Application) -> bool {

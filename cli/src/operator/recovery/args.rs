@@ -19,7 +19,7 @@ pub(crate) struct BackupArgs {
     /// Store new entries uncompressed, so that any C2SP client can read the directory
     #[arg(long)]
     pub(crate) uncompressed: bool,
-    // A continuous backup runs its full rounds in a process of their own.
+    /// Run one full round for a continuous backup, which starts this itself
     #[arg(long, hide = true, conflicts_with = "follow")]
     pub(crate) full_round: bool,
 }

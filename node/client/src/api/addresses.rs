@@ -10,6 +10,9 @@ use wattle_formats::registration::NodeId;
 pub struct Addresses {
     /// Every node that has not been removed.
     pub nodes: Vec<NodeAddress>,
+    /// The members that have not announced their edition to the responding node since they last
+    /// connected.
+    pub unheard: Vec<NodeId>,
 }
 
 /// The hosts and ports of one node.

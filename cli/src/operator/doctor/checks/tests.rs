@@ -178,7 +178,7 @@ const MISTAKES: [Mistake; 38] = [
         "wattle node remove 2"),
     ("disks have room", |seen| one(seen).disk_free_bytes = Some(9_000_000), "9 MB", "disk space"),
     ("certificates last", |seen| seen.nodes[1].certificate_days = Some(12), "node 2 expires in 12",
-        "copy node-2.crt"),
+        "node certificate --all"),
     ("nodes reach each other", |seen| {
         let cause = Some("nobody listens there; start that node".to_owned());
         one(seen).unreached.push(UnreachedNode { node: NodeId(3), cause });
