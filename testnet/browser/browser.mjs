@@ -65,10 +65,11 @@ async function barriers(page) {
 /** Everything that holds of any page. */
 export async function check(page, name) {
   assert.deepEqual(await barriers(page), [], `${name}: barriers`);
+  assert.doesNotMatch(await page.textContent("main"), /[\s(（]--[a-z]{2}/, `${name}: a flag`);
   const viewport = page.viewportSize();
   for (const [kind, width] of [
     ["phone", 375],
-    ["screen", 1200],
+    ["screen", 1366],
   ]) {
     await page.setViewportSize({ width, height: 900 });
     const [wide, seen] = await page.evaluate(() => [

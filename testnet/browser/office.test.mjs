@@ -274,7 +274,7 @@ test("payments can be reversed and typed in, and they settle arrears", async () 
   }
   assert.deepEqual(payments().slice(2), [[BAKERY, 1200.5]]);
   await visit("/arrears");
-  const debtors = (await attributes("#debtors tbody tr", "data-participant")).map(Number);
+  const debtors = (await attributes("#tenants tbody tr", "data-participant")).map(Number);
   assert.deepEqual([debtors.includes(BAKERY), debtors.includes(CAFE)], [true, false]);
   await check(page, "office-arrears");
 });

@@ -172,7 +172,8 @@ test("Home shows arrears, how to pay, and the month's cost with its demand charg
 });
 
 test("charts show values on touch, hover and keyboard, and hatch estimates", async () => {
-  const page = await tenant("bakery");
+  // Only the office sees the estimated curve of a hand-read meter.
+  const page = await signIn("treasurer", PHONE);
   await page.goto(address("bakery", `?month=${JANUARY}`));
   assert.equal(await page.getAttribute("rect.estimate", "width"), "100.00%");
   const { net, lines } = correct("bakery", JANUARY);

@@ -9,7 +9,6 @@ use wattle_efficiency::report::EfficiencyReport;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::point::PointId;
 use wattle_words::document::{Block, Document};
-use wattle_words::shown;
 use wattle_words::text::one_line;
 
 use crate::frame::Content;

@@ -15,8 +15,8 @@ use wattle_reports::daily::Measure;
 use wattle_reports::invoice::{Bill, ratio};
 use wattle_reports::labels::{line_name, meter_name};
 use wattle_reports::usage::{Period, Settled, Span};
+use wattle_words::shown;
 use wattle_words::text::one_line;
-use wattle_words::{moment, shown};
 
 use crate::frame::Content;
 use crate::tenant::{Links, Stage, back, bills, content};
@@ -91,14 +91,14 @@ pub fn with_billing(page: &Explained, billing: &Billing) -> Content {
         @if page.points.is_empty() {
             section { (empty(Icon::Clock, &tr!("This interval has not been settled."))) }
         }
-        @for point in &page.points { (of_point(point, billing, page.utc_offset_minutes)) }
+        @for point in &page.points { (of_point(point, billing)) }
         @if let Some(bill) = &billing.bill { (bills::readings(bill)) }
         (billing.stage.remark())
     };
     content(period.to_string(), &body)
 }
 
-fn of_point(point: &Point, billing: &Billing, offset: i16) -> Markup {
+fn of_point(point: &Point, billing: &Billing) -> Markup {
     let line = &point.line;
     let sums = Day::of_lines(line.interval, std::slice::from_ref(line));
     let deliveries = billing

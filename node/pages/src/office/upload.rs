@@ -15,7 +15,7 @@ use wattle_office::upload::question::Question;
 use wattle_office::upload::{Kind, Parsed, SKIP};
 use wattle_words::text::one_line;
 
-use super::{folded, message, saved};
+use super::{folded, message};
 use crate::frame::Content;
 use crate::sign::{self, Sign};
 use crate::ui::{self, Tone};
