@@ -133,7 +133,13 @@ pub fn install(language: Language, catalog: Catalog) {
 fn built_in() -> Catalog {
     let file = match spoken() {
         Language::English => include_str!("../locales/en.po"),
+        #[cfg(not(feature = "live-catalog"))]
         Language::Chinese => include_str!("../locales/zh-CN.po"),
+        #[cfg(feature = "live-catalog")]
+        Language::Chinese => {
+            &std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/locales/zh-CN.po"))
+                .expect("a build with live-catalog runs beside its checkout")
+        }
     };
     let parsed = polib::po_file::parse_from_reader(file.as_bytes()).expect("a test parses both");
     let messages = parsed.messages().filter(|message| message.is_translated());
