@@ -106,7 +106,7 @@ pub(crate) struct InvestmentArgs {
     /// Installed cost of the new equipment, in CNY
     #[arg(long, value_name = "CNY", value_parser = amount::money, requires = "equipment")]
     pub(crate) cost: Option<Money>,
-    /// Service life of the new equipment, in years [default: 20, or 10 with a battery]
+    /// Service life of the new equipment, in years [default: 20, or 10 for a battery]
     #[arg(long, value_name = "YEARS", requires = "equipment",
         value_parser = clap::value_parser!(u8).range(1..=50))]
     pub(crate) life: Option<u8>,

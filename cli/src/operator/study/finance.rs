@@ -5,6 +5,8 @@ use serde::Serialize;
 
 use super::args::InvestmentArgs;
 
+pub(super) const BATTERY_YEARS: u8 = 10;
+
 /// Rates are annual, in basis points.
 #[derive(Debug, Clone, Copy, Serialize)]
 pub(super) struct Terms {
@@ -14,6 +16,8 @@ pub(super) struct Terms {
     pub(super) upkeep_bp: u32,
     /// The fall in the gain.
     pub(super) aging_bp: u32,
+    /// The share of the cost that is paid once more, for a battery that its plant outlives.
+    pub(super) renewal_bp: u32,
 }
 
 /// What one party gets for the cost. Money is in nano-yuan.
@@ -34,9 +38,16 @@ impl Terms {
         let blend =
             |solar: f64, battery: f64| (solar + (battery - solar) * battery_share).round() as u32;
         Terms {
-            life_years: args
-                .life
-                .unwrap_or(if battery_share > 0.0 { 10 } else { 20 }),
+            life_years: args.life.unwrap_or(if battery_share < 1.0 {
+                2 * BATTERY_YEARS
+            } else {
+                BATTERY_YEARS
+            }),
+            renewal_bp: if args.life.is_none() && battery_share < 1.0 {
+                blend(0.0, 1e4)
+            } else {
+                0
+            },
             discount_bp: args.discount_rate,
             upkeep_bp: args.upkeep.unwrap_or(blend(100.0, 200.0)),
             aging_bp: args.aging.unwrap_or(blend(50.0, 200.0)),
@@ -46,7 +57,10 @@ impl Terms {
     /// `gain` is that of the first year, before upkeep.
     pub(super) fn evaluate(self, cost: i128, gain: i128) -> Return {
         let (cost, upkeep) = (cost as f64, cost as f64 * fraction(self.upkeep_bp));
-        let flows = Vec::from_iter(self.aging().map(|left| gain as f64 * left - upkeep));
+        let mut flows = Vec::from_iter(self.aging().map(|left| gain as f64 * left - upkeep));
+        if let Some(flow) = flows.get_mut(usize::from(BATTERY_YEARS) - 1) {
+            *flow -= cost * fraction(self.renewal_bp);
+        }
         let value = |rate: f64| discounted(flows.iter().copied(), rate) - cost;
         let mut owed = cost;
         let payback = flows.iter().zip(0..).find_map(|(flow, year)| {
@@ -103,6 +117,7 @@ mod tests {
             discount_bp: 600,
             upkeep_bp: 200,
             aging_bp: 0,
+            renewal_bp: 0,
         };
         let result = terms.evaluate(100_000, 22_000);
         assert_eq!(
@@ -113,6 +128,14 @@ mod tests {
             ),
             (47_201, Some(1_510), Some(60))
         );
+        // Over twenty years the factor is 11.46992, and 30,000 in year ten are worth 16,752.
+        let renewed = Terms {
+            life_years: 20,
+            renewal_bp: 3_000,
+            ..terms
+        }
+        .evaluate(100_000, 22_000);
+        assert_eq!(renewed.net_present_value, 229_398 - 100_000 - 16_752);
         let aged = Terms {
             life_years: 2,
             discount_bp: 0,

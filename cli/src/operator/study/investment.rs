@@ -132,7 +132,8 @@ impl Investment {
 
     /// The cost spread evenly over the service life, in nano-yuan.
     pub(super) fn annual_cost(&self) -> i128 {
-        i128::from(self.cost.0) / i128::from(self.terms.life_years)
+        let spent = i128::from(self.cost.0) * i128::from(10_000 + self.terms.renewal_bp) / 10_000;
+        spent / i128::from(self.terms.life_years)
     }
 }
 

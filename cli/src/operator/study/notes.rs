@@ -28,6 +28,8 @@ pub(super) enum NoteKind {
     Estimated { intervals: usize },
     /// Generation that counts as zero.
     Missing { intervals: usize },
+    /// No meter has a total for these intervals.
+    Averaged { intervals: usize },
     /// Readings that are further apart than an interval.
     Spread { minutes: u64 },
     /// Totals that are divided by a load profile, or else by the main meter's curve.
@@ -64,6 +66,10 @@ impl Note {
                 "{} missing interval is copied from the nearest day."
                     | "{} missing intervals are copied from the nearest day." % *intervals,
                 intervals
+            ),
+            NoteKind::Averaged { intervals } => tr!(
+                "{} days without a figure get this meter's average use.",
+                (*intervals as u64).div_ceil(DeliveryInterval::PER_DAY)
             ),
             NoteKind::Missing { intervals } => {
                 tr!(

@@ -3,6 +3,7 @@
 mod input;
 mod main_meter;
 mod meters;
+mod subtotals;
 pub(super) mod year;
 
 use std::cmp::Reverse;
@@ -114,6 +115,15 @@ impl Park {
                     .filter_map(|it| groups.values().nth(*it))
                     .map(|it| role_question(it[0], file)),
             );
+            if open.is_empty() {
+                let sums = subtotals::find(&points, count)
+                    .into_iter()
+                    .filter(|it| is_open[*it]);
+                open.extend(
+                    sums.filter_map(|it| groups.values().nth(it))
+                        .map(|it| subtotal_question(it[0])),
+                );
+            }
             if open.is_empty()
                 && !mains.is_empty()
                 && imported(&net_sum(&points, count)) > 1.25 * imported(&net_sum(&mains, count))
@@ -236,7 +246,7 @@ fn role_question(series: &Series, file: &MeterFile) -> FileError {
         .any(|it| it.point().0 == name && it.point() != series.point());
     let name = if is_shared { &title } else { name };
     let what = tr!(
-        "{} looks like the main meter, because it measures the sum of the others",
+        "{} is about as large as the others together: is it the main meter, or a large tenant?",
         name
     );
     input::question(
@@ -248,6 +258,15 @@ fn role_question(series: &Series, file: &MeterFile) -> FileError {
             format!("skip={title}"),
         ],
     )
+}
+
+fn subtotal_question(series: &Series) -> FileError {
+    let title = series.title();
+    let what = tr!(
+        "{} equals the sum of some other meters, so their energy would count twice",
+        series.point().0
+    );
+    input::question(what, &[format!("skip={title}"), format!("tenant={title}")])
 }
 
 fn builder(
@@ -273,14 +292,17 @@ fn builder(
         };
         1_000 * i64::from(day[prices.days.quarter(at) / 4])
     };
-    Ok(Builder {
+    let mut builder = Builder {
         load_shape: Shape::new(intervals().map(weight)),
         solar_shape: Shape::new(intervals().map(|at| (1e6 * solar::modeled(at, prices)) as i64)),
         period,
         may_spread: options.spread,
         notes,
         is_read: vec![false; count],
-    })
+        unlisted: Vec::new(),
+    };
+    builder.find_unlisted(&file.series);
+    Ok(builder)
 }
 
 /// The whole days that the curves cover, or else the totals.

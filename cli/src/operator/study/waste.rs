@@ -6,6 +6,7 @@ use serde::Serialize;
 use wattle_efficiency::date::Date;
 use wattle_efficiency::day::{Day, Sample};
 use wattle_efficiency::findings::closed_use;
+use wattle_efficiency::hours::Schedule;
 use wattle_efficiency::inputs::Inputs;
 use wattle_efficiency::report::{EfficiencyReport, Site};
 
@@ -73,6 +74,7 @@ impl Waste {
         let year = &days[days.len() - report.measured_days..];
         let (kwh, cny) = report
             .schedule
+            .filter(|it| ever_closes(year, it))
             .map(|it| closed_use(year, &it))
             .unwrap_or_default();
         let progress = report.progress;
@@ -99,4 +101,14 @@ impl Sum for Waste {
             goal_wh_per_year: sum.goal_wh_per_year + part.goal_wh_per_year,
         })
     }
+}
+
+/// A site whose load hardly falls, such as a cold store, has no closed hours to infer.
+fn ever_closes(days: &[Day], schedule: &Schedule) -> bool {
+    let level = days.iter().map(Day::total).sum::<f64>() / (24 * days.len()) as f64;
+    let steady = days.iter().map(|day| Day {
+        kwh: vec![level; 24],
+        ..day.clone()
+    });
+    closed_use(days, schedule).0 < 0.95 * closed_use(&Vec::from_iter(steady), schedule).0
 }

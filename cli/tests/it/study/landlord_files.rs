@@ -88,3 +88,36 @@ fn sums_are_questioned_and_similar_neighbors_are_not() {
         assert!((bill(desk, roles) - alone - more).abs() < 1.0, "{roles}");
     }
 }
+
+#[test]
+fn a_buildings_subtotal_is_questioned() {
+    let desk = Desk::new(
+        3,
+        &[
+            ("north load", |day, hour| load(0, day, hour)),
+            ("cold load", |_, _| 25.0),
+            ("mill load", |_, hour| if hour < 6 { 900.0 } else { 5.0 }),
+            ("A load", |day, hour| load(0, day, hour) + 25.0),
+        ],
+    );
+    desk.refused("", "A equals the sum of some other meters");
+}
+
+#[test]
+fn a_month_that_the_whole_list_lacks_gets_the_average() {
+    let desk = Desk::new(0, &[]);
+    let file = "月份,甲(kWh)\n2026-05,31000\n2026-06,30000\n2026-08,31000";
+    fs::write(desk.0.path().join("park.csv"), file).unwrap();
+    let study = desk.json(&format!("{FLAT} --yes"));
+    assert_eq!(yuan(&study["utility"][2]["bill"]), 31_000.0 * 0.8);
+}
+
+#[test]
+fn a_constant_load_has_no_closed_hours() {
+    let study = Desk::new(30, &[("cold load", |_, _| 25.0)]).json(FLAT);
+    let waste = &study["parties"][1]["waste"];
+    assert_eq!(
+        [&waste["examined_points"], &waste["closed_wh_per_year"]],
+        [1, 0]
+    );
+}

@@ -46,6 +46,7 @@ pub(super) fn suspects(
         let is_one = chosen.len() == 1 && others().count() > 1;
         let has_curve = chosen.iter().all(|it| points[*it].has_curve());
         let fits = ratio >= 0.9
+            && imported(&known) < 0.95 * imported(&rest)
             && match (has_curve, others().all(Point::has_curve)) {
                 (true, true) => {
                     others().count() > 1

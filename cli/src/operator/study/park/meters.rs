@@ -22,6 +22,8 @@ pub(super) struct Builder {
     pub(super) notes: Vec<Note>,
     /// Whether any meter was read in each interval.
     pub(super) is_read: Vec<bool>,
+    /// The periods for which no meter has a total of consumption, as when a month's row is missing.
+    pub(super) unlisted: Vec<Range<usize>>,
 }
 
 /// Whether a series has a value at least hourly.
@@ -104,12 +106,12 @@ impl Builder {
     }
 
     /// A span that reaches beyond the period counts pro rata.
-    fn totals(&mut self, series: &Series) -> Curve {
+    fn spans(&self, series: &Series) -> Vec<(Range<usize>, i64)> {
         let (registers, ratio) = (
             series.values.readings(),
             series.multiplier.unwrap_or(Ratio::ONE),
         );
-        let (mut spans, mut intervals) = (Vec::new(), self.is_read.len());
+        let mut spans = Vec::new();
         for ((from, before), (until, after)) in registers.iter().zip(registers.iter().skip(1)) {
             let span = self.index(from.next())..self.index(until.next());
             if before < after && !span.is_empty() {
@@ -118,11 +120,58 @@ impl Builder {
                     * span.len() as i128;
                 let energy =
                     energy / (i128::from(ratio.denominator) * i128::from(until.0 - from.0));
-                self.is_read[span.clone()].fill(true);
-                intervals -= span.len();
+
                 spans.push((span, energy.min(1 << 46) as i64));
             }
         }
+        spans
+    }
+
+    pub(super) fn find_unlisted(&mut self, all: &[Series]) {
+        let mut is_listed = vec![false; self.is_read.len()];
+        for series in all
+            .iter()
+            .filter(|it| !is_curve(it) && matches!(kind_of(it), Load | Import))
+        {
+            self.spans(series)
+                .into_iter()
+                .for_each(|(span, _)| is_listed[span].fill(true));
+        }
+        let mut start = 0;
+        for run in is_listed.chunk_by(bool::eq) {
+            self.unlisted
+                .extend((!run[0]).then_some(start..start + run.len()));
+            start += run.len();
+        }
+    }
+
+    /// A period that the whole list lacks gets the meter's average. One that only this meter lacks
+    /// is taken as a vacancy.
+    fn totals(&mut self, series: &Series) -> Curve {
+        let mut spans = self.spans(series);
+        spans
+            .iter()
+            .for_each(|(span, _)| self.is_read[span.clone()].fill(true));
+        let length =
+            |spans: &[(Range<usize>, i64)]| spans.iter().map(|it| it.0.len()).sum::<usize>();
+        let (read, energy) = (length(&spans), spans.iter().map(|it| it.1).sum::<i64>());
+        if read > 0 && !self.unlisted.is_empty() && matches!(kind_of(series), Load | Import) {
+            let average =
+                |span: &Range<usize>| (energy as f64 * span.len() as f64 / read as f64) as i64;
+            spans.extend(
+                self.unlisted
+                    .iter()
+                    .map(|it| (it.clone(), average(it).min(1 << 46))),
+            );
+            spans.sort_by_key(|it| it.0.start);
+            self.notes.push(note(
+                series,
+                NoteKind::Averaged {
+                    intervals: length(&spans) - read,
+                },
+            ));
+        }
+        let intervals = self.is_read.len() - length(&spans);
         self.notes
             .extend((intervals > 0).then(|| note(series, NoteKind::Missing { intervals })));
         let shape = match kind_of(series) {

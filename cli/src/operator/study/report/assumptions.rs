@@ -5,7 +5,7 @@ use wattle_words::document::Document;
 use wattle_words::shown;
 
 use super::figures::{kilo, money, price, rate};
-use crate::operator::study::finance::Terms;
+use crate::operator::study::finance::{BATTERY_YEARS, Terms};
 use crate::operator::study::notes::NoteKind;
 use crate::operator::study::park::year::DAYS_MIN;
 use crate::operator::study::results::Study;
@@ -85,14 +85,25 @@ pub(super) fn share_to_cut(waste: Waste) -> Option<String> {
 }
 
 pub(super) fn of_terms(terms: Terms) -> String {
-    tr!(
+    let text = tr!(
         "The life is {0} years. Per year, the discount rate is {1}, upkeep {2} of the cost, and \
          aging {3} of the gain.",
         terms.life_years,
         rate(terms.discount_bp),
         rate(terms.upkeep_bp),
         rate(terms.aging_bp)
-    )
+    );
+    match terms.renewal_bp {
+        0 => text,
+        share => format!(
+            "{text} {}",
+            tr!(
+                "After {0} years, a new battery takes {1} of the cost again.",
+                BATTERY_YEARS,
+                rate(share)
+            )
+        ),
+    }
 }
 
 /// What limits the first page's figures, and every value that they assume.
