@@ -3,7 +3,6 @@
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
 
-use crate::controller::History;
 use crate::limits::HORIZON;
 use crate::peak;
 use crate::prices::{Prices, Rate, yuan};
@@ -129,10 +128,15 @@ pub(crate) struct Timer {
 
 impl Timer {
     /// The settings that the four weeks before `now` suggest.
-    pub(crate) fn fit(site: &Site, history: &History, now: DeliveryInterval) -> Timer {
-        let (load, sun) = (history.load, history.sun);
+    pub(crate) fn fit(
+        site: &Site,
+        load: &Series,
+        sun: Option<&Series>,
+        prices: &Prices,
+        now: DeliveryInterval,
+    ) -> Timer {
         Timer {
-            clock: Clock::best(site, load, sun, history.prices, now),
+            clock: Clock::best(site, load, sun, prices, now),
             limit: site
                 .demand_charge
                 .map(|_| peak::attainable(site, load, sun, now)),

@@ -149,7 +149,13 @@ impl<'a> Controller<'a> {
         let fitted = self.fitted(now);
         let timer = match self.timer {
             Some((at, timer)) if at == fitted => timer,
-            _ => Timer::fit(self.site, &self.history, fitted),
+            _ => Timer::fit(
+                self.site,
+                self.history.load,
+                self.history.sun,
+                self.history.prices,
+                fitted,
+            ),
         };
         self.timer = Some((fitted, timer));
         timer

@@ -20,6 +20,7 @@ mod prices;
 mod progress;
 mod report;
 mod results;
+mod sky;
 mod solar;
 mod utility;
 mod waste;

@@ -2,6 +2,7 @@
 
 mod destination;
 pub(super) mod full;
+mod position;
 mod quick;
 
 use std::path::Path;

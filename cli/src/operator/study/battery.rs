@@ -4,6 +4,7 @@
 
 use std::error::Error;
 
+use serde::Serialize;
 use tr::tr;
 use wattle_agent::controller::{Controller, History};
 use wattle_agent::limits::HORIZON;
@@ -12,12 +13,30 @@ use wattle_agent::prelude::{self as agent, Money, Price, Rate, Series, Site, Wat
 use wattle_agent::setpoint::Setpoint;
 use wattle_market::interval::DeliveryInterval;
 
-use super::investment::Battery;
 use super::park::Park;
 use super::point::Reading;
 use super::prices::Prices;
 use super::progress::Progress;
 use crate::client::failure::{Exit, Failure};
+
+#[derive(Debug, Clone, Copy, Serialize)]
+pub(super) struct Battery {
+    pub(super) capacity: WattHours,
+    pub(super) power_w: u32,
+    /// The round-trip efficiency, in basis points.
+    pub(super) efficiency_bp: u16,
+}
+
+impl Battery {
+    pub(super) fn minutes(self, charge: WattHours, load_w: u32) -> i64 {
+        let usable = charge.0 as f64 * (f64::from(self.efficiency_bp) / 1e4).sqrt();
+        if load_w > self.power_w {
+            0
+        } else {
+            (60.0 * usable / f64::from(load_w.max(1))).round() as i64
+        }
+    }
+}
 
 /// What a battery does.
 pub(super) struct Dispatch {

@@ -2,17 +2,18 @@
 
 use serde::Serialize;
 use tr::tr;
-use wattle_market::units::{Money, WattHours};
+use wattle_market::units::Money;
 use wattle_office::plan::Doubt;
 use wattle_office::plan::prices::review_cost;
 
 use super::args::InvestmentArgs;
+use super::battery::{self, Battery};
 use super::finance::Terms;
 use super::locality::Locality;
 use super::park::{self, COMMON, LANDLORD, Park};
 use super::point::{Point, Reading};
 use super::prices::Prices;
-use super::{battery, solar};
+use super::solar;
 use crate::client::failure::Failure;
 
 /// Assumed prices in CNY per W and per Wh. They divide a joint cost, and price unquoted solar.
@@ -48,14 +49,6 @@ pub(super) struct Plant {
     pub(super) yield_kwh_per_kw: u16,
     /// The months in which the file has no plant to follow.
     pub(super) modeled_months: usize,
-}
-
-#[derive(Debug, Clone, Copy, Serialize)]
-pub(super) struct Battery {
-    pub(super) capacity: WattHours,
-    pub(super) power_w: u32,
-    /// The round-trip efficiency, in basis points.
-    pub(super) efficiency_bp: u16,
 }
 
 impl Investment {
@@ -134,17 +127,6 @@ impl Investment {
     pub(super) fn annual_cost(&self) -> i128 {
         let spent = i128::from(self.cost.0) * i128::from(10_000 + self.terms.renewal_bp) / 10_000;
         spent / i128::from(self.terms.life_years)
-    }
-}
-
-impl Battery {
-    fn minutes(self, charge: WattHours, load_w: u32) -> i64 {
-        let usable = charge.0 as f64 * (f64::from(self.efficiency_bp) / 1e4).sqrt();
-        if load_w > self.power_w {
-            0
-        } else {
-            (60.0 * usable / f64::from(load_w.max(1))).round() as i64
-        }
     }
 }
 

@@ -22,7 +22,7 @@ use super::args::StudyArgs;
 use super::notes::{Note, NoteKind};
 use super::point::{Point, Shape, net_sum};
 use super::prices::Prices;
-use super::solar;
+use super::sky;
 use crate::client::failure::Failure;
 pub(super) use input::read;
 use main_meter::imported;
@@ -294,7 +294,7 @@ fn builder(
     };
     let mut builder = Builder {
         load_shape: Shape::new(intervals().map(weight)),
-        solar_shape: Shape::new(intervals().map(|at| (1e6 * solar::modeled(at, prices)) as i64)),
+        solar_shape: Shape::new(intervals().map(|at| (1e6 * sky::modeled(at, prices)) as i64)),
         period,
         may_spread: options.spread,
         notes,

@@ -4,19 +4,13 @@
 //! month, it follows the park's own plants, so that the same clouds pass over all roofs. Without
 //! such plants, it follows the sun's path and a fixed sequence of clear and cloudy days.
 
-use std::f64::consts::TAU;
-
 use wattle_efficiency::date::Date;
 use wattle_formats::registration::MeterKind;
 use wattle_market::interval::DeliveryInterval;
 
 use super::park::Park;
 use super::prices::Prices;
-
-const LATITUDE_DEGREES: f64 = 31.0;
-/// The daily output relative to the mean. Its length is no multiple of a week, so that every
-/// weekday gets every kind of weather.
-const WEATHER: [f64; 9] = [1.5, 1.3, 0.3, 1.1, 0.2, 1.4, 0.8, 1.5, 0.9];
+use super::sky::{modeled, sunlight};
 
 /// A plant's output in Wh per watt of its power.
 pub(super) struct Yield {
@@ -31,19 +25,6 @@ impl Yield {
             .iter()
             .map(move |it| (it * f64::from(power_w)).round() as i64)
     }
-}
-
-/// The relative output under the modeled weather.
-pub(super) fn modeled(at: DeliveryInterval, prices: &Prices) -> f64 {
-    let date = Date::of(at, prices.offset());
-    sunlight(date, prices.days.quarter(at)) * WEATHER[date.0 as usize % WEATHER.len()]
-}
-
-/// The relative output of a clear day.
-pub(super) fn daily_sunlight(at: DeliveryInterval, prices: &Prices) -> f64 {
-    (0..96)
-        .map(|quarter| sunlight(Date::of(at, prices.offset()), quarter))
-        .sum()
 }
 
 pub(super) fn new_plant(yield_kwh_per_kw: u16, park: &Park, prices: &Prices) -> Yield {
@@ -95,16 +76,4 @@ pub(super) fn new_plant(yield_kwh_per_kw: u16, park: &Park, prices: &Prices) -> 
         per_watt,
         modeled_months,
     }
-}
-
-/// The relative irradiance under a clear sky, with solar noon at 12:00.
-fn sunlight(date: Date, quarter: usize) -> f64 {
-    // Dates count from 1 January, which is ten days after the winter solstice.
-    let declination = -23.44_f64.to_radians() * (TAU * f64::from(date.0 + 10) / 365.25).cos();
-    let hour_angle = TAU * ((quarter as f64 + 0.5) / 96.0 - 0.5);
-    let latitude = LATITUDE_DEGREES.to_radians();
-    let height =
-        latitude.sin() * declination.sin() + latitude.cos() * declination.cos() * hour_angle.cos();
-    // Light from a low sun passes through more air.
-    height.max(0.0).powf(1.15)
 }

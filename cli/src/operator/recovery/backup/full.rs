@@ -23,7 +23,7 @@ use wattle_verify::recovery::Lineage;
 use wattle_verify::{Verified, content};
 use wattle_words::terminal::line;
 
-use super::quick::Position;
+use super::position::Position;
 use crate::client::failure::{Exit, Failure};
 use crate::client::output::Output;
 use crate::client::park::Park;

@@ -4,33 +4,20 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use serde::{Deserialize, Serialize};
 use wattle_client::export::tail::Tail;
 use wattle_client::{Client, export};
 use wattle_formats::export::unsealed;
-use wattle_formats::genesis::policy;
-use wattle_formats::hash::Hash;
 use wattle_formats::log::Policy;
 use wattle_formats::log::checkpoint::Checkpoint;
 use wattle_formats::log::note::Note;
 use wattle_formats::log::tree::{Tree, leaf_hash};
-use wattle_state::ledger::Ledger;
 use wattle_verify::content::check_part;
 
 use super::full::{SCRUBBED_ENTRIES, lock, state_file};
+use super::position::Position;
 use crate::client::failure::Failure;
 use crate::client::park::Park;
 use crate::client::{folder, verified};
-
-/// Where a full round ended.
-#[derive(Serialize, Deserialize)]
-pub(super) struct Position {
-    sealed: u64,
-    size: u64,
-    edge: Vec<Hash>,
-    /// The voters that the replay arrived at.
-    policy: String,
-}
 
 /// A backup between two full rounds.
 pub(super) struct Follower {
@@ -46,28 +33,6 @@ pub(super) struct Follower {
     policy: Policy,
     /// The next of the older entries to check for damage.
     scrubbed: u64,
-}
-
-impl Position {
-    pub(super) fn of(ledger: &Ledger, sealed: u64) -> Position {
-        let (members, voters) = (ledger.members(), ledger.members().membership().voters);
-        let voters = Vec::from_iter(
-            members
-                .records()
-                .filter(|it| voters.contains(&it.id))
-                .cloned(),
-        );
-        Position {
-            sealed,
-            size: ledger.size(),
-            edge: ledger.tree().edge().to_vec(),
-            policy: policy(ledger.genesis(), &voters).to_string(),
-        }
-    }
-
-    pub(super) fn write(&self, state: &Path) -> Result<(), Failure> {
-        folder::write_json(&state.with_extension("position"), self)
-    }
 }
 
 impl Follower {

@@ -7,7 +7,7 @@ use wattle_market::interval::DeliveryInterval;
 use super::Park;
 use crate::operator::study::point::{DAY, Point, Source};
 use crate::operator::study::prices::Prices;
-use crate::operator::study::solar;
+use crate::operator::study::sky;
 
 const YEAR_DAYS: usize = 365;
 /// A shorter period lacks some kinds of days, and is only scaled up.
@@ -43,7 +43,7 @@ impl Park {
                     .next()
                     .unwrap_or(day % days);
                 let [wanted, measured] =
-                    [day, alike].map(|it| solar::daily_sunlight(start(it), prices));
+                    [day, alike].map(|it| sky::daily_sunlight(start(it), prices));
                 Source {
                     first: alike * DAY,
                     sunlight: Some(wanted / measured),
