@@ -32,6 +32,7 @@ mod operator;
 mod receipts;
 mod reconcile;
 mod record;
+mod released;
 mod replay;
 mod replay_command;
 mod scenarios;

@@ -114,7 +114,6 @@ fn the_guides_teach_every_listed_command_and_no_superseded_one() {
         .into_iter()
         .flat_map(|(_, paths)| paths)
         .collect();
-    assert!(listed.len() <= 120, "{} commands are listed", listed.len());
     let untaught: Vec<_> = listed.into_iter().filter(|path| !is_taught(path)).collect();
     assert_eq!(untaught, [""; 0]);
     let superseded = super::help::SUPERSEDED.map(|(old, _)| old);

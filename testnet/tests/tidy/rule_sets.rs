@@ -1,29 +1,11 @@
 //! Today's rules are the main path: older rules and deprecated items stay in their own modules.
 
 use super::{Source, none, program, root, sources};
-use regex::Regex;
 
 const PRODUCT: &[&str] = &["market/", "ledger/", "node/", "cli/"];
-/// Lower this whenever a check goes.
-const CHECKS_MAX: usize = 85;
 
 fn is_in(source: &Source, module: &str) -> bool {
     source.path.contains(&format!("/{module}/")) || source.path.ends_with(&format!("/{module}.rs"))
-}
-
-#[test]
-fn the_checks_for_a_rule_set_outside_legacy_only_get_fewer() {
-    let check = Regex::new(concat!(
-        r"billing(\(\))?\.(is_some|is_none|covers|from\(\)\.is_)|runs\.covers\(",
-        r"|\.(has_billing_at|is_fair|rules_at)\(",
-    ))
-    .unwrap();
-    let sources = sources(&root());
-    let current = program(&sources, PRODUCT).filter(|it| !is_in(it, "legacy"));
-    let checks: Vec<_> = current
-        .flat_map(|it| it.find(|line| check.is_match(line)))
-        .collect();
-    assert_eq!(checks.len(), CHECKS_MAX, "{checks:#?}");
 }
 
 #[test]

@@ -1,0 +1,69 @@
+//! A log that each release wrote still replays to the root that its nodes signed.
+//!
+//! The files in `released/` hold each leaf behind its big-endian 16-bit length. They omit derived
+//! entries and seals, which the replay must reproduce. A new release adds a file, and none changes.
+
+use std::io::Read as _;
+
+use flate2::read::GzDecoder;
+use wattle_formats::entry::Entry;
+use wattle_formats::genesis::Genesis;
+use wattle_state::ledger::Ledger;
+
+/// The first two are a trading day. The others close and correct a month, the last one with leases.
+const LOGS: [(&str, u64, &str); 4] = [
+    (
+        "7532650",
+        6_074,
+        "e0c4eb97fff606516e32b87c5ce92d6fd5d61b8e72a082d5d1ac174764ceafb8",
+    ),
+    (
+        "31c19c6",
+        6_071,
+        "fd885783819086aeaa8c72751e6225d2ed2c43c539dd4369c3cb10f7de77b0fd",
+    ),
+    (
+        "19db766",
+        28_393,
+        "c2a8461f39c41113acfbc3c03634b3a99e07f2a7b0ada5b2681fdf9fd344bbb1",
+    ),
+    (
+        "2f6a089",
+        19_564,
+        "df59aad91efda9d9f96021c1feca50a7d768a96078e6667c7a806f5f3db52a0c",
+    ),
+];
+
+fn entries(release: &str) -> Vec<Entry> {
+    let path = format!("{}/tests/released/{release}.gz", env!("CARGO_MANIFEST_DIR"));
+    let (mut bytes, mut all) = (Vec::new(), Vec::new());
+    GzDecoder::new(std::fs::File::open(path).unwrap())
+        .read_to_end(&mut bytes)
+        .unwrap();
+    let mut rest = &bytes[..];
+    while let Some((length, after)) = rest.split_first_chunk() {
+        let (leaf, after) = after.split_at(u16::from_be_bytes(*length).into());
+        all.push(Entry::decode(leaf).unwrap());
+        rest = after;
+    }
+    all
+}
+
+#[test]
+fn each_releases_log_replays_to_its_signed_root() {
+    for (release, size, root) in LOGS {
+        let all = entries(release);
+        let Entry::Genesis(genesis) = &all[0] else {
+            panic!("{release} has no genesis")
+        };
+        let mut ledger = Ledger::found(&Genesis::parse(genesis).unwrap());
+        for batch in all[1..].chunk_by(|_, next| !next.begins_batch()) {
+            ledger.replay_entries(batch.iter()).unwrap();
+        }
+        assert_eq!(
+            (ledger.size(), &*ledger.root().to_string()),
+            (size, root),
+            "{release}"
+        );
+    }
+}
