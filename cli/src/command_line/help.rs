@@ -124,10 +124,10 @@ fn overview(root: &Command) -> String {
             tr!("Tenant:"),
             "login status buy sell orders pool usage bill",
         ),
-        (tr!("Regulator:"), "log verify"),
+        (tr!("Regulator:"), "verify"),
         (
             tr!("Operator:"),
-            "park node registrar treasurer billing doctor",
+            "study park node registrar reading billing correct doctor",
         ),
     ];
     let mut lines = vec![summary(root), tr!("Usage: wattle [OPTIONS] [COMMAND]")];
@@ -141,7 +141,6 @@ fn overview(root: &Command) -> String {
         }
     }
     lines.extend([
-        String::new(),
         tr!("Options and examples: wattle COMMAND --help"),
         tr!("All commands and settings (--json, --lang, WATTLE_URL): wattle commands"),
     ]);

@@ -17,7 +17,9 @@ fn help_fits_one_screen_in_both_languages() {
                 assert!(width(line) <= 80, "{line}");
                 assert_eq!(line.is_ascii(), language == "en", "{line}");
             }
-            for name in "login status buy sell orders usage bill verify".split(' ') {
+            for name in
+                "login status buy sell orders usage bill verify study reading correct".split(' ')
+            {
                 assert!(help.contains(&format!("\n  {name} ")), "{name}: {help}");
             }
         }
