@@ -116,7 +116,7 @@ def drill(campus: Campus) -> None:
     Browser(campus, 1).enroll("--office", "--days 5")
     expect(campus, "disk_low", "disk", lambda _: resize("4g"))
     expect(campus, "certificate_expiring", "certificate", at_office)
-    expect(campus, "key_expiring", "office browser", renew_browser)
+    expect(campus, "key_expiring", "access of an office browser", renew_browser)
     campus.move(2, "10.0.0.12")
     expect(campus, "address_changed", "new address", at_office)
     campus.shell("systemctl stop wattled", 3)

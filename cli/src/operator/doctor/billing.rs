@@ -5,8 +5,6 @@ use wattle_checks::billing::{inactive, tasks, without_leases};
 use wattle_checks::node::Problem;
 use wattle_client::api::{BillingStatus, MonthState, Registry};
 use wattle_client::{Client, keyfile};
-use wattle_formats::browser::days_after;
-use wattle_market::interval::Timestamp;
 use wattle_reports::receivables::Receivables;
 use wattle_reports::reconciliation::ReconciliationReport;
 use wattle_words::shown;
@@ -64,7 +62,7 @@ fn office_work(registry: &Registry, settings: &Settings) -> Result<Option<Vec<Pr
         return Ok(Some(Vec::new()));
     }
     let client = park.private_client(key)?;
-    let browsers = browser_work(&client, park.status.park_time_ms);
+    let browsers = browser_work(&client);
     let status = if has_ended_month {
         client.billing(None)?
     } else {
@@ -129,8 +127,8 @@ fn failed_checks(
     Ok(problems)
 }
 
-/// Unconfirmed deposits, and office browsers that are about to expire.
-fn browser_work(client: &Client, now: Timestamp) -> Vec<Problem> {
+/// Deposits that a browser has entered, and the treasurer has not confirmed.
+fn browser_work(client: &Client) -> Vec<Problem> {
     let mut problems = Vec::new();
     let unconfirmed = crate::client::accounts::unconfirmed(client).unwrap_or_default();
     if !unconfirmed.is_empty() {
@@ -142,18 +140,6 @@ fn browser_work(client: &Client, now: Timestamp) -> Vec<Problem> {
             ),
             "wattle treasurer deposits confirm --all",
         ));
-    }
-    for key in client
-        .browser_keys()
-        .into_iter()
-        .flat_map(|found| found.keys)
-    {
-        if key.participant.is_none() && key.expires() < days_after(now, 14) {
-            problems.push(Problem::new(
-                tr!("the office browser {} expires within 14 days", key.label),
-                "wattle invite --office",
-            ));
-        }
     }
     problems
 }
