@@ -133,12 +133,12 @@ pub fn install(language: Language, catalog: Catalog) {
 fn built_in() -> Catalog {
     let file = match spoken() {
         Language::English => include_str!("../locales/en.po"),
-        #[cfg(not(feature = "live-catalog"))]
+        #[cfg(not(live_catalog))]
         Language::Chinese => include_str!("../locales/zh-CN.po"),
-        #[cfg(feature = "live-catalog")]
+        #[cfg(live_catalog)]
         Language::Chinese => {
             &std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/locales/zh-CN.po"))
-                .expect("a build with live-catalog runs beside its checkout")
+                .expect("a build with WATTLE_LIVE_CATALOG runs beside its checkout")
         }
     };
     let parsed = polib::po_file::parse_from_reader(file.as_bytes()).expect("a test parses both");
