@@ -104,7 +104,7 @@ pub fn rows(
         .filter(|(_, payment)| payment.reverses.is_none())
         .collect();
     let index = Index::of(customers);
-    let opened = customers.iter().filter_map(purpose::opening_date).min();
+    let context = purpose::Context::new(all, customers, today);
     let mut rows = Vec::new();
     for (one, (reference, is_repeated)) in all.iter().zip(references(all)) {
         let mut row = Row {
@@ -127,7 +127,7 @@ pub fn rows(
             }
             None => {
                 row.identify(one, &index);
-                row.examine(one, customers, opened, today);
+                row.examine(one, customers, &context);
             }
         }
         if (row.status == Status::New || row.held) && row.date > today {
@@ -162,12 +162,7 @@ pub fn rows(
             (Status::New, Some((_, it))) => {
                 claimed.insert(it.leaf);
                 row.entry = Some(it.leaf);
-                row.stop(tr!(
-                    "this may be entry {0} of {1}, recorded as {2}",
-                    it.leaf,
-                    it.date,
-                    it.reference
-                ));
+                row.stop(may_be(it));
             }
             (Status::Outgoing, None) if row.participant.is_some() => {
                 row.remark = Some(tr!(
@@ -335,8 +330,7 @@ impl Row {
         &mut self,
         one: &Transaction,
         customers: &[Customer],
-        opened: Option<Date>,
-        today: Date,
+        context: &purpose::Context<'_>,
     ) {
         if self.status == Status::Unmatched && one.objection.is_some() {
             self.status = Status::Ignored;
@@ -347,7 +341,7 @@ impl Row {
             return;
         };
         let objection = one.objection.as_ref().map(objection_text);
-        if let Some(remark) = objection.or_else(|| purpose::objection(one, payer, opened, today)) {
+        if let Some(remark) = objection.or_else(|| purpose::objection(one, payer, context)) {
             self.stop(remark);
             self.held = true;
         }
@@ -412,7 +406,22 @@ impl Row {
                     || !it.is_dated
                     || self.reference.len() >= UNIQUE_SERIAL_BYTES)
         };
-        let same: Vec<_> = payments.iter().filter(|(_, it)| is_same(it)).collect();
+        let mut same: Vec<_> = payments.iter().filter(|(_, it)| is_same(it)).collect();
+        // Without a number or a payer's column, two tenants' equal payments get the same reference.
+        if let Some((_, other)) = same.first().copied()
+            && self.payer.is_empty()
+            && self.reference.starts_with("bank-")
+            && let Some(own) = self.participant
+        {
+            let is_reversed = same.iter().all(|(id, it)| *id != own || it.reversed);
+            if same.iter().all(|(id, _)| *id != own) {
+                if assigned.is_none() {
+                    self.stop(may_be(other));
+                }
+                return;
+            }
+            same.retain(|(id, _)| *id == own || is_reversed);
+        }
         let Some((owner, latest)) = same.iter().max_by_key(|(_, it)| (!it.reversed, it.leaf))
         else {
             return;
@@ -445,7 +454,14 @@ impl Row {
                 owner
             ));
         } else {
-            (self.status, self.remark) = (Status::Duplicate, None);
+            let part = latest.reference.ends_with(PART_MARK).then(|| {
+                tr!(
+                    "only {0} of it is recorded, as entry {1}",
+                    shown::money(total),
+                    latest.leaf
+                )
+            });
+            (self.status, self.remark) = (Status::Duplicate, part);
         }
     }
 
@@ -462,6 +478,15 @@ impl Row {
             && (-DATE_TOLERANCE_DAYS..=latest).contains(&payment.date.since(self.date))
             && (Some(owner) == self.participant || all.iter().any(was_moved))
     }
+}
+
+fn may_be(recorded: &Payment) -> String {
+    tr!(
+        "this may be entry {0} of {1}, recorded as {2}",
+        recorded.leaf,
+        recorded.date,
+        recorded.reference
+    )
 }
 
 fn objection_text(objection: &Objection) -> String {

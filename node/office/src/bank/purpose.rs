@@ -1,5 +1,7 @@
 //! Whether a receipt pays for electricity. Its text proposes a purpose, and its amount decides.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use tr::tr;
 use wattle_files::Transaction;
 use wattle_market::units::Money;
@@ -22,15 +24,47 @@ const ADVANCE_FACTOR: i128 = 3;
 /// Without any bill or debt to compare it with, a receipt of more than this is large.
 const LARGE: i128 = 10_000 * Money::YUAN.0 as i128;
 
-/// Why a receipt should be held. `opened` is the date of the park's opening balances.
+/// What a receipt is judged against, besides its payer's account.
+pub(super) struct Context<'a> {
+    today: Date,
+    /// The date of the park's opening balances.
+    opened: Option<Date>,
+    /// The statement's memos for each payer and amount.
+    memos: BTreeMap<(&'a str, Money), BTreeSet<&'a str>>,
+}
+
+impl<'a> Context<'a> {
+    pub(super) fn new(all: &'a [Transaction], customers: &[Customer], today: Date) -> Self {
+        let mut memos = BTreeMap::<_, BTreeSet<_>>::new();
+        for one in all.iter().filter(|it| it.objection.is_none()) {
+            memos
+                .entry((&*one.payer, one.amount))
+                .or_default()
+                .insert(&*one.memo);
+        }
+        Context {
+            today,
+            opened: customers.iter().filter_map(opening_date).min(),
+            memos,
+        }
+    }
+
+    /// An amount that is due once proves nothing about two receipts with different memos.
+    fn is_contested(&self, one: &Transaction) -> bool {
+        self.memos
+            .get(&(&*one.payer, one.amount))
+            .is_some_and(|it| it.len() > 1)
+    }
+}
+
+/// Why a receipt should be held.
 pub(super) fn objection(
     one: &Transaction,
     payer: &Customer,
-    opened: Option<Date>,
-    today: Date,
+    context: &Context<'_>,
 ) -> Option<String> {
     if let Some(opened) = opening_date(payer)
-        .or(opened)
+        .or(context.opened)
         .filter(|it| Date(one.date) < *it)
     {
         return Some(tr!(
@@ -38,7 +72,10 @@ pub(super) fn objection(
             opened
         ));
     }
-    let (amount, debt) = (i128::from(one.amount.0), Receivable::of(payer, today));
+    let (amount, debt) = (
+        i128::from(one.amount.0),
+        Receivable::of(payer, context.today),
+    );
     let totals = |is_draft: bool| {
         let bills = payer
             .invoices
@@ -48,11 +85,15 @@ pub(super) fn objection(
         bills.map(|bill| i128::from(bill.total().0))
     };
     let unpaid = totals(false).filter(|total| *total <= debt.outstanding);
-    let drafted = totals(true).flat_map(|it| [it, it + debt.outstanding]);
+    // A few yuan of credit leave a draft due, but an advance that covers it does not.
+    let drafted = totals(true)
+        .filter(|it| debt.prepaid < *it)
+        .flat_map(|it| [it, it + debt.outstanding - debt.prepaid]);
     if unpaid
         .chain(drafted)
         .chain([debt.outstanding, debt.overdue])
         .any(|due| due == amount)
+        && !context.is_contested(one)
     {
         return None;
     }
@@ -81,7 +122,7 @@ pub(super) fn objection(
             .map(str::to_owned)
             .chain(numbers),
     );
-    if texts.any(|text| terms.iter().any(|it| text.to_lowercase().contains(it))) {
+    if texts.any(|text| terms.iter().any(|it| without(text, &names).contains(it))) {
         return None;
     }
     let paid = payer
@@ -106,7 +147,7 @@ pub(super) fn objection(
     })
 }
 
-pub(super) fn opening_date(customer: &Customer) -> Option<Date> {
+fn opening_date(customer: &Customer) -> Option<Date> {
     customer
         .payments()
         .filter(|it| it.is_opening())
@@ -117,10 +158,7 @@ pub(super) fn opening_date(customer: &Customer) -> Option<Date> {
 /// A purpose shows by its form: it has a charge's ending, follows a month, or is listed beside
 /// electricity. The parties' own names, such as 华东五金, are no purpose.
 fn names_other_purpose(text: &str, names: &[&String]) -> bool {
-    let mut text = text.to_lowercase().replace("水电", "水费 电");
-    for name in names.iter().filter(|name| name.len() > 3) {
-        text = text.replace(&name.to_lowercase(), " ");
-    }
+    let text = without(text, names).replace("水电", "水费 电");
     let is_conjunction = |sign: char| CONJUNCTIONS.contains(sign);
     let is_listing = |part: &&str| part.contains(is_conjunction) && electricity_at(part).is_some();
     let listed = text
@@ -136,6 +174,15 @@ fn names_other_purpose(text: &str, names: &[&String]) -> bool {
         || text
             .split(|sign: char| !sign.is_alphabetic() || is_conjunction(sign))
             .any(has_charge_ending)
+}
+
+fn without(text: &str, names: &[&String]) -> String {
+    let mut names = Vec::from_iter(names.iter().filter(|name| name.len() > 3));
+    // A short name may be part of the legal one.
+    names.sort_by_key(|name| std::cmp::Reverse(name.len()));
+    names.iter().fold(text.to_lowercase(), |text, name| {
+        text.replace(&name.to_lowercase(), " ")
+    })
 }
 
 fn electricity_at(text: &str) -> Option<usize> {
@@ -158,7 +205,8 @@ fn is_other_subject(phrase: &str) -> bool {
 
 fn has_charge_ending(word: &str) -> bool {
     // After electricity, 款 only says which of its payments this is.
-    let mut word = match electricity_at(word) {
+    let electricity = electricity_at(word);
+    let mut word = match electricity {
         Some(_) => word.trim_end_matches('款'),
         None => word,
     }
@@ -177,7 +225,7 @@ fn has_charge_ending(word: &str) -> bool {
         };
         (has_ending(0)
             || has_ending(2) && !part.ends_with('行')
-            || part.contains('租') && part.len() > 3)
+            || part.contains('租') && part.len() > 3 && electricity.is_none())
             && !part.contains("公司")
             || ENGLISH_PURPOSES.split('|').any(|it| it == part)
     })
@@ -191,12 +239,13 @@ mod tests {
     fn a_purpose_is_recognized_by_its_form() {
         let name = "华东五金".to_owned();
         let other = "12月房租|履约保证金|物业管理费|停车费|维修款|货款|水电费|电费及押金|租赁|Rent 01/27|\
-            11月物业|保证金补缴|3月份保洁|电费+宽带|电费押金|押金退补";
+            11月物业|保证金补缴|3月份保洁|电费+宽带|电费押金|押金退补|房租电费";
         for text in other.split('|') {
             assert!(names_other_purpose(text, &[&name]), "{text}");
         }
         let neutral = "|电费|12月电费款|电费预付款|网银跨行汇款|转账收入|华东五金|金山支行|current bill|\
-            电费充值款|电费尾款|11月账单|11月充值|10月和11月电费|11月5日转账|上海金桥支行";
+            电费充值款|电费尾款|11月账单|11月充值|10月和11月电费|11月5日转账|上海金桥支行|\
+            租户电费|租赁厂房电费";
         for text in neutral.split('|') {
             assert!(!names_other_purpose(text, &[&name]), "{text}");
         }
