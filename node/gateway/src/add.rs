@@ -99,6 +99,16 @@ pub(crate) async fn run(args: &AddArgs) -> anyhow::Result<()> {
     print!("{printed}");
     for (direction, _) in &args.meters {
         check_total(&snapshot, *direction, args.allow_hybrid_generation)?;
+        if own_power(&snapshot, *direction).is_none() {
+            eprintln!(
+                "{}",
+                tr!(
+                    "warning: the device shows no power for {}, so a stuck or wrongly scaled \
+                     counter goes unnoticed",
+                    label(*direction)
+                )
+            );
+        }
         let is_zero = snapshot
             .register(*direction)
             .is_some_and(|it| it.energy.0 == 0);
