@@ -6,7 +6,7 @@ import { startPark } from "./own-park.mjs";
 
 await startPark("large-office");
 const { check, open } = await import("./browser.mjs");
-const { accept, cli, enroll, json, PHONE, rejection, submit, url } = await import(
+const { accept, cli, enroll, ignoreStatus, json, PHONE, rejection, submit, url } = await import(
   "./reference.mjs"
 );
 
@@ -40,7 +40,7 @@ test("70 readings take three page loads, despite a reload and a lost connection"
   let loads = 0;
   page.on("load", () => loads++);
   await submit(page, "[data-next] a");
-  await page.fill("[name=at]", "2026-12-01T00:00");
+  assert.equal(await page.inputValue("[name=at]"), "2026-12-01T00:00");
   for (const meter of numbers(70)) await page.fill(register(meter), `${1000 + 10 * meter}`);
   await page.fill(register(5), "105");
   await page.fill('[name="6.demand"]', "900");
@@ -64,6 +64,8 @@ test("70 readings take three page loads, despite a reload and a lost connection"
   await review();
   await submit(page, SAVE);
   assert.equal(loads, 3);
+  // The browser has asked for the event that never arrived.
+  ignoreStatus(page);
   assert.equal(await page.textContent("[data-unsaved]"), "Not saved yet: 0");
   const bills = json("treasurer", "billing", "draft").bills;
   const totals = new Map(bills.map((it) => [it.participant, it.total / 1e9]));
@@ -112,7 +114,10 @@ test("one list finds any tenant, and the reminders have the overdue amounts", as
 
   await visit("/tenants/reminders");
   const amounts = await page.locator(".reminder .sum .number").allTextContents();
-  assert.deepEqual(amounts.map((it) => it.replace(",", "")), debtors.map((it) => `${100 * it}.73`));
+  assert.deepEqual(
+    amounts.map((it) => it.replace(",", "")),
+    debtors.map((it) => `${100 * it}.73`),
+  );
   const sheets = (await page.pdf({ format: "A4" })).toString("latin1").match(/\/Type \/Page\b/g);
   assert.equal(sheets.length, debtors.length);
 });
@@ -140,7 +145,10 @@ test("a hand-read tenant sees the reading and the office's answer, and no curve"
 test("another site's link opens the bill, but its requests change nothing", async () => {
   const bill = `${url}/participants/8/bills/2026-11`;
   // Without scripts, only the cookie can sign the tenant in.
-  const tab = await open({ javaScriptEnabled: false, storageState: await phone.context().storageState() });
+  const tab = await open({
+    javaScriptEnabled: false,
+    storageState: await phone.context().storageState(),
+  });
   const follow = async (html) => {
     await tab.goto(`data:text/html,${encodeURIComponent(html)}`);
     await Promise.all([tab.waitForURL(/^http/), tab.click("a, button")]);

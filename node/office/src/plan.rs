@@ -154,6 +154,8 @@ pub enum DoubtCode {
     UpgradeChangesBills,
     /// A file replaces recorded values.
     ValuesDiffer,
+    /// A hand-read meter is read after its tenant left, but not at the move-out.
+    MoveOutUnread,
 }
 
 impl DoubtCode {

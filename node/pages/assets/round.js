@@ -45,7 +45,10 @@
   /** @param {"review" | "sign"} step @param {HTMLInputElement[]} confirmed */
   const fetchReview = async (step, confirmed = []) => {
     const target = `/office/meters/preview?lang=${document.documentElement.lang}`;
-    const review = await fetchFragment(target, `step=${step}&${encoded([...inputs, ...confirmed])}`);
+    const review = await fetchFragment(
+      target,
+      `step=${step}&${encoded([...inputs, ...confirmed])}`,
+    );
     const detail = review.querySelector("[data-problem]")?.textContent;
     if (detail) throw new Problem({ name: "invalid_input", detail });
     return review;

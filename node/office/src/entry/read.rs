@@ -10,7 +10,7 @@ use wattle_reports::bands;
 use wattle_words::shown;
 
 use super::{CheckedForm, Form, Input, InputKind, kw, kwh, rejected, text, typed};
-use crate::directory::Listed;
+use crate::directory::{self, Listed};
 use crate::plan::Plan;
 use crate::plan::history::{HISTORY, History};
 use crate::plan::reading::{self, ReadingRequest};
@@ -164,7 +164,7 @@ impl<'a> MeterRead<'a> {
                     .hint(of(previous).map(|it| tr!("Previous: {}", it))),
             );
         }
-        if setup.periodic {
+        if setup.periodic && directory::tenant(self.meter.id, time, self.park).is_some() {
             inputs.push(
                 Input::new("demand", InputKind::Number, tr!("Maximum demand, kW"))
                     .optional()

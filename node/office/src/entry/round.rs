@@ -93,7 +93,9 @@ pub fn check(
                 all.with(name, value)
             });
         if own.prefixed("").next().is_none() {
-            round.unread.extend(meter.is_due.then_some(meter));
+            round
+                .unread
+                .extend((meter.is_due && meter.latest.interval < at).then_some(meter));
             continue;
         }
         let own = own.with("at", time).with("step", "sign");

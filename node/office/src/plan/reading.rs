@@ -88,6 +88,15 @@ pub fn enter(
     let Some(register) = request.register else {
         old.ok_or_else(|| tr!("No reading is recorded at this time."))?;
         plan.actions.push(correction(request, None, park, records)?);
+        let entered = demand::of_registers([(at, 1)], meter, park, records).into_iter();
+        let entered = entered.filter(|it| it.demand.status == Status::Differs);
+        plan.notes.extend(entered.map(|it| {
+            tr!(
+                "The maximum demand of {} stays as it was entered. If it came with this reading, \
+                 correct it too.",
+                it.demand.month
+            )
+        }));
         return Ok(plan);
     };
     let read = request.read(register);

@@ -304,6 +304,7 @@ impl Examiner<'_> {
             if let Some(start) = start {
                 self.compare((start, read), &history, (factor, is_single));
                 self.compare_bands(history.known.meter, (start, read));
+                self.move_out_between(history.known.meter, (start.interval, read.interval));
             }
         }
     }
@@ -342,6 +343,29 @@ impl Examiner<'_> {
         if let Some(usual) = usual {
             self.show(tr!("Previous period"), usual.text());
         }
+    }
+
+    fn move_out_between(&mut self, meter: MeterId, (start, end): Period) {
+        let day = DeliveryInterval::PER_DAY;
+        let is_hand_read = self
+            .park
+            .installed(meter)
+            .is_some_and(|it| it.setup(end).periodic);
+        let left = directory::point_at(meter, start.next(), self.park).and_then(|it| it.until);
+        let left =
+            left.filter(|it| is_hand_read && start.next().plus(day) < *it && it.plus(day) <= end);
+        let text = left.map(|it| {
+            tr!(
+                "The tenant left on {}, and the meter was not read then. Enter that reading first, \
+                 or the tenant may pay for later use.",
+                self.park.time(it)
+            )
+        });
+        self.raise_about(
+            meter,
+            start.next(),
+            text.map(|it| Doubt::question(DoubtCode::MoveOutUnread, it)),
+        );
     }
 
     fn compare_bands(&mut self, meter: MeterId, (previous, read): (BillingRead, BillingRead)) {

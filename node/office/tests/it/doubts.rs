@@ -262,6 +262,14 @@ fn case(code: DoubtCode, is_wrong: bool) -> Option<Reviewed> {
             office.enter_utility_bill("2026-10", &query);
             office.desk().action(Action::SetEdition(INCLUSIVE_LEASES))
         }
+        MoveOutUnread => {
+            let mut office = Office::before_readings();
+            office.enter(&format!(
+                "form=move-out&point=2&from={}",
+                pick("2026-11-20", "2026-11-30")
+            ));
+            shop_reading(&office, "2026-12-01", (6_100, None))
+        }
         ValuesDiffer => {
             let list = format!(
                 "participant,building,meter,asset,ratio,address\nmill,1,load,MILL,{},Hall 1\n",

@@ -226,8 +226,15 @@ impl Checklist<'_> {
                 .len()
         });
         let is_frozen = self.month.is_frozen();
+        let end = ended.map(|it| it.status.first.last_of_month(self.park.offset()).next());
+        let end = end
+            .map(|it| self.park.time(it).replace(' ', "T"))
+            .unwrap_or_default();
         let links = vec![
-            ("/office/meters".to_owned(), tr!("Enter the readings")),
+            (
+                Fields::default().with("at", end).address("/office/meters"),
+                tr!("Enter the readings"),
+            ),
             ("/office/readings".to_owned(), tr!("Upload readings")),
         ];
         Step {
@@ -235,7 +242,7 @@ impl Checklist<'_> {
             title: tr!("Collect the readings"),
             text: match missing {
                 _ if is_frozen => tr!("The month's readings are locked."),
-                Some(0) => tr!("Every meter has its readings."),
+                Some(0) => tr!("Every meter has a reading from the month's last week or later."),
                 Some(count) => {
                     tr!("{n} meter is missing readings."
                         | "{n} meters are missing readings." % count)

@@ -5,6 +5,7 @@ use tr::tr;
 use wattle_office::directory::Listed;
 use wattle_office::entry::Input;
 use wattle_office::entry::round::{Building, CheckedRound, usual_time};
+use wattle_office::plan::DoubtCode;
 use wattle_office::review::Reviewed;
 use wattle_office::{Fields, Park};
 use wattle_words::shown;
@@ -100,10 +101,17 @@ pub fn review(round: &CheckedRound, reviewed: &Reviewed, fields: &Fields) -> Mar
     ];
     html! { section data-review data-done=(done) {
         h2 { (tr!("Readings of {}", time.replace('T', " "))) }
-        div.figures { @for (label, count) in figures { div { b { (count) } span { (label) } } } }
+        div.figures {
+            @for (label, count) in figures { @if count > 0 {
+                div { b { (count) } span { (label) } }
+            } }
+        }
         form data-save-round {
             (odd_rows(round, time))
-            div.actions { button { (tr!("Confirm and save")) } progress hidden max=(reviewed.actions().len()) {} }
+            div.actions {
+                button { (tr!("Confirm and save")) }
+                progress hidden max=(reviewed.actions().len()) {}
+            }
             (sign::status())
         }
         @for (title, items) in &lists { @if !items.is_empty() { h3 { (title) } (folded(items, 3)) } }
@@ -130,6 +138,10 @@ fn odd_rows(round: &CheckedRound, time: &str) -> Markup {
                 (values(&review.facts))
                 @for (doubt, code) in review.doubts.iter().zip(&review.codes) {
                     div data-doubt=(code.name()) { (message(Tone::Warn, doubt)) }
+                    @if *code == DoubtCode::DemandNotEntered { p { (tr!(
+                        "Confirming saves the reading without this demand. To replace an earlier \
+                         demand, then choose Correct next to that reading."
+                    )) } }
                 }
                 label.check {
                     input type="checkbox" name={ (meter.id) ".checked" };
