@@ -161,7 +161,7 @@ fn a_park_that_is_founded_by_hand_speaks_tls() {
     let address = park.start();
     let doctor = park.run("tenant", &format!("doctor --url https://{address}"));
     let told = String::from_utf8_lossy(&doctor.stdout).into_owned();
-    wording::assert_values(&told, "wattle node certificate node-1.crt");
+    wording::assert_values(&told, "wattle node certificate --all");
     // Fewer than the 30 days remain, rounded down.
     let days = ["1 28", "1 29"].map(|values| wording::lines_with(&told, values));
     wording::check_with(days.concat()[0], "1");

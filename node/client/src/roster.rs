@@ -40,8 +40,8 @@ impl Roster {
         durable::replace(&directory.join(FILE), &serde_json::to_vec_pretty(self)?)
     }
 
-    /// The list of the node that answers, if it differs. A node that is out of sync is not believed,
-    /// and neither is a response without TLS.
+    /// The list of the node that answers, if it differs. A node that is out of sync is not
+    /// believed, and neither is a response without TLS.
     pub fn updated(&self, client: &Client) -> Option<Roster> {
         let listed = client
             .addresses()

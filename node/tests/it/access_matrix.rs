@@ -380,6 +380,8 @@ fn every_route_admits_exactly_the_active_keys_of_its_audience() {
                 (Some(audience), Some(class)) if !audience.contains(&class) => &[403],
                 _ if path == "/v1/time" && !matches!(name, "registrar" | "treasurer") => &[403],
                 _ if path == "/v1/tls-certificate" && name != "registrar" => &[403],
+                _ if path == "/v1/addresses/hint" && name != "registrar" => &[403],
+                _ if path == "/v1/addresses/hint" => &[400],
                 _ if path.starts_with("/v1/invitations") && !can_invite(name) => &[403],
                 _ if method == "POST" && path == "/v1/invitations" => &[400],
                 // The empty body is not valid evidence.

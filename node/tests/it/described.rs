@@ -116,6 +116,7 @@ fn every_answer_is_as_it_is_described() {
         ("interval", "2000000".to_owned()),
         ("from", "0".to_owned()),
         ("to", "10".to_owned()),
+        ("count", "2".to_owned()),
         ("size", sealed.size.to_string()),
         ("month", "2027-01".to_owned()),
         ("level", "0".to_owned()),
@@ -140,6 +141,7 @@ fn every_answer_is_as_it_is_described() {
         "/v1/readings",
         "/v1/state",
         "/v1/trust",
+        "/v1/trust/certificate",
     ];
     assert_eq!(silent, expected);
 }

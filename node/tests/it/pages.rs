@@ -67,7 +67,7 @@ fn a_browser_sees_the_park_and_after_a_ticket_its_own_pages_alone() {
     for path in ["/mine", "/participants/1", "/participants/1/browser"] {
         let refused = look(&node, path, "");
         assert_eq!(refused.status, 401, "{path}");
-        assert!(refused.text.contains("wattle --url"), "{path}");
+        assert!(refused.text.contains("wattle login http"), "{path}");
     }
     let missing = look(&node, "/nothing", "");
     assert!(missing.status == 404 && missing.text.starts_with("<!DOCTYPE html>"));

@@ -118,7 +118,8 @@ impl<'a> Renewal<'a> {
         );
         let trusted = || self.settings.client_of(&urls);
         let served = || Issued::of_der(&trusted().ok()?.served_certificate().ok()?);
-        let mut earlier = latest(&certificate_file(target.node), data, data).or_else(served).ok_or_else(|| {
+        let earlier = latest(&certificate_file(target.node), data, data).or_else(served);
+        let mut earlier = earlier.ok_or_else(|| {
             Failure::usage(
                 tr!("{} has no earlier certificate of this node", data.display()),
                 tr!("start the node, or let it join again: wattle node register --listen ADDRESS"),

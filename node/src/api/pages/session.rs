@@ -65,7 +65,7 @@ pub(super) async fn open(
         stored.await.map_err(|_| Failure::stopping())?;
         seconds = seconds.max(expires.0.saturating_sub(now.0) / 1_000);
     }
-    // A tenant follows links from chat apps. That is safe, because a cookie only authorizes reading.
+    // A tenant follows links from chat apps. That is safe, because a cookie can only read.
     let same_site = if is_tenant { "Lax" } else { "Strict" };
     let secure = if api.tls.is_some() { "; Secure" } else { "" };
     let cookie = format!(
