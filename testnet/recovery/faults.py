@@ -94,6 +94,9 @@ def backups(campus: Campus) -> None:
     expect(campus, "backup_stopped", "node 3 has stopped", on(3))
     campus.shell("umount --lazy mnt", 2)
     expect(campus, "backup_failed", "m2/mnt", mount_again)
+    campus.shell("mv share/tile lost-tiles")
+    until("lost files to be copied again", lambda: (campus.home / "share/tile").exists())
+    until("healthy backups", lambda: not listed(campus))
 
 
 def drill(campus: Campus) -> None:

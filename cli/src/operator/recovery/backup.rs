@@ -98,7 +98,11 @@ impl<'a> Round<'a> {
             NODE_KEY,
             REGULATOR_KEY,
         ])?;
-        let destination = Destination::choose(&args.out, args.follow, &park)?;
+        let mut destination = Destination::choose(&args.out, args.follow, &park)?;
+        // Of nodes that start together, all but one lose the claim and take a subdirectory.
+        if args.follow && park.status.sealed.is_some() && destination.claim().is_err() {
+            destination = Destination::choose(&args.out, args.follow, &park)?;
+        }
         Ok(Round {
             args,
             park,

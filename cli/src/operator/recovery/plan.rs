@@ -188,7 +188,8 @@ impl Source {
             .authorize(&self.signed(Vec::new()))
             .map_err(|rejection| {
                 rejected(rejection).with_next(tr!(
-                    "add --with FILE for keys that were active at the time of the backup"
+                    "add --with FILE for the registrar or recovery key that was active at the time \
+                     of the backup, or choose a newer backup"
                 ))
             })?;
         let path = settings.data_dir()?.join(PLAN_FILE);

@@ -104,8 +104,12 @@ impl Follower {
             }
             (self.note, self.sealed) = (note, sealed);
             self.tail = self.tail.filter(|_| known > sealed);
-        } else if new.is_empty() {
-            return Some(self);
+        } else {
+            // An idle park's backup can be damaged too.
+            self.check(&Checkpoint::parse(Note::parse(self.note.as_bytes()).ok()?.text()).ok()?)?;
+            if new.is_empty() {
+                return Some(self);
+            }
         }
         self.save_unsealed(new)
     }
@@ -119,7 +123,7 @@ impl Follower {
         } else {
             0
         };
-        [self.sealed..checkpoint.size(), older]
+        [self.sealed.saturating_sub(1)..checkpoint.size(), older]
             .into_iter()
             .try_for_each(|entries| check_part(&files, checkpoint, entries, &mut |_| {}).ok())
     }
