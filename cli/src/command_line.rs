@@ -100,7 +100,7 @@ pub(crate) enum Command {
     /// A partial export (`wattle log cut`) is verified from its first entry. Earlier entries are
     /// reported as not checked.
     Verify(VerifyArgs),
-    /// Estimate who gains from Wattle, more solar or a battery, from a meter file
+    /// Appraise solar, a battery and trading from your meter files
     ///
     /// Needs no node or keys. Writes a printable report with pages for the landlord and one page
     /// for each tenant. Accepts the same files as `wattle reading import`.

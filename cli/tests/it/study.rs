@@ -327,7 +327,7 @@ fn hourly_values_and_registers_cover_their_own_days() {
             format!("time,mill load (kWh){rows}"),
         )
         .unwrap();
-        desk.refused(&format!("--as {kind}"), "--as 'spread'");
+        desk.refused(&format!("--as {kind}"), "--as spread");
         let study = desk.json(&format!("--as {kind} --as spread"));
         assert_eq!(study["days"], 2);
         assert_eq!(study["parties"][1]["energy"]["used"], 960_000);

@@ -63,6 +63,7 @@ pub fn plan(derived: &[Derived]) -> Plan {
         DoubtCode::BandMismatch,
         DoubtCode::BandsMissing,
         DoubtCode::BandDecrease,
+        DoubtCode::MoveOutUnread,
         DoubtCode::ImplausiblePrice,
     ];
     plan

@@ -114,7 +114,9 @@ pub fn review(round: &CheckedRound, reviewed: &Reviewed, fields: &Fields) -> Mar
             }
             (sign::status())
         }
-        @for (title, items) in &lists { @if !items.is_empty() { h3 { (title) } (folded(items, 3)) } }
+        @for (title, items) in &lists { @if !items.is_empty() {
+            h3 { (title) } (folded(items, 3))
+        } }
         (effect(reviewed.effect()))
         div hidden[reviewed.obstacle().is_none()] { (sign.form()) }
     } }

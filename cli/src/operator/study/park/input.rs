@@ -146,7 +146,8 @@ fn words(path: &Path, args: &StudyArgs) -> Result<Vec<String>, Failure> {
 
 pub(super) fn question(question: String, options: &[String]) -> FileError {
     let flag = |option: &String| match shown::argument(option) {
-        quoted if quoted.starts_with('\'') || !option.contains('=') => format!("--as {quoted}"),
+        _ if !option.contains('=') => format!("--as {option}"),
+        quoted if quoted.starts_with('\'') => format!("--as {quoted}"),
         _ => format!("--as '{option}'"),
     };
     let words = Vec::from_iter(options.iter().map(flag)).join(&tr!(" or "));
