@@ -87,18 +87,44 @@ impl State {
         start: DeliveryInterval,
         closing: DeliveryInterval,
     ) -> Option<i128> {
+        let skipped = (at.0 - start.0) / DAY;
+        let days_before = |days| at.minus((skipped + days) * DAY);
+        // Each interval of every hand-read meter comes here, and has no history to average.
+        if !self.may_have_measured(meter.id, days_before(HISTORY_DAYS), days_before(1)) {
+            return None;
+        }
         let class = |at| (self.is_workday(at), self.occupant(meter, at));
-        let (wanted, skipped) = (class(at), (at.0 - start.0) / DAY);
-        let (mut sum, mut count) = (0, 0);
-        for earlier in (1..=HISTORY_DAYS).map(|days| at.minus((skipped + days) * DAY)) {
-            if class(earlier) == wanted
-                && let Some(energy) = self.measured_until(meter.id, earlier, closing)
+        let (wanted, mut sum, mut count) = (class(at), 0, 0);
+        for earlier in (1..=HISTORY_DAYS).map(days_before) {
+            if let Some(energy) = self.measured_until(meter.id, earlier, closing)
+                && class(earlier) == wanted
             {
                 sum += wide(energy);
                 count += 1;
             }
         }
         (count > 0).then(|| sum / count)
+    }
+
+    /// False only if no interval in `first..=last` is measured.
+    fn may_have_measured(
+        &self,
+        meter: MeterId,
+        first: DeliveryInterval,
+        last: DeliveryInterval,
+    ) -> bool {
+        let reads = self.readings.earlier(meter, last.next());
+        // Examining many readings would cost more than it saves.
+        reads
+            .take_while(|it| it.0 >= first)
+            .enumerate()
+            .any(|(index, it)| index > 4 || self.readings.actual(meter, it.0).is_some())
+            || self
+                .billing
+                .energies
+                .range((meter, first)..=(meter, last))
+                .next()
+                .is_some()
     }
 
     /// Initial settlement's estimate for an unmeasured, occupied interval.
