@@ -21,6 +21,7 @@ pub(super) struct Step {
     /// The checkpoint that the entries lead to. It is `end` only in the last step.
     note: String,
     is_last: bool,
+    /// Compressed, because a month's final settlement is large and has no seal to stop at.
     files: TileMap,
 }
 
@@ -53,7 +54,7 @@ impl Step {
             let own = last.map(|last| index * WIDTH + last as u64 + 1);
             let own = own.filter(|size| *size > from && path.leaves().end < tip.0);
             sealed = own.or(sealed);
-            bundles.push(bundle);
+            bundles.push(compress(&bundle));
             if let Some(size) = own.filter(|_| bytes >= budget || Instant::now() >= deadline) {
                 to = size;
                 break;
@@ -64,11 +65,16 @@ impl Step {
         let (mut bundles, mut files) = (bundles.into_iter(), TileMap::new());
         for path in files_from(from, &end) {
             let bytes = match path.kind() {
-                TileKind::Entries => bundles
-                    .next()
-                    .and_then(|bundle| beginning(bundle, &path))
-                    .expect("every bundle was read"),
-                TileKind::Hashes(_) => tiles.hashes(tip, path)?,
+                TileKind::Entries => {
+                    let bundle = bundles.next().expect("every bundle was read");
+                    match path.is_full() {
+                        true => bundle,
+                        false => compress(
+                            &beginning(expand(&bundle), &path).expect("the bundle was parsed"),
+                        ),
+                    }
+                }
+                TileKind::Hashes(_) => compress(&tiles.hashes(tip, path)?),
             };
             files.insert(path, bytes);
         }
@@ -105,7 +111,8 @@ impl Step {
             .iter()
             .filter(|(path, _)| path.kind() == TileKind::Entries)
         {
-            let leaves = parse_bundle(bundle, path.width()).expect("the bundle was verified");
+            let bundle = expand(bundle);
+            let leaves = parse_bundle(&bundle, path.width()).expect("the bundle was verified");
             for (index, leaf) in path
                 .leaves()
                 .zip(leaves)
@@ -127,7 +134,7 @@ impl Step {
         }
         let mut writer = wattle_archive::Writer::new(Vec::new());
         for (path, bytes) in &self.files {
-            writer.file(&path.to_string(), bytes)?;
+            writer.file(&path.to_string(), &expand(bytes))?;
         }
         writer.finish()
     }
@@ -140,11 +147,22 @@ impl Source for Step {
             _ => path
                 .parse()
                 .ok()
-                .and_then(|path| self.files.get(&path).cloned()),
+                .and_then(|path| self.files.get(&path))
+                .map(|it| expand(it)),
         })
     }
 
     fn list(&self) -> io::Result<Vec<String>> {
         Ok(self.files.keys().map(ToString::to_string).collect())
     }
+}
+
+fn compress(bytes: &[u8]) -> Vec<u8> {
+    let packed = zstd::bulk::compress(bytes, 1).expect("compression in memory cannot fail");
+    // The buffer has room for the uncompressed size, so only a copy is small.
+    packed.as_slice().to_vec()
+}
+
+fn expand(packed: &[u8]) -> Vec<u8> {
+    zstd::decode_all(packed).expect("this process compressed it")
 }
