@@ -5,6 +5,10 @@ use std::process::ExitCode;
 
 const VERSION: &str = wattle_version::version!();
 
+/// A verification frees entries on another thread than it decodes them on, which glibc does slowly.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 fn main() -> ExitCode {
     wattle_cli::main(VERSION)
 }
