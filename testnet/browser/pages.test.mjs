@@ -53,7 +53,7 @@ test("pages can be read without a script, and say who may not", async () => {
   assert.ok(await page.isVisible(".stats .stat"));
   const answer = await page.goto(`${url}/mine`);
   assert.equal(answer.status(), 401);
-  assert.match(await page.textContent("main"), /wattle --url http:\/\/127\.0\.0\.1:\d+ open/);
+  assert.match(await page.textContent("main"), /wattle login http:\/\/127\.0\.0\.1:\d+/);
   const missing = await page.goto(`${url}/nothing`);
   assert.equal(missing.status(), 404);
   assert.ok(await page.isVisible("main h1"));
@@ -141,7 +141,7 @@ test("a delegate key that version 0.1 stored in a browser still trades within li
   const saved = () => readFileSync(`${PARK}/node-1/efficiency/point-${point}.json`, "utf8");
   await page.fill("[name=hours]", "Mon-Fri 08:00-18:00");
   await submit(page, "form:has([name=hours]) button");
-  assert.match(await page.textContent("main"), /--opening-hours 'Mon-Fri 08:00-18:00'/);
+  assert.match(await page.textContent("main"), /opening hours are not saved yet/);
   assert.doesNotMatch(saved(), /Mon-Fri/);
   await submit(page, "form[data-post] button");
   for (const text of [/Mon-Fri 08:00-18:00/, /LED 照明/]) assert.match(saved(), text);

@@ -12,7 +12,9 @@ from truth import at, stamp
 from node import Node
 
 FIRST, END = at(11, 29), at(12, 1)
-HEADER = "participant,legal name,address,building,connection,meter,asset,register (kWh),mode,profile"
+HEADER = (
+    "participant,legal name,address,building,connection,meter,asset,register (kWh),mode,profile"
+)
 
 
 def tenant(number: int) -> str:
