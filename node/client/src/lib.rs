@@ -75,6 +75,7 @@ pub mod receipts;
 pub mod request;
 #[cfg(not(target_arch = "wasm32"))]
 pub mod retry_after;
+#[cfg(not(target_arch = "wasm32"))]
 pub mod roster;
 #[cfg(not(target_arch = "wasm32"))]
 pub mod sender;
