@@ -25,6 +25,7 @@ const SCRIPTS: &[(&str, &str)] = scripts!(
     "driver.py",
     "estimates.py",
     "guide.py",
+    "large_office.py",
     "leases.py",
     "move_in.py",
     "node.py",
