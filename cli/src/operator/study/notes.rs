@@ -26,7 +26,7 @@ pub(super) struct MeterName {
 pub(super) enum NoteKind {
     /// Consumption that was copied from other days.
     Estimated { intervals: usize },
-    /// Generation that counts as zero.
+    /// Generation, or a period without a total, that counts as zero.
     Missing { intervals: usize },
     /// No meter has a total for these intervals.
     Averaged { intervals: usize },

@@ -42,8 +42,8 @@ pub(super) fn series(
     points: Vec<Point>,
     rules: &Rules<'_>,
 ) -> Result<(Series, Mended), FileError> {
-    let mut mended = Mended::default();
-    let totals = single(points, rules.options.repeated, &mut mended);
+    let mut repairs = Mended::default();
+    let totals = single(points, rules.options.repeated, &mut repairs);
     let gaps = totals
         .windows(2)
         .map(|pair| i64::from(pair[1].minute - pair[0].minute) / DAY);
@@ -92,5 +92,5 @@ pub(super) fn series(
         .map_or(Ok(()), |zone| to_utc(&mut sums, zone, None))?;
     let readings = registers(&sums, Stamps::End, &Default::default(), &mut Vec::new())?;
     (series.values, series.multiplier) = (Values::Register(readings), None);
-    Ok((series, mended))
+    Ok((series, repairs))
 }
