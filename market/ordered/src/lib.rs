@@ -20,6 +20,7 @@
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 mod entry;
+mod finger;
 mod iter;
 mod map;
 mod set;

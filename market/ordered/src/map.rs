@@ -1,13 +1,17 @@
 //! The map: sorted pieces of memory, one after the other.
 
 use crate::entry::Entry;
+use crate::finger::Finger;
 use crate::iter::{IntoIter, Iter, IterMut};
 use std::borrow::Borrow;
+use std::cmp::Ordering;
 use std::fmt;
 use std::ops::{Bound, Index, RangeBounds};
 
 /// A piece is about this long, so that one row is put in or taken out without moving much.
 const PIECE_BYTES: usize = 4_096;
+/// The rows that a lookup compares from the previous result on, before it searches the whole map.
+const FINGER_REACH: usize = 4;
 
 /// An ordered map: its interface is that of the standard `BTreeMap`, as far as it goes.
 #[derive(Clone)]
@@ -15,6 +19,7 @@ pub struct Map<K, V> {
     /// Ascending; none is empty.
     pieces: Vec<Vec<(K, V)>>,
     count: usize,
+    finger: Finger,
 }
 
 /// The place of a row, or the one that it would have: its piece, and where in it.
@@ -38,6 +43,7 @@ impl<K, V> Map<K, V> {
         Map {
             pieces: Vec::new(),
             count: 0,
+            finger: Finger::new(),
         }
     }
 
@@ -219,16 +225,47 @@ impl<K: Ord, V> Map<K, V> {
     where
         K: Borrow<Q>,
     {
+        let place = self.find_near(key).unwrap_or_else(|| self.search(key));
+        let row = place.row.saturating_sub((!place.is_there).into());
+        self.finger.set(place.piece, row);
+        place
+    }
+
+    /// The same result as `search`, if the rows at the finger determine it.
+    fn find_near<Q: Ord + ?Sized>(&self, key: &Q) -> Option<Place>
+    where
+        K: Borrow<Q>,
+    {
+        let (piece, start) = self.finger.get();
+        let rows = self.pieces.get(piece)?;
+        for row in start..start + FINGER_REACH {
+            let order = match rows.get(row) {
+                Some((other, _)) => other.borrow().cmp(key),
+                None if piece + 1 == self.pieces.len() => Ordering::Greater,
+                None => return None,
+            };
+            if order.is_ge() {
+                let is_there = order.is_eq();
+                // A missing key belongs here only if the previous row is known to be smaller.
+                return (is_there || row > start).then_some(Place {
+                    piece,
+                    row,
+                    is_there,
+                });
+            }
+        }
+        None
+    }
+
+    fn search<Q: Ord + ?Sized>(&self, key: &Q) -> Place
+    where
+        K: Borrow<Q>,
+    {
         let ends_before = |piece: usize| {
             let last = self.pieces[piece].last();
             last.is_some_and(|(last, _)| last.borrow() < key)
         };
-        // Most rows come in their order, or are among the latest.
-        let last = self.pieces.len().saturating_sub(1);
-        let piece = match last > 0 && !ends_before(last - 1) {
-            true => first_that_is_not(last - 1, ends_before),
-            false => last,
-        };
+        let piece = first_that_is_not(self.pieces.len().saturating_sub(1), ends_before);
         let Some(rows) = self.pieces.get(piece) else {
             return Place {
                 piece,
@@ -300,6 +337,15 @@ impl<K: Ord, V> Map<K, V> {
         Entry::new(self, key, place)
     }
 
+    /// The row with the greatest key that is not above `key`.
+    pub fn floor(&self, key: &K) -> Option<(&K, &V)> {
+        let (key, value) = match self.beside(key, true) {
+            (piece, 0) => self.pieces[piece.checked_sub(1)?].last()?,
+            (piece, row) => &self.pieces[piece][row - 1],
+        };
+        Some((key, value))
+    }
+
     /// Takes the rows from a key on out.
     pub fn split_off(&mut self, key: &K) -> Map<K, V> {
         let Place { piece, row, .. } = self.find(key);
@@ -312,7 +358,11 @@ impl<K: Ord, V> Map<K, V> {
         }
         let count = pieces.iter().map(Vec::len).sum();
         self.count -= count;
-        Map { pieces, count }
+        Map {
+            pieces,
+            count,
+            finger: Finger::new(),
+        }
     }
 
     /// The rows of a range of keys, in order; none where it ends before it begins.

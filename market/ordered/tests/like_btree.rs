@@ -22,6 +22,8 @@ enum Step {
     Retain(u16),
     PopFirst,
     PopLast,
+    /// Looks up nearby keys, starting from the position that the previous step left.
+    Walk(u16, Vec<i16>),
 }
 
 fn step() -> impl Strategy<Value = Step> {
@@ -30,6 +32,8 @@ fn step() -> impl Strategy<Value = Step> {
         8 => (key.clone(), any::<u16>()).prop_map(|(key, value)| Step::Insert(key, value)),
         2 => (1u16..60).prop_map(Step::Ascending),
         6 => key.clone().prop_map(Step::Remove),
+        4 => (key.clone(), prop::collection::vec(-2i16..6, 1..40))
+            .prop_map(|(key, strides)| Step::Walk(key, strides)),
         2 => key.prop_map(Step::Change),
         1 => (2u16..5).prop_map(Step::Retain),
         1 => Just(Step::PopFirst),
@@ -63,6 +67,14 @@ fn perform(step: Step, map: &mut Map<u16, Value>, like: &mut BTreeMap<u16, Value
         Step::Retain(part) => {
             map.retain(|key, _| key % part != 0);
             like.retain(|key, _| key % part != 0);
+        }
+        Step::Walk(mut key, strides) => {
+            for stride in strides {
+                assert_eq!(map.floor(&key), like.range(..=key).next_back());
+                assert_eq!(map.get(&key), like.get(&key));
+                assert_eq!(map.range(key..).next(), like.range(key..).next());
+                key = key.saturating_add_signed(stride);
+            }
         }
         Step::PopFirst => assert_eq!(map.pop_first(), like.pop_first()),
         Step::PopLast => assert_eq!(map.pop_last(), like.pop_last()),
