@@ -224,8 +224,7 @@ impl Billing {
 
     /// A meter's setup in an interval, unless it has the defaults.
     pub fn setup(&self, meter: MeterId, at: DeliveryInterval) -> Option<&MeterSetup> {
-        let mut rows = self.setups.range(keys(meter, (EARLIEST, at)));
-        rows.next_back().map(|(_, setup)| setup)
+        self.setups.in_force(meter, at)
     }
 
     /// Whether a meter is read periodically in an interval.

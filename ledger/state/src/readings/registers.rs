@@ -65,9 +65,8 @@ impl Breaks {
 
     /// One meter's breaks. Most meters have none, so checking that here saves later lookups.
     pub fn of(&self, meter: MeterId) -> OfMeter<'_> {
-        let first = self.rows.range((meter, DeliveryInterval(0))..).next();
-        let has_some = first.is_some_and(|((of, _), _)| *of == meter);
-        let rows = has_some.then_some(&self.rows);
+        let latest = self.rows.in_force(meter, DeliveryInterval(u64::MAX));
+        let rows = latest.map(|_| &self.rows);
         OfMeter { meter, rows }
     }
 

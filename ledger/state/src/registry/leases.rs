@@ -80,8 +80,7 @@ impl Leases {
 
     /// A point's lease in an interval, if it has one.
     pub fn at(&self, point: PointId, at: DeliveryInterval) -> Option<Lease> {
-        let mut rows = self.terms.range((point, DeliveryInterval(0))..=(point, at));
-        *rows.next_back()?.1
+        *self.terms.in_force(point, at)?
     }
 
     /// A point's versions that start after an interval.

@@ -56,12 +56,10 @@ impl Tenancy {
 
     /// The point that a meter measures in an interval.
     pub fn point_of(&self, meter: &Meter, interval: DeliveryInterval) -> PointId {
-        let rows = self
+        *self
             .meters
-            .range((meter.id, DeliveryInterval(0))..=(meter.id, interval));
-        rows.into_iter()
-            .next_back()
-            .map_or(meter.point, |(_, point)| *point)
+            .in_force(meter.id, interval)
+            .unwrap_or(&meter.point)
     }
 
     /// The points that a meter measures, each with its first interval.

@@ -328,6 +328,13 @@ fn find_group<V>(groups: &[Group<V>], number: u64) -> Result<usize, usize> {
 
 /// Where a place is among the rows of its group, or would be.
 fn find<V>(members: &[(u8, V)], place: u8) -> Result<usize, usize> {
+    // In a full group, this touches one cache line instead of two.
+    if members
+        .get(usize::from(place))
+        .is_some_and(|row| row.0 == place)
+    {
+        return Ok(place.into());
+    }
     let Some(((last, _), earlier)) = members.split_last() else {
         return Err(0);
     };

@@ -20,8 +20,7 @@ impl<V: bincode::Encode> InForce<V> {
 
     /// The value that holds for an interval; none before the first one begins.
     pub(crate) fn at(&self, interval: DeliveryInterval) -> Option<&V> {
-        let mut begun = self.rows.range(..=interval);
-        begun.next_back().map(|(_, value)| value)
+        self.rows.floor(&interval).map(|(_, value)| value)
     }
 
     /// All values, earliest first.

@@ -4,6 +4,7 @@ use crate::rows::changes::Changes;
 use crate::rows::trie::Trie;
 use std::ops::RangeBounds;
 use wattle_formats::codec;
+use wattle_market::interval::DeliveryInterval;
 use wattle_ordered::Map;
 
 /// One kind of record of the state.
@@ -12,8 +13,29 @@ use wattle_ordered::Map;
 #[derive(Debug, Clone)]
 pub struct Table<K, V> {
     number: u8,
-    rows: Map<K, V>,
+    rows: Map<K, Row<V>>,
     changed: Changes<K>,
+}
+
+#[derive(Debug, Clone, Default)]
+struct Row<V> {
+    value: V,
+    /// Whether the key is in `changed`. Final settlement changes a row thousands of times between
+    /// two roots.
+    is_dirty: bool,
+}
+
+impl<V> Row<V> {
+    fn change<K: Ord + Clone>(&mut self, key: &K, changed: &mut Changes<K>) -> &mut V {
+        if !std::mem::replace(&mut self.is_dirty, true) {
+            changed.note(key);
+        }
+        &mut self.value
+    }
+}
+
+fn key_value<'a, K, V>((key, row): (&'a K, &'a Row<V>)) -> (&'a K, &'a V) {
+    (key, &row.value)
 }
 
 impl<K, V> Table<K, V>
@@ -37,14 +59,17 @@ where
 
     /// The row of a key.
     pub fn get(&self, key: &K) -> Option<&V> {
-        self.rows.get(key)
+        Some(&self.rows.get(key)?.value)
+    }
+
+    /// The row with the greatest key that is not above `key`.
+    pub(crate) fn floor(&self, key: &K) -> Option<(&K, &V)> {
+        self.rows.floor(key).map(key_value)
     }
 
     /// The row of a key, to be changed.
     pub fn get_mut(&mut self, key: &K) -> Option<&mut V> {
-        let row = self.rows.get_mut(key)?;
-        self.changed.note(key);
-        Some(row)
+        Some(self.rows.get_mut(key)?.change(key, &mut self.changed))
     }
 
     /// The row of a key, made if it is not there, to be changed.
@@ -52,21 +77,27 @@ where
     where
         V: Default,
     {
-        self.changed.note(&key);
-        self.rows.entry(key).or_default()
+        let row = self.rows.entry(key.clone()).or_default();
+        row.change(&key, &mut self.changed)
     }
 
     /// Sets a row.
     pub fn insert(&mut self, key: K, value: V) {
         self.changed.note(&key);
-        self.rows.insert(key, value);
+        self.rows.insert(
+            key,
+            Row {
+                value,
+                is_dirty: true,
+            },
+        );
     }
 
     /// Takes a row out.
     pub fn remove(&mut self, key: &K) -> Option<V> {
         let row = self.rows.remove(key)?;
         self.changed.note(key);
-        Some(row)
+        Some(row.value)
     }
 
     /// Whether the key has a row.
@@ -76,12 +107,12 @@ where
 
     /// All rows in the order of their keys.
     pub fn iter(&self) -> impl DoubleEndedIterator<Item = (&K, &V)> {
-        self.rows.iter()
+        self.rows.iter().map(key_value)
     }
 
     /// The rows of a range of keys, in order.
     pub fn range(&self, range: impl RangeBounds<K>) -> impl DoubleEndedIterator<Item = (&K, &V)> {
-        self.rows.range(range)
+        self.rows.range(range).map(key_value)
     }
 
     /// The number of rows.
@@ -102,7 +133,13 @@ where
             .last_key_value()
             .is_none_or(|(last, _)| *last < key);
         if ascends {
-            self.rows.insert(key, value);
+            self.rows.insert(
+                key,
+                Row {
+                    value,
+                    is_dirty: false,
+                },
+            );
         }
         ascends
     }
@@ -111,8 +148,24 @@ where
     pub fn commit(&mut self, trie: &mut Trie) {
         let mut record = Record::default();
         for key in self.changed.take() {
-            record.set(trie, self.number, &key, self.rows.get(&key));
+            let value = self.rows.get_mut(&key).map(|row| {
+                row.is_dirty = false;
+                &row.value
+            });
+            record.set(trie, self.number, &key, value);
         }
+    }
+}
+
+impl<O, V> Table<(O, DeliveryInterval), V>
+where
+    O: Ord + Copy + bincode::Encode,
+    V: bincode::Encode,
+{
+    /// An owner's latest row at or before an interval.
+    pub(crate) fn in_force(&self, owner: O, at: DeliveryInterval) -> Option<&V> {
+        let (key, value) = self.floor(&(owner, at))?;
+        (key.0 == owner).then_some(value)
     }
 }
 
@@ -141,6 +194,46 @@ impl Record {
                 trie.insert(path, bytes);
             }
             None => trie.remove(path),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use proptest::prelude::*;
+    use std::collections::BTreeMap;
+
+    proptest! {
+        #[test]
+        fn every_change_reaches_the_root(
+            rounds in prop::collection::vec(prop::collection::vec((0..4, 0u8..6), 0..8), 1..12),
+        ) {
+            let (mut table, mut trie) = (Table::<u8, u8>::new(9), Trie::default());
+            let mut model = BTreeMap::new();
+            for steps in rounds {
+                for (kind, key) in steps {
+                    match kind {
+                        0 => {
+                            table.insert(key, 100);
+                            model.insert(key, 100);
+                        }
+                        1 => {
+                            *table.entry(key) += 1;
+                            *model.entry(key).or_default() += 1;
+                        }
+                        2 => {
+                            let rows = table.get_mut(&key).into_iter().chain(model.get_mut(&key));
+                            rows.for_each(|row| *row += 1);
+                        }
+                        _ => prop_assert_eq!(table.remove(&key), model.remove(&key)),
+                    }
+                }
+                table.commit(&mut trie);
+                let mut rebuilt = Trie::default();
+                model.iter().for_each(|(key, value)| rebuilt.insert(&[9, *key], &[*value]));
+                prop_assert_eq!(trie.root(), rebuilt.root());
+            }
         }
     }
 }
