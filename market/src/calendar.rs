@@ -73,7 +73,8 @@ impl DayKind {
 
 /// The local weekday that an interval starts on: 0 is Monday.
 pub fn weekday(interval: DeliveryInterval, utc_offset_minutes: i16) -> u8 {
-    let minutes = i128::from(interval.0) * 15 + i128::from(utc_offset_minutes);
+    let minutes =
+        (interval.0 % DeliveryInterval::PER_WEEK) as i64 * 15 + i64::from(utc_offset_minutes);
     // 1970-01-01 was a Thursday.
     let weekday = (minutes.div_euclid(24 * 60) + 3).rem_euclid(7);
     u8::try_from(weekday).expect("a remainder of seven fits")

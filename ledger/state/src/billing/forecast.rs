@@ -5,6 +5,7 @@ use super::{DAY, LATEST, intervals, narrow, wide};
 use crate::State;
 use crate::readings::registers::Read;
 use bincode::{Decode, Encode};
+use std::cell::OnceCell;
 use wattle_formats::limits::LOOKBACK_INTERVALS_MAX;
 use wattle_formats::metering::{BANDS, FLAT_BAND};
 use wattle_formats::registration::{Meter, MeterId, MeterKind};
@@ -14,7 +15,7 @@ use wattle_market::interval::{DeliveryInterval, LocalQuarter};
 use wattle_market::point::PointId;
 use wattle_market::units::WattHours;
 
-const HISTORY_DAYS: u64 = 28;
+pub(super) const HISTORY_DAYS: u64 = 28;
 /// Registers this close together can both be known when the first interval between them is settled.
 const SHORT_GAP: u64 = 5;
 /// No rating allows this much in one interval.
@@ -27,6 +28,44 @@ pub(super) struct Rates {
     point: PointId,
     /// The energy and the profile weight by which each band is estimated.
     pub(super) bands: [(WattHours, u32); BANDS],
+}
+
+/// The intervals that `State::history` averages: the same time and kind of day as `at`, in the 28
+/// days before a gap. Meters share them, so the calendar is consulted at most once.
+pub(super) struct SimilarDays {
+    at: DeliveryInterval,
+    /// The same time of day, on the first day of the gap.
+    in_gap: DeliveryInterval,
+    intervals: OnceCell<Vec<DeliveryInterval>>,
+}
+
+impl SimilarDays {
+    /// For an interval of a gap that begins at `start`.
+    pub(super) fn new(at: DeliveryInterval, start: DeliveryInterval) -> SimilarDays {
+        SimilarDays {
+            at,
+            in_gap: start.plus((at.0 - start.0) % DAY),
+            intervals: OnceCell::new(),
+        }
+    }
+
+    fn days_before(&self, days: u64) -> DeliveryInterval {
+        self.in_gap.minus(days * DAY)
+    }
+
+    fn intervals(&self, state: &State) -> &[DeliveryInterval] {
+        self.intervals.get_or_init(|| {
+            let is_workday = state.is_workday(self.at);
+            (1..=HISTORY_DAYS)
+                .map(|days| self.days_before(days))
+                .filter(|at| state.is_workday(*at) == is_workday)
+                .collect()
+        })
+    }
+}
+
+fn is_worked(kind: DayKind) -> bool {
+    matches!(kind, DayKind::Workday | DayKind::WorkedWeekend)
 }
 
 impl State {
@@ -58,46 +97,43 @@ impl State {
     }
 
     pub(super) fn is_workday(&self, at: DeliveryInterval) -> bool {
-        matches!(self.day_kind(at), DayKind::Workday | DayKind::WorkedWeekend)
+        is_worked(self.day_kind(at))
     }
 
     /// An interval's profile weight and time-of-use band. The first setup under the billing rules
     /// also describes the time before them.
     pub(super) fn weight_and_band(&self, meter: &Meter, at: DeliveryInterval) -> (u8, usize) {
         let local = LocalQuarter::of(at, self.registry.utc_offset_minutes());
-        let hour = usize::from(local.quarter_of_day / 4);
+        let (hour, kind) = (usize::from(local.quarter_of_day / 4), self.day_kind(at));
         let setup = self
             .billing
             .setup(meter.id, at.max(self.billing.from().unwrap_or(at)));
         let weight = match setup.and_then(|setup| setup.profile.as_ref()) {
-            Some(profile) if self.is_workday(at) => profile.workday[hour],
+            Some(profile) if is_worked(kind) => profile.workday[hour],
             Some(profile) => profile.rest_day[hour],
             None if meter.kind == MeterKind::Generation => 48 * u8::from((7..17).contains(&hour)),
             None => 20,
         };
-        let band = setup.map_or(FLAT_BAND, |setup| setup.band(local, self.day_kind(at)));
+        let band = setup.map_or(FLAT_BAND, |setup| setup.band(local, kind));
         (weight, band.into())
     }
 
-    /// The occupant's mean energy at this time and kind of day, in the 28 days before `start`.
+    /// The occupant's mean energy on similar days.
     pub(super) fn history(
         &self,
         meter: &Meter,
-        at: DeliveryInterval,
-        start: DeliveryInterval,
+        days: &SimilarDays,
         closing: DeliveryInterval,
     ) -> Option<i128> {
-        let skipped = (at.0 - start.0) / DAY;
-        let days_before = |days| at.minus((skipped + days) * DAY);
+        let [first, last] = [HISTORY_DAYS, 1].map(|count| days.days_before(count));
         // Each interval of every hand-read meter comes here, and has no history to average.
-        if !self.may_have_measured(meter.id, days_before(HISTORY_DAYS), days_before(1)) {
+        if !self.may_have_measured(meter.id, first, last) {
             return None;
         }
-        let class = |at| (self.is_workday(at), self.occupant(meter, at));
-        let (wanted, mut sum, mut count) = (class(at), 0, 0);
-        for earlier in (1..=HISTORY_DAYS).map(days_before) {
+        let (occupant, mut sum, mut count) = (self.occupant(meter, days.at), 0, 0);
+        for &earlier in days.intervals(self) {
             if let Some(energy) = self.measured_until(meter.id, earlier, closing)
-                && class(earlier) == wanted
+                && self.occupant(meter, earlier) == occupant
             {
                 sum += wide(energy);
                 count += 1;
@@ -107,7 +143,7 @@ impl State {
     }
 
     /// False only if no interval in `first..=last` is measured.
-    fn may_have_measured(
+    pub(super) fn may_have_measured(
         &self,
         meter: MeterId,
         first: DeliveryInterval,
@@ -128,7 +164,8 @@ impl State {
     }
 
     /// Initial settlement's estimate for an unmeasured, occupied interval.
-    pub(super) fn provisional(&self, meter: &Meter, at: DeliveryInterval) -> i128 {
+    pub(super) fn provisional(&self, meter: &Meter, days: &SimilarDays) -> i128 {
+        let at = days.at;
         if let Some((low, high)) = self.readings.enclosing(meter.id, at)
             && high.0 <= low.0.plus(SHORT_GAP)
         {
@@ -141,7 +178,7 @@ impl State {
         if meter.kind.is_credit() && !self.billing.is_periodic(meter.id, at) {
             return 0;
         }
-        let history = self.history(meter, at, at, LATEST);
+        let history = self.history(meter, days, LATEST);
         self.forecast(meter, at, history, self.billing.rates.get(&meter.id))
     }
 

@@ -1,6 +1,6 @@
 //! From meters to points: sums, sub-meter deductions and demand.
 
-use super::forecast::rating;
+use super::forecast::{SimilarDays, rating};
 use super::setup::direction;
 use super::spread::spread;
 use super::{narrow, wide};
@@ -62,8 +62,10 @@ fn lowest(meter: &Meter, metered: Metered, sign: i128) -> i128 {
 /// The meters of one point and interval.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Sums {
-    /// By kind of meter, if the point has one.
-    kinds: [Option<i128>; 6],
+    /// The energy by kind of meter.
+    kinds: [i128; 6],
+    /// Which kinds the point has.
+    has_kind: [bool; 6],
     /// The net consumption of sub-meters, if there are any.
     deducted: Option<i128>,
     /// The lowest net import that the measurements allow.
@@ -73,11 +75,11 @@ pub(super) struct Sums {
 
 impl Sums {
     fn has(&self, kind: MeterKind) -> bool {
-        self.kinds[kind as usize].is_some()
+        self.has_kind[kind as usize]
     }
 
     fn of(&self, kind: MeterKind) -> i128 {
-        self.kinds[kind as usize].unwrap_or(0)
+        self.kinds[kind as usize]
     }
 
     pub(super) fn own_use(&self) -> i128 {
@@ -93,7 +95,8 @@ impl Sums {
     }
 
     fn add(&mut self, meter: &Meter, metered: Metered, sign: i128) {
-        *self.kinds[meter.kind as usize].get_or_insert(0) += wide(metered.energy);
+        self.has_kind[meter.kind as usize] = true;
+        self.kinds[meter.kind as usize] += wide(metered.energy);
         self.provable += lowest(meter, metered, sign);
         self.mark(meter.id, !metered.actual);
     }
@@ -116,7 +119,14 @@ impl Sums {
             .map(|deducted| deducted + self.own_use() - own);
     }
 
-    pub(super) fn finish(&self) -> PointEnergy {
+    fn finish(self) -> PointEnergy {
+        PointEnergy {
+            energy: self.energy(),
+            estimated: self.estimated,
+        }
+    }
+
+    fn energy(&self) -> MeteredEnergy {
         // Settlement puts an interval on hold at values far below this bound.
         let bounded = |energy: i128| narrow(energy.clamp(0, 1 << 40));
         let of = |kind| bounded(self.of(kind));
@@ -129,22 +139,18 @@ impl Sums {
             ),
         };
         let is_connection = self.has(MeterKind::Import) || self.has(MeterKind::Export);
-        let energy = MeteredEnergy {
+        MeteredEnergy {
             generation: of(MeterKind::Generation),
             load: bounded(if is_connection { 0 } else { own }),
             charge: of(MeterKind::Charge),
             discharge: of(MeterKind::Discharge),
             connection: is_connection.then_some(ConnectionEnergy { import, export }),
             actual: self.estimated.is_empty(),
-        };
-        PointEnergy {
-            energy,
-            estimated: self.estimated.clone(),
         }
     }
 
     fn net_import(&self) -> i128 {
-        -wide(self.finish().energy.net())
+        -wide(self.energy().net())
     }
 }
 
@@ -282,6 +288,7 @@ impl State {
             lock.fixed_point.is_some() && (self.billing.open()..=lock.last).contains(&at)
         });
         let mut points: Map<PointId, Sums> = Map::new();
+        let days = SimilarDays::new(at, at);
         for (id, meter) in self
             .registry
             .meters()
@@ -296,7 +303,7 @@ impl State {
                 continue;
             }
             let measured = self.measured(*id, at);
-            let estimate = || narrow(occupant.map_or(0, |_| self.provisional(meter, at)));
+            let estimate = || narrow(occupant.map_or(0, |_| self.provisional(meter, &days)));
             let metered = Metered {
                 energy: measured.unwrap_or_else(estimate),
                 actual: measured.is_some(),

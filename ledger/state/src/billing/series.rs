@@ -2,7 +2,7 @@
 
 use super::BAND_REACH;
 use super::corrections::recent;
-use super::forecast::{INTERVAL_ENERGY_BOUND, rating};
+use super::forecast::{HISTORY_DAYS, INTERVAL_ENERGY_BOUND, SimilarDays, rating};
 use super::lock::Closing;
 use super::spread::{has_weight, spread, spread_within};
 use super::{Billed, DAY, Range, intervals, keys, narrow, wide};
@@ -144,16 +144,20 @@ impl Estimator<'_> {
 
     /// The usual energy of each gap. A closed month keeps the shape in which it was billed.
     fn histories(&self, slots: &[Slot]) -> Vec<Option<i128>> {
+        let all = || slots.iter().map(|slot| slot.at);
+        let (first, last) = all().min().zip(all().max()).unwrap_or_default();
+        let since = first.minus(HISTORY_DAYS * DAY);
+        let has_history = self.state.may_have_measured(self.meter.id, since, last);
         let (mut starts, mut means) = (Map::new(), Map::new());
         let history = |slot: &Slot| {
-            if slot.billed.is_some() || !slot.is_gap() {
+            if slot.billed.is_some() || !slot.is_gap() || !has_history {
                 return slot.billed.map(|billed| wide(billed.energy));
             }
             let start = *starts.entry(self.part_of(slot)).or_insert_with(|| slot.at);
             let key = (start, self.state.is_workday(slot.at), slot.at.0 % DAY);
             *means.entry(key).or_insert_with(|| {
-                self.state
-                    .history(self.meter, slot.at, start, self.closing.register)
+                let days = SimilarDays::new(slot.at, start);
+                self.state.history(self.meter, &days, self.closing.register)
             })
         };
         slots.iter().map(history).collect()

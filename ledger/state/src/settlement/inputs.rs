@@ -65,8 +65,10 @@ impl State {
         let mut settled = self.runs.of_interval(interval).peekable();
         let mut traded = self.orders.positions_of(interval).peekable();
         let mut energies = self.energies(interval);
-        let mut billed = self.point_energies(interval);
-        let mut inputs = Points::new();
+        let mut billed = self
+            .point_energies(interval)
+            .map(|rows| rows.into_iter().peekable());
+        let mut inputs = Points::with_capacity(meters.rows.len());
         let mut substituted = Points::new();
         for (point, terms) in points {
             let settled = advance_to_point(&mut settled, point).map(|settled| settled.position);
@@ -75,7 +77,7 @@ impl State {
             let meters = meters.next_of(point);
             let energy = match &mut billed {
                 Some(billed) => {
-                    let row = billed.remove(&point).unwrap_or_default();
+                    let row = advance_to_point(billed, point).unwrap_or_default();
                     let estimated = meters
                         .iter()
                         .filter(|(_, meter)| row.estimated.contains(&meter.id));
