@@ -161,7 +161,9 @@ pub fn deadline(action: &Action, now: Timestamp, patience_ms: u64) -> Timestamp 
 fn orders(action: &Action) -> Box<dyn Iterator<Item = OrderItem> + '_> {
     match action {
         Action::PlaceOrders(items) => Box::new(items.iter().copied()),
-        Action::PlaceOrdersWith(items) => Box::new(items.iter().map(|item| item.order)),
+        Action::PlaceOrdersWith(items) | Action::PlaceImmediate(items) => {
+            Box::new(items.iter().map(|item| item.order))
+        }
         _ => Box::new(std::iter::empty()),
     }
 }

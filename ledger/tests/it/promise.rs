@@ -1,7 +1,7 @@
 //! Receipts, and what an export shows of a promise.
 
 use crate::it::park::{ALICE, BOB, FIRST, Park, REGISTRAR, key, node_record, order};
-use wattle_formats::event::{Action, SignedEvent};
+use wattle_formats::event::{Action, OrderWithMinimum, SignedEvent};
 use wattle_formats::keys::{PublicKey, SigningKey};
 use wattle_formats::receipt::{Promise, PromiseError, Receipt, ReceiptError, deadline};
 use wattle_formats::registration::NodeId;
@@ -183,6 +183,13 @@ fn deadline_is_not_after_the_first_gate_that_is_open() {
         deadline(&place_order(), gate, 60_000),
         gate.plus_millis(60_000)
     );
+    let items = vec![OrderWithMinimum {
+        order: order(1, Side::Buy, 1, 1),
+        minimum: Default::default(),
+    }];
+    for action in [Action::PlaceOrdersWith, Action::PlaceImmediate] {
+        assert_eq!(deadline(&action(items.clone()), now, 60_000), gate);
+    }
     let key = PublicKey([1; 32]);
     let other = Action::RevokeKey { key };
     assert_eq!(deadline(&other, now, 60_000), now.plus_millis(60_000));
