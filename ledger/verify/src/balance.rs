@@ -239,8 +239,14 @@ impl Sums {
         let parts = [green.self_used, green.stored, green.surplus, green.lost];
         let certified: i128 = parts.into_iter().map(wide).sum();
         *self.certified.entry(point).or_default() += sign * certified;
-        *self.sent.entry(point).or_default() += 2 * sign * wide(line.sent);
-        *self.cancelled.entry(point).or_default() += 2 * sign * wide(line.cancelled);
+        for (sums, quantity) in [
+            (&mut self.sent, line.sent),
+            (&mut self.cancelled, line.cancelled),
+        ] {
+            if quantity.0 != 0 {
+                *sums.entry(point).or_default() += 2 * sign * wide(quantity);
+            }
+        }
     }
 
     fn certificate(&mut self, index: u64, fact: &Fact, findings: &mut Findings) {

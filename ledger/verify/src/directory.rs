@@ -81,19 +81,20 @@ impl Directory {
         #[expect(clippy::disallowed_methods, reason = "reads the export")]
         let found = fs::metadata(&path).and_then(|metadata| match metadata.is_file() {
             #[expect(clippy::disallowed_types, reason = "reads the export")]
-            true => fs::File::open(&path),
+            true => Ok((fs::File::open(&path)?, metadata.len())),
             // Opening a pipe would wait for who writes it.
             false => Err(io::Error::new(
                 io::ErrorKind::InvalidData,
                 "not a regular file",
             )),
         });
-        let file = match found {
-            Ok(file) => file,
+        let (file, length) = match found {
+            Ok(found) => found,
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
             Err(error) => return Err(error),
         };
-        let mut bytes = Vec::new();
+        // Reserving the whole length avoids copying the buffer as it grows.
+        let mut bytes = Vec::with_capacity(usize::try_from(length).unwrap_or(0).min(bytes_max));
         let limit = u64::try_from(bytes_max)
             .unwrap_or(u64::MAX)
             .saturating_add(1);

@@ -87,8 +87,13 @@ pub struct PointRun<'a> {
 
 impl PointRun<'_> {
     /// What it adds to a running total that already contains the settlement it replaces.
+    // Most callers read one or two fields, and inlining removes the others.
+    #[inline(always)]
     pub fn change(&self) -> Energy {
-        Energy::of(self.line) - self.before.map(Energy::of).unwrap_or_default()
+        match self.before {
+            Some(before) => Energy::of(self.line) - Energy::of(before),
+            None => Energy::of(self.line),
+        }
     }
 }
 

@@ -25,6 +25,7 @@ macro_rules! energy {
         impl Sub for Energy {
             type Output = Energy;
 
+            #[inline]
             fn sub(self, other: Energy) -> Energy {
                 Energy { $($field: self.$field - other.$field,)+ }
             }
@@ -83,6 +84,7 @@ energy! {
 
 impl Energy {
     /// One point in one interval.
+    #[inline(always)]
     pub fn of(line: &PointSettlement) -> Energy {
         let sum = |parts: &[i64]| parts.iter().copied().map(i128::from).sum::<i128>();
         let (pool, rest, generated) = (&line.pool, &line.unmatched, line.green.total());
