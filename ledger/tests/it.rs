@@ -49,6 +49,7 @@ mod it {
     mod registers;
     mod rejections;
     mod released;
+    mod replay;
     mod retention;
     pub(crate) mod runs;
     mod schedule;

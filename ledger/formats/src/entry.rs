@@ -71,6 +71,11 @@ impl Entry {
         codec::encode(self)
     }
 
+    /// Appends the same bytes to a buffer.
+    pub fn encode_onto(&self, bytes: &mut Vec<u8>) {
+        codec::encode_onto(self, bytes);
+    }
+
     /// Reads a leaf.
     pub fn decode(bytes: &[u8]) -> Result<Entry, CodecError> {
         codec::decode(bytes)

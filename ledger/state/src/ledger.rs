@@ -31,7 +31,7 @@ use wattle_formats::keys::judge::Judge;
 use wattle_formats::keys::{PublicKey, Signature};
 use wattle_formats::limits::{DUE_PER_BATCH_MAX, EVENTS_PER_KEY_AND_HOUR_MAX, WORK_PER_BATCH_MAX};
 use wattle_formats::log::checkpoint::Checkpoint;
-use wattle_formats::log::tree::{Tree, leaf_hash};
+use wattle_formats::log::tree::{HashedLeaf, Tree, leaf_hash};
 use wattle_formats::nodes::{MemberChange, NodeRecord};
 use wattle_formats::registration::{NodeId, Role};
 use wattle_formats::rejection::Rejection;
@@ -164,6 +164,8 @@ struct Leaves {
     /// Index of the first.
     first: u64,
     bytes: Vec<Vec<u8>>,
+    /// Entries are encoded here, so that each leaf is allocated once, at its final size.
+    buffer: Vec<u8>,
 }
 
 impl Leaves {
@@ -171,6 +173,7 @@ impl Leaves {
         Leaves {
             first,
             bytes: Vec::new(),
+            buffer: Vec::new(),
         }
     }
 
@@ -179,7 +182,18 @@ impl Leaves {
     }
 
     fn push(&mut self, entry: &Entry) {
-        self.bytes.push(encoded(entry));
+        let leaf = self.encode(entry);
+        self.bytes.push(leaf);
+    }
+
+    fn encode(&mut self, entry: &Entry) -> Vec<u8> {
+        self.buffer.clear();
+        entry.encode_onto(&mut self.buffer);
+        assert!(
+            self.buffer.len() <= wattle_formats::limits::LEAF_BYTES_MAX,
+            "a leaf fits the tile format"
+        );
+        self.buffer.clone()
     }
 
     fn push_facts(&mut self, facts: Facts, clock: &Clock) {
@@ -192,15 +206,6 @@ impl Leaves {
             });
         }
     }
-}
-
-fn encoded(entry: &Entry) -> Vec<u8> {
-    let bytes = entry.encode();
-    assert!(
-        bytes.len() <= wattle_formats::limits::LEAF_BYTES_MAX,
-        "a leaf fits the tile format"
-    );
-    bytes
 }
 
 impl Ledger {
@@ -488,7 +493,7 @@ impl Ledger {
             .iter()
             .map(|event| Slot::Event(event))
             .collect();
-        self.apply_checked(&batch.header, &slots)
+        self.apply_checked(&batch.header, &slots, &[])
     }
 
     fn refused(&self, refusal: BatchRefusal) -> Applied {
@@ -510,6 +515,15 @@ impl Ledger {
         header: &SignedHeader,
         slots: &[Slot],
     ) -> Result<Applied, BatchRefusal> {
+        self.replay_recorded(header, slots, &[])
+    }
+
+    fn replay_recorded(
+        &mut self,
+        header: &SignedHeader,
+        slots: &[Slot],
+        recorded: &[&HashedLeaf],
+    ) -> Result<Applied, BatchRefusal> {
         let hashes: Vec<Hash> = slots.iter().map(Slot::hash).collect();
         if events_hash(&hashes) != header.body().events {
             return Err(BatchError::EventsDiffer.into());
@@ -519,11 +533,16 @@ impl Ledger {
             Slot::Event(bytes) => Some(*bytes),
             Slot::Dropped(_) => None,
         }));
-        Ok(self.apply_checked(header, slots))
+        Ok(self.apply_checked(header, slots, recorded))
     }
 
     /// Applies a batch whose header is valid. Only individual events can still be rejected.
-    fn apply_checked(&mut self, header: &SignedHeader, slots: &[Slot]) -> Applied {
+    fn apply_checked(
+        &mut self,
+        header: &SignedHeader,
+        slots: &[Slot],
+        recorded: &[&HashedLeaf],
+    ) -> Applied {
         let mut leaves = Leaves::new(self.size());
         let clock = self.state.clock_mut();
         clock.time = header.body().time;
@@ -551,22 +570,31 @@ impl Ledger {
                 });
             }
         }
-        leaves.bytes[0] = encoded(&Entry::Batch {
+        leaves.bytes[0] = leaves.encode(&Entry::Batch {
             header: header.bytes().to_vec(),
             dropped,
         });
         let sealed = self.seal_if_due(settled, &mut leaves);
-        self.close(leaves, outcomes, sealed)
+        self.close(leaves, recorded, outcomes, sealed)
     }
 
-    /// Appends a batch's leaves to the log.
-    fn close(&mut self, leaves: Leaves, outcomes: Vec<EventOutcome>, sealed: bool) -> Applied {
+    /// Appends a batch's leaves to the log. A leaf that equals the recorded one reuses its hash.
+    fn close(
+        &mut self,
+        leaves: Leaves,
+        recorded: &[&HashedLeaf],
+        outcomes: Vec<EventOutcome>,
+        sealed: bool,
+    ) -> Applied {
         let Leaves {
             first,
             bytes: leaves,
+            ..
         } = leaves;
-        for leaf in &leaves {
-            self.tree.push(leaf_hash(leaf));
+        for (index, leaf) in leaves.iter().enumerate() {
+            let equal = recorded.get(index).filter(|it| it.bytes() == leaf);
+            self.tree
+                .push(equal.map_or_else(|| leaf_hash(leaf), |it| it.hash()));
         }
         self.state.clock_mut().leaves = self.tree.size();
         Applied {

@@ -165,7 +165,7 @@ mod tests {
     fn leaf(index: u64, participant: Option<u32>, fact: Fact) -> Leaf {
         Leaf {
             index,
-            bytes: Vec::new(),
+            raw: wattle_formats::log::tree::HashedLeaf::new(Vec::new()),
             entry: Entry::Derived {
                 participant: participant.map(ParticipantId),
                 blind: Hash::ZERO,

@@ -111,11 +111,7 @@ pub fn judge(source: &dyn Source, promise: &Promise) -> Result<Verdict, JudgeErr
     let (mut replay, mut batch) = (Replay::found(&genesis), Vec::new());
     for entry in Entries::open(source)?.skip(1) {
         let IndexedEntry { index, entry } = entry?;
-        let leaf = Leaf {
-            index,
-            bytes: entry.encode(),
-            entry: entry.clone(),
-        };
+        let leaf = Leaf::new(index, entry.encode(), entry.clone());
         if entry.begins_batch() {
             replay.batch(&std::mem::take(&mut batch));
         }

@@ -5,6 +5,7 @@ use crate::reason::{Reason, reason};
 use wattle_formats::derived::Topic;
 use wattle_formats::entry::Entry;
 use wattle_formats::genesis::Genesis;
+use wattle_formats::log::tree::HashedLeaf;
 use wattle_state::ledger::{LeavesError, Ledger, SignatureCheck};
 
 /// Claims that rest on the replay.
@@ -21,8 +22,15 @@ const RESTING: [Claim; 6] = [
 #[derive(Debug, Clone)]
 pub(crate) struct Leaf {
     pub(crate) index: u64,
-    pub(crate) bytes: Vec<u8>,
+    pub(crate) raw: HashedLeaf,
     pub(crate) entry: Entry,
+}
+
+impl Leaf {
+    pub(crate) fn new(index: u64, bytes: Vec<u8>, entry: Entry) -> Leaf {
+        let raw = HashedLeaf::new(bytes);
+        Leaf { index, raw, entry }
+    }
 }
 
 /// The replay of a log, batch by batch.
@@ -84,7 +92,8 @@ impl Replay {
             return;
         };
         let entries = leaves.iter().map(|leaf| &leaf.entry);
-        let applied = match self.ledger.replay_entries(entries) {
+        let recorded: Vec<&HashedLeaf> = leaves.iter().map(|leaf| &leaf.raw).collect();
+        let applied = match self.ledger.replay_hashed(entries, &recorded) {
             Ok(applied) => applied,
             Err(error) => {
                 self.stop(first.index, reason_of(&error));
@@ -97,7 +106,7 @@ impl Replay {
 
     fn compare(&mut self, found: &[Leaf], expected: &[Vec<u8>]) {
         for (leaf, expected) in found.iter().zip(expected) {
-            if leaf.bytes == *expected {
+            if leaf.raw.bytes() == expected {
                 continue;
             }
             let expected = Entry::decode(expected).expect("a replay makes leaves that decode");

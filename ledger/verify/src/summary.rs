@@ -345,7 +345,7 @@ impl Summary {
 
     pub(crate) fn leaf(&mut self, leaf: &Leaf) {
         *self.entries.entry(leaf.entry.kind()).or_default() += 1;
-        self.leaf_bytes += leaf.bytes.len() as u64;
+        self.leaf_bytes += leaf.raw.bytes().len() as u64;
         match &leaf.entry {
             Entry::Batch { header, .. } => {
                 self.signatures += 1;

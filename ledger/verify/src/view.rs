@@ -353,11 +353,7 @@ impl Pass<'_, '_> {
         if let Some(job) = self.authors.leaf(index, &entry, self.findings) {
             self.checker.push(job);
         }
-        self.summary.leaf(&Leaf {
-            index,
-            bytes,
-            entry,
-        });
+        self.summary.leaf(&Leaf::new(index, bytes, entry));
     }
 
     /// Events of keys that are not the participant's alone have gaps in a view.

@@ -307,12 +307,8 @@ impl Pass<'_, '_, '_> {
                 return None;
             }
         };
-        self.builder.push(&bytes);
-        let leaf = Leaf {
-            index,
-            bytes,
-            entry,
-        };
+        let leaf = Leaf::new(index, bytes, entry);
+        self.builder.push_hashed(&leaf.raw);
         match &mut self.readers {
             None => match found(&leaf, self.checkpoint) {
                 Ok(founded) => self.readers = Some(founded.of_month(self.month)),

@@ -128,6 +128,34 @@ impl<'de, Context> BorrowDecode<'de, Context> for Tree {
     }
 }
 
+/// A leaf with its [`leaf_hash`], for callers that add the same leaf to two trees.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct HashedLeaf {
+    bytes: Vec<u8>,
+    hash: Hash,
+}
+
+impl HashedLeaf {
+    /// Hashes a leaf.
+    pub fn new(bytes: Vec<u8>) -> HashedLeaf {
+        HashedLeaf {
+            hash: leaf_hash(&bytes),
+            bytes,
+        }
+    }
+
+    /// The leaf.
+    pub fn bytes(&self) -> &[u8] {
+        &self.bytes
+    }
+
+    /// Its hash.
+    pub fn hash(&self) -> Hash {
+        self.hash
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

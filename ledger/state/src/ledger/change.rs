@@ -61,7 +61,7 @@ impl Ledger {
         self.seal(&mut leaves);
         Ok(Applied {
             changed: Some(*change),
-            ..self.close(leaves, Vec::new(), true)
+            ..self.close(leaves, &[], Vec::new(), true)
         })
     }
 }

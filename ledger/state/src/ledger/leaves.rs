@@ -4,6 +4,7 @@ use super::{Applied, BatchRefusal, Ledger, Slot};
 use wattle_formats::batch::SignedHeader;
 use wattle_formats::codec::CodecError;
 use wattle_formats::entry::{Dropped, Entry};
+use wattle_formats::log::tree::HashedLeaf;
 use wattle_formats::nodes::MemberChange;
 use wattle_ordered::Map;
 
@@ -63,6 +64,19 @@ impl Ledger {
         &mut self,
         entries: impl Iterator<Item = &'a Entry> + Clone,
     ) -> Result<Applied, LeavesError> {
+        self.replay_hashed(entries, &[])
+    }
+
+    /// Like [`Ledger::replay_entries`], but reuses the hash of each recorded leaf that the replay
+    /// reproduces. The result does not depend on `recorded`.
+    ///
+    /// # Errors
+    /// Any [`LeavesError`] but [`LeavesError::Differs`].
+    pub fn replay_hashed<'a>(
+        &mut self,
+        entries: impl Iterator<Item = &'a Entry> + Clone,
+        recorded: &[&HashedLeaf],
+    ) -> Result<Applied, LeavesError> {
         let index = self.size();
         if let Some(Entry::Recovery(request)) = entries.clone().next() {
             let recovered = self.recover(request).map_err(BatchRefusal::Recovery);
@@ -77,7 +91,8 @@ impl Ledger {
             Some(change) => self.replay_change(&header, change),
             None => {
                 let slots = slots(events(entries), dropped);
-                self.replay(&header, &slots.ok_or(LeavesError::Dropped { index })?)
+                let slots = slots.ok_or(LeavesError::Dropped { index })?;
+                self.replay_recorded(&header, &slots, recorded)
             }
         };
         applied.map_err(|source| LeavesError::Refused { index, source })

@@ -65,7 +65,7 @@ impl Ledger {
         let mut leaves = Leaves::new(restore.size);
         leaves.push(&Entry::Recovery(Box::new(request.clone())));
         self.seal(&mut leaves);
-        Ok(self.close(leaves, Vec::new(), true))
+        Ok(self.close(leaves, &[], Vec::new(), true))
     }
 
     /// Makes a ledger that came from a verification check signatures itself from here on.

@@ -87,7 +87,7 @@ fn at_fault(facts: &[Fact]) -> Option<u64> {
         .zip(0..)
         .map(|(fact, index)| Leaf {
             index,
-            bytes: Vec::new(),
+            raw: wattle_formats::log::tree::HashedLeaf::new(Vec::new()),
             entry: Entry::Derived {
                 participant: Some(ParticipantId(1)),
                 blind: Hash::ZERO,

@@ -231,11 +231,7 @@ fn fault(facts: Vec<(Option<ParticipantId>, Fact)>) -> Option<(Option<u64>, Stri
             blind: Hash::ZERO,
             fact,
         };
-        Leaf {
-            index,
-            bytes: entry.encode(),
-            entry,
-        }
+        Leaf::new(index, entry.encode(), entry)
     };
     let leaves: Vec<Leaf> = (0..).zip(facts).map(leaf).collect();
     let mut findings = Findings::default();

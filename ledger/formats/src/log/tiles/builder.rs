@@ -4,7 +4,7 @@ use super::parse_hash_tile;
 use super::path::{TileKind, TilePath, partials_of, path_in};
 use super::{HASH_BYTES, TILE_WIDTH, TileError, TileFile, append_entry, parse_bundle};
 use crate::hash::Hash;
-use crate::log::tree::{Tree, fold_edge, leaf_hash};
+use crate::log::tree::{HashedLeaf, Tree, fold_edge, leaf_hash};
 use crate::log::{MAX_LEAF_BYTES, MAX_SIZE};
 
 /// Turns leaves into the log's files, and knows the tree's size and root. It holds the open
@@ -150,6 +150,17 @@ impl TileBuilder {
     /// Where the leaf is longer than [`MAX_LEAF_BYTES`] or the log has [`MAX_SIZE`] leaves;
     /// intake lets neither happen.
     pub fn push(&mut self, leaf: &[u8]) -> Hash {
+        let hash = leaf_hash(leaf);
+        self.append(leaf, hash);
+        hash
+    }
+
+    /// Like [`push`](Self::push), without hashing the leaf again.
+    pub fn push_hashed(&mut self, leaf: &HashedLeaf) {
+        self.append(leaf.bytes(), leaf.hash());
+    }
+
+    fn append(&mut self, leaf: &[u8], hash: Hash) {
         assert!(
             self.size < MAX_SIZE,
             "a log never has more than 2^40 leaves"
@@ -163,14 +174,14 @@ impl TileBuilder {
         if self.open_width() == 0 {
             let index = self.size / u64::from(TILE_WIDTH) - 1;
             let path = path_in(TileKind::Entries, index, TILE_WIDTH);
+            // Consecutive bundles have similar sizes.
+            let next = Vec::with_capacity(self.bundle.len().next_power_of_two());
             self.full.push(TileFile {
                 path,
-                bytes: std::mem::take(&mut self.bundle),
+                bytes: std::mem::replace(&mut self.bundle, next),
             });
         }
-        let hash = leaf_hash(leaf);
         self.push_hash(hash);
-        hash
     }
 
     /// Adds a leaf's hash to the open tile. A tile that fills up is emitted, and its root is added
