@@ -7,10 +7,12 @@
 use std::os::unix::process::CommandExt as _;
 use std::process::Command;
 
-/// A fixed threshold also stops glibc from raising it to 32 MiB.
-const SETTINGS: [(&str, &str); 2] = [
+/// Fixed thresholds stop glibc from raising them to 32 MiB. They leave room for one meter's month,
+/// so that a draft does not return and fault in the same pages for every meter.
+const SETTINGS: [(&str, &str); 3] = [
     ("MALLOC_ARENA_MAX", "2"),
-    ("MALLOC_MMAP_THRESHOLD_", "262144"),
+    ("MALLOC_MMAP_THRESHOLD_", "1048576"),
+    ("MALLOC_TRIM_THRESHOLD_", "4194304"),
 ];
 
 /// Executes this process again, with the same ID and arguments, and with the allocator's settings.

@@ -29,6 +29,28 @@ pub(in crate::api) struct Intervals {
     days: BTreeMap<(Owner, DeliveryInterval), Box<[u8]>>,
 }
 
+/// One owner's facts of the current day. Encoding them at once keeps a day's small allocations
+/// from fragmenting the heap.
+#[derive(Default)]
+struct EncodedFacts {
+    count: u64,
+    bytes: Vec<u8>,
+}
+
+impl EncodedFacts {
+    fn push(&mut self, fact: &Fact) {
+        self.count += 1;
+        codec::encode_onto(fact, &mut self.bytes);
+    }
+
+    /// Removes the facts, and returns them encoded as a `Vec<Fact>`.
+    fn take(&mut self) -> Vec<u8> {
+        let mut list = codec::encode(&std::mem::take(&mut self.count));
+        list.append(&mut self.bytes);
+        list
+    }
+}
+
 impl Intervals {
     /// Drafts the unclosed months.
     pub(super) fn draft(state: &State, visitors: &[ParticipantId]) -> (Draft, Intervals) {
@@ -43,31 +65,32 @@ impl Intervals {
         let day_of = |at| Period::of(Span::Day, at, state.registry.utc_offset_minutes());
         let (mut day, mut open) = (
             day_of(state.clock().next_settlement),
-            BTreeMap::<_, Vec<_>>::new(),
+            BTreeMap::<Owner, EncodedFacts>::new(),
         );
         let draft = state.clone().into_draft_with(&mut |at, facts| {
             if !day.contains(at) {
-                all.pack(day.first, std::mem::take(&mut open));
+                all.pack(day.first, &mut open);
                 day = day_of(at);
             }
             for (owner, fact) in facts {
                 if owner.is_none_or(|id| all.participants.contains(&id))
                     && let Some(fact) = needed(fact)
                 {
-                    open.entry(*owner).or_default().push(fact);
+                    open.entry(*owner).or_default().push(&fact);
                 }
             }
         });
-        all.pack(day.first, open);
+        all.pack(day.first, &mut open);
         (draft, all)
     }
 
-    fn pack(&mut self, day: DeliveryInterval, facts: BTreeMap<Owner, Vec<Fact>>) {
-        for (owner, facts) in facts {
-            let packed = zstd::bulk::compress(&codec::encode(&facts), 1);
+    fn pack(&mut self, day: DeliveryInterval, open: &mut BTreeMap<Owner, EncodedFacts>) {
+        let mut compressor = zstd::bulk::Compressor::new(1).expect("1 is a compression level");
+        for (&owner, facts) in open.iter_mut().filter(|(_, facts)| facts.count > 0) {
+            let packed = compressor.compress(&facts.take());
             self.days.insert(
                 (owner, day),
-                packed.expect("compression in memory cannot fail").into(),
+                packed.expect("compression in memory cannot fail")[..].into(),
             );
         }
     }
