@@ -130,8 +130,8 @@ fn missing(args: &InvoiceArgs, participant: ParticipantId, registry: &Registry) 
     };
     let next = match (&registry.billing, args.draft) {
         (_, true) => tr!(
-            "drafts cover open months with settled intervals. For a closed month, \
-             omit --draft"
+            "drafts begin an hour after the first delivery interval. For a closed \
+             month, omit --draft"
         ),
         (Some(_), _) => tr!(
             "bills are issued three days after the office approves the month. For \

@@ -67,15 +67,23 @@ impl<'a> Keys<'a> {
             keyfile::write(path, seed, passphrase.as_ref().map(|text| text.as_str()))?;
         }
         let directory = self.settings.data_dir()?.display();
-        eprintln!(
-            "{}",
+        let count = self.new.len();
+        let advice = if passphrase.is_some() && self.settings.passphrase_file.is_some() {
             tr!(
-                "Generated {0} key files in {1}. Back them up, and hand each \
-                 tenant-ID.pem to its tenant.",
-                self.new.len(),
+                "Generated {0} key files in {1}. They have the registrar's passphrase, so back \
+                 them up, and have tenants create their own: wattle key new",
+                count,
                 directory
             )
-        );
+        } else {
+            tr!(
+                "Generated {0} key files in {1}. Back them up, and hand each tenant-ID.pem to its \
+                 tenant, who saves it as key.pem.",
+                count,
+                directory
+            )
+        };
+        eprintln!("{advice}");
         Ok(self.new.iter().map(|(path, _)| path.clone()).collect())
     }
 }
