@@ -49,7 +49,8 @@ pub(super) async fn report(
 ) -> Result<StatusCode, Failure> {
     reader.check_office()?;
     // An older backup sends no body, and reports only successes.
-    let report = match request.uri().query() {
+    let empty = format!("sha256={}", sha256(&[]));
+    let report = match request.uri().query().filter(|query| *query != empty) {
         Some(_) => body::signed_json(request).await?,
         None => BackupReport::default(),
     };
