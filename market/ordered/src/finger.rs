@@ -9,15 +9,12 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 /// A piece has at most 128 rows.
 const ROW_BITS: u32 = 8;
 
-/// A piece and a row. It is atomic so that a shared map remains `Sync`.
-pub(crate) struct Finger(AtomicUsize);
+/// A piece and a row. It is atomic so that a shared map remains `Sync`, and boxed because constants
+/// cannot borrow a value that contains an atomic.
+#[derive(Default)]
+pub(crate) struct Finger(Box<AtomicUsize>);
 
 impl Finger {
-    #[inline]
-    pub(crate) const fn new() -> Finger {
-        Finger(AtomicUsize::new(0))
-    }
-
     #[inline]
     pub(crate) fn get(&self) -> (usize, usize) {
         let both = self.0.load(Ordering::Relaxed);
@@ -32,6 +29,6 @@ impl Finger {
 
 impl Clone for Finger {
     fn clone(&self) -> Finger {
-        Finger::new()
+        Finger::default()
     }
 }

@@ -19,7 +19,8 @@ pub struct Map<K, V> {
     /// Ascending; none is empty.
     pieces: Vec<Vec<(K, V)>>,
     count: usize,
-    finger: Finger,
+    /// A map gets one when it grows beyond `FINGER_REACH` rows.
+    finger: Option<Finger>,
 }
 
 /// The place of a row, or the one that it would have: its piece, and where in it.
@@ -43,7 +44,7 @@ impl<K, V> Map<K, V> {
         Map {
             pieces: Vec::new(),
             count: 0,
-            finger: Finger::new(),
+            finger: None,
         }
     }
 
@@ -174,6 +175,9 @@ impl<K, V> Map<K, V> {
             mut piece, mut row, ..
         } = place;
         self.count += 1;
+        if self.count > FINGER_REACH {
+            self.finger.get_or_insert_default();
+        }
         match self.pieces.get_mut(piece) {
             None => self.pieces.push(Vec::new()),
             Some(rows) if rows.len() < Self::ROOM => {}
@@ -225,18 +229,23 @@ impl<K: Ord, V> Map<K, V> {
     where
         K: Borrow<Q>,
     {
-        let place = self.find_near(key).unwrap_or_else(|| self.search(key));
+        let Some(finger) = &self.finger else {
+            return self.search(key);
+        };
+        let place = self
+            .find_near(finger, key)
+            .unwrap_or_else(|| self.search(key));
         let row = place.row.saturating_sub((!place.is_there).into());
-        self.finger.set(place.piece, row);
+        finger.set(place.piece, row);
         place
     }
 
     /// The same result as `search`, if the rows at the finger determine it.
-    fn find_near<Q: Ord + ?Sized>(&self, key: &Q) -> Option<Place>
+    fn find_near<Q: Ord + ?Sized>(&self, finger: &Finger, key: &Q) -> Option<Place>
     where
         K: Borrow<Q>,
     {
-        let (piece, start) = self.finger.get();
+        let (piece, start) = finger.get();
         let rows = self.pieces.get(piece)?;
         for row in start..start + FINGER_REACH {
             let order = match rows.get(row) {
@@ -361,7 +370,7 @@ impl<K: Ord, V> Map<K, V> {
         Map {
             pieces,
             count,
-            finger: Finger::new(),
+            finger: self.finger.clone(),
         }
     }
 

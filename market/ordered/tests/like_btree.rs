@@ -178,3 +178,11 @@ fn both_are_written_as_the_standard_ones() {
     assert_eq!(serde_json::to_string(&set).unwrap(), "[1,2,3]");
     assert_eq!(format!("{set:?}"), "{1, 2, 3}");
 }
+
+#[test]
+fn constants_can_borrow_an_empty_map_or_set() {
+    const MAP: &Map<u8, u8> = &Map::new();
+    static SET: &Set<u8> = &Set::new();
+    assert_eq!(MAP.get(&1), None);
+    assert!(!SET.contains(&1));
+}
