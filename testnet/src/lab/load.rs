@@ -124,6 +124,9 @@ pub fn load(folder: &Path, settings: &LoadSettings) -> anyhow::Result<LoadFigure
     drive::register(&park, &script, &keyring, &Tally::default())?;
     let signed = workload::prepare(&park, &profile, &keyring, settings.clients)?;
     park.release_clock()?;
+    // Until they restart, nodes read the step file for every message, which real nodes never do.
+    park.stop()?;
+    park.start()?;
     let event_bytes = signed.first().and_then(|events| events.first());
     let event_bytes = event_bytes.context("somebody sends something")?.len();
     let syncs = syncs(&park)?;
