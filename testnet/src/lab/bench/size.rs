@@ -34,6 +34,7 @@ const DAY: u64 = DeliveryInterval::PER_DAY;
 /// Days from the end of a month to its approval, and to its close.
 const APPROVAL_DAYS: u64 = 9;
 const CLOSE_DAYS: u64 = APPROVAL_DAYS + 3;
+const PREPAYMENT: Money = Money(TREASURY_AMOUNT_MAX / 4);
 /// Scales timeouts that are measured in park time.
 const SPEED: u32 = 10_000;
 const TIMEOUT: Duration = Duration::from_secs(1_800);
@@ -194,15 +195,25 @@ impl Run<'_> {
             Signer::Registrar,
             Action::ActivateRules { rules, from },
         )])?;
-        self.park.advance_to(from.start())?;
-        (0..self.figures.tenants).try_for_each(|place| {
-            let deposit = Action::Deposit {
-                participant: participant_id(place.into()),
-                amount: Money(TREASURY_AMOUNT_MAX / 4),
-                reference: "prepayment".to_owned(),
-            };
-            self.traffic.send(vec![(Signer::Treasurer, deposit)])
-        })
+        self.park.advance_to(from.start())
+    }
+
+    /// Restores each tenant's prepayment, without which orders would run out of collateral.
+    fn top_up(&mut self, month: LocalMonth) -> anyhow::Result<()> {
+        for place in 0..self.figures.tenants {
+            let participant = participant_id(place.into());
+            let amount = Money(PREPAYMENT.0 - self.office.balance(participant)?.balance.0);
+            if amount > Money(0) {
+                let reference = format!("prepayment {month}");
+                let deposit = Action::Deposit {
+                    participant,
+                    amount,
+                    reference,
+                };
+                self.traffic.send(vec![(Signer::Treasurer, deposit)])?;
+            }
+        }
+        Ok(())
     }
 
     /// Runs until the month of `first` is closed.
@@ -211,6 +222,7 @@ impl Run<'_> {
             LocalMonth::of(first, OFFSET),
             first.last_of_month(OFFSET).next(),
         );
+        self.top_up(month)?;
         let mut memory = 0;
         while self.today <= end.plus(CLOSE_DAYS * DAY) {
             self.day()?;
