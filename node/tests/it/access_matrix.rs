@@ -10,6 +10,7 @@ use wattle_client::api::MeterNotice;
 use wattle_client::keyfile;
 use wattle_formats::browser::{BrowserGrant, BrowserLimits, BrowserTerms, browser_key_message};
 use wattle_formats::event::{Action, delegation_message, rotation_message};
+use wattle_formats::hash::sha256;
 use wattle_formats::keys::SigningKey;
 use wattle_formats::nodes::NodeStanding;
 use wattle_formats::registration::{DelegationLimits, NodeId, Role};
@@ -311,6 +312,25 @@ impl Fixture {
         wait_for("the clock", || {
             (self.node.status().park_time_ms == time).then_some(())
         });
+    }
+}
+
+#[test]
+fn an_empty_backup_report_counts_only_if_that_body_was_signed() {
+    let fixture = Fixture::new();
+    let credentials = fixture.park.credentials(&fixture.park.registrar);
+    for (signed_body, status) in [("{}", 400), ("", 204)] {
+        let target = format!(
+            "/v1/backup/report?sha256={}",
+            sha256(&[signed_body.as_bytes()])
+        );
+        let signed = credentials.sign("POST", &target, fixture.node.status().park_time_ms);
+        assert_eq!(
+            fixture.call("POST", &target, &signed.headers()).status(),
+            status
+        );
+        let backup = fixture.node.client().backup().unwrap();
+        assert_eq!(backup.age_s.is_some(), status == 204);
     }
 }
 
