@@ -191,3 +191,26 @@ fn node_configuration_names_peers_and_passphrase() {
         Some("10.0.0.3:9080")
     );
 }
+
+#[test]
+fn founding_warns_only_if_the_regulators_key_shares_a_passphrase() {
+    let park = Park::founded();
+    let record = park.path("node/node.json");
+    let passphrase = passphrase_file(park.folder.path(), "correct-horse");
+    let key = park.genesis.body().regulator.to_string();
+    let warns = |folder, options: &[&str]| {
+        let words = [
+            &["park", "init", "--node", record.to_str().unwrap()],
+            options,
+        ]
+        .concat();
+        let ended = wattle(&park.path(folder), &words).succeeded();
+        ended.stderr.contains("key add KEY --role regulator")
+    };
+    assert!(warns("shared", &["--passphrase-file", &passphrase]));
+    assert!(!warns(
+        "own",
+        &["--passphrase-file", &passphrase, "--regulator-key", &key]
+    ));
+    assert!(!warns("plain", &["--no-passphrase"]));
+}

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use serde::Serialize;
 use tr::tr;
+use wattle_client::keyfile;
 use wattle_defaults::park as defaults;
 use wattle_defaults::published::by_workdays;
 use wattle_formats::genesis::Genesis;
@@ -21,6 +22,7 @@ use super::NETWORK_KEY_FILE;
 use crate::client::authority::Certified;
 use crate::client::failure::Failure;
 use crate::client::output::Output;
+use crate::client::park::REGULATOR_KEY;
 use crate::client::published;
 use crate::client::rule_sets::RulesArg;
 use crate::client::trust::GENESIS_FILE;
@@ -110,6 +112,14 @@ pub(super) fn print(
         published::warn_of_other_month(table, defaults::TARIFF, month);
     }
     eprintln!("{}", next_steps(&founded, has_joined));
+    if keyfile::is_encrypted(&folder.join(REGULATOR_KEY)).unwrap_or(false) {
+        let advice = tr!(
+            "Keep regulator.pem, because it has the registrar's passphrase. Have the regulator \
+             run wattle key new, then register the public key: wattle registrar key add KEY \
+             --role regulator"
+        );
+        eprintln!("{advice}");
+    }
     if genesis.is_move_in() {
         let month = LocalMonth::of(body.first_interval, body.utc_offset_minutes);
         eprintln!("{}", wattle_reports::comparison::real_bills_notice(month));

@@ -71,7 +71,8 @@ impl<'a> Keys<'a> {
         let advice = if passphrase.is_some() && self.settings.passphrase_file.is_some() {
             tr!(
                 "Generated {0} key files in {1}. They have the registrar's passphrase, so back \
-                 them up, and have tenants create their own: wattle key new",
+                 them up and keep them. Have each tenant run wattle key new, then register the \
+                 public key: wattle registrar key add KEY --tenant NAME",
                 count,
                 directory
             )
