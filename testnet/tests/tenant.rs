@@ -202,6 +202,11 @@ fn tenant_sees_the_display_name_and_verification_keeps_the_signed_name() {
     assert_eq!(days, ask(&park, "days --month 2027-02")["days"]);
     ask(&park, "statement explain --interval 2027-02-28T23:30");
 
+    let key = park.done("regulator", "key new --no-passphrase").0;
+    park.done("desk", &format!("registrar key add {key} --role regulator"));
+    park.done("regulator", &format!("login {url}"));
+    park.done("regulator", "log export --out own-export");
+    assert_ne!(code(&park, "log export --out refused"), 0);
     park.done("desk", "log export --out export");
     let verdict = ask(
         &park,

@@ -84,8 +84,14 @@ pub(crate) const REGULATOR_KEY: &str = "regulator.pem";
 pub(crate) const NODE_KEY: &str = "keys/receipt.pem";
 
 /// Keys that can read the whole ledger. An office has no regulator key if the regulator made it.
-pub(crate) const EXPORT_KEYS: [&str; 4] =
-    [REGULATOR_KEY, REGISTRAR_KEY, TREASURER_KEY, REGULATOR_KEY];
+/// A regulator who ran `wattle key new` has it under a tenant's file name.
+pub(crate) const EXPORT_KEYS: [&str; 5] = [
+    REGULATOR_KEY,
+    REGISTRAR_KEY,
+    TREASURER_KEY,
+    TENANT_KEY,
+    REGULATOR_KEY,
+];
 
 /// The keys for reading, in the order in which they are tried.
 const READER_KEYS: [&str; 4] = [TREASURER_KEY, REGISTRAR_KEY, REGULATOR_KEY, TENANT_KEY];
