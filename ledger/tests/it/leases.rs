@@ -3,6 +3,7 @@
 use crate::it::billed::{DAY, START, charges, fen, tariff, utility_bill};
 use crate::it::park::{ALICE, BOB, Park, REGISTRAR, TREASURER, key, point};
 use wattle_formats::bill::LineKind;
+use wattle_formats::books::{Books, ReconciliationInputs};
 use wattle_formats::event::Action;
 use wattle_formats::lease::Lease;
 use wattle_formats::registration::{
@@ -147,23 +148,49 @@ fn the_cap_refunds_only_those_who_overpaid() {
     park.audit(&[]);
 }
 
-#[test]
-fn the_valley_deduction_is_a_line_of_the_sellers_bill() {
-    let mut park = Park::leased();
-    let main = BoundaryMeter {
+fn main_meter() -> Action {
+    Action::RegisterBoundaryMeter(BoundaryMeter {
         id: MeterId(9),
         kind: MeterKind::Import,
-        key: key(29).public(),
+        key: key(28).public(),
         from: START,
         register: WattHours::ZERO,
         rated_w: 900_000,
-    };
+    })
+}
+
+#[test]
+fn a_month_in_progress_is_reconciled_only_with_a_recent_main_meter_reading() {
+    let mut park = Park::leased();
+    park.elapse(DAY);
+    park.accept(REGISTRAR, main_meter().backdate("forgotten"));
+    // August starts after one day. The meter counts 1 kWh in each interval.
+    park.elapse(5 * DAY + 4);
+    let whole = Some((WattHours(384_000), WattHours::ZERO));
+    for (read, expected) in [
+        (DAY, None),
+        (DAY + 36, None),
+        (4 * DAY - 1, None),
+        (4 * DAY, whole),
+        (5 * DAY, whole),
+    ] {
+        park.registers(9, &[(read, 1_000 * read.cast_signed())]);
+        let (state, mut inputs) = (park.ledger.state(), ReconciliationInputs::default());
+        let months = state.clone().into_draft().months;
+        state.observe(&mut inputs, &Books::default(), &months);
+        assert_eq!(
+            inputs.months[&months[1].month].main_meter, expected,
+            "{read}"
+        );
+    }
+}
+
+#[test]
+fn the_valley_deduction_is_a_line_of_the_sellers_bill() {
+    let mut park = Park::leased();
     park.accept(REGISTRAR, tariff(START, 330_000));
     park.steady_day([0, 10_000, 3_000, 0]);
-    park.accept(
-        REGISTRAR,
-        Action::RegisterBoundaryMeter(main).backdate("forgotten"),
-    );
+    park.accept(REGISTRAR, main_meter().backdate("forgotten"));
     park.close_july();
     // 288 kWh stayed in the park, where they saved 0.07 less than the feed-in price.
     let sales = [

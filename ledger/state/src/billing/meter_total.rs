@@ -48,6 +48,19 @@ impl MeterTotal {
     }
 }
 
+/// Whether a main meter's total is extrapolated for over a quarter of the period. That is the share
+/// which the week after the last register can have in a whole month.
+pub(super) fn is_main_outdated(state: &State, (first, last): Range) -> bool {
+    let allowed = last.next().0.saturating_sub(first.0) / 4;
+    let is_outdated = |id| {
+        let (read, _) = state.readings.latest(id)?;
+        let total = MeterTotal::of(state, &state.registry.device(id)?, (first, last))?;
+        Some(total.is_prorated && read.plus(allowed) < last)
+    };
+    let mut meters = state.registry.boundary().iter();
+    meters.any(|main| is_outdated(main.id) == Some(true))
+}
+
 /// Cumulative energy, interpolated over occupied time, for up to a week after the last register.
 fn cumulative(state: &State, meter: MeterId, at: DeliveryInterval) -> Option<i128> {
     let readings = &state.readings;

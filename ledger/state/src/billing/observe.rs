@@ -1,5 +1,6 @@
 //! The inputs of a reconciliation that only the state holds.
 
+use super::meter_total::is_main_outdated;
 use super::{MeterTotal, MonthDraft, Range};
 use crate::State;
 use crate::journal::AccountId;
@@ -26,7 +27,11 @@ impl State {
         for (month, period, is_read) in closed.chain(drafted) {
             let own = inputs.months.entry(month).or_default();
             let main = |kind| Some(MeterTotal::of_main(self, kind, period)?.energy);
-            if !is_read {
+            let draft = drafts.iter().find(|it| it.month == month);
+            if draft.is_some_and(|it| !it.is_complete) && is_main_outdated(self, period) {
+                // The difference between two forecasts says nothing about losses.
+                own.main_meter = None;
+            } else if !is_read {
                 own.main_meter = main(MeterKind::Import)
                     .zip(main(MeterKind::Export))
                     .or(own.main_meter);
@@ -38,7 +43,6 @@ impl State {
             own.tariffs = self.tariffs_in_force(period);
             own.feed_in = self.registry.terms_at(period.1).feed_in;
             // Old spot prices are pruned, so a closed month keeps the value already computed.
-            let draft = drafts.iter().find(|it| it.month == month);
             if draft.is_some() || own.import.is_none() {
                 let curve = draft
                     .map(|it| it.net_import.clone())
