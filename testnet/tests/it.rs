@@ -14,6 +14,7 @@ mod bad_input;
 mod bench;
 mod browser_keys;
 mod certificates;
+mod ci_stages;
 mod data_sets;
 mod demo;
 mod docs;
