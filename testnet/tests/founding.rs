@@ -248,6 +248,24 @@ fn a_park_set_up_by_the_manual_issues_an_invoice() {
     );
 }
 
+/// 1 January 2027 is a Friday, so only the calendar gives its night the deep-valley price.
+#[test]
+fn holidays_are_priced_in_either_order_of_tariff_and_start() {
+    let tariff = "registrar tariff set 1 --published shanghai-2026-10/10kV";
+    for lines in [[tariff, "registrar start"], ["registrar start", tariff]] {
+        let (mut park, _, _) = starting_at("2027-01-01T01:00", "2027-01-01T00:00");
+        park.copy(&["node-1.crt"]);
+        let url = format!("--url https://{}", park.start());
+        for line in lines {
+            park.done("desk", &format!("{line} {url}"));
+        }
+        let (listed, _) = park.done("desk", &format!("park list tariffs --json {url}"));
+        let listed: serde_json::Value = serde_json::from_str(&listed).unwrap();
+        let tariffs = listed["tariffs"].as_array().unwrap();
+        assert_eq!(tariffs.last().unwrap()["price"], 173_107, "{lines:?}");
+    }
+}
+
 /// The key figures of a page, by label.
 fn figures(page: &str) -> Vec<(&str, &str)> {
     let figures = page.split("<div><b>").skip(1).filter_map(|rest| {

@@ -113,6 +113,21 @@ pub(crate) fn province(registry: &Registry, now: DeliveryInterval) -> Option<&'s
     first.filter(|_| tables.all(|table| table.holidays == first))
 }
 
+/// The built-in calendars that a tariff needs from `from` on, and that the park has not signed.
+pub(crate) fn missing_calendars(
+    prices: &CalendarTariff,
+    signed: &[Calendar],
+    from: DeliveryInterval,
+    offset: i16,
+) -> Vec<Calendar> {
+    let year = LocalQuarter::of(from, offset).year;
+    let mut needed = published::resembling(prices).map_or_else(calendars, |it| it.calendars());
+    needed.retain(|calendar| {
+        i64::from(calendar.year) >= year && signed.iter().all(|it| it.year != calendar.year)
+    });
+    needed
+}
+
 /// One warning for each signed calendar that misprices a published tariff on a day from `from` on.
 pub(crate) fn calendar_conflicts(
     prices: &CalendarTariff,

@@ -20,6 +20,7 @@ use wattle_formats::registration::{
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::{BuildingId, PointId};
 use wattle_market::settlement::ParkTerms;
+use wattle_office::plan::Plan;
 use wattle_office::plan::prices::Prices;
 use wattle_words::shown;
 
@@ -93,7 +94,10 @@ pub(crate) fn run(
             args,
             published::province(&registry, park.status.next_open()),
         )?,
-        RegistrarCommand::Tariff(TariffCommand::Set(args)) => set_tariff(args, &park, &registry)?,
+        RegistrarCommand::Tariff(TariffCommand::Set(args)) => {
+            let plan = set_tariff(args, &park, &registry)?;
+            return review::submit_plan(plan, &args.review, (&park, &registry), output);
+        }
         RegistrarCommand::Terms(TermsCommand::Set(args)) => {
             let from = park.next_open(args.from)?;
             let lowest = export_price::lowest(&registry.tariffs, park.status.next_gate);
@@ -152,7 +156,6 @@ fn review_args(command: &RegistrarCommand) -> Option<&ReviewArgs> {
     Some(match command {
         RegistrarCommand::Point(args) => &args.review,
         RegistrarCommand::Calendar(args) => &args.review,
-        RegistrarCommand::Tariff(TariffCommand::Set(args)) => &args.review,
         RegistrarCommand::Terms(TermsCommand::Set(args)) => &args.review,
         RegistrarCommand::Rules(command) => rules::review_args(command)?,
         _ => return None,
@@ -222,17 +225,21 @@ fn role_of(
     }
 }
 
-fn set_tariff(
-    args: &TariffSetArgs,
-    park: &Park<'_>,
-    registry: &Registry,
-) -> Result<Action, Failure> {
+/// The tariff, preceded by any built-in holiday calendar that its prices depend on.
+fn set_tariff(args: &TariffSetArgs, park: &Park<'_>, registry: &Registry) -> Result<Plan, Failure> {
     let from = park.next_open(args.from)?;
     let (lowest, prices) = tariff_prices(&args.source, from, park, registry)?;
     let lowest = export_price::bound(lowest, from, registry.fair_from);
     let terms = registry.price_schedule(&park.genesis).uncapped_terms(from);
     export_price::check(terms.export, lowest, args.allowed)?;
-    Ok(prices.action(from))
+    let calendars = match &prices {
+        Prices::CalendarTariff(_, prices) => {
+            published::missing_calendars(prices, &registry.calendars, from, park.offset())
+        }
+        _ => Vec::new(),
+    };
+    let calendars = calendars.into_iter().map(Action::SetCalendar);
+    Ok(Plan::of(calendars.chain([prices.action(from)])))
 }
 
 /// `needed` is the province whose holidays the park's tariffs follow.
