@@ -10,8 +10,9 @@ use wattle_formats::entry::Entry;
 use wattle_formats::genesis::Genesis;
 use wattle_state::ledger::Ledger;
 
-/// The first two are a trading day. The others close and correct a month, the last one with leases.
-const LOGS: [(&str, u64, &str); 4] = [
+/// The first two are a trading day. The others close and correct a month, the last two with leases.
+/// The last one has a reading day, and a hand-read two-way meter whose registers were netted.
+const LOGS: [(&str, u64, &str); 5] = [
     (
         "7532650",
         6_074,
@@ -31,6 +32,11 @@ const LOGS: [(&str, u64, &str); 4] = [
         "2f6a089",
         19_564,
         "df59aad91efda9d9f96021c1feca50a7d768a96078e6667c7a806f5f3db52a0c",
+    ),
+    (
+        "31f243d6",
+        16_370,
+        "68e867eacb41417e4dd79ff5230863027e8b8036d48641cde672279c35c3e48e",
     ),
 ];
 
