@@ -27,8 +27,8 @@ pub enum Language {
 }
 
 impl Language {
-    /// The language that `--lang` names, or else the locale's. The flag is found before the
-    /// arguments are parsed, because the parser's messages are translated too.
+    /// The language that `--lang` or `WATTLE_LANG` names, or else the locale's. The flag is found
+    /// before the arguments are parsed, because the parser's messages are translated too.
     pub fn chosen(typed: &[OsString], env: impl Fn(&str) -> Option<OsString>) -> Language {
         let flag = typed.iter().enumerate().find_map(|(place, word)| {
             match word.to_str()?.strip_prefix("--lang")? {
@@ -40,6 +40,8 @@ impl Language {
             .into_iter()
             .find_map(|name| env(name).filter(|value| !value.is_empty()));
         let locale = locale.as_deref().and_then(OsStr::to_str);
+        let setting = env("WATTLE_LANG");
+        let flag = flag.or(setting.as_deref().and_then(OsStr::to_str));
         match flag.map(str::to_ascii_lowercase).as_deref() {
             Some("zh") => Language::Chinese,
             Some("en") => Language::English,
@@ -216,6 +218,9 @@ mod tests {
         let empty = [("LC_ALL", ""), ("LANG", "zh_CN.UTF-8")];
         assert_eq!(of("wattle", &empty), Language::Chinese);
         assert_eq!(of("wattle --lang zh balance", &[]), Language::Chinese);
+        let setting = [("WATTLE_LANG", "zh"), ("LC_ALL", "C")];
+        assert_eq!(of("wattle", &setting), Language::Chinese);
+        assert_eq!(of("wattle --lang en", &setting), Language::English);
         assert_eq!(of("wattle balance --lang=en", &empty), Language::English);
     }
 }
