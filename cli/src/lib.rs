@@ -80,7 +80,8 @@ fn speak(language: Language) {
 
 fn run(args: &Args) -> Result<(), Failure> {
     let settings = Settings::resolve(&args.global, |name| std::env::var_os(name))?;
-    let mut output = Output::new(args.global.json, std::io::stdout().lock());
+    let mut output =
+        Output::new(args.global.json, std::io::stdout().lock()).verbose(args.global.verbose);
     let result = dispatch::run(args.command.as_ref(), &settings, &mut output);
     client::review::derived::after_command(&settings);
     let returned = settings.return_files_to_owner();

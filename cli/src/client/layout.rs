@@ -118,7 +118,7 @@ fn confirm(path: PathBuf, words: &[String], settings: &Settings) -> Result<(), F
     let asked = tr!("Is this right for every file with this header row?");
     if question::confirmed(settings, &asked) != Some(true) {
         let next = tr!("correct the file, or describe it with --as");
-        return Err(Failure::usage(tr!("nothing was signed"), next));
+        return Err(Failure::usage(tr!("the file was not used"), next));
     }
     let folder = path.parent().map_or(Ok(()), fs::create_dir_all);
     let written = folder.and_then(|()| fs::write(&path, words.join("\n") + "\n"));

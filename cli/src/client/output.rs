@@ -20,6 +20,11 @@ pub(crate) fn short(key: &PublicKey) -> String {
     key.to_string()[..SHORT_DIGITS].to_owned()
 }
 
+/// The last line of a report that has left out its details.
+pub(crate) fn details_hint() -> String {
+    tr!("For the details, add --verbose.")
+}
+
 /// The output format of a report.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
 pub(crate) enum ReportFormat {
@@ -43,6 +48,7 @@ pub(crate) enum PageFormat {
 /// Standard output, as a table and sentences or as one JSON document.
 pub(crate) struct Output<'a> {
     json: bool,
+    is_verbose: bool,
     writer: Box<dyn Write + 'a>,
     /// The doubts that did not stop the command.
     pub(crate) doubts: Vec<Doubt>,
@@ -56,10 +62,21 @@ impl<'a> Output<'a> {
         let writer = Box::new(writer);
         Output {
             json,
+            is_verbose: false,
             writer,
             doubts: Vec::new(),
             effect: None,
         }
+    }
+
+    /// Makes reports print their details too.
+    pub(crate) fn verbose(self, is_verbose: bool) -> Output<'a> {
+        Output { is_verbose, ..self }
+    }
+
+    /// Whether `--verbose` was given.
+    pub(crate) fn is_verbose(&self) -> bool {
+        self.is_verbose
     }
 
     /// Whether `--json` was given.

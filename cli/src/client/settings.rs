@@ -58,9 +58,13 @@ pub(crate) struct GlobalArgs {
         value_parser = clap::value_parser!(u64).range(1..=3600))]
     pub(crate) timeout: u64,
 
-    /// Output language; JSON is not translated [default: from the locale]
+    /// Output language; JSON is not translated [default: WATTLE_LANG, or the locale]
     #[arg(long, global = true, value_enum, value_name = "LANGUAGE")]
     pub(crate) lang: Option<Language>,
+
+    /// Show the details behind a report's answer
+    #[arg(long, global = true)]
+    pub(crate) verbose: bool,
 
     /// Print JSON: energy in Wh, prices in micro-yuan per kWh, money in nano-yuan
     #[arg(long, global = true)]

@@ -8,6 +8,7 @@ mod roots;
 mod tariffs;
 
 use std::fs;
+use std::io::{self, Write};
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -19,7 +20,7 @@ use wattle_client::api::{Registry, Status};
 use wattle_formats::hash::Hash;
 use wattle_market::interval::Timestamp;
 use wattle_words::language::translated;
-use wattle_words::terminal::padded;
+use wattle_words::terminal::{padded, paragraph};
 use wattle_words::text::printable;
 
 use crate::client::failure::{Exit, Failure};
@@ -84,30 +85,11 @@ pub(crate) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Fa
     let seen = look(settings)?;
     let mut checks = checks::all(&seen);
     checks.extend(billing::check(&seen, settings));
+    let is_verbose = output.is_verbose();
     output.print(&checks, |writer| {
-        for check in &checks {
-            let name = translated(check.name);
-            if !check.checked {
-                let level = padded(&tr!("unknown"), LEVEL_COLUMNS);
-                writeln!(writer, "{level}{name}: {}", tr!("no data from any node"))?;
-            } else if check.problems.is_empty() && check.warnings.is_empty() {
-                writeln!(
-                    writer,
-                    "{}{name}",
-                    padded(&tr!("health" => "ok"), LEVEL_COLUMNS)
-                )?;
-            }
-            let problems = check.problems.iter().map(|one| (tr!("PROBLEM"), one));
-            let warnings = check.warnings.iter().map(|one| (tr!("warning"), one));
-            for (level, problem) in problems.chain(warnings) {
-                let level = padded(&level, LEVEL_COLUMNS);
-                writeln!(writer, "{level}{name}: {}", printable(&problem.what))?;
-                writeln!(
-                    writer,
-                    "         {}",
-                    tr!("fix: {}", printable(&problem.mend))
-                )?;
-            }
+        paragraph(writer, &summary(&checks))?;
+        for check in checks.iter().filter(|it| is_verbose || !it.has_passed()) {
+            check.write(writer)?;
         }
         Ok(())
     })?;
@@ -116,6 +98,58 @@ pub(crate) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Fa
         1 => Err(found(&tr!("1 problem was found"))),
         many => Err(found(&tr!("{} problems were found", many))),
     }
+}
+
+fn summary(checks: &[Check]) -> String {
+    let passed = checks.iter().filter(|it| it.has_passed()).count();
+    if passed == checks.len() {
+        return tr!("All {} checks passed. To list them, add --verbose.", passed);
+    }
+    tr!(
+        "Problems: {0}. Warnings: {1}. Checks passed: {2} of {3}.",
+        checks.iter().map(|it| it.problems.len()).sum::<usize>(),
+        checks.iter().map(|it| it.warnings.len()).sum::<usize>(),
+        passed,
+        checks.len()
+    )
+}
+
+impl Check {
+    fn has_passed(&self) -> bool {
+        self.checked && self.problems.is_empty() && self.warnings.is_empty()
+    }
+
+    fn write(&self, writer: &mut dyn Write) -> io::Result<()> {
+        let name = translated(self.name);
+        if !self.checked {
+            let text = format!("{name}: {}", tr!("no data from any node"));
+            write_row(writer, &tr!("unknown"), &text)?;
+        } else if self.has_passed() {
+            write_row(writer, &tr!("health" => "ok"), &name)?;
+        }
+        let problems = self.problems.iter().map(|one| (tr!("PROBLEM"), one));
+        let warnings = self.warnings.iter().map(|one| (tr!("warning"), one));
+        for (level, problem) in problems.chain(warnings) {
+            write_row(writer, &level, &format!("{name}: {}", problem.what))?;
+            // A remedy is often a command, which must stay on one line to be copied.
+            let remedy = tr!("fix: {}", printable(&problem.mend));
+            writeln!(writer, "{:LEVEL_COLUMNS$}{remedy}", "")?;
+        }
+        Ok(())
+    }
+}
+
+/// Wraps `text` beside the column of levels.
+fn write_row(writer: &mut dyn Write, level: &str, text: &str) -> io::Result<()> {
+    let mut wrapped = Vec::new();
+    paragraph(&mut wrapped, &format!("{:LEVEL_COLUMNS$}{text}", ""))?;
+    let wrapped = String::from_utf8_lossy(&wrapped);
+    write!(
+        writer,
+        "{}{}",
+        padded(level, LEVEL_COLUMNS),
+        wrapped.trim_start()
+    )
 }
 
 fn found(what: &str) -> Failure {

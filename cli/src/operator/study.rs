@@ -80,8 +80,12 @@ pub(crate) fn run(
         None => report::html(&report::whole(&study)),
     };
     fs::write(&args.out, page?).map_err(|error| Failure::file("write", &args.out, &error))?;
+    let text = match output.is_verbose() {
+        true => report::summary(&study),
+        false => report::answer(&study),
+    };
     output.print(&study, |writer| {
-        report::summary(&study).write_text(writer)?;
+        text.write_text(writer)?;
         writeln!(writer)?;
         let path = one_line(&args.out.display().to_string());
         paragraph(writer, &tr!("Open {} to read and print the report.", path))

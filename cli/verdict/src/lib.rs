@@ -10,6 +10,7 @@
 //! It verifies nothing (`wattle-verify` does), and opens no file.
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
+pub mod brief;
 pub mod corrections;
 pub mod coverage;
 pub mod dropped;

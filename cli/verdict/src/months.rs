@@ -3,10 +3,11 @@
 
 use tr::tr;
 use wattle_formats::books::Reconciliation;
+use wattle_formats::registration::ParticipantId;
 use wattle_reports::overcharge;
 use wattle_reports::reconciliation::ReconciliationReport;
 use wattle_verify::summary::Summary;
-use wattle_words::document::Document;
+use wattle_words::document::{Block, Document};
 use wattle_words::table::Table;
 
 use crate::Verdict;
@@ -26,12 +27,7 @@ pub(crate) fn add_answer(document: &mut Document, summary: &Summary, verdict: &V
     if !verdict.holds() || verdict.withheld.is_some() {
         return;
     }
-    let names = |id| {
-        summary
-            .participants
-            .get(&id)
-            .map_or_else(|| id.to_string(), |it| it.name.clone())
-    };
+    let names = |id| name(id, summary);
     document.heading(tr!("Was anyone overcharged?"));
     match verdict.overcharge() {
         Some(period) => period.add_to(document, &names),
@@ -67,6 +63,36 @@ pub(crate) fn add_answer(document: &mut Document, summary: &Summary, verdict: &V
             ),
         ]);
     }
+}
+
+/// Appends only what is wrong: overcharged tenants, failed checks and open disputes.
+pub(crate) fn add_problems(document: &mut Document, summary: &Summary, verdict: &Verdict<'_>) {
+    if !verdict.holds() || verdict.withheld.is_some() {
+        return;
+    }
+    if let Some(period) = verdict.overcharge() {
+        if !period.tenants.is_empty() {
+            document.table(period.table(&|id| name(id, summary)));
+        }
+        document.notes(period.doubts());
+    }
+    for month in verdict.reconciliations.iter().rev() {
+        let problems = named(month, summary).problems(true);
+        if !problems.is_empty() {
+            document.heading(month.month.to_string());
+            document.push(Block::Fields(problems));
+        }
+    }
+    if !verdict.office_readings.is_empty() {
+        let count: u64 = verdict.office_readings.iter().map(|it| it.count).sum();
+        let label = tr!("Readings that the office entered for a meter that signs its own");
+        document.push(Block::Fields(vec![(label, count.to_string())]));
+    }
+}
+
+fn name(id: ParticipantId, summary: &Summary) -> String {
+    let participant = summary.participants.get(&id);
+    participant.map_or_else(|| id.to_string(), |it| it.name.clone())
 }
 
 /// Appends the figures and checks of each month, latest first.

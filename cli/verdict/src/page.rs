@@ -100,19 +100,7 @@ pub fn conclusion((_, verdict): (&Report, &Verdict<'_>)) -> Option<String> {
 
 /// Appends the totals with their coverage and limits, but only if verification passed.
 pub fn add_results(document: &mut Document, (report, verdict): (&Report, &Verdict<'_>)) {
-    let records = &report.summary.recovery;
-    if !records.is_empty() && (verdict.holds() || recovery::awaits_acceptance(report).is_some()) {
-        document.heading(message!("recovery.heading"));
-        for record in records {
-            document.text(recovery::describe(
-                record,
-                report.summary.utc_offset_minutes,
-            ));
-        }
-    }
-    if !verdict.dropped.is_empty() {
-        document.table(dropped::table(&verdict.dropped, &report.summary));
-    }
+    add_recoveries(document, report, verdict);
     let (Some(coverage), summary) = (&verdict.coverage, &report.summary) else {
         return;
     };
@@ -133,6 +121,23 @@ pub fn add_results(document: &mut Document, (report, verdict): (&Report, &Verdic
     }
     months::add_balances(document, summary, verdict);
     coverage::add_limits(document);
+}
+
+/// Appends the restores, and the entries that they dropped.
+pub(crate) fn add_recoveries(document: &mut Document, report: &Report, verdict: &Verdict<'_>) {
+    let records = &report.summary.recovery;
+    if !records.is_empty() && (verdict.holds() || recovery::awaits_acceptance(report).is_some()) {
+        document.heading(message!("recovery.heading"));
+        for record in records {
+            document.text(recovery::describe(
+                record,
+                report.summary.utc_offset_minutes,
+            ));
+        }
+    }
+    if !verdict.dropped.is_empty() {
+        document.table(dropped::table(&verdict.dropped, &report.summary));
+    }
 }
 
 /// What was verified, by whom it is signed, and with what.

@@ -17,6 +17,7 @@ use wattle_words::table::Table;
 use wattle_words::{csv, moment, shown};
 
 use crate::labels::{extent_text, line_name};
+use crate::overcharge::PeriodExcess;
 use crate::reconciliation::{self, ReconciliationReport, title};
 
 /// One month of a draft.
@@ -136,12 +137,52 @@ impl<'a> DraftReport<'a> {
             .collect()
     }
 
-    fn checks(&self, document: &mut Document, has_commands: bool) {
+    /// The bills and whatever is wrong with them, without the reconciliation's balances.
+    pub fn summary(&self) -> Document {
+        let mut document = self.bills();
+        if let Some(month) = self.reconciliation {
+            let report = ReconciliationReport::new(month, self.names.clone());
+            document.text(report.verdict());
+            let problems = report.problems(false);
+            if !problems.is_empty() {
+                document.push(Block::Fields(problems));
+            }
+            let excess = PeriodExcess::of(std::slice::from_ref(month));
+            if let Some(excess) = excess.filter(|it| !it.tenants.is_empty()) {
+                document.text(excess.sentence());
+                document.table(excess.table(&|id| self.name(id)));
+            }
+        }
+        self.checks(&mut document, false);
+        document.notes([calculated(self.calculated_ms, self.offset)]);
+        document
+    }
+
+    fn bills(&self) -> Document {
+        let status = &self.month.status;
+        let mut document = Document::new(tr!("Draft bills for {}", status.month));
+        document.text(stage(status, self.offset));
+        if let [position] = self.positions {
+            for own in &self.month.bills {
+                document.heading(self.name(own.bill.participant));
+                document.table(lines(&own.bill));
+            }
+            document.push(Block::Figures(position_figures(position)));
+        } else {
+            document.table(self.totals());
+        }
+        document
+    }
+
+    /// Without `has_notes`, the flags that are not warnings are only counted.
+    fn checks(&self, document: &mut Document, has_notes: bool) {
+        let has_commands =
+            self.positions.len() > 1 && self.month.status.state != MonthState::Locked;
         document.heading(tr!("Items to check"));
         let all = self.month.flags.iter().zip(&self.findings);
-        let listed: Vec<_> = all
+        let (listed, omitted): (Vec<_>, Vec<_>) = all
             .filter(|(flag, _)| !is_reconciled(flag, self.reconciliation))
-            .collect();
+            .partition(|(flag, _)| has_notes || flag.is_warning() || self.positions.len() == 1);
         let failures = self.reconciliation.iter().flat_map(|it| it.failures());
         let mut failed: Vec<_> = failures.map(|it| it.code).collect();
         failed.dedup();
@@ -169,6 +210,7 @@ impl<'a> DraftReport<'a> {
             document.text(tr!("warning: {}", text));
         }
         if listed.is_empty()
+            && omitted.is_empty()
             && failed.is_empty()
             && self.remarks.is_empty()
             && !has_wrong_bill
@@ -202,23 +244,18 @@ impl<'a> DraftReport<'a> {
                 document.push(Block::Command(format!("  {}", finding.mend)));
             }
         }
+        if !omitted.is_empty() {
+            document.text(tr!(
+                "Remarks on estimates and other details: {}",
+                omitted.len()
+            ));
+        }
     }
 }
 
 impl Report for DraftReport<'_> {
     fn document(&self) -> Document {
-        let status = &self.month.status;
-        let mut document = Document::new(tr!("Draft bills for {}", status.month));
-        document.text(stage(status, self.offset));
-        if let [position] = self.positions {
-            for own in &self.month.bills {
-                document.heading(self.name(own.bill.participant));
-                document.table(lines(&own.bill));
-            }
-            document.push(Block::Figures(position_figures(position)));
-        } else {
-            document.table(self.totals());
-        }
+        let mut document = self.bills();
         if let Some(month) = self.reconciliation {
             let average = self.month.average_price.map(shown::unit_price);
             document.notes(average.map(|price| tr!("Average resale price: {}", price)));
@@ -226,10 +263,7 @@ impl Report for DraftReport<'_> {
         } else if self.positions.len() != 1 {
             document.push(Block::Fields(self.park_figures()));
         }
-        self.checks(
-            &mut document,
-            self.positions.len() > 1 && status.state != MonthState::Locked,
-        );
+        self.checks(&mut document, true);
         document.notes([
             calculated(self.calculated_ms, self.offset),
             extent_text(&self.log),

@@ -271,6 +271,26 @@ impl<'a> ReconciliationReport<'a> {
     fn add_findings(&self, document: &mut Document, has_hints: bool) {
         document.push(Block::Figures(self.key_figures()));
         document.push(Block::Fields(self.evidence()));
+        let problems = self.problems(has_hints);
+        if !problems.is_empty() {
+            document.push(Block::Fields(problems));
+        }
+        if !self.month.payouts.is_empty() {
+            document.table(self.payouts());
+        }
+        if !self.month.browser_changes.is_empty() {
+            let mut table = Table::of([tr!("Changes made in a browser")]);
+            self.browser_changes().into_iter().for_each(|it| {
+                table.row([it]);
+            });
+            document.table(table);
+        }
+        document.notes(self.bill_counts().into_iter().chain(self.unchecked()));
+    }
+
+    /// The failed checks, overridden warnings and open disputes, each with its label. With
+    /// `has_hints`, the failures that decide nothing for an inspector are labeled as hints.
+    pub fn problems(&self, has_hints: bool) -> Vec<(String, String)> {
         let failures = self.month.failures().map(|check| {
             let (title, code) = (title(check.code), check.code.name());
             if has_hints && check.obstacle().is_none() {
@@ -312,21 +332,7 @@ impl<'a> ReconciliationReport<'a> {
             .disputes()
             .into_iter()
             .map(|text| (tr!("Open dispute"), text));
-        let findings: Vec<_> = failures.chain(overridden).chain(disputes).collect();
-        if !findings.is_empty() {
-            document.push(Block::Fields(findings));
-        }
-        if !self.month.payouts.is_empty() {
-            document.table(self.payouts());
-        }
-        if !self.month.browser_changes.is_empty() {
-            let mut table = Table::of([tr!("Changes made in a browser")]);
-            self.browser_changes().into_iter().for_each(|it| {
-                table.row([it]);
-            });
-            document.table(table);
-        }
-        document.notes(self.bill_counts().into_iter().chain(self.unchecked()));
+        failures.chain(overridden).chain(disputes).collect()
     }
 
     /// The inputs that can be compared with paper.

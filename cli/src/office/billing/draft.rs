@@ -29,7 +29,7 @@ use super::compare;
 use super::documents::files::{read_settings, settings_file};
 use crate::client::billing_rules::reader;
 use crate::client::failure::{Exit, Failure};
-use crate::client::output::{Output, PageFormat, ReportFormat};
+use crate::client::output::{Output, PageFormat, ReportFormat, details_hint};
 use crate::client::park::{TREASURER_KEY, WhoArgs};
 use crate::client::records::if_available;
 use crate::client::restore::bills;
@@ -83,10 +83,22 @@ pub(super) fn show(
         );
     }
     let report = DraftReport::new(&draft, month, &registry.participants, park.offset());
-    output.report(
-        &report.reconciled(reconciled.as_ref()).with_remarks(remarks),
-        args.format,
-    )
+    let report = report.reconciled(reconciled.as_ref()).with_remarks(remarks);
+    print(&report, args.format, output)
+}
+
+fn print(
+    report: &DraftReport<'_>,
+    format: ReportFormat,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    if format != ReportFormat::Text || output.is_verbose() {
+        return output.report(report, format);
+    }
+    output.print(report, |writer| {
+        report.summary().write_text(writer)?;
+        writeln!(writer, "{}", details_hint())
+    })
 }
 
 /// Applies the limit in this computer's accounting settings, if it has any.
@@ -167,7 +179,7 @@ pub(super) fn offline(
     let month = select(&draft, args.month)?;
     let report = DraftReport::new(&draft, month, &names, state.registry.utc_offset_minutes());
     let own = reconciled.iter().find(|it| it.month == month.status.month);
-    output.report(&report.reconciled(own), args.format)
+    print(&report.reconciled(own), args.format, output)
 }
 
 fn public_record(entry: &Entry) -> Option<Record> {

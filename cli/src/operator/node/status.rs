@@ -59,8 +59,9 @@ pub(super) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Fa
             error,
         });
     }
+    let is_verbose = output.is_verbose();
     output.print(&answers, |writer| {
-        table(&answers).write(writer, &tr!("no nodes"))?;
+        table(&answers, is_verbose).write(writer, &tr!("no nodes"))?;
         for line in &members {
             writeln!(writer, "{line}")?;
         }
@@ -220,8 +221,15 @@ fn write_witnesses(writer: &mut dyn Write, answers: &[Answer]) -> io::Result<()>
     Ok(())
 }
 
-fn table(answers: &[Answer]) -> Table {
-    let mut table = Table::of([
+/// Without `is_verbose`, only the columns that fit a terminal.
+fn table(answers: &[Answer], is_verbose: bool) -> Table {
+    const BRIEF_COLUMNS: [usize; 6] = [0, 1, 2, 3, 6, 7];
+    let select = |cells: Vec<String>| {
+        let cells = cells.into_iter().enumerate();
+        let shown = cells.filter(move |(column, _)| is_verbose || BRIEF_COLUMNS.contains(column));
+        shown.map(|(_, cell)| cell)
+    };
+    let mut table = Table::of(select(vec![
         tr!("url"),
         tr!(">node"),
         tr!("role"),
@@ -233,7 +241,7 @@ fn table(answers: &[Answer]) -> Table {
         tr!(">snapshot"),
         tr!(">age"),
         tr!("park time"),
-    ]);
+    ]));
     for answer in answers {
         let mut row = vec![answer.url.clone()];
         if let Some(status) = &answer.status {
@@ -257,7 +265,7 @@ fn table(answers: &[Answer]) -> Table {
             row.extend(["-".to_owned(), tr!("unreachable")]);
             row.extend(["-"; 8].map(str::to_owned));
         }
-        table.row(row);
+        table.row(select(row));
     }
     table
 }

@@ -27,11 +27,12 @@ impl Progress {
         let step = if self.is_terminal { 1 } else { 25 };
         let is_due = percent >= self.shown_percent + step;
         if let Some(label) = self.label.as_ref().filter(|_| is_due) {
-            let is_rewritten = self.is_terminal && percent < 100;
-            eprint!(
-                "{label} {percent}%{}",
-                if is_rewritten { '\r' } else { '\n' }
-            );
+            match (self.is_terminal, percent) {
+                (true, ..100) => eprint!("{label} {percent}%\r"),
+                // The finished line is erased, so that the answer comes first.
+                (true, _) => eprint!("\x1b[2K"),
+                (false, _) => eprintln!("{label} {percent}%"),
+            }
             self.shown_percent = percent - percent % step;
         }
     }

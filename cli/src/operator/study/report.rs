@@ -31,6 +31,22 @@ pub(super) fn whole(study: &Study) -> Document {
     document
 }
 
+/// The answer to the study's question, and any gaps in the data.
+pub(super) fn answer(study: &Study) -> Document {
+    let mut document = titled(study);
+    match &study.investment {
+        Some(appraisal) => decision::add_answer(&mut document, study, appraisal),
+        None => {
+            overview::add_answer(&mut document, study);
+            document.push(zero_carbon::today(study));
+        }
+    }
+    if !(study.notes.is_empty() && study.warnings.is_empty()) {
+        assumptions::add_gaps(&mut document, study, None);
+    }
+    document
+}
+
 /// The findings and the gaps in the data, for a terminal.
 pub(super) fn summary(study: &Study) -> Document {
     let mut document = findings(study);
@@ -46,8 +62,7 @@ pub(super) fn html(document: &Document) -> io::Result<String> {
     Ok(String::from_utf8_lossy(&page).replacen("</style>", &styles, 1))
 }
 
-/// The decision comes first, if there is one to make.
-fn findings(study: &Study) -> Document {
+fn titled(study: &Study) -> Document {
     let mut document = Document::new(tr!("Feasibility study"));
     document.notes([tr!(
         "{0} · Tenants: {1} · Tariff: {2}",
@@ -55,6 +70,12 @@ fn findings(study: &Study) -> Document {
         study.tenants().len(),
         study.prices.tariff
     )]);
+    document
+}
+
+/// The decision comes first, if there is one to make.
+fn findings(study: &Study) -> Document {
+    let mut document = titled(study);
     match &study.investment {
         Some(appraisal) => {
             decision::add(&mut document, study, appraisal);

@@ -10,10 +10,10 @@ use tr::tr;
 use wattle_formats::log::tiles::TilePath;
 use wattle_formats::registration::NodeId;
 use wattle_market::interval::Timestamp;
-use wattle_verdict::page;
 use wattle_verdict::told::{self, meaning};
 use wattle_verdict::verdict;
 use wattle_verdict::verdict::{Verdict, status_text};
+use wattle_verdict::{brief, page};
 use wattle_verify::claim::{Report, Status};
 use wattle_verify::view::is_view;
 use wattle_verify::voters::VoterReport;
@@ -87,15 +87,19 @@ pub(crate) fn run(args: &VerifyArgs, output: &mut Output<'_>) -> Result<(), Fail
     if let Some((kept, discarded)) = kept.as_ref().zip(discarded) {
         found.dropped = kept.dropped(&source, &policy, discarded.restore.size)?;
     }
+    let is_verbose = output.is_verbose();
     output.print(&found.among(&report.claims), |writer| {
-        write(writer, report, &found)?;
-        views.iter().try_for_each(|view| write_view(writer, view))?;
-        writeln!(writer)?;
         let months = page::conclusion((report, &found)).map(|text| format!(" {text}"));
         paragraph(
             writer,
             &(found.reason.clone() + &months.unwrap_or_default()),
-        )
+        )?;
+        writeln!(writer)?;
+        match is_verbose {
+            true => write_details(writer, report, &found)?,
+            false => write_brief(writer, report, &found)?,
+        }
+        views.iter().try_for_each(|view| write_view(writer, view))
     })?;
     let is_empty = verdict::is_empty_month(report, month);
     if let Some(path) = args.report.as_ref().filter(|_| !is_empty) {
@@ -226,7 +230,7 @@ fn write_view(writer: &mut dyn Write, view: &witnessed::View) -> io::Result<()> 
     }
 }
 
-fn write(writer: &mut dyn Write, report: &Report, verdict: &Verdict<'_>) -> io::Result<()> {
+fn write_details(writer: &mut dyn Write, report: &Report, verdict: &Verdict<'_>) -> io::Result<()> {
     write_claims(writer, report)?;
     if let Some(voters) = &report.voters {
         write_voters(writer, voters)?;
@@ -241,6 +245,52 @@ fn write(writer: &mut dyn Write, report: &Report, verdict: &Verdict<'_>) -> io::
         }
     }
     Ok(())
+}
+
+/// Leaves out the checks that passed, and the details of the totals.
+fn write_brief(writer: &mut dyn Write, report: &Report, verdict: &Verdict<'_>) -> io::Result<()> {
+    let passed = report.claims.iter().filter(|it| it.status == Status::Ok);
+    let counts = tr!(
+        "{0} of {1} checks passed on {2} entries.",
+        passed.count(),
+        report.claims.len(),
+        shown::grouped((report.size - report.from.min(report.size)).into())
+    );
+    paragraph(writer, &counts)?;
+    if report.from > 0 {
+        line(writer, &tr!("verified starting at entry {}", report.from))?;
+    }
+    // The findings explain a failure in plain words, and its cause is also why others did not run.
+    let has_failed = report.claims.iter().any(|it| it.status == Status::Failed);
+    for finding in &report.claims {
+        let is_shown = match finding.status {
+            Status::Ok => !finding.reason.is_empty(),
+            Status::Failed => verdict.findings.is_empty(),
+            _ => !has_failed,
+        };
+        if is_shown {
+            paragraph(
+                writer,
+                &format!("{}: {}", finding.claim, finding_text(finding)),
+            )?;
+        }
+    }
+    if let Some(voters) = &report.voters {
+        write_voters(writer, voters)?;
+    }
+    brief::document(report, verdict).write_text(writer)?;
+    let mut foreign = report.not_covered.clone();
+    foreign.retain(|path| !is_of_the_log(path));
+    write_not_covered(writer, &foreign)?;
+    for told in &verdict.findings {
+        if !verdict.reason.contains(&told.sentence) {
+            writeln!(writer)?;
+            paragraph(writer, &told.sentence)?;
+        }
+    }
+    let hint = tr!("For the details, add --verbose. For a printable report, add --report FILE.");
+    writeln!(writer)?;
+    paragraph(writer, &hint)
 }
 
 /// The findings, and what was checked.

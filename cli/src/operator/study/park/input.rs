@@ -77,7 +77,7 @@ fn read_file<T>(
         .iter()
         .map(|it| it.values.readings().len())
         .sum();
-    let read = layout::read((&bytes, &words), ("study", &[]), settings, |options| {
+    let attempt = |options: &ReadOptions| {
         let mut options = options.clone();
         // Inverters report nothing at night, which is no gap.
         options.add("nights=zero").expect("the option exists");
@@ -108,12 +108,39 @@ fn read_file<T>(
         }
         file.series.extend(earlier.series.iter().cloned());
         finish(file, &options)
-    });
+    };
+    // Wattle's own header leaves nothing to interpret, so there is nothing to show or confirm.
+    if words.is_empty()
+        && has_own_header(&bytes)
+        && let Ok(read) = wattle_office::layout::read(bytes.len(), &ReadOptions::default(), attempt)
+    {
+        return Ok(read.content);
+    }
+    let read = layout::read((&bytes, &words), ("study", &[]), settings, attempt);
     read.map(|(content, _)| content)
         .map_err(|failure| match args.files.len() {
             1 => failure,
             _ => failure.about(&path.display().to_string()),
         })
+}
+
+/// Whether every column is named as `wattle-testnet readings` names it: `TENANT KIND (kWh)`.
+fn has_own_header(bytes: &[u8]) -> bool {
+    let header = bytes
+        .split(|byte| *byte == b'\n')
+        .next()
+        .unwrap_or_default();
+    let is_own = |column: &str| {
+        let words = Vec::from_iter(column.split(' '));
+        matches!(
+            words[..],
+            [_, "load" | "pv" | "charge" | "discharge", "(kWh)"]
+        )
+    };
+    let columns = str::from_utf8(header)
+        .ok()
+        .and_then(|it| it.strip_prefix("interval_start,"));
+    columns.is_some_and(|it| it.split(',').all(is_own))
 }
 
 /// The options for one file. Among several, a unit or a column must say which file it describes.

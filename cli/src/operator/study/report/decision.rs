@@ -14,6 +14,13 @@ use crate::operator::study::park::LANDLORD;
 use crate::operator::study::results::Study;
 
 pub(super) fn add(document: &mut Document, study: &Study, appraisal: &Appraisal) {
+    add_answer(document, study, appraisal);
+    document.heading(tr!("Supply in bad weather"));
+    document.text(backup(appraisal.investment.backup));
+    assumptions::add_basis(document, study);
+}
+
+pub(super) fn add_answer(document: &mut Document, study: &Study, appraisal: &Appraisal) {
     let investment = &appraisal.investment;
     let owner = match investment.owner {
         LANDLORD => tr!("the landlord"),
@@ -44,9 +51,6 @@ pub(super) fn add(document: &mut Document, study: &Study, appraisal: &Appraisal)
             false,
         )),
     }
-    document.heading(tr!("Supply in bad weather"));
-    document.text(backup(investment.backup));
-    assumptions::add_basis(document, study);
 }
 
 fn verdict(returns: Returns, rate: &str) -> Block {

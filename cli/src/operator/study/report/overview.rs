@@ -14,19 +14,9 @@ use crate::operator::study::results::{Outcome, Study, WheelingCase};
 pub(super) fn overview(study: &Study) -> Document {
     let mut document = Document::new(tr!("The park today, with trading"));
     document.notes([figures::period(study)]);
-    let total: Costs = study.parties.iter().map(|party| party.costs).sum();
-    let transfer = -study.parties[LANDLORD].gain.against_resale;
-    let traded: i64 = study.parties.iter().map(|it| it.energy.from_park).sum();
-    document.push(Block::Banner(verdict(transfer), false));
-    let shared = study.real_gain.against_separate_accounts;
-    let figures = [
-        Some((tr!("Utility bill"), money(total.wattle))),
-        (traded > 0).then(|| (tr!("Traded within the park"), tr!("{} kWh", kilo(traded)))),
-        (traded > 0).then(|| (tr!("Transfer to tenants"), money(transfer))),
-        (shared != 0).then(|| (tr!("Real gain of sharing one connection"), money(shared))),
-    ];
-    document.push(Block::Figures(figures.into_iter().flatten().collect()));
+    add_answer(&mut document, study);
 
+    let total: Costs = study.parties.iter().map(|party| party.costs).sum();
     document.heading(tr!("Who gains in this period, in CNY"));
     let mut table = Table::of(header(tr!("Party"), cost_headings(study)));
     let tenants: Costs = study.tenants().iter().map(|party| party.costs).sum();
@@ -48,11 +38,26 @@ pub(super) fn overview(study: &Study) -> Document {
     ]);
     document.push(charts::charts(study, &study.parties));
 
-    if traded > 0 {
+    if study.parties.iter().any(|it| it.energy.from_park > 0) {
         add_wheeling(&mut document, study);
     }
     add_waste(&mut document, study);
     document
+}
+
+pub(super) fn add_answer(document: &mut Document, study: &Study) {
+    let total: Costs = study.parties.iter().map(|party| party.costs).sum();
+    let transfer = -study.parties[LANDLORD].gain.against_resale;
+    let traded: i64 = study.parties.iter().map(|it| it.energy.from_park).sum();
+    document.push(Block::Banner(verdict(transfer), false));
+    let shared = study.real_gain.against_separate_accounts;
+    let figures = [
+        Some((tr!("Utility bill"), money(total.wattle))),
+        (traded > 0).then(|| (tr!("Traded within the park"), tr!("{} kWh", kilo(traded)))),
+        (traded > 0).then(|| (tr!("Transfer to tenants"), money(transfer))),
+        (shared != 0).then(|| (tr!("Real gain of sharing one connection"), money(shared))),
+    ];
+    document.push(Block::Figures(figures.into_iter().flatten().collect()));
 }
 
 fn verdict(transfer: i128) -> String {

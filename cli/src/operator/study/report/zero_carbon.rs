@@ -13,20 +13,7 @@ use crate::operator::study::results::Study;
 
 pub(super) fn add(document: &mut Document, study: &Study) {
     let (pathway, today) = (&study.zero_carbon, &study.zero_carbon.scenarios[0]);
-    document.push(Block::Figures(vec![
-        (
-            tr!("Annual CO₂ from electricity today"),
-            tr!("{} t", kilo(today.co2_kg)),
-        ),
-        (
-            tr!("Green share today"),
-            shown::percent(today.green_share_bp),
-        ),
-        (
-            tr!("Annual grid import today"),
-            tr!("{} kWh", kilo(today.imported)),
-        ),
-    ]));
+    document.push(self::today(study));
     document.heading(tr!("What each step removes, and its cost"));
     document.push(Block::Html(chart(&pathway.steps)));
     let mut steps = Table::of(header(
@@ -63,6 +50,24 @@ pub(super) fn add(document: &mut Document, study: &Study) {
          and existing green contracts are not considered.",
         Vec::from_iter(limits).join("; ")
     )]);
+}
+
+pub(super) fn today(study: &Study) -> Block {
+    let today = &study.zero_carbon.scenarios[0];
+    Block::Figures(vec![
+        (
+            tr!("Annual CO₂ from electricity today"),
+            tr!("{} t", kilo(today.co2_kg)),
+        ),
+        (
+            tr!("Green share today"),
+            shown::percent(today.green_share_bp),
+        ),
+        (
+            tr!("Annual grid import today"),
+            tr!("{} kWh", kilo(today.imported)),
+        ),
+    ])
 }
 
 fn cells(step: &Step) -> [String; 3] {
