@@ -1,6 +1,7 @@
 //! `wattle statement explain`: one amount taken apart down to signed readings and orders.
 
 mod adjusted;
+mod answer;
 mod meters;
 mod online;
 
@@ -8,7 +9,10 @@ use std::io::{self, Write};
 
 use serde::Serialize;
 use tr::tr;
-use wattle_analysis::explain::{Amount, Explanation, Fate, OrderUsed, explain_from};
+use wattle_analysis::explain::{
+    Amount, Basis, Explanation, Fate, MeterUsed, OrderUsed, explain_from,
+};
+use wattle_client::api::{Posting, RunLine, SettledLine};
 use wattle_formats::keys::PublicKey;
 use wattle_formats::registration::MeterId;
 use wattle_formats::rejection::Rejection;
@@ -24,10 +28,11 @@ use wattle_words::table::Table;
 use wattle_words::terminal::paragraph;
 use wattle_words::text::printable;
 
+use self::answer::Metered;
 use super::args::ExplainArgs;
 use crate::client::export::Export;
 use crate::client::failure::{Exit, Failure};
-use crate::client::output::Output;
+use crate::client::output::{Output, details_hint};
 use crate::client::point::own_point;
 use crate::client::settings::Settings;
 use crate::client::verified::shortcut;
@@ -70,8 +75,16 @@ pub(super) fn run(
         estimated: estimated(&explanation),
         explanation: &explanation,
     };
+    let is_verbose = output.is_verbose();
     output.print(&shown, |writer| {
-        if let Some(seal) = shown.opening_seal {
+        let meters = Vec::from_iter(explanation.meters.iter().map(metered));
+        answer::write(
+            writer,
+            &settled(&explanation),
+            &meters,
+            explanation.utc_offset_minutes,
+        )?;
+        if let Some(seal) = shown.opening_seal.filter(|_| is_verbose) {
             paragraph(
                 writer,
                 &tr!(
@@ -85,7 +98,7 @@ pub(super) fn run(
             writer,
             of: &explanation,
         }
-        .write(export.is_verified)
+        .write(export.is_verified, is_verbose)
     })?;
     if explanation.differences.is_empty() {
         return Ok(());
@@ -96,6 +109,50 @@ pub(super) fn run(
     );
     let next = tr!("verify the export with: wattle verify");
     Err(Failure::new(Exit::Verification, what, next))
+}
+
+/// The recalculated settlement, as a node would report it.
+fn settled(explanation: &Explanation) -> SettledLine {
+    let estimated = explanation
+        .meters
+        .iter()
+        .filter(|it| it.basis.is_estimate());
+    let postings = explanation.amounts.iter().map(|it| Posting {
+        kind: it.kind,
+        amount: it.amount,
+    });
+    SettledLine {
+        interval: explanation.interval,
+        point: explanation.point,
+        retail: explanation.terms.point.retail,
+        feed_in: Some(explanation.terms.park.feed_in),
+        standing: wattle_client::api::Standing::Provisional,
+        is_price_estimated: false,
+        initial: Some(RunLine {
+            leaf: explanation.entry,
+            substituted: estimated.map(|it| it.kind).collect(),
+            line: explanation.line,
+            postings: postings.collect(),
+        }),
+        adjusted: None,
+    }
+}
+
+fn metered(meter: &MeterUsed) -> Metered {
+    let (before, after) = match &meter.basis {
+        Basis::Readings { before, after } if meter.restarts.is_empty() => {
+            (Some(before.register), Some(after.register))
+        }
+        _ => (None, None),
+    };
+    Metered {
+        meter: meter.meter,
+        kind: meter.kind,
+        before,
+        after,
+        ratio: before.and(Some(meter.ratio)),
+        energy: Some(meter.energy),
+    }
 }
 
 /// The meters whose register was missing.
@@ -116,15 +173,6 @@ fn money(nano: impl Into<i128>) -> String {
     shown::detailed(nano.into())
 }
 
-/// `a is b` for amounts: below zero, the point pays.
-fn received(amount: Money) -> String {
-    if amount.0 < 0 {
-        tr!("pays {}", money(-i128::from(amount.0)))
-    } else {
-        tr!("receives {amount}", amount = money(amount.0))
-    }
-}
-
 /// What an amount is for: its kind, and which way the energy went.
 fn purpose(amount: &Amount) -> String {
     let kind = kind_name(amount.kind);
@@ -142,8 +190,16 @@ fn short(key: &PublicKey) -> String {
 }
 
 impl Page<'_, '_> {
-    fn write(mut self, is_verified: bool) -> io::Result<()> {
-        self.head(is_verified)?;
+    fn write(mut self, is_verified: bool, has_steps: bool) -> io::Result<()> {
+        if !is_verified {
+            paragraph(self.writer, &not_verified())?;
+        }
+        self.standing()?;
+        if !has_steps {
+            self.verdict()?;
+            return paragraph(self.writer, &details_hint());
+        }
+        self.source(is_verified)?;
         self.adjustment()?;
         self.step_1()?;
         self.step_2()?;
@@ -165,59 +221,30 @@ impl Page<'_, '_> {
         }
     }
 
-    fn head(&mut self, is_verified: bool) -> io::Result<()> {
+    fn source(&mut self, is_verified: bool) -> io::Result<()> {
         let of = self.of;
-        let offset = of.utc_offset_minutes;
         paragraph(
             self.writer,
             &tr!(
-                "{0} (participant {1}), {2}, 15 minutes starting {3} (interval {4})",
+                "\n{0} (participant {1}), interval {2}, ledger entry {3}",
                 printable(&of.name),
                 of.participant,
-                tr!("point {}", of.point.0),
-                wattle_words::moment::interval_text(of.interval, offset),
-                of.interval
-            ),
-        )?;
-        paragraph(
-            self.writer,
-            &tr!(
-                "The point {0}. At grid prices only, it {1}. See ledger entry {2}.",
-                received(of.credit),
-                match of.grid_alone.0 {
-                    ..0 => tr!("would pay {}", money(-i128::from(of.grid_alone.0))),
-                    _ => tr!("would receive {}", money(of.grid_alone.0)),
-                },
+                of.interval,
                 of.entry
             ),
         )?;
-        let estimated = estimated(of)
-            .into_iter()
-            .map(|meter| tr!("meter {meter}", meter));
-        let estimated: Vec<String> = estimated.collect();
-        if !estimated.is_empty() {
-            let meters = estimated.join(&tr!(" and "));
-            paragraph(
-                self.writer,
-                &tr!(
-                    "These amounts are based on an estimate for {meters}.",
-                    meters
-                ),
-            )?;
+        if !is_verified {
+            return Ok(());
         }
-        if is_verified {
-            paragraph(
-                self.writer,
-                &tr!(
-                    "Verified: ledger {0}, {1} entries, all sealed, root {2}",
-                    printable(&of.origin),
-                    of.size,
-                    of.root
-                ),
-            )
-        } else {
-            paragraph(self.writer, &not_verified())
-        }
+        paragraph(
+            self.writer,
+            &tr!(
+                "Verified: ledger {0}, {1} entries, all sealed, root {2}",
+                printable(&of.origin),
+                of.size,
+                of.root
+            ),
+        )
     }
 
     fn step_1(&mut self) -> io::Result<()> {
@@ -545,13 +572,13 @@ impl Page<'_, '_> {
         for amount in amounts {
             table.row(vec![
                 format!("  {}", purpose(amount)),
-                shown::kwh(amount.quantity.0.into()),
+                shown::kwh(amount.quantity.0.abs().into()),
                 shown::price(amount.price),
-                shown::detailed_yuan(amount.amount.0.into()),
+                shown::detailed_yuan(-i128::from(amount.amount.0)),
             ]);
         }
         let empty = String::new;
-        let sum = shown::detailed_yuan(sum.0.into());
+        let sum = shown::detailed_yuan(-i128::from(sum.0));
         table.row(vec![tr!("  total"), empty(), empty(), sum]);
         table.write(self.writer, "")
     }
@@ -560,7 +587,7 @@ impl Page<'_, '_> {
         let of = self.of;
         paragraph(
             self.writer,
-            &tr!("\nStep 7. Quantity × price = amount (negative means the point pays)"),
+            &tr!("\nStep 7. Quantity × price = amount (positive means you pay)"),
         )?;
         self.products(&of.amounts, of.credit)?;
         paragraph(

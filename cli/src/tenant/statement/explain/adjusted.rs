@@ -3,7 +3,7 @@
 use std::io;
 
 use tr::tr;
-use wattle_analysis::explain::{Adjustment, Amount, MeterUsed};
+use wattle_analysis::explain::{Amount, MeterUsed};
 use wattle_formats::derived::Standing;
 use wattle_market::settlement::PostingKind;
 use wattle_market::units::Money;
@@ -16,10 +16,14 @@ use super::{Page, money};
 
 impl Page<'_, '_> {
     /// How far it has come, and what changed since it was first settled.
-    pub(super) fn adjustment(&mut self) -> io::Result<()> {
+    pub(super) fn standing(&mut self) -> io::Result<()> {
         let of = self.of;
         if let Some(adjustment) = &of.adjustment {
-            return self.adjusted(adjustment);
+            let text = tr!(
+                "Final: the initial settlement was adjusted (entry {}). These are the final amounts.",
+                adjustment.entry
+            );
+            return paragraph(self.writer, &text);
         }
         let sentence = match of.standing {
             Standing::Only => return Ok(()),
@@ -42,16 +46,12 @@ impl Page<'_, '_> {
         Ok(())
     }
 
-    fn adjusted(&mut self, adjustment: &Adjustment) -> io::Result<()> {
+    /// What final settlement changed, if anything.
+    pub(super) fn adjustment(&mut self) -> io::Result<()> {
         let of = self.of;
-        paragraph(
-            self.writer,
-            &tr!(
-                "Final: the initial settlement was adjusted (entry {}). The steps below show the \
-                 final settlement.",
-                adjustment.entry
-            ),
-        )?;
+        let Some(adjustment) = &of.adjustment else {
+            return Ok(());
+        };
         paragraph(self.writer, &tr!("\nWhat changed"))?;
         for change in &adjustment.meters {
             match &change.before {
@@ -98,18 +98,18 @@ impl Page<'_, '_> {
                 let difference = posted.get(&kind).copied().unwrap_or(Money::ZERO);
                 table.row(vec![
                     format!("  {}", kind_name(kind)),
-                    money(was),
-                    money(is),
-                    money(difference.0),
+                    money(-was),
+                    money(-is),
+                    money(-difference.0),
                 ]);
             }
         }
         let all = adjustment.total();
         table.row(vec![
             tr!("  total"),
-            money(before.map_or(0, |before| before.credit.0)),
-            money(of.credit.0),
-            money(all),
+            money(before.map_or(0, |before| -before.credit.0)),
+            money(-of.credit.0),
+            money(-all),
         ]);
         table.write(self.writer, "")?;
         if before.is_none() {
