@@ -14,6 +14,7 @@ use wattle_office::{Park, Period};
 use wattle_reports::account::Customer;
 use wattle_reports::balance::AccountSummary;
 use wattle_reports::invoice::Bill;
+use wattle_reports::usage::{Settled, Totals};
 use wattle_words::moment::of_month;
 
 use crate::client::failure::{Exit, Failure};
@@ -73,7 +74,7 @@ pub(crate) fn bill(
         Failure::new(
             Exit::Failure,
             tr!("the node returned a bill whose items do not add up to its total"),
-            tr!("try another node with --url, and save an export as evidence: wattle log export"),
+            tr!("try another node with --url, and save an export as evidence: wattle export"),
         )
     };
     let Some(source) = BillSource::select(customer, month, draft, park) else {
@@ -123,6 +124,20 @@ pub(crate) fn current_lines(
         lines.extend(client.current_statement(participant, first, last)?.lines);
     }
     Ok(lines)
+}
+
+/// A participant's totals of a period within one month, with the days' figures of `wattle usage`.
+pub(crate) fn totals(
+    client: &Client,
+    participant: ParticipantId,
+    (from, to): Period,
+) -> Result<Totals, Failure> {
+    let lines = current_lines(client, participant, (from, to))?.into_iter();
+    let settled = Vec::from_iter(lines.map(|line| Settled::new(line, Vec::new(), None)));
+    Ok(Totals {
+        day: client.days(participant, from, to)?.days.iter().sum(),
+        ..Totals::by_interval(&settled).iter().sum()
+    })
 }
 
 /// An account after the draft, with the position and the posted balance behind it.

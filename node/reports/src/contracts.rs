@@ -3,7 +3,8 @@
 use tr::tr;
 use wattle_checks::participant::Whose;
 use wattle_client::api::Registry;
-use wattle_formats::supply::{SupplyContract, SupplyOffer};
+use wattle_formats::registration::ParticipantId;
+use wattle_formats::supply::{SupplyContract, SupplyOffer, SupplyShare};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::settlement::supply::{Sharing, SupplyPrice};
@@ -61,6 +62,54 @@ pub fn fields(
     fields
 }
 
+/// One sentence for each delivery under a contract that runs at `now` and involves `participant`.
+pub fn running(
+    contracts: &[SupplyContract],
+    participant: ParticipantId,
+    now: DeliveryInterval,
+    registry: &Registry,
+) -> Vec<String> {
+    let point = |id: PointId| registry.points.iter().find(|row| row.point.id == id);
+    let sentence = |contract: &SupplyContract, buyer: PointId, share: &SupplyShare| {
+        let [plant, buyer] = [point(contract.offer.plant)?, point(buyer)?];
+        let until = [plant.until, buyer.until].into_iter().flatten();
+        let supply = share.from?.max(contract.from?)..until.fold(share.until, Ord::min);
+        let [seller, buyer] = [plant, buyer].map(|row| row.point.participant);
+        let name = |id| Whose::of(registry, id).name.unwrap_or_default();
+        let (id, price) = (contract.id, price_text(contract.offer.price));
+        match supply.contains(&now) {
+            true if participant == seller => Some(tr!(
+                "Contract {0}: you sell to {1} at {2}",
+                id,
+                name(buyer),
+                price
+            )),
+            true if participant == buyer => Some(tr!(
+                "Contract {0}: you buy from {1} at {2}",
+                id,
+                name(seller),
+                price
+            )),
+            _ => None,
+        }
+    };
+    let all = contracts.iter().flat_map(|contract| {
+        let shares = contract.offer.buyers.iter().zip(&contract.shares);
+        shares.filter_map(|((buyer, _), share)| sentence(contract, *buyer, share))
+    });
+    all.collect()
+}
+
+fn price_text(price: SupplyPrice) -> String {
+    match price {
+        SupplyPrice::Fixed(price) => shown::unit_price(price),
+        SupplyPrice::TariffShare(share) => tr!(
+            "{} of the buyer's retail price",
+            shown::percent(i128::from(share))
+        ),
+    }
+}
+
 /// The buyers' points that have not accepted an offer, and still can.
 pub fn awaited_buyers(
     contract: &SupplyContract,
@@ -82,19 +131,12 @@ fn terms(offer: &SupplyOffer, registry: &Registry, offset: i16) -> Vec<(String, 
         ),
         None => id.0.to_string(),
     };
-    let price = match offer.price {
-        SupplyPrice::Fixed(price) => shown::unit_price(price),
-        SupplyPrice::TariffShare(share) => tr!(
-            "{} of the buyer's retail price",
-            shown::percent(i128::from(share))
-        ),
-    };
     let wheeling = offer
         .wheeling
         .map_or_else(|| tr!("the park's standard rate"), shown::unit_price);
     let mut fields = vec![
         (tr!("Plant"), party(offer.plant)),
-        (tr!("Contract price"), price),
+        (tr!("Contract price"), price_text(offer.price)),
         (tr!("Wheeling charge"), wheeling),
         (
             tr!("Term"),

@@ -7,6 +7,7 @@ use wattle_formats::books::narrow;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::{Money, Price};
+use wattle_words::shown;
 
 use crate::daily::Measure;
 use crate::usage::{Period, Span, Totals};
@@ -67,7 +68,22 @@ pub fn label(total: &Day) -> String {
     }
 }
 
-/// Says what that figure leaves out, if anything.
+/// What a tenant traded with its neighbors in a period and what that gained, as labeled values.
+pub fn figures(total: &Totals) -> Vec<(String, String)> {
+    let kwh = |energy: i64| tr!("{} kWh", shown::short_kwh(energy.into()));
+    let (bought, sold) = (total.received, total.sold_park);
+    let rows = [
+        (sold != 0).then(|| (tr!("Sold to neighbors"), kwh(sold))),
+        (bought != 0 || sold == 0).then(|| (tr!("Bought from neighbors"), kwh(bought))),
+        Some((
+            label(&total.day),
+            shown::money(Measure::Savings.value(&total.day)),
+        )),
+    ];
+    rows.into_iter().flatten().collect()
+}
+
+/// Says what the gain leaves out, if anything.
 pub fn remark(total: &Day) -> Option<String> {
     let omitted = omissions(total);
     (!omitted.is_empty()).then(|| {

@@ -49,6 +49,7 @@ pub(crate) fn run(
             printable(&Whose::of(&registry, participant).to_string())
         )?;
         report.write(writer)?;
+        paragraph(writer, &report.account.order_funds())?;
         if let Some(position) = &report.position {
             paragraph(writer, &calculated(position.calculated_ms, park.offset()))?;
         }
@@ -73,7 +74,7 @@ impl AccountReport {
         })
     }
 
-    /// The figures, any request for payment, and the funds for orders.
+    /// The figures, and any request for payment.
     pub(super) fn write(&self, writer: &mut dyn Write) -> io::Result<()> {
         let figures = self.account.figures().into_iter();
         Block::Figures(
@@ -85,6 +86,6 @@ impl AccountReport {
         if let Some(request) = self.account.request() {
             writeln!(writer, "{}\n{}", request.title, request.text)?;
         }
-        paragraph(writer, &self.account.order_funds())
+        Ok(())
     }
 }

@@ -1,26 +1,26 @@
-//! `wattle status`, the default command: an account summary and the next steps.
+//! `wattle status`, the default command: a tenant's month, account and next steps.
+
+mod text;
 
 use std::path::PathBuf;
 
 use serde::Serialize;
 use tr::tr;
 use wattle_checks::participant::Whose;
-use wattle_checks::price::{self, grid_price};
+use wattle_checks::price;
+use wattle_client::Client;
 use wattle_client::api::{ClearedInterval, RegisteredPoint, Registry, Trade};
 use wattle_formats::keys::{PublicKey, SigningKey};
 use wattle_formats::limits::ORDER_HORIZON_INTERVALS;
 use wattle_formats::registration::{ParticipantId, Role};
 use wattle_formats::supply::SupplyContract;
-use wattle_market::exposure::energy_per_interval;
 use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_market::units::Price;
-use wattle_reports::contracts::awaited_buyers;
-use wattle_reports::labels::role_name;
-use wattle_words::shown;
-use wattle_words::table::Table;
-use wattle_words::text::printable;
+use wattle_reports::contracts::{self, awaited_buyers};
+use wattle_reports::usage::{Period, Span, Totals};
 
 use super::balance::AccountReport;
+use crate::client::accounts;
 use crate::client::failure::Failure;
 use crate::client::output::Output;
 use crate::client::park::{
@@ -28,7 +28,6 @@ use crate::client::park::{
 };
 use crate::client::secret;
 use crate::client::settings::Settings;
-use crate::client::trade_table;
 
 /// The number of fills that the summary lists.
 const FILLS_MAX: usize = 4;
@@ -59,6 +58,18 @@ struct Overview {
     waiting_offers: Vec<SupplyContract>,
     /// Signed events without outcome.
     waiting: usize,
+    /// Only the text shows it.
+    #[serde(skip)]
+    month: Option<Month>,
+}
+
+/// A tenant's trading in the current month.
+#[derive(Debug)]
+struct Month {
+    period: Period,
+    total: Totals,
+    /// One sentence for each running solar contract.
+    contracts: Vec<String>,
 }
 
 pub(crate) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
@@ -79,9 +90,30 @@ pub(crate) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Fa
         Some(Role::Tenant(participant) | Role::Delegate(participant)) => Some(participant),
         _ => None,
     };
-    let overview = gathered(&park, settings, (&registry, key, role, whose))?;
+    let mut overview = gathered(&park, settings, (&registry, key.clone(), role, whose))?;
+    if let Some((key, whose)) = key.zip(whose).filter(|_| !output.is_json()) {
+        overview.month = Some(month(&park.private_client(key)?, whose, &park, &registry)?);
+    }
+    let is_verbose = output.is_verbose();
     output.print(&overview, |writer| {
-        writeln!(writer, "{}", text(&overview, &registry, &park))
+        text::write(writer, &overview, &registry, &park, is_verbose)
+    })
+}
+
+fn month(
+    client: &Client,
+    tenant: ParticipantId,
+    park: &Park<'_>,
+    registry: &Registry,
+) -> Result<Month, Failure> {
+    let now = DeliveryInterval::containing(park.status.park_time_ms);
+    let period = Period::of(Span::Month, now, park.offset());
+    let first = period.first.max(park.genesis.body().first_interval);
+    let contracts = client.billing(Some(tenant))?.unwrap_or_default().contracts;
+    Ok(Month {
+        period,
+        total: accounts::totals(client, tenant, (first.min(now), now))?,
+        contracts: contracts::running(&contracts, tenant, now, registry),
     })
 }
 
@@ -93,7 +125,7 @@ fn beginning() -> String {
         tr!("Tenant       wattle login URL (ask your park's operator for the address)"),
         tr!("Regulator    wattle verify DIR --policy FILE"),
         tr!("Operator     wattle park init --help"),
-        tr!("Local demo   wattle-testnet run"),
+        tr!("Local demo   wattle-testnet demo"),
         tr!("Help         wattle --help"),
         String::new(),
     ]
@@ -153,6 +185,7 @@ fn gathered(
     });
     Ok(Overview {
         expected_pool_price: price::pool_forecast(next, registry, &park.genesis),
+        month: None,
         recent_fills,
         waiting_offers,
         park: park.genesis.body().name.clone(),
@@ -168,158 +201,4 @@ fn gathered(
         open_orders,
         waiting: open_outbox(settings)?.waiting()?.len(),
     })
-}
-
-fn text(overview: &Overview, registry: &Registry, park: &Park<'_>) -> String {
-    let now = wattle_words::moment::minute_text(overview.park_time_ms, park.offset());
-    let name = printable(
-        overview
-            .park_display_name
-            .as_ref()
-            .unwrap_or(&overview.park),
-    );
-    let who = match (&overview.participant, &overview.role, &overview.key) {
-        (Some(whose), ..) => printable(&whose.to_string()),
-        (None, Some(role), _) => tr!("Role: {}", role_name(*role)),
-        (None, None, Some(_)) => tr!("Key not registered yet"),
-        (None, None, None) => tr!("No key created yet"),
-    };
-    let mut lines = vec![
-        tr!("{1} · {0} · park time {2}", who, name, now),
-        String::new(),
-    ];
-    if !overview.points.is_empty() {
-        lines.push(points(overview, registry, park));
-    }
-    lines.extend(market(overview, registry, park));
-    if overview.open_orders > 0 {
-        lines.push(tr!("Orders       1 open: wattle orders"
-            | "Orders       {n} open: wattle orders" % overview.open_orders));
-    }
-    for contract in &overview.waiting_offers {
-        let plant = registry
-            .points
-            .iter()
-            .find(|it| it.point.id == contract.offer.plant);
-        let seller = plant.and_then(|it| park.office(registry).name(it.point.participant));
-        lines.push(tr!(
-            "Solar offer  from {0}: wattle billing contract accept {1}",
-            printable(seller.unwrap_or_default()),
-            contract.id
-        ));
-    }
-    if overview.waiting > 0 {
-        lines.push(tr!(
-            "Pending      1 unconfirmed submission: wattle outbox resend"
-                | "Pending      {n} unconfirmed submissions: wattle outbox resend"
-                    % overview.waiting
-        ));
-    }
-    lines.push(String::new());
-    if !overview.recent_fills.is_empty() {
-        lines.push(tr!("Recent fills (all of them: wattle trades)"));
-        lines.push(rendered(&trade_table::table(park, &overview.recent_fills)));
-    }
-    if let Some(balance) = &overview.balance {
-        let mut bytes = Vec::new();
-        // Writing to memory does not fail.
-        let _ = balance.write(&mut bytes);
-        lines.push(String::from_utf8_lossy(&bytes).into_owned());
-    }
-    lines.extend(next_steps(overview));
-    lines.join("\n")
-}
-
-fn points(overview: &Overview, registry: &Registry, park: &Park<'_>) -> String {
-    let mut table = Table::new(&[
-        &tr!("point"),
-        &tr!(">max. buy, kWh"),
-        &tr!(">max. sell, kWh"),
-        &tr!(">retail price"),
-        &tr!("surplus pool"),
-    ]);
-    for known in &overview.points {
-        let most = |watts| shown::kwh(energy_per_interval(watts).0.into());
-        let grid = grid_price(
-            known.point.id,
-            overview.next_interval,
-            (registry, &park.genesis),
-        );
-        table.row(vec![
-            known.point.id.0.to_string(),
-            most(
-                registry
-                    .lease(&known.point, overview.next_interval)
-                    .connection_w,
-            ),
-            most(known.point.generation_w),
-            grid.map_or_else(|| "-".to_owned(), shown::price),
-            match (&known.scheduled, known.enrolled) {
-                (Some(_), _) => tr!("scheduled"),
-                (None, true) => tr!("enrolled"),
-                (None, false) => tr!("not enrolled"),
-            },
-        ]);
-    }
-    rendered(&table)
-}
-
-fn rendered(table: &Table) -> String {
-    let mut bytes = Vec::new();
-    // Writing to memory does not fail.
-    let _ = table.write(&mut bytes, "");
-    String::from_utf8_lossy(&bytes).into_owned()
-}
-
-fn market(overview: &Overview, registry: &Registry, park: &Park<'_>) -> Vec<String> {
-    let next = overview.next_interval;
-    let closes = wattle_words::moment::minute_text(next.gate_closure(), park.offset());
-    let mut lines = vec![tr!(
-        "Trading      {0} interval, gate closure at {1}",
-        park.interval_text(next),
-        closes
-    )];
-    lines.extend(
-        overview
-            .expected_pool_price
-            .map(|it| tr!("Pool price   {} expected", shown::unit_price(it))),
-    );
-    if price::spot_at(registry, next).is_some() {
-        lines.push(tr!(
-            "Note         Grid prices are estimates until the spot price is published \
-             after delivery"
-        ));
-    }
-    if let Some((cleared, price)) = last_price(overview) {
-        lines.push(tr!(
-            "Last price   {0}, for {1}",
-            shown::unit_price(price),
-            park.interval_text(cleared.interval)
-        ));
-    }
-    lines
-}
-
-fn last_price(overview: &Overview) -> Option<(&ClearedInterval, Price)> {
-    let cleared = overview.last_price.as_ref()?;
-    Some((cleared, cleared.price?))
-}
-
-/// What to type next, by who one is.
-fn next_steps(overview: &Overview) -> Vec<String> {
-    match (&overview.role, &overview.key) {
-        (_, None) => vec![tr!("next: wattle key new")],
-        (None, Some(key)) => vec![tr!(
-            "next: send this public key to your park's registrar: {}",
-            key
-        )],
-        (Some(Role::Tenant(_) | Role::Delegate(_)), _) => vec![match overview.points.is_empty() {
-            true => tr!("next: ask your park's registrar to register a metering point for you"),
-            false => tr!("See also     wattle usage, wattle bill, wattle pool show, wattle book"),
-        }],
-        (Some(Role::Registrar), _) => vec![tr!("next: wattle park list, wattle doctor")],
-        (Some(Role::Treasurer), _) => vec![tr!("next: wattle treasurer --help")],
-        (Some(Role::Regulator), _) => vec![tr!("next: wattle log export --out DIR")],
-        (Some(_), _) => vec![tr!("next: wattle --help")],
-    }
 }

@@ -1,0 +1,233 @@
+//! The text of `wattle status`. Lines about orders appear only when there are orders.
+
+use std::io::{self, Write};
+
+use tr::tr;
+use wattle_checks::price::{self, grid_price};
+use wattle_client::api::{ClearedInterval, Registry};
+use wattle_formats::registration::Role;
+use wattle_market::exposure::energy_per_interval;
+use wattle_market::units::Price;
+use wattle_reports::labels::role_name;
+use wattle_reports::trading;
+use wattle_words::document::Block;
+use wattle_words::shown;
+use wattle_words::table::Table;
+use wattle_words::terminal::{line, paragraph};
+use wattle_words::text::printable;
+
+use super::{Month, Overview};
+use crate::client::park::Park;
+use crate::client::trade_table;
+
+pub(super) fn write(
+    writer: &mut dyn Write,
+    overview: &Overview,
+    registry: &Registry,
+    park: &Park<'_>,
+    is_verbose: bool,
+) -> io::Result<()> {
+    writeln!(writer, "{}\n", title(overview, park))?;
+    if let Some(month) = overview
+        .month
+        .as_ref()
+        .filter(|_| !overview.points.is_empty())
+    {
+        write_month(writer, month)?;
+    }
+    if let Some(balance) = &overview.balance {
+        balance.write(writer)?;
+        if is_verbose || overview.open_orders > 0 {
+            paragraph(writer, &balance.account.order_funds())?;
+        }
+        writeln!(writer)?;
+    }
+    write_lines(writer, &open_items(overview, registry, park))?;
+    if !overview.recent_fills.is_empty() {
+        writeln!(
+            writer,
+            "{}",
+            tr!("Recent fills (all of them: wattle trades)")
+        )?;
+        trade_table::table(park, &overview.recent_fills).write(writer, "")?;
+        writeln!(writer)?;
+    }
+    if is_verbose && !overview.points.is_empty() {
+        points(overview, registry, park).write(writer, "")?;
+        writeln!(writer)?;
+    }
+    if is_verbose || overview.participant.is_none() {
+        write_lines(writer, &market(overview, registry, park))?;
+    }
+    next_steps(overview)
+        .iter()
+        .try_for_each(|text| line(writer, text))
+}
+
+/// Writes a group of lines, followed by an empty one.
+fn write_lines(writer: &mut dyn Write, lines: &[String]) -> io::Result<()> {
+    match lines.is_empty() {
+        true => Ok(()),
+        false => writeln!(writer, "{}\n", lines.join("\n")),
+    }
+}
+
+fn title(overview: &Overview, park: &Park<'_>) -> String {
+    let now = wattle_words::moment::minute_text(overview.park_time_ms, park.offset());
+    let name = printable(
+        overview
+            .park_display_name
+            .as_ref()
+            .unwrap_or(&overview.park),
+    );
+    let who = match (&overview.participant, &overview.role, &overview.key) {
+        (Some(whose), ..) => printable(&whose.to_string()),
+        (None, Some(role), _) => tr!("Role: {}", role_name(*role)),
+        (None, None, Some(_)) => tr!("Key not registered yet"),
+        (None, None, None) => tr!("No key created yet"),
+    };
+    tr!("{1} · {0} · park time {2}", who, name, now)
+}
+
+fn write_month(writer: &mut dyn Write, month: &Month) -> io::Result<()> {
+    let title = match month.total.estimated {
+        0 => tr!("{} so far", month.period.name()),
+        _ => tr!("{} so far, including estimates", month.period.name()),
+    };
+    writeln!(writer, "{title}")?;
+    Block::Figures(trading::figures(&month.total)).write_text(writer)?;
+    for text in trading::remark(&month.total.day)
+        .iter()
+        .chain(&month.contracts)
+    {
+        paragraph(writer, text)?;
+    }
+    writeln!(writer)
+}
+
+/// What waits for the tenant or for the park.
+fn open_items(overview: &Overview, registry: &Registry, park: &Park<'_>) -> Vec<String> {
+    let outside = overview
+        .points
+        .iter()
+        .filter(|it| !it.enrolled && it.scheduled.is_none());
+    let mut lines = Vec::from_iter(outside.map(|it| {
+        tr!(
+            "Pool         point {0} does not trade: wattle pool set --enroll --point {0}",
+            it.point.id.0
+        )
+    }));
+    if overview.open_orders > 0 {
+        lines.push(tr!("Orders       1 open: wattle orders"
+            | "Orders       {n} open: wattle orders" % overview.open_orders));
+    }
+    for contract in &overview.waiting_offers {
+        let plant = registry
+            .points
+            .iter()
+            .find(|it| it.point.id == contract.offer.plant);
+        let seller = plant.and_then(|it| park.office(registry).name(it.point.participant));
+        lines.push(tr!(
+            "Solar offer  from {0}: wattle contract accept {1}",
+            printable(seller.unwrap_or_default()),
+            contract.id
+        ));
+    }
+    if overview.waiting > 0 {
+        lines.push(tr!(
+            "Pending      1 unconfirmed submission: wattle outbox resend"
+                | "Pending      {n} unconfirmed submissions: wattle outbox resend"
+                    % overview.waiting
+        ));
+    }
+    lines
+}
+
+fn points(overview: &Overview, registry: &Registry, park: &Park<'_>) -> Table {
+    let mut table = Table::new(&[
+        &tr!("point"),
+        &tr!(">max. buy, kWh"),
+        &tr!(">max. sell, kWh"),
+        &tr!(">retail price"),
+        &tr!("surplus pool"),
+    ]);
+    for known in &overview.points {
+        let most = |watts| shown::kwh(energy_per_interval(watts).0.into());
+        let grid = grid_price(
+            known.point.id,
+            overview.next_interval,
+            (registry, &park.genesis),
+        );
+        table.row(vec![
+            known.point.id.0.to_string(),
+            most(
+                registry
+                    .lease(&known.point, overview.next_interval)
+                    .connection_w,
+            ),
+            most(known.point.generation_w),
+            grid.map_or_else(|| "-".to_owned(), shown::price),
+            match (&known.scheduled, known.enrolled) {
+                (Some(_), _) => tr!("scheduled"),
+                (None, true) => tr!("enrolled"),
+                (None, false) => tr!("not enrolled"),
+            },
+        ]);
+    }
+    table
+}
+
+fn market(overview: &Overview, registry: &Registry, park: &Park<'_>) -> Vec<String> {
+    let next = overview.next_interval;
+    let closes = wattle_words::moment::minute_text(next.gate_closure(), park.offset());
+    let mut lines = vec![tr!(
+        "Trading      {0} interval, gate closure at {1}",
+        park.interval_text(next),
+        closes
+    )];
+    lines.extend(
+        overview
+            .expected_pool_price
+            .map(|it| tr!("Pool price   {} expected", shown::unit_price(it))),
+    );
+    if price::spot_at(registry, next).is_some() {
+        lines.push(tr!(
+            "Note         Grid prices are estimates until the spot price is published \
+             after delivery"
+        ));
+    }
+    if let Some((cleared, price)) = last_price(overview) {
+        lines.push(tr!(
+            "Last price   {0}, for {1}",
+            shown::unit_price(price),
+            park.interval_text(cleared.interval)
+        ));
+    }
+    lines
+}
+
+fn last_price(overview: &Overview) -> Option<(&ClearedInterval, Price)> {
+    let cleared = overview.last_price.as_ref()?;
+    Some((cleared, cleared.price?))
+}
+
+/// What to type next, by who one is.
+fn next_steps(overview: &Overview) -> Vec<String> {
+    match (&overview.role, &overview.key) {
+        (_, None) => vec![tr!("next: wattle key new")],
+        (None, Some(key)) => vec![tr!(
+            "next: send this public key to your park's registrar: {}",
+            key
+        )],
+        (Some(Role::Tenant(_) | Role::Delegate(_)), _) => vec![match overview.points.is_empty() {
+            true => tr!("next: ask your park's registrar to register a metering point for you"),
+            false => {
+                tr!("See also: wattle trades, wattle usage, wattle bill, wattle status --verbose")
+            }
+        }],
+        (Some(Role::Registrar), _) => vec![tr!("next: wattle park list, wattle doctor")],
+        (Some(Role::Treasurer), _) => vec![tr!("next: wattle treasurer --help")],
+        (Some(Role::Regulator), _) => vec![tr!("next: wattle export --out DIR")],
+        (Some(_), _) => vec![tr!("next: wattle --help")],
+    }
+}
