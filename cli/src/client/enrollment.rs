@@ -63,6 +63,8 @@ pub(crate) enum Answer {
     UnknownToken,
     UsedToken,
     NotConfirmed,
+    /// Another machine of this session has this host and port.
+    AddressInUse(String),
     /// The machine's node was removed, is being replaced by a restore, or is another park's.
     Retired,
     /// The machine's keys are registered under this ID.

@@ -89,6 +89,12 @@ impl Session {
             .slots
             .iter()
             .any(|it| has_keys(it) && digest(&it.token.secret) != secret);
+        let others = self.slots.iter().filter(|it| !has_keys(it));
+        let taken = others
+            .filter_map(|it| it.application.as_ref())
+            .flat_map(|it| [&it.api, &it.p2p])
+            .find(|it| [&application.api, &application.p2p].contains(it));
+        let objection = objection.or(taken.cloned().map(Answer::AddressInUse));
         let slot = match self
             .slots
             .iter_mut()
@@ -150,6 +156,8 @@ mod tests {
         session.slots[0].is_confirmed = true;
         assert_eq!(apply(&mut session, 0, "b", "a:1", 0), "Err(UsedToken)");
         assert_eq!(apply(&mut session, 1, "a", "a:1", 0), "Err(UsedToken)");
+        let shared_port = apply(&mut session, 1, "b", "b:1", 0);
+        assert_eq!(shared_port, r#"Err(AddressInUse("a:2"))"#);
         let late = LIFETIME_MS + 1;
         assert_eq!(
             apply(&mut session, 1, "b", "b:1", late),

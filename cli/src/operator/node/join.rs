@@ -11,6 +11,7 @@ use std::time::{Duration, Instant};
 use serde::{Deserialize, Serialize};
 use tr::tr;
 use wattle_client::roster::host_and_port;
+use wattle_words::text::printable;
 
 use super::args::{NodeInitArgs, NodeJoinArgs};
 use crate::client::enrollment::Receipt;
@@ -157,6 +158,16 @@ impl Machine<'_> {
             }
             Answer::NotConfirmed => {
                 return refused(tr!("the registrar did not confirm this machine"));
+            }
+            Answer::AddressInUse(address) => {
+                return Err(Failure::new(
+                    Exit::Refused,
+                    tr!(
+                        "another node already has the address {}",
+                        printable(&address)
+                    ),
+                    tr!("repeat this command with another --api-port and --p2p-port"),
+                ));
             }
             Answer::Retired => self.retire()?,
             Answer::RegisteredAs(id) if id != self.id => self.id = id,
