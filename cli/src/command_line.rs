@@ -14,11 +14,12 @@ mod translations;
 
 use std::ffi::OsString;
 
+use clap::builder::PossibleValuesParser;
 use clap::{Parser, Subcommand};
 
 use crate::client::park::{PeriodArgs, RangeArgs, WhoArgs};
 use crate::client::settings::GlobalArgs;
-use crate::office::billing::args::BillingCommand;
+use crate::office::billing::args::{BillingCommand, ContractCommand};
 use crate::office::billing::correct::args::CorrectCommand;
 use crate::office::metering::args::MeteringCommand;
 use crate::office::metering::reading::args::MeterReadingCommand;
@@ -33,7 +34,7 @@ use crate::operator::study::args::StudyArgs;
 use crate::regulator::carbon::args::CarbonCommand;
 use crate::regulator::checkpoint::CheckpointCommand;
 use crate::regulator::evidence::EvidenceCommand;
-use crate::regulator::log::args::{LogCommand, VerifyArgs};
+use crate::regulator::log::args::{ExportArgs, LogCommand, VerifyArgs};
 use crate::regulator::region::args::RegionCommand;
 use crate::regulator::surveillance::SurveillanceArgs;
 use crate::regulator::what_if::WhatIfArgs;
@@ -75,9 +76,10 @@ pub(crate) enum Command {
         #[arg(value_name = "URL", required = true)]
         addresses: Vec<String>,
     },
-    /// Show your balance, metering points and next steps
+    /// Show your month's trading, contracts and balance
     ///
-    /// Also shows the next gate closure and pending events. This is the default command.
+    /// With --verbose, it also shows your metering points, prices and funds for orders. This is the
+    /// default command.
     Status,
     /// Buy energy from other tenants
     Buy(TradeArgs),
@@ -91,6 +93,14 @@ pub(crate) enum Command {
     Usage(DaysArgs),
     /// Show your bill for a closed month
     Bill(InvoiceArgs),
+    /// Offer, accept and end solar contracts
+    #[command(subcommand)]
+    Contract(ContractCommand),
+    /// Copy the ledger to a directory or ZIP file
+    ///
+    /// Entries are private, so this requires a regulator, registrar or treasurer key. The default
+    /// is regulator.pem or key.pem in the data directory. The format is C2SP tlog-tiles.
+    Export(ExportArgs),
     /// Verify a ledger export offline
     ///
     /// Recalculates every amount from the signed entries. Only the keys in the trust policy are
@@ -255,9 +265,12 @@ pub(crate) enum Command {
     /// List and resend pending signed events
     #[command(subcommand)]
     Outbox(OutboxCommand),
-    /// List the commands of each role, global options and exit codes
+    /// Find commands by topic, and list global options and exit codes
     Commands {
-        /// Include specialist and superseded commands
+        /// List this topic's commands [default: list the topics]
+        #[arg(value_parser = PossibleValuesParser::new(catalog::topic_names()))]
+        topic: Option<String>,
+        /// List every command, including specialist and superseded ones
         #[arg(long)]
         all: bool,
     },

@@ -26,7 +26,7 @@ use crate::client::{folder, verified};
 /// An export that is read offline.
 #[derive(Debug, Clone, ClapArgs)]
 pub(crate) struct ExportArgs {
-    /// Directory or ZIP file from `wattle log export`
+    /// Directory or ZIP file from `wattle export`
     #[arg(long, value_name = "EXPORT")]
     pub(crate) export: PathBuf,
 

@@ -22,7 +22,7 @@ use crate::client::verified::{self, progress, read_policy, verdict};
 /// An export or a view that is read offline.
 #[derive(Debug, Clone, ClapArgs)]
 pub(crate) struct LeavesArgs {
-    /// Directory or ZIP file from `wattle log export` or `wattle log view`
+    /// Directory or ZIP file from `wattle export` or `wattle log view`
     #[arg(value_name = "EXPORT")]
     pub(crate) folder: PathBuf,
 

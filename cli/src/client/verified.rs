@@ -362,7 +362,7 @@ pub(crate) fn check_follows(source: &dyn Source, known: u64) -> Result<(), Failu
                 first
             ),
             tr!(
-                "verify it with the --resume file of the earlier export, or add it to that export: wattle log export --from INCREMENT --out DIR"
+                "verify it with the --resume file of the earlier export, or add it to that export: wattle export --from INCREMENT --out DIR"
             ),
         ),
         _ if known < first => return Err(gap(known, first)),
@@ -388,7 +388,7 @@ pub(crate) fn gap(known: u64, first: u64) -> Failure {
             first - 1
         ),
         tr!(
-            "process the increments in order, or request a new one: wattle log export --since {} --out FILE.zip",
+            "process the increments in order, or request a new one: wattle export --since {} --out FILE.zip",
             known
         ),
     )

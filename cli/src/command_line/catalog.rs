@@ -1,114 +1,202 @@
-//! `wattle commands`: the usual commands of each role, and the spellings that others supersede.
+//! `wattle commands`: the usual commands by topic, and on request all the others.
 
 use std::io::{self, Write};
 
 use clap::Command;
 use tr::tr;
 use wattle_words::language::translated;
+use wattle_words::terminal::paragraph;
 
 use super::help::{descendants, settings, successor, summary, tree};
 use crate::client::failure::Failure;
 use crate::client::output::Output;
 
-const TENANT: &str = "\
-    login, status, balance, usage, bill, statement, statement explain, open, \
-    pool show, pool set, billing contract offer, billing contract accept, billing contract end, \
-    billing contract list, buy, sell, orders, trades, prices, cancel, order change, \
-    billing corrections, billing dispute, certificate list, \
-    certificate transfer, certificate cancel, carbon own, efficiency report, \
-    efficiency record, agent plan, agent run, key new, key rotate, \
-    delegate add, outbox resend";
-const OFFICE: &str = "\
-    reading import, reading watch, metering read, metering demand, metering losses, \
-    treasurer bill record, treasurer bill reverse, registrar lease price, billing status, \
-    billing draft, billing approve, billing withdraw, billing bills, billing vouchers, \
-    months, billing bank, treasurer deposit, treasurer withdraw, \
-    treasurer credit, sign, treasurer deposits list, billing payment list, \
-    billing payment correct, billing payment reverse, billing receivables, \
-    billing closing, correct, billing note issue, billing note countersign, invite, \
-    browser-key revoke";
-const OPERATOR: &str = "\
-    study, node init, park init, registrar start, registrar import, park list, doctor, \
-    registrar participant, registrar point, registrar point-end, registrar key add, \
-    registrar key revoke, registrar lease set, registrar lease list, \
-    registrar tariff set, registrar calendar, \
-    registrar month-close set, billing terms, metering install, metering amend, \
-    metering list, registrar meter-replace, registrar meter-ratio, \
-    registrar meter-assign, meter, node status, node register, node promote, \
-    node remove, node certificate, node confirm-time, node finish-upgrade, backup, \
-    recovery key, recovery replace, recovery plan, recovery finish";
-const REGULATOR: &str = "\
-    log export, verify, log verifier, log compare, log cut, log tables, log next-policy, \
-    correct check, evidence verify, carbon report, carbon green, certificate match, \
-    surveillance, what-if, region sync, region status, region publish";
+/// The topic that lists global options instead of commands.
+const OPTIONS: &str = "options";
 
-/// Each role with its commands, in the order in which it needs them.
-pub(super) fn roles() -> [(String, Vec<&'static str>); 4] {
-    [
-        (tr!("Tenant:"), TENANT),
-        (tr!("Billing office:"), OFFICE),
-        (tr!("Operator:"), OPERATOR),
-        (tr!("Regulator:"), REGULATOR),
-    ]
-    .map(|(role, paths)| (role, paths.split(", ").collect()))
+/// The commands for one kind of work, in the order in which it needs them.
+pub(super) struct Topic {
+    name: &'static str,
+    title: fn() -> String,
+    paths: &'static str,
+}
+
+pub(super) const TOPICS: [Topic; 14] = [
+    Topic {
+        name: "account",
+        title: || tr!("Sign in, and see your usage and bills"),
+        paths: "key new, login, status, balance, usage, bill, statement, statement explain, open, \
+                billing corrections, billing dispute, key rotate, outbox resend",
+    },
+    Topic {
+        name: "trading",
+        title: || tr!("Trade through the pool, contracts and orders"),
+        paths: "pool show, pool set, trades, contract offer, contract accept, contract end, \
+                contract list, buy, sell, orders, prices, cancel, order change, delegate add",
+    },
+    Topic {
+        name: "energy",
+        title: || tr!("Appraise solar, find waste and run a battery"),
+        paths: "study, efficiency report, efficiency record, agent plan, agent run",
+    },
+    Topic {
+        name: "carbon",
+        title: || tr!("Report emissions, and manage certificates"),
+        paths: "carbon own, carbon report, carbon green, certificate list, certificate transfer, \
+                certificate cancel, certificate match",
+    },
+    Topic {
+        name: "tenants",
+        title: || tr!("Register tenants, and invite their phones"),
+        paths: "registrar import, park list, registrar participant, registrar point, \
+                registrar point-end, registrar key add, registrar key revoke, invite, \
+                browser-key revoke",
+    },
+    Topic {
+        name: "prices",
+        title: || tr!("Set tariffs, leases and fees"),
+        paths: "registrar tariff set, registrar calendar, registrar lease set, \
+                registrar lease list, registrar lease price, registrar month-close set, \
+                billing terms",
+    },
+    Topic {
+        name: "meters",
+        title: || tr!("Install, read and replace meters"),
+        paths: "reading import, reading watch, metering read, metering demand, metering losses, \
+                metering install, metering amend, metering list, registrar meter-replace, \
+                registrar meter-ratio, registrar meter-assign, meter",
+    },
+    Topic {
+        name: "billing",
+        title: || tr!("Close a month, and issue its bills"),
+        paths: "billing status, treasurer bill record, treasurer bill reverse, billing draft, \
+                billing approve, billing withdraw, billing bills, billing vouchers, months, \
+                billing closing, sign",
+    },
+    Topic {
+        name: "payments",
+        title: || tr!("Record payments and payouts"),
+        paths: "billing bank, treasurer deposit, treasurer withdraw, treasurer credit, \
+                treasurer deposits list, billing payment list, billing payment correct, \
+                billing payment reverse, billing receivables",
+    },
+    Topic {
+        name: "corrections",
+        title: || tr!("Correct a wrong reading, price or bill"),
+        paths: "correct, billing note issue, billing note countersign",
+    },
+    Topic {
+        name: "nodes",
+        title: || tr!("Set up a park, and run its nodes"),
+        paths: "park init, node join, node init, registrar start, doctor, node status, \
+                node register, node promote, node remove, node certificate, node confirm-time, \
+                node finish-upgrade",
+    },
+    Topic {
+        name: "recovery",
+        title: || tr!("Back up and restore a park"),
+        paths: "backup, recovery key, recovery replace, recovery plan, recovery finish",
+    },
+    Topic {
+        name: "audit",
+        title: || tr!("Export, verify and examine a ledger"),
+        paths: "export, verify, log verifier, log compare, log cut, log tables, log next-policy, \
+                correct check, evidence verify, surveillance, what-if",
+    },
+    Topic {
+        name: "district",
+        title: || tr!("Monitor many parks"),
+        paths: "region sync, region status, region publish",
+    },
+];
+
+impl Topic {
+    pub(super) fn paths(&self) -> impl Iterator<Item = &'static str> + use<> {
+        self.paths.split(", ")
+    }
+}
+
+pub(super) fn topic_names() -> impl Iterator<Item = &'static str> {
+    TOPICS.iter().map(|topic| topic.name).chain([OPTIONS])
 }
 
 /// The JSON output always has every command.
-pub(super) fn run(all: bool, output: &mut Output<'_>) -> Result<(), Failure> {
+pub(super) fn run(topic: Option<&str>, all: bool, output: &mut Output<'_>) -> Result<(), Failure> {
     let root = tree();
     let commands = descendants(&root);
     let paths: Vec<&String> = commands.iter().map(|(path, _)| path).collect();
-    output.print(&paths, |writer| {
-        write_commands(&commands, all, writer)?;
-        write_options(&root, writer)
+    let chosen = TOPICS.iter().find(|it| Some(it.name) == topic);
+    output.print(&paths, |writer| match (chosen, topic) {
+        (Some(topic), _) => write_topic(topic, &commands, writer),
+        (None, Some(_)) => write_options(&root, writer),
+        (None, None) if all => {
+            write_all(&commands, writer)?;
+            write_options(&root, writer)
+        }
+        (None, None) => write_topics(writer),
     })
 }
 
+fn write_topics(writer: &mut dyn Write) -> io::Result<()> {
+    writeln!(
+        writer,
+        "{}",
+        tr!("To list a topic's commands, run: wattle commands TOPIC")
+    )?;
+    for topic in &TOPICS {
+        writeln!(writer, "  {:<13}{}", topic.name, (topic.title)())?;
+    }
+    writeln!(
+        writer,
+        "  {OPTIONS:<13}{}",
+        tr!("Look up global options, settings and exit codes")
+    )?;
+    writeln!(
+        writer,
+        "{}",
+        tr!("Specialist and superseded commands: wattle commands --all")
+    )
+}
+
 /// One line per command, so that the output can be searched.
-fn write_commands(
+fn write_topic(
+    topic: &Topic,
     commands: &[(String, &Command)],
-    all: bool,
     writer: &mut dyn Write,
 ) -> io::Result<()> {
-    let mut rest: Vec<_> = commands.iter().collect();
-    for (role, paths) in roles() {
-        writeln!(writer, "{role}")?;
-        for path in paths {
-            let index = rest.iter().position(|(other, _)| other == path);
-            let (_, command) = rest.remove(index.expect("a test prints the list"));
-            writeln!(writer, "{path:<30}  {}", summary(command))?;
-        }
-        writeln!(writer)?;
-    }
-    if !all {
-        return writeln!(
-            writer,
-            "{}",
-            tr!("Specialist and superseded commands: wattle commands --all")
-        );
-    }
-    writeln!(writer, "{}", tr!("Specialist and superseded commands:"))?;
-    rest.retain(|(_, it)| !it.is_subcommand_required_set());
-    for (path, command) in rest {
-        writeln!(
-            writer,
-            "{path:<30}  {}",
-            successor(path).unwrap_or_else(|| summary(command))
-        )?;
+    writeln!(writer, "{}", (topic.title)())?;
+    let width = topic.paths().map(str::len).max().unwrap_or(0);
+    for path in topic.paths() {
+        let found = commands.iter().find(|(other, _)| other == path);
+        let (_, command) = found.expect("a test prints the list");
+        writeln!(writer, "{path:<width$}  {}", summary(command))?;
     }
     Ok(())
 }
 
+fn write_all(commands: &[(String, &Command)], writer: &mut dyn Write) -> io::Result<()> {
+    for topic in &TOPICS {
+        write_topic(topic, commands, writer)?;
+        writeln!(writer)?;
+    }
+    writeln!(writer, "{}", tr!("Specialist and superseded commands:"))?;
+    let is_listed = |path: &str| TOPICS.iter().flat_map(Topic::paths).any(|it| it == path);
+    for (path, command) in commands {
+        if !is_listed(path) && !command.is_subcommand_required_set() {
+            let purpose = successor(path).unwrap_or_else(|| summary(command));
+            writeln!(writer, "{path:<30}  {purpose}")?;
+        }
+    }
+    writeln!(writer)
+}
+
 fn write_options(root: &Command, writer: &mut dyn Write) -> io::Result<()> {
-    writeln!(writer, "\n{}", tr!("Global options"))?;
+    writeln!(writer, "{}", tr!("Global options"))?;
     for option in root.get_arguments() {
         let help = option.get_help().cloned().unwrap_or_default().to_string();
-        writeln!(
-            writer,
-            "  {:<28}  {}",
-            option.to_string(),
-            translated(&help)
-        )?;
+        writeln!(writer, "  {option}")?;
+        paragraph(writer, &format!("      {}", translated(&help)))?;
     }
-    writeln!(writer, "\n{}", settings())
+    writeln!(writer)?;
+    paragraph(writer, &settings())
 }

@@ -14,6 +14,7 @@ pub(crate) const EXAMPLES: &[&str] = &[
     "wattle buy 5kWh --price 0.60 --at 'tomorrow 09:00-11:00' --per-interval",
     "wattle sell 20kWh --price 0.55 --at 11:00-14:00",
     "wattle sell 20kWh --price 0.55 --at 'tomorrow 12:00' --dry-run",
+    "wattle trades --from yesterday",
     "wattle orders --json",
     "wattle cancel 7-0 7-1",
     "wattle order change 7-0 --price 0.58",
@@ -28,7 +29,7 @@ pub(crate) const EXAMPLES: &[&str] = &[
     "wattle statement explain --interval 'yesterday 12:00'",
     "wattle bundle place --leg 2026-11-24T12:00/8=buy:25kWh --limit -120",
     "wattle agent plan --battery 1000kWh --power 500kW --efficiency 0.88",
-    "wattle log export --out export",
+    "wattle export --out export",
     "wattle verify export --policy policy",
     "wattle verify export --policy policy --month 2026-11 --report report.html",
     "wattle carbon green --export export --policy policy --year 2026",
@@ -50,11 +51,13 @@ pub(crate) const EXAMPLES: &[&str] = &[
     "wattle treasurer deposits confirm --all",
     "wattle browser-key revoke --participant mill",
     "wattle registrar identifier set --meter 3 --asset 3130001 --reason survey",
+    "wattle reading import readings.xlsx --dry-run",
     "wattle metering read --meter 3 --register 1234.5kWh --at 2026-12-01T00:00",
     "wattle billing draft",
     "wattle billing approve",
     "wattle correct demand-price --demand 40 --month 2026-12 --reason typo",
-    "wattle billing contract offer --buyer 3 --tariff-share 85%",
+    "wattle contract list",
+    "wattle contract offer --buyer mill --price 0.55 --dry-run",
     "wattle backup --out /mnt/backup/ledger",
     "wattle recovery key --new /media/safe/recovery.pem",
     "wattle recovery plan --from backup --node node-4/node.json --out registration",
@@ -63,10 +66,12 @@ pub(crate) const EXAMPLES: &[&str] = &[
 ];
 
 /// Older spellings, which keep working, and the commands that replace them.
-pub(super) const SUPERSEDED: [(&str, &str); 11] = [
+pub(super) const SUPERSEDED: [(&str, &str); 13] = [
+    ("billing contract", "wattle contract"),
     ("billing correct", "wattle correct"),
     ("days", "wattle usage"),
     ("invoice", "wattle bill"),
+    ("log export", "wattle export"),
     ("log verify", "wattle verify"),
     ("metering revise", "wattle correct readings"),
     ("order cancel", "wattle cancel"),
@@ -86,15 +91,23 @@ pub(super) fn successor(path: &str) -> Option<String> {
     Some(tr!("Superseded by: {}", successor))
 }
 
-/// Adds the overview and examples. No command is hidden, so man pages and completions have all.
+/// Adds the overview and examples, and hides global options and superseded commands from each
+/// command's page. Man pages and completions still have them.
 pub(crate) fn extend(root: Command) -> Command {
     let overview = overview(&root);
+    let options =
+        tr!("Global options, such as --json, --key and --verbose: wattle commands options");
     root.override_help(overview)
         .after_long_help(settings())
-        .mut_subcommands(|child| with_examples(child, "wattle"))
+        .mut_args(|argument| {
+            let is_global = argument.is_global_set();
+            argument.hide(is_global)
+        })
+        .mut_subcommands(|child| with_footer(child, "wattle", &options))
 }
 
-fn with_examples(command: Command, parent: &str) -> Command {
+/// The footer's last paragraph is `options`.
+fn with_footer(command: Command, parent: &str, options: &str) -> Command {
     let path = format!("{parent} {}", command.get_name());
     let is_own = |line: &&str| {
         let rest = line.strip_prefix(&path);
@@ -104,13 +117,15 @@ fn with_examples(command: Command, parent: &str) -> Command {
     let examples =
         (!lines.is_empty()).then(|| format!("{}\n  {}", tr!("Examples:"), lines.join("\n  ")));
     let own = &path["wattle ".len()..];
-    let has_superseded = SUPERSEDED.iter().any(|(old, _)| old.starts_with(own));
-    let command = match successor(own).or(examples) {
-        Some(text) => command.after_help(text),
-        None if has_superseded => command,
-        None => return command,
+    let footer = match successor(own).or(examples) {
+        Some(text) => format!("{text}\n\n{options}"),
+        None => options.to_owned(),
     };
-    command.mut_subcommands(|child| with_examples(child, &path))
+    let is_hidden = command.is_hide_set() || SUPERSEDED.iter().any(|(old, _)| *old == own);
+    command
+        .after_help(footer)
+        .hide(is_hidden)
+        .mut_subcommands(|child| with_footer(child, &path, options))
 }
 
 pub(super) fn summary(command: &Command) -> String {
@@ -122,9 +137,9 @@ fn overview(root: &Command) -> String {
     let roles = [
         (
             tr!("Tenant:"),
-            "login status buy sell orders pool usage bill",
+            "login status usage bill pool contract buy sell",
         ),
-        (tr!("Regulator:"), "verify"),
+        (tr!("Regulator:"), "export verify"),
         (
             tr!("Operator:"),
             "study park node registrar reading billing correct doctor",
@@ -140,10 +155,9 @@ fn overview(root: &Command) -> String {
             lines.push(format!("  {name:<11}{}", summary(command)));
         }
     }
-    lines.extend([
-        tr!("Options and examples: wattle COMMAND --help"),
-        tr!("All commands and settings (--json, --lang, WATTLE_URL): wattle commands"),
-    ]);
+    lines.push(tr!(
+        "Examples: wattle COMMAND --help. More commands by topic: wattle commands"
+    ));
     lines.join("\n")
 }
 

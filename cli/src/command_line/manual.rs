@@ -110,9 +110,9 @@ fn the_guides_teach_every_listed_command_and_no_superseded_one() {
             .any(|end| text.contains(&format!("{prefix}{path}{end}")))
     };
     let is_taught = |path: &&str| mentions("wattle ", path) || mentions("`", path);
-    let listed: Vec<_> = super::catalog::roles()
-        .into_iter()
-        .flat_map(|(_, paths)| paths)
+    let listed: Vec<_> = super::catalog::TOPICS
+        .iter()
+        .flat_map(super::catalog::Topic::paths)
         .collect();
     let untaught: Vec<_> = listed.into_iter().filter(|path| !is_taught(path)).collect();
     assert_eq!(untaught, [""; 0]);

@@ -47,9 +47,9 @@ fn page(root: &Command) -> String {
     for (path, command) in help::descendants(root) {
         let level = if path.contains(' ') { "###" } else { "##" };
         let mut usage = command.clone().render_usage().to_string();
-        if let Some(examples) = command
-            .get_after_help()
-            .filter(|_| !command.has_subcommands())
+        let footer = text(command.get_after_help());
+        if let Some((examples, _)) = footer.rsplit_once("\n\n")
+            && !command.has_subcommands()
         {
             usage = format!("{usage}\n\n{examples}");
         }
@@ -69,7 +69,8 @@ fn text(help: Option<&StyledStr>) -> String {
 }
 
 fn table<'a>(arguments: impl Iterator<Item = &'a Arg>) -> String {
-    let listed = arguments.filter(|arg| arg.get_id() != "help" && !arg.is_hide_set());
+    let listed = arguments
+        .filter(|arg| arg.get_id() != "help" && (arg.is_global_set() || !arg.is_hide_set()));
     let rows: String = listed.map(row).collect();
     match rows.is_empty() {
         true => rows,

@@ -162,6 +162,7 @@ fn every_text_is_there_in_chinese_with_the_same_figures() {
         "../node/client/src",
         "../node/devices/src",
         "../node/gateway/src",
+        "../testnet/src/demo/commands",
     ] {
         let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join(folder);
         sources(&folder, &mut files);

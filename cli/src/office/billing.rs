@@ -22,7 +22,7 @@ use crate::client::failure::Failure;
 use crate::client::output::{Output, PageFormat};
 use crate::client::park::{Park, TENANT_KEY, WhoArgs};
 use crate::client::settings::Settings;
-use args::BillingCommand;
+use args::{BillingCommand, ContractCommand};
 
 /// A park and its registry.
 pub(crate) type Context<'a> = (&'a Park<'a>, &'a Registry);
@@ -80,10 +80,20 @@ pub(crate) fn run(
                 .print(output)
         }),
         BillingCommand::Terms(args) => online(&mut |park| terms::run(args, park, output)),
-        BillingCommand::Contract(command) => {
-            online(&mut |park| contract::run(command, park, output))
-        }
+        BillingCommand::Contract(command) => run_contract(command, settings, output),
     }
+}
+
+/// Runs `wattle contract`.
+pub(crate) fn run_contract(
+    command: &ContractCommand,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let park = Park::open(settings)?;
+    let registry = park.registry()?;
+    rules(&registry)?;
+    contract::run(command, (&park, &registry), output)
 }
 
 fn status((park, registry): Context<'_>, output: &mut Output<'_>) -> Result<(), Failure> {

@@ -3,7 +3,7 @@
 pub(crate) mod args;
 mod compare;
 mod cut;
-mod export;
+pub(crate) mod export;
 mod policy;
 mod tables;
 mod verifier;
@@ -21,18 +21,7 @@ pub(crate) fn run(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     match command {
-        LogCommand::Export {
-            out,
-            from,
-            witnessed,
-            since,
-        } => export::run(
-            (out, since.as_deref()),
-            from.as_deref(),
-            *witnessed,
-            settings,
-            output,
-        ),
+        LogCommand::Export(args) => export::run(args, settings, output),
         LogCommand::Verifier { out } => verifier::run(out, output),
         LogCommand::Verify(args) => verify::run(args, output),
         LogCommand::Compare(args) => compare::run(args, settings, output),

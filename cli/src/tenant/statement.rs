@@ -46,7 +46,7 @@ pub(crate) fn run(
         Failure::new(
             Exit::Failure,
             tr!("the node's postings do not add up to its totals"),
-            tr!("try another node with --url, and save an export as evidence: wattle log export"),
+            tr!("try another node with --url, and save an export as evidence: wattle export"),
         )
     })?;
     account.estimates = Estimates::of(&account.statement.lines, &registry.meters, park.offset());

@@ -36,7 +36,7 @@ pub fn regulator(status: &Status) -> Content {
         section.card {
             h2 { (tr!("On the command line")) }
             p.soft { (tr!("Recommended for daily checks and for ledgers larger than 1 GB. Later runs transfer and verify only new entries.")) }
-            p { code { "wattle help log export" } }
+            p { code { "wattle help export" } }
             p { code { "wattle help verify" } }
         }
         section {

@@ -6,7 +6,10 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 /// Writes a page for each command, and a file for each shell. What is there already is replaced.
-pub(crate) fn write(program: Command, share: &Path) -> Result<(), (PathBuf, io::Error)> {
+pub(crate) fn write(mut program: Command, share: &Path) -> Result<(), (PathBuf, io::Error)> {
+    program = program.disable_help_subcommand(true);
+    program.build();
+    let program = unabridged(program);
     let name = program.get_name().to_owned();
     let shells = [
         (Shell::Bash, "bash-completion/completions", name.to_string()),
@@ -26,6 +29,17 @@ pub(crate) fn write(program: Command, share: &Path) -> Result<(), (PathBuf, io::
     }
     let folder = made(share.join("man/man1"))?;
     clap_mangen::generate_to(program, &folder).map_err(|error| (folder, error))
+}
+
+/// Shows the global options and the subcommands that a program leaves out of its help.
+fn unabridged(command: Command) -> Command {
+    command
+        .hide(false)
+        .mut_args(|argument| {
+            let is_hidden = argument.is_hide_set() && !argument.is_global_set();
+            argument.hide(is_hidden)
+        })
+        .mut_subcommands(unabridged)
 }
 
 fn made(folder: PathBuf) -> Result<PathBuf, (PathBuf, io::Error)> {

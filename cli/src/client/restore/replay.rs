@@ -311,7 +311,7 @@ impl Replay<'_> {
     fn accept_as_registrar(&self, contract: u64) -> Result<Option<Obstacle>, Failure> {
         let Some(key) = self.key_of(Role::Registrar) else {
             let text = tr!(
-                "its buyers and the registrar must run: wattle billing contract accept {}",
+                "its buyers and the registrar must run: wattle contract accept {}",
                 contract
             );
             return Ok(Some(Obstacle::Other(text)));

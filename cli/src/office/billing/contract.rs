@@ -40,7 +40,7 @@ pub(super) fn run(
             contracts::offer(&offer, registry, park.offset()).write_text(&mut io::stderr())?;
             let gate = Gate::with_key(context, consent, key).asking(tr!("Sign this contract?"));
             let done = tr!(
-                "You accepted contract {}. To see when supply starts, run: wattle billing contract \
+                "You accepted contract {}. To see when supply starts, run: wattle contract \
                  list",
                 id
             );
@@ -105,7 +105,7 @@ fn offer(
     eprintln!(
         "{}",
         tr!(
-            "Supply starts after acceptance: wattle billing contract accept {}",
+            "Supply starts after acceptance: wattle contract accept {}",
             recorded.outcome.leaf
         )
     );

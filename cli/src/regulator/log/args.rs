@@ -9,6 +9,29 @@ use crate::client::leaves::LeavesArgs;
 use crate::client::time_argument::Month;
 use crate::client::witness_view::WitnessViewArgs;
 
+/// `wattle export`.
+#[derive(Debug, ClapArgs)]
+pub(crate) struct ExportArgs {
+    /// New ZIP file if the name ends in .zip, or else a directory; an earlier export in the
+    /// directory is extended after a consistency check
+    #[arg(long, value_name = "PATH")]
+    pub(crate) out: PathBuf,
+
+    /// Write an increment with only what follows this export, checkpoint, --resume file or
+    /// number of entries
+    #[arg(long, value_name = "EARLIER")]
+    pub(crate) since: Option<PathBuf>,
+
+    /// Read from another export, an increment, a node's history directory or an http:// file
+    /// server; needs no node or key
+    #[arg(long, value_name = "PLACE", conflicts_with_all = ["url", "key"])]
+    pub(crate) from: Option<String>,
+    /// Stop at the latest checkpoint cosigned by a witness and include that signature; the
+    /// policy used for verification must list the witness
+    #[arg(long, conflicts_with = "from")]
+    pub(crate) witnessed: bool,
+}
+
 /// `wattle log compare`.
 #[derive(Debug, ClapArgs)]
 pub(crate) struct CompareArgs {
@@ -95,30 +118,8 @@ impl TableFormat {
 /// `wattle log …`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum LogCommand {
-    /// Export the ledger to a directory or ZIP file (C2SP tlog-tiles)
-    ///
-    /// Entries are private, so this requires a regulator, registrar or treasurer key. The default
-    /// is regulator.pem in the data directory.
-    Export {
-        /// New ZIP file if the name ends in .zip, or else a directory; an earlier export in the
-        /// directory is extended after a consistency check
-        #[arg(long, value_name = "PATH")]
-        out: PathBuf,
-
-        /// Write an increment with only what follows this export, checkpoint, --resume file or
-        /// number of entries
-        #[arg(long, value_name = "EARLIER")]
-        since: Option<PathBuf>,
-
-        /// Read from another export, an increment, a node's history directory or an http:// file
-        /// server; needs no node or key
-        #[arg(long, value_name = "PLACE", conflicts_with_all = ["url", "key"])]
-        from: Option<String>,
-        /// Stop at the latest checkpoint cosigned by a witness and include that signature; the
-        /// policy used for verification must list the witness
-        #[arg(long, conflicts_with = "from")]
-        witnessed: bool,
-    },
+    /// Same as `wattle export`
+    Export(ExportArgs),
     /// Same as `wattle verify`
     Verify(VerifyArgs),
     /// Save the browser verifier as a single HTML file
@@ -174,7 +175,7 @@ pub(crate) enum LogCommand {
 /// `wattle log next-policy`.
 #[derive(Debug, ClapArgs)]
 pub(crate) struct NextPolicyArgs {
-    /// Directory or ZIP file from `wattle log export`
+    /// Directory or ZIP file from `wattle export`
     #[arg(value_name = "EXPORT")]
     pub(crate) folder: PathBuf,
 
@@ -194,7 +195,7 @@ pub(crate) struct NextPolicyArgs {
 /// `wattle log verify`.
 #[derive(Debug, ClapArgs)]
 pub(crate) struct VerifyArgs {
-    /// Directory or ZIP file from `wattle log export`
+    /// Directory or ZIP file from `wattle export`
     #[arg(value_name = "EXPORT")]
     pub(crate) folder: PathBuf,
 

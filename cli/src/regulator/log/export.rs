@@ -1,4 +1,4 @@
-//! `wattle log export`: a copy of the ledger, or of its new entries.
+//! `wattle export`: a copy of the ledger, or of its new entries.
 
 use std::io::{self, IsTerminal as _, Write as _};
 use std::path::{Path, PathBuf};
@@ -7,8 +7,10 @@ use serde::Serialize;
 use tr::tr;
 use wattle_client::export::{ExportError, Exported, Origin, Plain};
 use wattle_formats::hash::Hash;
+use wattle_words::shown;
 use wattle_words::terminal::line;
 
+use super::args::ExportArgs;
 use crate::client::destination::{Destination, is_zip};
 use crate::client::failure::Failure;
 use crate::client::increment::Since;
@@ -34,12 +36,12 @@ struct Copied {
 }
 
 pub(crate) fn run(
-    (out, since): (&Path, Option<&Path>),
-    from: Option<&str>,
-    witnessed: bool,
+    args: &ExportArgs,
     settings: &Settings,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
+    let (out, since, from) = (&*args.out, args.since.as_deref(), args.from.as_deref());
+    let mut recorded = 0;
     let explain = |error| match (&error, from) {
         (ExportError::Fetch { .. }, Some(place)) => Failure::from(error).with_next(tr!(
             "check that {place} serves the directory that contains checkpoint and tile/",
@@ -71,11 +73,12 @@ pub(crate) fn run(
         None => {
             let park = Park::open(settings)?;
             client = park.private_client(park.first_key(&EXPORT_KEYS)?)?;
+            recorded = park.status.tree_size;
             Origin::Node(&client)
         }
     };
     let note = match origin {
-        Origin::Node(client) if witnessed => client.witnessed_checkpoint()?,
+        Origin::Node(client) if args.witnessed => client.witnessed_checkpoint()?,
         _ => origin.checkpoint().map_err(explain)?,
     };
     let exported = if known.is_some() || is_zip(out) {
@@ -102,23 +105,51 @@ pub(crate) fn run(
         previous: exported.previous,
         transferred: exported.transferred,
     };
-    print(&copied, output)
+    print(&copied, output)?;
+    if recorded > copied.size {
+        eprintln!(
+            "{}",
+            missing_entries(recorded - copied.size, args.witnessed)
+        );
+    }
+    Ok(())
+}
+
+fn missing_entries(count: u64, is_witnessed: bool) -> String {
+    match is_witnessed {
+        true => tr!(
+            "note: recent entries that no witness has signed are missing: {}",
+            count
+        ),
+        false => tr!(
+            "note: recent entries that the nodes have not signed yet are missing: {}\nExport \
+             again in a minute. If they are still missing, run: wattle doctor",
+            count
+        ),
+    }
 }
 
 fn print(copied: &Copied, output: &mut Output<'_>) -> Result<(), Failure> {
     let out = &copied.folder;
+    let is_verbose = output.is_verbose();
     output.print(copied, |writer| {
+        let count = shown::grouped((copied.size - copied.previous).into());
         line(
             writer,
-            &tr!(
-                "copied {0} entries to {1}: {2} files, {3} bytes\nroot {4}",
-                copied.size - copied.previous,
-                out.display(),
-                copied.files,
-                copied.bytes,
-                copied.root
+            &tr!("Copied {0} entries to {1}.", count, out.display()),
+        )?;
+        match is_verbose {
+            true => line(
+                writer,
+                &tr!(
+                    "{0} files, {1} bytes\nroot {2}",
+                    copied.files,
+                    copied.bytes,
+                    copied.root
+                ),
             ),
-        )
+            false => Ok(()),
+        }
     })?;
     let advice = match copied.previous {
         0 => tr!(
