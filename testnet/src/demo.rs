@@ -3,5 +3,6 @@
 pub(crate) mod commands;
 pub mod green;
 pub mod import;
+pub(crate) mod repeating_meters;
 pub mod scenario;
 pub mod storm;

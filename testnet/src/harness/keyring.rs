@@ -3,12 +3,17 @@
 //! A testnet may know every key of its park; a park never does. The seed is drawn anew for each
 //! run, or given, so that a recording comes out the same twice.
 
+use std::fs;
+use std::path::Path;
+
 use wattle_defaults::park::Offices;
 use wattle_formats::hash::sha256;
 use wattle_formats::keys::SigningKey;
 use wattle_formats::nodes::NodeRecord;
 use wattle_formats::registration::NodeId;
 use wattle_market::point::BuildingId;
+
+use crate::harness::profile::ParkProfile;
 
 /// Prefix of what a key's seed is hashed from.
 const DOMAIN: &[u8] = b"wattle/testnet/key/v0\n";
@@ -134,6 +139,27 @@ impl Keyring {
         }
     }
 
+    /// Writes `NAME.pem` without a passphrase for each tenant and administrative role.
+    pub(crate) fn write_files(
+        &self,
+        profile: &ParkProfile,
+        directory: &Path,
+    ) -> anyhow::Result<()> {
+        fs::create_dir_all(directory)?;
+        let offices = [
+            ("registrar", Signer::Registrar),
+            ("treasurer", Signer::Treasurer),
+            ("regulator", Signer::Regulator),
+        ];
+        let tenants = profile.participants.iter().enumerate();
+        let tenants = tenants.map(|(index, tenant)| (tenant.name.as_str(), Signer::Tenant(index)));
+        for (name, signer) in offices.into_iter().chain(tenants) {
+            let path = directory.join(format!("{name}.pem"));
+            wattle_client::keyfile::write(&path, &self.seed(&signer), None)?;
+        }
+        Ok(())
+    }
+
     /// The public keys of the administrative roles.
     pub(crate) fn offices(&self) -> Offices {
         Offices {
@@ -142,4 +168,11 @@ impl Keyring {
             regulator: self.key(&Signer::Regulator).public(),
         }
     }
+}
+
+/// A new seed from the operating system.
+pub(crate) fn random_seed() -> anyhow::Result<[u8; 32]> {
+    let mut seed = [0; 32];
+    getrandom::fill(&mut seed).map_err(|error| anyhow::anyhow!("{error}"))?;
+    Ok(seed)
 }

@@ -254,6 +254,12 @@ impl Park {
         Ok(file.release(now, wall_base_ms)?)
     }
 
+    /// Lets a stepped clock run in real time until it is advanced again.
+    pub(crate) fn run_clock(&self) -> anyhow::Result<()> {
+        let file = self.clock.step_file.context("the clock is not stepped")?;
+        Ok(file.release(self.now(), wall_ms())?)
+    }
+
     /// The park's clock.
     #[must_use]
     pub fn clock(&self) -> ClockSettings {

@@ -18,7 +18,7 @@ use crate::demo::commands::RunArgs;
 use crate::harness::audit::Audit;
 use crate::harness::command::{Failure, check_out, park_folder, this_program};
 use crate::harness::export::copy_tree;
-use crate::harness::keyring::Keyring;
+use crate::harness::keyring::{Keyring, random_seed};
 use crate::harness::park::{NodeProcess, Park};
 use crate::harness::profile::ParkProfile;
 use crate::harness::reconcile;
@@ -84,8 +84,7 @@ fn live_and_audit(
     output: &mut impl Write,
 ) -> Result<bool, Failure> {
     let prices = ParkPrices::bundled();
-    let mut seed = [0; 32];
-    getrandom::fill(&mut seed).map_err(|error| Failure::Failed(anyhow::anyhow!("{error}")))?;
+    let seed = random_seed()?;
     let keyring = Keyring::from_seed(seed).with_sorted_tenants(profile.participants.len());
     let script = Script::new(profile, &prices, &keyring).without_meters_of(METERED);
     let park = Park::stepped(folder, &script, &this_program()?, args.nodes, args.speed)?;
@@ -224,7 +223,7 @@ fn check(run: &Run<'_>, statuses: &[Status], audit: &Audit) -> anyhow::Result<()
 }
 
 /// Compares energy and bills with the input, and returns a summary line.
-fn reconcile_with_input(
+pub(super) fn reconcile_with_input(
     profile: &ParkProfile,
     prices: &ParkPrices,
     export_dir: &Path,

@@ -7,19 +7,18 @@ use std::path::Path;
 use anyhow::Context;
 use serde::{Deserialize, Serialize};
 use wattle_client::Client;
-use wattle_formats::event::{Action, Reading};
+use wattle_client::api::Sealed;
 use wattle_market::interval::{DeliveryInterval, LocalQuarter};
 use wattle_market::point::BuildingId;
-use wattle_market::units::WattHours;
 
-use super::{Run, page};
+use super::Run;
+use crate::demo::repeating_meters::RepeatingMeters;
 use crate::harness::command::this_program;
-use crate::harness::drive::{STEP_TIMEOUT, Submitter, Tally, in_parallel};
-use crate::harness::keyring::{Keyring, Signer};
+use crate::harness::drive::STEP_TIMEOUT;
+use crate::harness::keyring::Keyring;
 use crate::harness::park::{NodeProcess, Park, wait_for};
 use crate::harness::profile::park_time;
 use crate::harness::profile::{MeterKind, ParkProfile};
-use crate::harness::script::{Step, meter_id};
 
 const METERS_FILE: &str = "meters.json";
 /// At 14:00, the hour after noon is settled.
@@ -30,30 +29,25 @@ const NOON: u64 = DeliveryInterval::PER_DAY / 2;
 #[derive(Serialize, Deserialize)]
 struct Meters {
     seed: [u8; 32],
-    /// Each meter's energy on the first day, which it repeats.
-    days: Vec<Vec<WattHours>>,
+    days: RepeatingMeters,
 }
 
 /// Saves the keys and the meters.
 pub(super) fn save(run: &Run<'_>, seed: [u8; 32], folder: &Path) -> anyhow::Result<()> {
-    let days = run.profile.meters.iter().map(|meter| {
-        let day = (0..DeliveryInterval::PER_DAY).map(|it| run.profile.first_interval.plus(it));
-        day.map(|at| meter.energy.get(&at).copied().unwrap_or_default())
-            .collect()
-    });
-    let meters = Meters {
-        seed,
-        days: days.collect(),
-    };
-    fs::write(folder.join(METERS_FILE), serde_json::to_vec(&meters)?)?;
-    write_keys(run, folder)
+    let days = RepeatingMeters::new(run.profile);
+    fs::write(
+        folder.join(METERS_FILE),
+        serde_json::to_vec(&Meters { seed, days })?,
+    )?;
+    run.keyring.write_files(run.profile, &folder.join("keys"))
 }
 
-/// The commands to copy. The tenant tutorial has the same ones.
+/// The commands to copy.
 pub(super) fn instructions(park: &Park, profile: &ParkProfile) -> anyhow::Result<String> {
     let program = this_program()?;
     let programs = program.parent().context("a program is in a directory")?;
-    let (folder, url) = (park.folder().display().to_string(), page(park));
+    let folder = park.folder().display().to_string();
+    let urls = park.urls_from(BuildingId(1)).join(",");
     let mut lines = vec![
         format!("The park is left running in {folder}. Its keys have no passphrases."),
         "Prepare a terminal:".to_owned(),
@@ -72,8 +66,8 @@ pub(super) fn instructions(park: &Park, profile: &ParkProfile) -> anyhow::Result
             quoted(&programs.display().to_string())
         ),
         format!("  cd {}", quoted(&folder)),
-        format!("  export WATTLE_URL={url} WATTLE_DATA_DIR=\"$PWD/client\""),
-        format!("  wattle --url {url} node status"),
+        format!("  export WATTLE_URL={urls} WATTLE_DATA_DIR=\"$PWD/client\""),
+        "  wattle node status".to_owned(),
     ]);
     if let Some([seller, buyer]) = traders(profile) {
         lines.extend([
@@ -90,7 +84,7 @@ pub(super) fn instructions(park: &Park, profile: &ParkProfile) -> anyhow::Result
     let processes: Vec<String> = processes.map(|pid| pid.to_string()).collect();
     lines.extend([
         "Export the ledger, and verify it offline:".to_owned(),
-        "  wattle --key keys/regulator.pem log export --out audit".to_owned(),
+        "  wattle --key keys/regulator.pem export --out audit".to_owned(),
         "  wattle verify audit --policy policy".to_owned(),
         "End the park with:".to_owned(),
         format!("  kill {}", processes.join(" ")),
@@ -98,7 +92,7 @@ pub(super) fn instructions(park: &Park, profile: &ParkProfile) -> anyhow::Result
     Ok(lines.join("\n"))
 }
 
-/// Advances by the hour, so that every reading arrives before its initial settlement.
+/// Advances the park to the next 14:00.
 pub(super) fn resume(folder: &Path) -> anyhow::Result<String> {
     let saved = fs::read(folder.join(METERS_FILE)).with_context(|| {
         format!(
@@ -116,53 +110,21 @@ pub(super) fn resume(folder: &Path) -> anyhow::Result<String> {
         Keyring::from_seed(meters.seed),
         park.genesis().body().utc_offset_minutes,
     );
-    let mut now = DeliveryInterval::containing(park.now());
-    loop {
-        let days = meters.days.iter().enumerate();
-        let sent = in_parallel(days, |(place, day)| report(&park, &keyring, place, day));
-        sent.into_iter().collect::<anyhow::Result<()>>()?;
-        now = now.plus((4 - LocalQuarter::of(now, offset).quarter_of_day % 4).into());
-        park.advance_to(now.start())?;
-        wait_for("the settlement to be sealed", STEP_TIMEOUT, || {
-            let status = client.status()?;
-            let is_sealed = status.sealed.is_some_and(|it| it.size == status.tree_size);
-            Ok((is_sealed && status.next_settlement.settlement_due() > now.start()).then_some(()))
-        })?;
-        if LocalQuarter::of(now, offset).quarter_of_day == RESUMED_QUARTER {
-            break;
-        }
+    let mut now = DeliveryInterval::containing(park.now()).next();
+    while LocalQuarter::of(now, offset).quarter_of_day != RESUMED_QUARTER {
+        now = now.next();
     }
+    meters.days.advance(&park, &keyring, now)?;
+    wait_for("the settlement to be sealed", STEP_TIMEOUT, || {
+        let status = client.status()?;
+        let is_settled = |sealed: &Sealed| sealed.time_ms >= now.start();
+        Ok(status.sealed.filter(is_settled))
+    })?;
     park.release_clock()?;
     Ok(format!(
         "Park time is now {}, and deliveries until 13:00 are settled.",
         park_time(now)
     ))
-}
-
-/// Sends a meter's readings since its last one, for at most a day.
-fn report(park: &Park, keyring: &Keyring, place: usize, day: &[WattHours]) -> anyhow::Result<()> {
-    let (signer, now) = (
-        Signer::Meter(place),
-        DeliveryInterval::containing(park.now()),
-    );
-    let client = park.client_as(keyring.key(&signer), &park.urls_from(BuildingId(1)))?;
-    let mut reading: Reading = client.registers(meter_id(place), now, now)?.latest;
-    let mut readings = Vec::new();
-    while reading.interval.next() < now && readings.len() < day.len() {
-        reading.interval = reading.interval.next();
-        let elapsed = usize::try_from(reading.interval.0 - park.genesis().body().first_interval.0)?;
-        reading.register.0 += day[elapsed % day.len()].0;
-        readings.push(reading);
-    }
-    if readings.is_empty() {
-        return Ok(());
-    }
-    let step = Step {
-        at: park.now(),
-        signer,
-        action: Action::SubmitReadings(readings),
-    };
-    Submitter::new(park, keyring, BuildingId(1))?.submit(step, &Tally::default())
 }
 
 /// The key files of the tenants with one point that have the most surplus and demand at noon.
@@ -204,23 +166,4 @@ fn quoted(text: &str) -> String {
         true => text.to_owned(),
         false => format!("'{}'", text.replace('\'', "'\\''")),
     }
-}
-
-/// Key files with which a person can go on in a park that was left running.
-fn write_keys(run: &Run<'_>, folder: &Path) -> anyhow::Result<()> {
-    let keys = folder.join("keys");
-    fs::create_dir_all(&keys)?;
-    let mut signers = vec![
-        ("registrar".to_owned(), Signer::Registrar),
-        ("treasurer".to_owned(), Signer::Treasurer),
-        ("regulator".to_owned(), Signer::Regulator),
-    ];
-    for (place, participant) in run.profile.participants.iter().enumerate() {
-        signers.push((participant.name.clone(), Signer::Tenant(place)));
-    }
-    for (name, signer) in signers {
-        let path = keys.join(format!("{name}.pem"));
-        wattle_client::keyfile::write(&path, &run.keyring.seed(&signer), None)?;
-    }
-    Ok(())
 }

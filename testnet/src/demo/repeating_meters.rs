@@ -1,0 +1,101 @@
+//! Simulated meters that repeat their first day, so that a park can run for as long as a user likes.
+
+use serde::{Deserialize, Serialize};
+use wattle_formats::event::{Action, Reading};
+use wattle_market::interval::DeliveryInterval;
+use wattle_market::point::BuildingId;
+use wattle_market::units::WattHours;
+
+use crate::harness::drive::{Submitter, Tally, in_parallel};
+use crate::harness::keyring::{Keyring, Signer};
+use crate::harness::park::Park;
+use crate::harness::profile::ParkProfile;
+use crate::harness::script::{Step, meter_id};
+
+/// Each meter's energy in each interval of a day. The registers are in the ledger.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct RepeatingMeters(Vec<Vec<WattHours>>);
+
+impl RepeatingMeters {
+    pub(crate) fn new(profile: &ParkProfile) -> Self {
+        let days = profile.meters.iter().map(|meter| {
+            let day = (0..DeliveryInterval::PER_DAY).map(|it| profile.first_interval.plus(it));
+            day.map(|at| meter.energy.get(&at).copied().unwrap_or_default())
+                .collect()
+        });
+        Self(days.collect())
+    }
+
+    /// Advances park time to the start of `until`, with every meter read up to there.
+    ///
+    /// It steps by the hour, so that every reading arrives before its initial settlement.
+    pub(crate) fn advance(
+        &self,
+        park: &Park,
+        keyring: &Keyring,
+        until: DeliveryInterval,
+    ) -> anyhow::Result<()> {
+        let mut meters = self.connect(park, keyring)?;
+        loop {
+            let now = DeliveryInterval::containing(park.now());
+            let sent = in_parallel(&mut meters, |meter| meter.report(park, now));
+            sent.into_iter().collect::<anyhow::Result<()>>()?;
+            if now >= until {
+                return Ok(());
+            }
+            park.advance_to(now.plus(DeliveryInterval::PER_HOUR).min(until).start())?;
+        }
+    }
+
+    /// Asks the ledger where each meter stands.
+    fn connect<'a>(
+        &'a self,
+        park: &'a Park,
+        keyring: &'a Keyring,
+    ) -> anyhow::Result<Vec<Meter<'a>>> {
+        let client = park.client_as(
+            keyring.key(&Signer::Regulator),
+            &park.urls_from(BuildingId(1)),
+        )?;
+        let now = DeliveryInterval::containing(park.now());
+        let meter = |(index, day): (usize, &'a Vec<WattHours>)| {
+            Ok(Meter {
+                signer: Signer::Meter(index),
+                day,
+                latest: client.registers(meter_id(index), now, now)?.latest,
+                submitter: Submitter::new(park, keyring, BuildingId(1))?,
+            })
+        };
+        self.0.iter().enumerate().map(meter).collect()
+    }
+}
+
+/// One meter with its connection.
+struct Meter<'a> {
+    signer: Signer,
+    day: &'a [WattHours],
+    latest: Reading,
+    submitter: Submitter<'a>,
+}
+
+impl Meter<'_> {
+    /// Sends the readings of the intervals before `now`, at most a day in each event.
+    fn report(&mut self, park: &Park, now: DeliveryInterval) -> anyhow::Result<()> {
+        let (first, mut readings) = (park.genesis().body().first_interval, Vec::new());
+        while self.latest.interval.next() < now {
+            self.latest.interval = self.latest.interval.next();
+            let elapsed = usize::try_from(self.latest.interval.0 - first.0)?;
+            self.latest.register.0 += self.day[elapsed % self.day.len()].0;
+            readings.push(self.latest);
+        }
+        for part in readings.chunks(self.day.len()) {
+            let step = Step {
+                at: park.now(),
+                signer: self.signer.clone(),
+                action: Action::SubmitReadings(part.to_vec()),
+            };
+            self.submitter.submit(step, &Tally::default())?;
+        }
+        Ok(())
+    }
+}
