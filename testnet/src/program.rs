@@ -3,6 +3,7 @@
 //! Exit codes: 0 done and all checks held, 1 failed, 2 wrong usage or unusable data, before
 //! anything was started.
 
+use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::{Parser, Subcommand};
@@ -23,6 +24,8 @@ struct Args {
 /// What to do.
 #[derive(Debug, Subcommand)]
 enum Command {
+    /// Show what Wattle does, on a park of five real nodes
+    Demo(demo::tour::DemoArgs),
     /// Simulate trading days on a local cluster, then audit its ledger
     Run(demo::RunArgs),
     /// Bill a park for three months and compare the bills with an independent calculation
@@ -56,6 +59,11 @@ enum Command {
 /// Runs the command line of this process. `version` is what `--version` tells.
 pub fn main(version: &'static str) -> ExitCode {
     // `run` starts this program again for each node and gateway: one binary is a whole park.
+    // The demo links it as `wattle`, so that `cargo run` has to build only this binary.
+    let name = std::env::args_os().next().map(PathBuf::from);
+    if name.is_some_and(|path| path.ends_with("wattle")) {
+        return wattle_cli::main(version);
+    }
     let rest = || std::env::args_os().skip(1);
     match std::env::args_os().nth(1) {
         Some(first) if first == "node" => {
@@ -70,6 +78,7 @@ pub fn main(version: &'static str) -> ExitCode {
         Err(code) => return code,
     };
     let result = match args.command {
+        Command::Demo(args) => demo::tour::run(&args),
         Command::Run(args) => demo::run::run(&args),
         Command::Billing(args) => demo::billing::run(&args),
         Command::District(args) => district::run(&args),

@@ -7,6 +7,7 @@ pub(crate) mod readings;
 pub(crate) mod replay;
 pub(crate) mod run;
 pub(crate) mod scenario;
+pub(crate) mod tour;
 
 use std::path::PathBuf;
 

@@ -1,0 +1,256 @@
+//! The narrated demo. Each line is printed only after what it says has been checked.
+
+use std::fs;
+use std::io::{self, Write as _};
+
+use anyhow::{Context, ensure};
+use serde_json::Value;
+use tr::tr;
+use wattle_formats::derived::Fact;
+use wattle_formats::entry::Entry;
+use wattle_formats::log::tiles::{TILE_WIDTH, TileKind, TilePath, parse_bundle};
+use wattle_market::units::{Price, WattHours};
+use wattle_words::shown;
+use wattle_words::table::Table;
+use wattle_words::terminal::paragraph;
+
+use super::park::{BUYER, DemoPark, SELLER, home};
+use crate::demo::commands::run::reconcile_with_input;
+use crate::harness::audit::{Tenant, audit};
+use crate::harness::command::Failure;
+use crate::harness::drive::STEP_TIMEOUT;
+use crate::harness::export::copy_tree;
+use crate::harness::park::wait_for;
+
+/// The tenants with the largest gains get a row of their own.
+const TENANT_ROWS: usize = 3;
+const SALE: &str = "sell 5kWh --price 0.50 --at 12:00";
+const PURCHASE: &str = "buy 5kWh --price 0.50 --at 12:00";
+const ORDERED: WattHours = WattHours(5_000);
+/// The export's file that is forged. It has settlements of the first day.
+const FORGED_BUNDLE: u64 = 5;
+/// The exit code of `wattle verify` for a ledger that fails.
+const VERIFICATION_FAILED: i32 = 5;
+
+pub(super) fn tell(demo: &DemoPark) -> Result<(), Failure> {
+    start(demo)?;
+    share_solar(demo)?;
+    trade(demo)?;
+    kill_leader(demo)?;
+    verify(demo)?;
+    demo.park.stop()?;
+    let command = match std::env::var_os("CARGO_MANIFEST_DIR") {
+        Some(_) => "cargo run -- demo --shell",
+        None => "wattle-testnet demo --shell",
+    };
+    heading(&tr!("Try it yourself, with the live page: {}", command))
+}
+
+fn heading(text: &str) -> Result<(), Failure> {
+    writeln!(io::stdout())?;
+    Ok(paragraph(&mut io::stdout(), text)?)
+}
+
+fn say(text: &str) -> Result<(), Failure> {
+    Ok(paragraph(&mut io::stdout(), &format!("   {text}"))?)
+}
+
+fn start(demo: &DemoPark) -> Result<(), Failure> {
+    let title = tr!("1. An industrial park starts on this computer");
+    paragraph(&mut io::stdout(), &title)?;
+    demo.start()?;
+    let nodes = demo.park.statuses()?.len();
+    say(&tr!(
+        "{0} buildings each run a node. They serve {1} tenants with {2} meters.",
+        nodes,
+        demo.profile.participants.len(),
+        demo.profile.meters.len()
+    ))
+}
+
+fn share_solar(demo: &DemoPark) -> Result<(), Failure> {
+    heading(&tr!(
+        "2. Neighbors share a sunny day's solar power, without placing any order"
+    ))?;
+    demo.advance(demo.second_day_at(1))?;
+    demo.seal()?;
+    demo.succeed("export --out day")?;
+    let home = home(demo.park.folder());
+    let export = home.join("day");
+    let day = audit(&export, &home.join("policy"), &mut |_| {})?;
+    if !day.verified {
+        return Err(anyhow::anyhow!("the day's export failed verification").into());
+    }
+    reconcile_with_input(&demo.profile, &demo.prices, &export, &day)?;
+    say(&tr!(
+        "Roofs generated {0} kWh, and tenants sold {1} kWh to each other.",
+        whole_kwh(day.total(|tenant| tenant.generated_wh).0.into()),
+        whole_kwh(day.pool_volume_wh.into())
+    ))?;
+    writeln!(io::stdout())?;
+    for line in gains(day.tenants).to_string().lines() {
+        writeln!(io::stdout(), "   {line}")?;
+    }
+    writeln!(io::stdout())?;
+    say(&tr!(
+        "The gain is over the grid's prices, and comes out of the landlord's margin."
+    ))
+}
+
+fn gains(mut tenants: Vec<Tenant>) -> Table {
+    let gain = |tenant: &Tenant| i128::from(tenant.grid_alone_ncny.0 - tenant.paid_ncny.0);
+    tenants.sort_by_key(|tenant| -gain(tenant));
+    let mut table = Table::of([
+        tr!("Tenant"),
+        tr!(">Sold, kWh"),
+        tr!(">Bought, kWh"),
+        tr!(">Gain, CNY"),
+    ]);
+    let mut add = |label: String, tenants: &[Tenant]| {
+        let kwh = |of: fn(&Tenant) -> WattHours| {
+            whole_kwh(tenants.iter().map(|it| i128::from(of(it).0)).sum())
+        };
+        let total = shown::yuan(tenants.iter().map(gain).sum());
+        table.labeled(
+            label,
+            [
+                kwh(|it| it.sold_pool_wh),
+                kwh(|it| it.bought_pool_wh),
+                total,
+            ],
+        );
+    };
+    let (first, others) = tenants.split_at(TENANT_ROWS.min(tenants.len()));
+    for tenant in first {
+        add(tenant.name.clone(), std::slice::from_ref(tenant));
+    }
+    add(tr!("{} others", others.len()), others);
+    add(tr!("All tenants"), &tenants);
+    table
+}
+
+fn whole_kwh(watt_hours: i128) -> String {
+    shown::decimal(watt_hours, 1_000, 0)
+}
+
+fn trade(demo: &DemoPark) -> Result<(), Failure> {
+    heading(&tr!(
+        "3. The next morning, two tenants place orders for noon"
+    ))?;
+    demo.advance(demo.second_day_at(11))?;
+    for (tenant, order) in [(SELLER, SALE), (BUYER, PURCHASE)] {
+        demo.succeed(&format!("--key keys/{tenant}.pem {order}"))?;
+        say(&format!("{tenant}$ wattle {order}"))?;
+    }
+    demo.advance(demo.second_day_at(14))?;
+    demo.seal()?;
+    let price = settled_price(demo)?;
+    say(&tr!(
+        "Matched at {0} CNY/kWh, metered as {1} kWh, and settled for {2} CNY.",
+        shown::price(price),
+        whole_kwh(ORDERED.0.into()),
+        shown::yuan(i128::from(price.0) * i128::from(ORDERED.0))
+    ))
+}
+
+/// Checks that both tenants' statements have the whole order, as delivered and paid.
+fn settled_price(demo: &DemoPark) -> anyhow::Result<Price> {
+    let mut prices = Vec::new();
+    for (tenant, sold) in [(SELLER, ORDERED.0), (BUYER, -ORDERED.0)] {
+        let settled = demo.succeed(&format!(
+            "--key keys/{tenant}.pem statement explain --at 12:00"
+        ))?;
+        let (line, trade) = (&settled["initial"]["line"], &settled["trades"][0]);
+        let price = trade["price"]
+            .as_i64()
+            .context("the orders did not match")?;
+        ensure!(
+            line["contracted"] == sold
+                && line["actual"] == true
+                && line["deviation"] == 0
+                && trade["amount"] == sold * price,
+            "the order of {tenant} was not settled as it was filled: {settled}"
+        );
+        prices.push(price);
+    }
+    ensure!(prices[0] == prices[1], "the two tenants' prices differ");
+    Ok(Price(prices[0]))
+}
+
+fn kill_leader(demo: &DemoPark) -> Result<(), Failure> {
+    heading(&tr!("4. A building loses its node"))?;
+    // These readings are confirmed just before the kill, so they are the likeliest to be lost.
+    demo.advance(demo.second_day_at(15))?;
+    let old = demo.leader()?;
+    demo.park.node(old.node)?.kill()?;
+    let new = demo.leader()?;
+    wait_for("the confirmed entries", STEP_TIMEOUT, || {
+        Ok((demo.leader()?.tree_size >= old.tree_size).then_some(()))
+    })?;
+    say(&tr!(
+        "Killed the leader, node {0}. Node {1} took over, with all {2} entries.",
+        old.node,
+        new.node,
+        shown::grouped(old.tree_size.into())
+    ))?;
+    demo.advance(demo.second_day_at(16))?;
+    demo.restart(old.node)?;
+    let agreeing = demo.seal()?.len();
+    say(&tr!(
+        "An hour of trading later, node {0} returned. All {1} nodes have the same ledger.",
+        old.node,
+        agreeing
+    ))
+}
+
+fn verify(demo: &DemoPark) -> Result<(), Failure> {
+    heading(&tr!("5. A regulator checks a copy of the ledger, offline"))?;
+    let exported = demo.succeed("export --out audit")?;
+    let entries = exported["size"]
+        .as_u64()
+        .context("the export has no size")?;
+    demo.succeed("verify audit --policy policy")?;
+    say("regulator$ wattle verify audit --policy policy")?;
+    say(&tr!(
+        "Accepted: all {} entries are signed, and every amount recalculates.",
+        shown::grouped(entries.into())
+    ))?;
+    let entry = forge(demo)?;
+    say(&tr!(
+        "Changed one byte, and verified again. Rejected at entry {}.",
+        shown::grouped(entry.into())
+    ))
+}
+
+/// Changes one byte of a settlement in a copy of the export, and returns that entry's index once
+/// the verifier has named it.
+fn forge(demo: &DemoPark) -> anyhow::Result<u64> {
+    let home = home(demo.park.folder());
+    copy_tree(&home.join("audit"), &home.join("forged"))?;
+    let bundle = TilePath::new(TileKind::Entries, FORGED_BUNDLE, TILE_WIDTH)?.to_string();
+    let path = home.join("forged").join(bundle);
+    let mut bytes = fs::read(&path)?;
+    let (mut entry, mut end) = (FORGED_BUNDLE * u64::from(TILE_WIDTH), 0);
+    for leaf in parse_bundle(&bytes, TILE_WIDTH)? {
+        // Each entry follows its 16-bit length.
+        end += 2 + leaf.len();
+        if let Entry::Derived {
+            fact: Fact::PointSettled { .. },
+            ..
+        } = Entry::decode(leaf)?
+        {
+            break;
+        }
+        entry += 1;
+    }
+    bytes[end - 1] ^= 1;
+    fs::write(&path, bytes)?;
+    let output = demo.wattle("--json verify forged --policy policy")?;
+    let claims: Vec<Value> = serde_json::from_slice(&output.stdout)?;
+    ensure!(
+        output.status.code() == Some(VERIFICATION_FAILED)
+            && claims.iter().any(|claim| claim["entry"] == entry),
+        "the verifier did not reject entry {entry}: {claims:?}"
+    );
+    Ok(entry)
+}
