@@ -25,6 +25,19 @@ pub enum SupplyPrice {
     TariffShare(u32),
 }
 
+impl SupplyPrice {
+    /// The price of a delivery: at least `feed_in`, and at most the buyer's `retail` price less
+    /// `wheeling`. If no such price exists, the contract delivers nothing.
+    pub fn bounded(self, retail: Price, feed_in: Price, wheeling: Price) -> Option<Price> {
+        let agreed = match self {
+            SupplyPrice::Fixed(price) => price.0,
+            SupplyPrice::TariffShare(bp) => (retail.0 * i64::from(bp)).div_euclid(WHOLE_BP.into()),
+        };
+        let (low, high) = (feed_in.0, retail.0 - wheeling.0);
+        (low <= high).then(|| Price(agreed.clamp(low, high)))
+    }
+}
+
 /// How a plant's output is divided among its buyers.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
@@ -112,15 +125,8 @@ pub fn deliveries_by(
         let output = energy::measure(plant).green.surplus;
         let wheeling = supply.wheeling.unwrap_or(park.wheeling).min(park.wheeling);
         let price = |buyer: &PointId| {
-            let retail = points.get(buyer)?.terms.retail.0;
-            let agreed = match supply.price {
-                SupplyPrice::Fixed(price) => price.0,
-                SupplyPrice::TariffShare(bp) => {
-                    (retail * i64::from(bp)).div_euclid(WHOLE_BP.into())
-                }
-            };
-            let (low, high) = (park.feed_in.0, retail - wheeling.0);
-            (low <= high).then(|| Price(agreed.clamp(low, high)))
+            let retail = points.get(buyer)?.terms.retail;
+            supply.price.bounded(retail, park.feed_in, wheeling)
         };
         let prices: Vec<_> = supply
             .buyers
