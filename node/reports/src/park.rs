@@ -1,6 +1,7 @@
 //! The park's totals for a day and its ratios for a year, as far as each audience may see them.
 
 pub mod disclosure;
+pub mod flows;
 
 use wattle_client::api::{ClearedInterval, GreenPark};
 use wattle_formats::books::{Booking, Energy, narrow};

@@ -1,0 +1,297 @@
+//! Where energy came from and where it went, for a building and for the whole park.
+
+use std::iter::Sum;
+use std::ops::AddAssign;
+
+use wattle_formats::bill::{Bill, LineKind};
+use wattle_formats::books::{Energy, narrow};
+use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_market::point::BuildingId;
+use wattle_market::settlement::PointSettlement;
+use wattle_market::share::proportion;
+use wattle_market::units::WattHours;
+use wattle_ordered::Map;
+
+use super::ParkDay;
+use super::disclosure::publishable;
+
+/// The energy of some metering points. What comes in equals what goes out.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Flows {
+    /// Solar generation.
+    pub solar: WattHours,
+    /// Battery discharge less charging.
+    pub battery: WattHours,
+    /// Consumption.
+    pub used: WattHours,
+    /// What other points supplied.
+    pub from_neighbors: WattHours,
+    /// What other points took.
+    pub to_neighbors: WattHours,
+    /// Grid import less export.
+    pub grid: WattHours,
+}
+
+impl Flows {
+    /// A point's measured interval, in which the grid takes the balance until [`Flows::share`].
+    pub fn measured(solar: WattHours, battery: WattHours, used: WattHours) -> Flows {
+        Flows {
+            solar,
+            battery,
+            used,
+            grid: WattHours(used.0 - solar.0 - battery.0),
+            ..Flows::default()
+        }
+    }
+
+    /// Lets the surpluses of one interval supply the other points in proportion, before the grid.
+    pub fn share(points: &mut [Flows]) {
+        let side = |sign: i64| -> Vec<(usize, WattHours)> {
+            let energy = |it: &Flows| WattHours((sign * it.grid.0).max(0));
+            points.iter().map(energy).enumerate().collect()
+        };
+        let (needs, surpluses) = (side(1), side(-1));
+        let total = |side: &[(usize, WattHours)]| side.iter().map(|(_, it)| it.0).sum::<i64>();
+        let shared = WattHours(total(&needs).min(total(&surpluses)));
+        for (index, energy) in proportion(shared, &needs) {
+            points[index].from_neighbors = energy;
+            points[index].grid.0 -= energy.0;
+        }
+        for (index, energy) in proportion(shared, &surpluses) {
+            points[index].to_neighbors = energy;
+            points[index].grid.0 += energy.0;
+        }
+    }
+
+    /// A point's settled interval.
+    pub fn settled(line: &PointSettlement) -> Flows {
+        let energy = Energy::of(line);
+        let [solar, battery, used, bought, sold] = [
+            energy.generated,
+            energy.discharged,
+            energy.used,
+            energy.received,
+            energy.sold - energy.exported,
+        ]
+        .map(|it| WattHours(narrow(it)));
+        Flows::measured(solar, battery, used).trading(bought, sold)
+    }
+
+    /// A bill knows only what crossed the tenant's connection. Its sales stand for `solar`, and its
+    /// purchases for `used`.
+    pub fn billed(bill: &Bill) -> Flows {
+        use LineKind::*;
+        let sum = |kinds: &[LineKind]| {
+            let lines = bill.lines.iter().filter(|it| kinds.contains(&it.kind));
+            lines.map(|it| it.energy.0.abs()).sum::<i64>()
+        };
+        let bought = sum(&[SupplyBought, ForwardBought, PoolBought]);
+        let sold = sum(&[SupplySold, ForwardSold, PoolSold]);
+        let solar = WattHours(sold + sum(&[FeedIn, Export]));
+        Flows::measured(
+            solar,
+            WattHours::ZERO,
+            WattHours(bought + sum(&[GridEnergy])),
+        )
+        .trading(WattHours(bought), WattHours(sold))
+    }
+
+    fn trading(self, from_neighbors: WattHours, to_neighbors: WattHours) -> Flows {
+        Flows {
+            from_neighbors,
+            to_neighbors,
+            grid: WattHours(self.grid.0 - from_neighbors.0 + to_neighbors.0),
+            ..self
+        }
+    }
+}
+
+impl AddAssign for Flows {
+    fn add_assign(&mut self, other: Flows) {
+        for (sum, added) in [
+            (&mut self.solar, other.solar),
+            (&mut self.battery, other.battery),
+            (&mut self.used, other.used),
+            (&mut self.from_neighbors, other.from_neighbors),
+            (&mut self.to_neighbors, other.to_neighbors),
+            (&mut self.grid, other.grid),
+        ] {
+            sum.0 = sum.0.saturating_add(added.0);
+        }
+    }
+}
+
+impl<'a> Sum<&'a Flows> for Flows {
+    fn sum<I: Iterator<Item = &'a Flows>>(all: I) -> Flows {
+        let mut sum = Flows::default();
+        all.for_each(|it| sum += *it);
+        sum
+    }
+}
+
+/// The whole park's energy. A value that would reveal a tenant's meter is `None`.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ParkTotals {
+    /// Solar generation.
+    pub solar: Option<WattHours>,
+    /// Battery discharge less charging.
+    pub battery: Option<WattHours>,
+    /// Grid import less export.
+    pub grid: Option<WattHours>,
+    /// Consumption, which is the sum of those three.
+    pub used: Option<WattHours>,
+    /// What points supplied to each other.
+    pub shared: Option<WattHours>,
+}
+
+impl ParkTotals {
+    /// The totals for a reader who may see every meter.
+    pub fn of(all: Flows) -> ParkTotals {
+        ParkTotals {
+            solar: Some(all.solar),
+            battery: Some(all.battery),
+            grid: Some(WattHours(all.used.0 - all.solar.0 - all.battery.0)),
+            used: Some(all.used),
+            shared: Some(all.from_neighbors),
+        }
+    }
+
+    /// The totals that a day's audience may see in every one of its intervals.
+    pub fn of_day(day: &ParkDay) -> ParkTotals {
+        let sum = |of: fn(&super::Totals) -> Option<i64>| {
+            day.intervals
+                .values()
+                .map(of)
+                .sum::<Option<i64>>()
+                .map(WattHours)
+        };
+        ParkTotals {
+            solar: sum(|it| it.solar),
+            battery: sum(super::Totals::battery),
+            grid: sum(|it| it.grid),
+            used: sum(|it| it.load),
+            shared: sum(|it| Some(it.market + it.contracts?)),
+        }
+    }
+
+    /// The public totals of a month's bills, one for each tenant.
+    pub fn of_bills(bills: &[Bill]) -> ParkTotals {
+        let tenants = Vec::from_iter(bills.iter().map(Flows::billed));
+        let all = ParkTotals::of(tenants.iter().sum());
+        let rows = tenants.iter().map(|it| [it.used.0, it.solar.0]);
+        let [used, solar] = publishable(&Vec::from_iter(rows));
+        // The volumes of the pool and the auctions are public, but a contract's deliveries are not.
+        let contracts = bills.iter().map(|bill| {
+            let energy = |kind| bill.lines.iter().filter(move |it| it.kind == kind);
+            [LineKind::SupplySold, LineKind::SupplyBought]
+                .map(|kind| energy(kind).map(|it| it.energy.0).sum::<i64>())
+        });
+        let contracts = Vec::from_iter(contracts);
+        let is_safe =
+            |side: usize| publishable(&Vec::from_iter(contracts.iter().map(|it| [it[side]])))[0];
+        ParkTotals {
+            solar: all.solar.filter(|_| solar),
+            battery: all.battery,
+            grid: all.grid.filter(|_| used && solar),
+            used: all.used.filter(|_| used),
+            shared: all.shared.filter(|_| is_safe(0) && is_safe(1)),
+        }
+    }
+}
+
+/// The time that some flows cover.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum FlowPeriod {
+    /// The latest interval that most meters have reported.
+    Live(DeliveryInterval),
+    /// A day's first and last settled interval.
+    Day(DeliveryInterval, DeliveryInterval),
+    /// The last billed month, with [`Flows::billed`].
+    Month(LocalMonth),
+}
+
+/// The park's flows as one reader may see them.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ParkFlows {
+    /// What they cover.
+    pub period: FlowPeriod,
+    /// The whole park.
+    pub totals: ParkTotals,
+    /// The buildings whose every meter the reader may read.
+    pub buildings: Map<BuildingId, Flows>,
+}
+
+impl ParkFlows {
+    /// Flows without any building's figures.
+    pub fn new(period: FlowPeriod, totals: ParkTotals) -> ParkFlows {
+        ParkFlows {
+            period,
+            totals,
+            buildings: Map::new(),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use wattle_formats::bill::BillLine;
+    use wattle_formats::registration::ParticipantId;
+
+    #[test]
+    fn surpluses_supply_neighbors_in_proportion_and_the_grid_takes_the_rest() {
+        let point = |solar, battery, used| {
+            Flows::measured(WattHours(solar), WattHours(battery), WattHours(used))
+        };
+        // The roof has 100 − 10 − 30 = 60 to spare, and the others need 90 and 30.
+        let mut points = [point(100, -10, 30), point(0, 0, 90), point(5, 0, 35)];
+        Flows::share(&mut points);
+        let traded = points.map(|it| [it.to_neighbors.0, it.from_neighbors.0, it.grid.0]);
+        assert_eq!(traded, [[60, 0, 0], [0, 45, 45], [0, 15, 15]]);
+
+        let mut points = [point(100, 0, 0), point(50, 0, 0), point(0, 0, 30)];
+        Flows::share(&mut points);
+        let traded = points.map(|it| [it.to_neighbors.0, it.from_neighbors.0, it.grid.0]);
+        assert_eq!(traded, [[20, 0, -80], [10, 0, -40], [0, 30, 0]]);
+    }
+
+    fn bill(lines: &[(LineKind, i64)]) -> Bill {
+        let line = |&(kind, energy): &(LineKind, i64)| BillLine {
+            kind,
+            price: None,
+            energy: WattHours(energy),
+            amount: Default::default(),
+        };
+        Bill {
+            month: LocalMonth::of(DeliveryInterval(2_000_000), 480),
+            participant: ParticipantId(1),
+            lines: lines.iter().map(line).collect(),
+            purchases: Default::default(),
+            fees: Default::default(),
+            sales: Default::default(),
+            total: Default::default(),
+            to_residue: Default::default(),
+        }
+    }
+
+    #[test]
+    fn a_months_public_totals_withhold_the_only_roof_and_its_contracts() {
+        use LineKind::*;
+        let month = |sold, bought| {
+            let buyer = bill(&[(GridEnergy, 100), (bought, 10), (Wheeling, 10)]);
+            let roof = bill(&[(sold, 30), (FeedIn, 7)]);
+            ParkTotals::of_bills(&[buyer.clone(), buyer.clone(), buyer, roof])
+        };
+        let pooled = month(PoolSold, PoolBought);
+        assert_eq!(
+            (pooled.used, pooled.shared),
+            (Some(WattHours(330)), Some(WattHours(30)))
+        );
+        assert_eq!((pooled.solar, pooled.grid), (None, None));
+        assert_eq!(month(SupplySold, SupplyBought).shared, None);
+    }
+}
