@@ -1,5 +1,7 @@
 //! The terms and status of pay-as-produced solar contracts.
 
+pub mod comparison;
+
 use tr::tr;
 use wattle_checks::participant::Whose;
 use wattle_client::api::Registry;

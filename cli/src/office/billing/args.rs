@@ -254,7 +254,7 @@ pub(crate) struct OfferArgs {
     /// Fixed price, in CNY/kWh
     #[arg(long, value_parser = amount::price, group = "pricing")]
     pub(crate) price: Option<Price>,
-    /// Price as a share of the buyer's retail price, such as 85%
+    /// Price as a share of the buyer's retail price, in percent
     #[arg(long, value_name = "PERCENT", value_parser = percent, group = "pricing")]
     pub(crate) tariff_share: Option<u32>,
     /// Reduced wheeling charge, which the registrar must accept

@@ -6,16 +6,18 @@ use tr::tr;
 use wattle_client::api::Registry;
 use wattle_formats::keys::SigningKey;
 use wattle_formats::rejection::Rejection;
-use wattle_formats::supply::SupplyContract;
+use wattle_formats::supply::{SupplyContract, SupplyOffer};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::settlement::supply::SupplyPrice;
 use wattle_office::plan::Plan;
 use wattle_office::plan::contract::{self, OfferRequest};
 use wattle_reports::contracts;
+use wattle_reports::contracts::comparison::Comparison;
 
 use super::Context;
 use super::args::{ContractCommand, OfferArgs};
+use crate::client::accounts;
 use crate::client::billing_rules::{reader, rules};
 use crate::client::failure::Failure;
 use crate::client::output::{Output, PageFormat};
@@ -37,7 +39,7 @@ pub(super) fn run(
         ContractCommand::Accept { id, consent } => {
             let key = park.first_key(&[TENANT_KEY, REGISTRAR_KEY, TENANT_KEY])?;
             let offer = find(id, &key, park)?.ok_or(Rejection::UnknownSupply)?.offer;
-            contracts::offer(&offer, registry, park.offset()).write_text(&mut io::stderr())?;
+            preview(&offer, &key, context)?;
             let gate = Gate::with_key(context, consent, key).asking(tr!("Sign this contract?"));
             let done = tr!(
                 "You accepted contract {}. To see when supply starts, run: wattle contract \
@@ -93,7 +95,7 @@ fn offer(
     }
     (request.notice_days, request.wheeling) = (args.notice_days, args.wheeling);
     let (offer, plan) = contract::propose(&request)?;
-    contracts::offer(&offer, registry, park.offset()).write_text(&mut io::stderr())?;
+    preview(&offer, &key, context)?;
     let gate = Gate::with_key(context, args.consent, key).asking(tr!("Sign this contract?"));
     let Some(recorded) = gate.sign(plan, output)? else {
         return review::print_unsigned(output);
@@ -114,6 +116,43 @@ fn offer(
             "{}",
             tr!("Because it starts in the past, the registrar must accept it too.")
         );
+    }
+    Ok(())
+}
+
+/// Shows the terms beside the pool's prices. A buyer also sees an estimate from its own past.
+fn preview(
+    offer: &SupplyOffer,
+    key: &SigningKey,
+    (park, registry): Context<'_>,
+) -> Result<(), Failure> {
+    let now = DeliveryInterval::containing(park.status.park_time_ms);
+    let comparison = Comparison::new(offer, registry, &park.genesis, now);
+    let reader = park.holder(&key.public()).ok();
+    let own = registry.points.iter().map(|row| &row.point);
+    let mut own = own
+        .filter(|point| {
+            Some(point.participant) == reader && offer.buyers.iter().any(|(id, _)| *id == point.id)
+        })
+        .peekable();
+    let mut documents = vec![contracts::offer(offer, registry, park.offset())];
+    match reader.filter(|_| own.peek().is_some()) {
+        Some(buyer) => {
+            let (client, period) = (park.private_client(key.clone())?, comparison.past_period());
+            let lines = accounts::current_lines(&client, buyer, period)?;
+            let market = client.current_prices(period.0, period.1)?.intervals;
+            documents.extend(own.map(|point| {
+                comparison.document(
+                    Some(point.id),
+                    comparison.estimate(point.id, &lines, &market),
+                )
+            }));
+        }
+        None => documents.push(comparison.document(None, None)),
+    }
+    for document in documents {
+        document.write_text(&mut io::stderr())?;
+        eprintln!();
     }
     Ok(())
 }

@@ -1,0 +1,303 @@
+//! A solar contract beside the alternative of doing nothing, which is the surplus pool.
+
+use tr::tr;
+use wattle_checks::participant::Whose;
+use wattle_checks::price::{grid_price, pool_forecast};
+use wattle_client::api::{ClearedInterval, Registry, SettledLine};
+use wattle_formats::books::narrow;
+use wattle_formats::genesis::Genesis;
+use wattle_formats::registration::MeterKind;
+use wattle_formats::supply::SupplyOffer;
+use wattle_market::calendar::DayKind;
+use wattle_market::interval::{DeliveryInterval, LocalQuarter};
+use wattle_market::point::PointId;
+use wattle_market::settlement::PostingKind;
+use wattle_market::units::{Money, Price, WattHours};
+use wattle_words::document::Document;
+use wattle_words::table::Table;
+use wattle_words::{moment, shown};
+
+use crate::trading::with_uplift;
+use crate::usage::{Period, Span};
+
+/// The quarters of the day that are compared: 06:00 to 18:00.
+const DAYLIGHT: std::ops::Range<u64> = 24..72;
+
+/// An offer in a park, at some time.
+#[derive(Debug, Clone, Copy)]
+pub struct Comparison<'a> {
+    offer: &'a SupplyOffer,
+    registry: &'a Registry,
+    genesis: &'a Genesis,
+    now: DeliveryInterval,
+}
+
+/// What a contract would have changed for a buyer in a past period.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Estimate {
+    /// The first and last interval with the buyer's data.
+    pub period: (DeliveryInterval, DeliveryInterval),
+    /// The energy that it would have delivered.
+    pub delivered: WattHours,
+    /// The cost with the contract less the cost without it.
+    pub extra_cost: Money,
+}
+
+/// The contract's and the pool's price in one interval, if each delivers.
+type Prices = (Option<Price>, Option<Price>);
+
+impl<'a> Comparison<'a> {
+    /// `now` is the current interval.
+    pub fn new(
+        offer: &'a SupplyOffer,
+        registry: &'a Registry,
+        genesis: &'a Genesis,
+        now: DeliveryInterval,
+    ) -> Self {
+        Comparison {
+            offer,
+            registry,
+            genesis,
+            now,
+        }
+    }
+
+    fn offset(&self) -> i16 {
+        self.genesis.body().utc_offset_minutes
+    }
+
+    /// The contract's price and wheeling charge for a buyer at this retail price.
+    fn terms(&self, retail: Price, at: DeliveryInterval) -> Option<(Price, Price)> {
+        let park = self.registry.price_schedule(self.genesis).terms(at);
+        let wheeling = self
+            .offer
+            .wheeling
+            .map_or(park.wheeling, |it| it.min(park.wheeling));
+        Some((
+            self.offer.price.bounded(retail, park.feed_in, wheeling)?,
+            wheeling,
+        ))
+    }
+
+    /// A buyer's daylight prices on each kind of day in the contract's next week. Kinds of days
+    /// with equal prices share an entry.
+    fn days(&self, buyer: PointId) -> Vec<(Vec<DayKind>, Vec<Prices>)> {
+        let start = self.now.max(self.offer.from);
+        let midnight = start.minus(LocalQuarter::of(start, self.offset()).quarter_of_day.into());
+        let mut all: Vec<(Vec<DayKind>, Vec<Prices>)> = Vec::new();
+        for day in (1..=7).map(|later| midnight.plus(later * DeliveryInterval::PER_DAY)) {
+            let kind = self.registry.kind_of_day(day, self.offset());
+            if all.iter().any(|(kinds, _)| kinds.contains(&kind)) {
+                continue;
+            }
+            let prices = Vec::from_iter(DAYLIGHT.map(|quarter| {
+                let at = day.plus(quarter);
+                let retail = grid_price(buyer, at, (self.registry, self.genesis));
+                let own = retail.and_then(|retail| self.terms(retail, at));
+                (
+                    own.map(|(price, _)| price),
+                    pool_forecast(at, self.registry, self.genesis),
+                )
+            }));
+            match all.iter_mut().find(|(_, other)| *other == prices) {
+                Some((kinds, _)) => kinds.push(kind),
+                None => all.push((vec![kind], prices)),
+            }
+        }
+        all.sort_by_key(|(kinds, _)| !kinds.contains(&DayKind::Workday));
+        all
+    }
+
+    /// The prices per kWh for each buyer, or for this one alone, and that buyer's estimate.
+    pub fn document(&self, reader: Option<PointId>, estimate: Option<Estimate>) -> Document {
+        let mut document = Document::new(tr!("Compared with the pool, which needs no contract"));
+        if let Some(estimate) = estimate {
+            document.text(estimate.sentence(self.offset()));
+        }
+        let mut groups: Vec<(Vec<PointId>, _)> = Vec::new();
+        let buyers = self.offer.buyers.iter().map(|(buyer, _)| *buyer);
+        for buyer in buyers.filter(|it| reader.is_none_or(|own| own == *it)) {
+            let days = self.days(buyer);
+            match groups.iter_mut().find(|(_, other)| *other == days) {
+                Some((buyers, _)) => buyers.push(buyer),
+                None => groups.push((vec![buyer], days)),
+            }
+        }
+        for (buyers, days) in &groups {
+            if groups.len() > 1 {
+                let names = buyers.iter().filter_map(|id| self.owner(*id));
+                document.heading(Vec::from_iter(names).join(", "));
+            }
+            document.table(table(days));
+        }
+        document.notes([tr!(
+            "Prices are in CNY/kWh, without wheeling. A positive difference favors the seller, and \
+             a negative one the buyer. A contract is served before the pool, so the buyer may also \
+             get more solar power."
+        )]);
+        document
+    }
+
+    fn owner(&self, point: PointId) -> Option<String> {
+        let row = self
+            .registry
+            .points
+            .iter()
+            .find(|it| it.point.id == point)?;
+        Some(Whose::of(self.registry, row.point.participant).to_string())
+    }
+
+    /// The period for [`Self::estimate`]: last month, or this one in a park that is younger.
+    pub fn past_period(&self) -> (DeliveryInterval, DeliveryInterval) {
+        let month = Period::of(Span::Month, self.now, self.offset());
+        let first = self.genesis.body().first_interval.min(self.now);
+        match first < month.first {
+            true => (month.previous().first.max(first), month.previous().last),
+            false => (first, self.now),
+        }
+    }
+
+    /// Repeats a buyer's past intervals with the contract, from only what that buyer may read: its
+    /// own lines, the pool's volume and the public ratings. `None` if the pool never traded, because
+    /// nothing is then known of the plant's output.
+    pub fn estimate(
+        &self,
+        buyer: PointId,
+        lines: &[SettledLine],
+        market: &[ClearedInterval],
+    ) -> Option<Estimate> {
+        let owner = self
+            .registry
+            .points
+            .iter()
+            .find(|it| it.point.id == buyer)?
+            .point
+            .participant;
+        let own = Vec::from_iter(lines.iter().filter(|it| it.point == buyer));
+        let (part, whole) = self.share_of_supply(buyer)?;
+        let (mut delivered, mut extra_cost, mut has_traded) = (0, 0, false);
+        for settled in &own {
+            let (at, Some(run)) = (settled.interval, settled.last()) else {
+                continue;
+            };
+            let (need, pooled) = (run.line.tranches.need.0, run.line.pool.need.0);
+            let found = market.binary_search_by_key(&at, |it| it.interval);
+            let volume = found
+                .map_or(0, |index| market[index].pool_volume.0)
+                .max(pooled);
+            has_traded |= volume > 0;
+            let Some((price, wheeling)) = self.terms(settled.retail, at) else {
+                continue;
+            };
+            let [need, pooled, volume] = [need, pooled, volume].map(i128::from);
+            let supplied = need.min(volume * part / whole);
+            // The pool serves equal buyers in proportion, so the own share reveals its demand.
+            let still_pooled = match (need * volume).checked_div(pooled) {
+                Some(demand) if demand > supplied => {
+                    (need - supplied) * (volume - supplied) / (demand - supplied)
+                }
+                _ => 0,
+            };
+            let paid = settled.postings().filter(|it| it.kind == PostingKind::Pool);
+            let paid: i128 = paid.map(|it| -i128::from(it.amount.0)).sum();
+            let park = self.registry.price_schedule(self.genesis).terms(at);
+            let pool_price = paid.checked_div(pooled).unwrap_or(0) + i128::from(park.wheeling.0);
+            let retail = i128::from(with_uplift(settled.retail, owner, at, self.registry).0);
+            delivered += supplied;
+            extra_cost += supplied * (i128::from(price.0 + wheeling.0) - retail)
+                + (still_pooled - pooled) * (pool_price - retail);
+        }
+        has_traded.then_some(Estimate {
+            period: (own.first()?.interval, own.last()?.interval),
+            delivered: WattHours(narrow(delivered)),
+            extra_cost: Money(narrow(extra_cost)),
+        })
+    }
+
+    /// The buyer's fraction of the pool's supply: the plant's rating among all plants in the pool,
+    /// times the buyer's weight among the contract's buyers.
+    fn share_of_supply(&self, buyer: PointId) -> Option<(i128, i128)> {
+        let is_plant = |point: PointId| {
+            let mut meters = self.registry.meters.iter();
+            meters.any(|it| {
+                it.point == point && matches!(it.kind, MeterKind::Generation | MeterKind::Export)
+            })
+        };
+        let rating = |only: Option<PointId>| -> i128 {
+            let plants = self.registry.points.iter().filter(|row| {
+                let is_pooled = row.enrolled || row.scheduled.is_some();
+                is_pooled && is_plant(row.point.id) && only.is_none_or(|it| it == row.point.id)
+            });
+            plants.map(|row| i128::from(row.point.generation_w)).sum()
+        };
+        let weight = |only: Option<PointId>| -> i128 {
+            let buyers = self.offer.buyers.iter();
+            let buyers = buyers.filter(|(id, _)| only.is_none_or(|it| it == *id));
+            buyers.map(|(_, weight)| i128::from(*weight).max(1)).sum()
+        };
+        let part = rating(Some(self.offer.plant)) * weight(Some(buyer));
+        (part > 0).then(|| (part, rating(None) * weight(None)))
+    }
+}
+
+impl Estimate {
+    fn sentence(&self, offset: i16) -> String {
+        let [first, last] =
+            [self.period.0, self.period.1].map(|at| moment::day_and_time(at, offset).0);
+        let energy = shown::decimal(self.delivered.0.into(), 1_000, 0);
+        let amount = shown::decimal(i128::from(self.extra_cost.0).abs(), Money::YUAN.0.into(), 0);
+        match self.extra_cost > Money::ZERO {
+            true => tr!(
+                "Estimate: from {0} to {1}, this contract would have cost you about {2} CNY more \
+                 than doing nothing, for {3} kWh.",
+                first,
+                last,
+                amount,
+                energy
+            ),
+            false => tr!(
+                "Estimate: from {0} to {1}, this contract would have cost you about {2} CNY less \
+                 than doing nothing, for {3} kWh.",
+                first,
+                last,
+                amount,
+                energy
+            ),
+        }
+    }
+}
+
+fn table(days: &[(Vec<DayKind>, Vec<Prices>)]) -> Table {
+    let mut table = Table::of([
+        tr!("Daylight hours"),
+        tr!(">Contract"),
+        tr!(">Pool"),
+        tr!(">Difference"),
+    ]);
+    let clock = |quarter: u64| format!("{:02}:{:02}", quarter / 4, quarter % 4 * 15);
+    let cell = |price: Option<Price>| price.map_or_else(|| tr!("no delivery"), shown::average);
+    for (kinds, prices) in days {
+        let day = match kinds[..] {
+            _ if days.len() == 1 => String::new(),
+            [DayKind::Workday] => tr!("Workdays") + " ",
+            _ if kinds.contains(&DayKind::Workday) => tr!("Most days") + " ",
+            [DayKind::Holiday] => tr!("Holidays") + " ",
+            _ => tr!("Days off") + " ",
+        };
+        let mut start = DAYLIGHT.start;
+        for run in prices.chunk_by(|one, next| one == next) {
+            let (end, (own, pool)) = (start + run.len() as u64, run[0]);
+            let difference = own.zip(pool).map(|(own, pool)| {
+                let sign = if own > pool { "+" } else { "" };
+                format!("{sign}{}", shown::average(Price(own.0 - pool.0)))
+            });
+            table.labeled(
+                format!("{day}{}–{}", clock(start), clock(end)),
+                [cell(own), cell(pool), difference.unwrap_or_default()],
+            );
+            start = end;
+        }
+    }
+    table
+}
