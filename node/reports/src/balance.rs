@@ -6,7 +6,7 @@ use wattle_client::api::Balance;
 use wattle_market::units::Money;
 use wattle_words::shown;
 
-use crate::account::{Customer, fen};
+use crate::account::{Customer, Entry, EntryKind, fen};
 use crate::overview::Dues;
 use crate::payment::Date;
 
@@ -38,6 +38,9 @@ pub struct AccountSummary {
     pub available: i128,
     /// The part of the balance that the draft credits, but the ledger has not posted.
     pub unposted_credit: i128,
+    /// The part of `paid_in_advance` that bills credited for sales, and that is not paid out yet.
+    #[serde(skip)]
+    owed: i128,
     #[serde(skip)]
     is_landlord: bool,
     /// What the ledger accepts as collateral, which ignores the draft.
@@ -58,7 +61,14 @@ impl AccountSummary {
         let unposted_credit = (balance - fen(posted.balance.0.into())).max(0);
         let [credit_limit, collateral] =
             [posted.credit_limit, posted.reserved].map(|it| fen(it.0.into()));
+        let is_deposit = |it: &&Entry| matches!(it.kind, EntryKind::Payment(_)) && it.amount < 0;
+        let others = customer.entries.iter().filter(|it| !is_deposit(it));
         AccountSummary {
+            owed: others
+                .map(|it| -it.amount)
+                .sum::<i128>()
+                .min(dues.prepaid)
+                .max(0),
             is_prepaid: customer.is_prepaid,
             balance,
             amount_due: dues.outstanding,
@@ -94,11 +104,15 @@ impl AccountSummary {
     pub fn figures(&self) -> Vec<(String, i128)> {
         let nonzero = |label: String, amount: i128| (amount != 0).then_some((label, amount));
         let balance = Some((tr!("Account balance"), self.balance));
+        let owed = nonzero(tr!("Owed to you"), self.owed);
         let figures = if self.is_postpaid() {
             [
-                Some((tr!("Amount due"), self.amount_due)),
-                nonzero(tr!("Paid in advance"), self.paid_in_advance),
-                nonzero(tr!("Charges not billed yet"), self.not_billed),
+                owed.or(Some((tr!("Amount due"), self.amount_due))),
+                nonzero(tr!("Paid in advance"), self.paid_in_advance - self.owed),
+                match self.not_billed {
+                    ..0 => nonzero(tr!("Earnings not billed yet"), -self.not_billed),
+                    _ => nonzero(tr!("Charges not billed yet"), self.not_billed),
+                },
                 balance,
             ]
         } else {
@@ -107,7 +121,7 @@ impl AccountSummary {
                 (self.balance + self.credit_limit).max(0),
             );
             let limit = nonzero(tr!("Credit limit"), self.credit_limit);
-            [balance, limit.clone(), limit.and(Some(remaining)), None]
+            [balance, limit.clone(), limit.and(Some(remaining)), owed]
         };
         figures.into_iter().flatten().collect()
     }

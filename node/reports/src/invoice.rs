@@ -27,7 +27,7 @@ use wattle_formats::derived::Backdated;
 use wattle_formats::genesis::GenesisBody;
 use wattle_formats::metering::MeteringCorrection;
 use wattle_formats::record::DerivedEntry;
-use wattle_formats::registration::ParticipantId;
+use wattle_formats::registration::{MeterKind, ParticipantId};
 use wattle_market::capacity::CapacityPrices;
 use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
 use wattle_market::point::PointId;
@@ -103,6 +103,9 @@ pub struct Bill {
     settled: Option<Settled>,
     #[serde(skip_serializing_if = "Option::is_none")]
     trading: Option<TradingEffects>,
+    /// Whether a neighbor's energy can come from a battery, and so is not certain to be solar.
+    #[serde(skip)]
+    has_batteries: bool,
     log: Extent,
     #[serde(skip)]
     form: Form,
@@ -263,6 +266,10 @@ impl Bill {
             });
         let mut bill = Bill {
             trading,
+            has_batteries: registry
+                .meters
+                .iter()
+                .any(|it| it.kind == MeterKind::Discharge),
             calculations: Vec::new(),
             changes,
             moved: moved.collect(),

@@ -75,12 +75,14 @@ pub fn figures(total: &Totals) -> Vec<(String, String)> {
     let rows = [
         (sold != 0).then(|| (tr!("Sold to neighbors"), kwh(sold))),
         (bought != 0 || sold == 0).then(|| (tr!("Bought from neighbors"), kwh(bought))),
-        Some((
-            label(&total.day),
-            shown::money(Measure::Savings.value(&total.day)),
-        )),
+        Some(gain(&total.day)),
     ];
     rows.into_iter().flatten().collect()
+}
+
+/// [`Measure::Savings`] with its [`label`].
+pub(crate) fn gain(total: &Day) -> (String, String) {
+    (label(total), shown::money(Measure::Savings.value(total)))
 }
 
 /// Says what the gain leaves out, if anything.

@@ -163,6 +163,9 @@ fn summary(page: &Bills<'_>, bill: &Bill, status: Status) -> Markup {
         div.card-head { h2 { (tr!("Bill total")) } (status_badge(status)) }
         (amount(bill.total))
         @if bill.is_draft() { p.soft { (tr!("This draft can change until the month closes.")) } }
+        dl.facts.savings {
+            @for (label, value) in bill.trading_figures() { dt { (label) } dd { (value) } }
+        }
         dl.facts {
             dt { (tr!("Bill number")) } dd { (bill.number) }
             @if let Status::Due(unpaid, date) | Status::Overdue(unpaid, date) = status {

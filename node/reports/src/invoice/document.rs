@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use maud::html;
 use tr::tr;
 use wattle_client::api::Day;
+use wattle_formats::bill::LineKind;
 use wattle_formats::bill::Section;
 use wattle_formats::billing::Party;
 use wattle_formats::derived::IssuedNote;
@@ -121,15 +122,49 @@ impl Bill {
             document.table(readings);
         }
         document.table(charges(&self.items, tr!("Bill total")));
+        let figures = [self.solar_share(), crate::daily::costs(&self.usage())];
+        document.push(Block::Figures(figures.concat()));
         if let Some(account) = account {
             self.add_account(&mut document, account);
         }
-        document.push(Block::Figures(crate::daily::costs(&self.usage())));
         document.notes(self.remarks());
         if self.draft.is_none() {
             document.push(seal());
         }
         document
+    }
+
+    /// The energy that was traded with neighbors, and what that gained, as labeled values.
+    pub fn trading_figures(&self) -> Vec<(String, String)> {
+        let mut figures = self.solar_share();
+        figures.push(crate::trading::gain(&self.usage()));
+        figures
+    }
+
+    /// The neighbors' share of the purchases, and any sales to them.
+    fn solar_share(&self) -> Vec<(String, String)> {
+        use LineKind::*;
+        let sum = |kinds: &[LineKind]| {
+            let items = self.items.iter().filter(|it| kinds.contains(&it.kind));
+            items.map(|it| it.energy.abs()).sum::<i128>()
+        };
+        let bought = sum(&[SupplyBought, ForwardBought, PoolBought]);
+        let sold = sum(&[SupplySold, ForwardSold, PoolSold]);
+        let share = shown::share(bought, bought + sum(&[GridEnergy])).map(|share| {
+            let label = match self.has_batteries {
+                true => tr!("Neighbors' solar and battery power"),
+                false => tr!("Neighbors' solar power"),
+            };
+            let (energy, share) = (shown::short_kwh(bought), shown::decimal(share, 100, 1));
+            (label, tr!("{0} kWh, {1}% of purchases", energy, share))
+        });
+        let sales = (sold > 0).then(|| {
+            (
+                tr!("Sold to neighbors"),
+                tr!("{} kWh", shown::short_kwh(sold)),
+            )
+        });
+        share.into_iter().chain(sales).collect()
     }
 
     /// The account from the previous bill to this one, as on the printed bill.
