@@ -65,12 +65,10 @@ pub fn submit(
     park: Park<'_>,
 ) -> Plan {
     let mut plan = check(items, &[], trader, park);
-    if let Some(text) = pool_price_text(items, park) {
-        plan.show(tr!("Expected pool price"), text);
-    }
-    if let Some(text) = no_fill_text(items, park) {
-        plan.show(tr!("Unlikely to fill"), text);
-    }
+    let expected = pool_price_text(items, park);
+    let expected =
+        expected.unwrap_or_else(|| tr!("none, because the grid is cheaper at that time"));
+    plan.show(tr!("Expected pool price"), expected);
     plan.actions.push(placement(items, execution));
     plan
 }
@@ -106,39 +104,6 @@ pub(super) fn grid_alternative(
         Side::Buy => retail.checked_sub(terms.wheeling),
         Side::Sell => Some(terms.feed_in),
     }
-}
-
-/// Why some orders would not meet a neighbor who follows the expected pool price.
-fn no_fill_text(items: &[OrderItem], park: Park<'_>) -> Option<String> {
-    let reason = |item: &OrderItem| {
-        let alternative = grid_alternative(item.point, item.interval, item.side, park)?;
-        let expected = pool_forecast(item.interval, park.registry, park.genesis);
-        let is_reached = match item.side {
-            Side::Buy => expected.map_or(item.limit > alternative, |it| item.limit >= it),
-            Side::Sell => expected.map_or(item.limit < alternative, |it| item.limit <= it),
-        };
-        let text = match (expected, item.side) {
-            _ if is_reached => return None,
-            (None, _) => tr!("grid energy costs less than the feed-in price plus wheeling"),
-            (Some(expected), Side::Buy) if alternative < expected => tr!(
-                "sellers expect {0}, but above {1} the grid is cheaper for you",
-                shown::unit_price(expected),
-                shown::unit_price(alternative)
-            ),
-            (Some(_), Side::Buy) => tr!("your limit is below the expected pool price"),
-            (Some(_), Side::Sell) => tr!("your limit is above the expected pool price"),
-        };
-        Some((item.interval, text))
-    };
-    let mut reasons = items.iter().filter_map(reason);
-    let (first, text) = reasons.next()?;
-    Some(tr!(
-        "{0} of {1} intervals, from {2}: {3}",
-        1 + reasons.count(),
-        items.len(),
-        park.time(first),
-        text
-    ))
 }
 
 /// The range of the pool prices that are expected in the orders' intervals.
