@@ -3,6 +3,7 @@
 
 use std::path::Path;
 
+use crate::client::question;
 use crate::client::settings::OUTBOX_FOLDER;
 use clap::Args as ClapArgs;
 use tr::tr;
@@ -157,7 +158,12 @@ impl<'a> Park<'a> {
         let public = self.client.registry()?;
         let has_key = |name| self.settings.key_path(name).is_ok_and(|it| it.is_file());
         match public.hides_names() && READER_KEYS.into_iter().any(has_key) {
-            true => Ok(self.private_client(self.reader_key()?)?.registry()?),
+            // A script that cannot unlock its key still gets the public registry.
+            true => match self.reader_key() {
+                Ok(key) => Ok(self.private_client(key)?.registry()?),
+                Err(_) if !question::is_possible(self.settings) => Ok(public),
+                Err(failure) => Err(failure),
+            },
             false => Ok(public),
         }
     }

@@ -195,7 +195,7 @@ fn registry() -> Vec<Route> {
             Operation::get(
                 "List participants, metering points, meters, nodes and prices",
                 "Prices and terms apply to the interval with the next gate closure. With \
-                 `hide_names`, an unsigned request gets `#ID` for each name, and no asset numbers.",
+                 hidden names, an unsigned request gets `#ID` for each name, and no asset numbers.",
             )
             .json::<Registry>(),
         ),
@@ -207,7 +207,7 @@ route(
                 "Asset numbers of meters and codes of plants, with their periods of validity.",
             )
             .json::<RegisteredIdentifiers>()
-            .refuses(401, "The node has `hide_names`, and the request is not signed."),
+            .refuses(401, "Names are hidden, and the request is not signed."),
         ),
         route(
             "/v1/keys",

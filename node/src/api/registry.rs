@@ -14,6 +14,7 @@ use wattle_client::api::{
     KeyStatus, RegisteredIdentifiers, RegisteredKey, RegisteredKeys, Registry,
 };
 use wattle_formats::keys::PublicKey;
+use wattle_formats::record::Record;
 use wattle_formats::registration::Role;
 use wattle_office::records;
 
@@ -75,6 +76,12 @@ pub(super) async fn key(
     }))
 }
 
+/// Whether this node's configuration or the park's latest record hides names from visitors.
+pub(super) fn hides_names(api: &Api, view: &View) -> bool {
+    let recorded = view.index.public_records().filter_map(Record::hides_names);
+    api.hide_names || recorded.last() == Some(true)
+}
+
 /// Whether a request may see names and asset numbers.
 pub(super) struct Names(bool);
 
@@ -82,7 +89,8 @@ impl FromRequestParts<Api> for Names {
     type Rejection = Failure;
 
     async fn from_request_parts(parts: &mut Parts, api: &Api) -> Result<Names, Failure> {
-        if !api.hide_names {
+        let shared = api.clone();
+        if !api.ask(move |view| hides_names(&shared, view)).await? {
             return Ok(Names(true));
         }
         match Reader::from_request_parts(parts, api).await {

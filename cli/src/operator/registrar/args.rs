@@ -100,6 +100,14 @@ pub(crate) struct StartArgs {
     #[arg(long)]
     pub(crate) no_billing: bool,
 
+    /// Hide the tenants' names from visitors without a key [default in a new park]
+    #[arg(long)]
+    pub(crate) hide_names: bool,
+
+    /// Show the tenants' names to everyone who can reach a node
+    #[arg(long, conflicts_with = "hide_names")]
+    pub(crate) show_names: bool,
+
     /// Refund what all tenants together pay above the utility's average price plus this, such as
     /// 10%. One tenant can still pay more
     #[arg(long, value_name = "PERCENT", value_parser = wattle_words::amount::percent)]

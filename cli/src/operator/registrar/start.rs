@@ -94,6 +94,12 @@ pub(super) fn run(
             (!is_set).then(|| Record::of_reading_day(day)),
         )
     }));
+    planned.extend(names(
+        args,
+        is_new || park.genesis.is_move_in(),
+        park,
+        registry,
+    )?);
     // Whether tenants pay the utility's demand price depends on their leases, so it is no default.
     if (registry.month_terms.is_empty() || past.is_some())
         && args.demand.is_none()
@@ -212,6 +218,32 @@ pub(super) fn run(
     })
 }
 
+/// A park that has no tenants yet hides their names, and any other keeps its setting unless asked.
+fn names(
+    args: &StartArgs,
+    is_new: bool,
+    park: &Park<'_>,
+    registry: &Registry,
+) -> Result<Option<(String, Option<Action>)>, Failure> {
+    let has_records = park
+        .status
+        .edition
+        .is_some_and(|it| it.node >= RECORD_EDITION);
+    let is_default = is_new && has_records && registry.points.is_empty();
+    if !(args.hide_names || args.show_names || is_default) {
+        return Ok(None);
+    }
+    let (hides, what) = match args.show_names {
+        true => (false, tr!("tenants' names shown to visitors")),
+        false => (true, tr!("tenants' names hidden from visitors")),
+    };
+    let is_set = park.client.registry()?.hides_names() == hides;
+    Ok(Some((
+        what,
+        (!is_set).then(|| Record::of_hidden_names(hides)),
+    )))
+}
+
 /// What a park loses until its main meter is registered.
 pub(super) fn without_main_meter() -> String {
     tr!(
@@ -231,6 +263,7 @@ fn needs_all_nodes(action: &Action) -> bool {
                 | Action::SetCalendarTariff { .. }
                 | Action::SetGridTerms { .. }
                 | Action::SetEdition(_)
+                | Action::Record(_)
         )
 }
 
