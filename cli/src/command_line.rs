@@ -209,7 +209,7 @@ pub(crate) enum Command {
     },
     /// Show the aggregated order book of an interval
     Book(BookArgs),
-    /// List your trades
+    /// List what you traded through the pool, contracts and orders
     Trades(RangeArgs),
     /// Show your statement by day and charge type, or explain an amount
     Statement(StatementArgs),

@@ -217,6 +217,16 @@ impl Index {
         self.find(Span::new(Kind::Trade, of.0, from.0, to.0))
     }
 
+    /// A participant's orders that closed without any fill.
+    pub(crate) fn lapsed(
+        &self,
+        of: ParticipantId,
+        from: DeliveryInterval,
+        to: DeliveryInterval,
+    ) -> Found {
+        self.find(Span::new(Kind::Lapsed, of.0, from.0, to.0))
+    }
+
     /// A participant's bundles whose auction was held, by the first interval of their day.
     pub fn bundles(
         &self,
@@ -530,6 +540,7 @@ impl Index {
             Fact::OrderClosed { item, filled, .. } if *filled > WattHours::ZERO => {
                 self.put(Kind::Trade, whose, item.interval.0, place);
             }
+            Fact::OrderClosed { item, .. } => self.put(Kind::Lapsed, whose, item.interval.0, place),
             Fact::OrderMatched { item, .. } | Fact::JointFilled { item, .. } => {
                 self.put(Kind::Trade, whose, item.interval.0, place);
             }

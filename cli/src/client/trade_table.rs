@@ -36,7 +36,11 @@ pub(crate) fn table(park: &Park<'_>, trades: &[Trade]) -> Table {
             side_text(trade.side),
             shown::kwh(trade.filled.0.into()),
             shown::kwh(trade.ordered.0.into()),
-            shown::price(trade.price),
+            if trade.filled.0 == 0 {
+                "-".to_owned()
+            } else {
+                shown::price(trade.price)
+            },
             shown::yuan(trade.amount.0.into()),
             venue(trade),
         ]);
@@ -44,9 +48,10 @@ pub(crate) fn table(park: &Park<'_>, trades: &[Trade]) -> Table {
     table
 }
 
-/// What filled it.
+/// What filled it, if anything did.
 fn venue(trade: &Trade) -> String {
     match (&trade.joint, trade.role) {
+        _ if trade.filled.0 == 0 => tr!("lapsed"),
         (Some(JointPart::Order), _) => tr!("day-ahead"),
         (Some(JointPart::Bundle), _) => tr!("block order"),
         (None, Some(TradeRole::Maker)) => tr!("maker"),

@@ -26,7 +26,7 @@ use crate::api::{
     Entries, EventOutcome, EventPending, EventReceipts, EventState, EvidenceGiven, EvidenceList,
     FollowedLogs, GreenMonth, Invoices, KeyStatus, MeterNotice, MeterReading, MeterRegisters,
     Months, OpenOrders, PriceIndex, Prices, References, RegisteredIdentifiers, RegisteredKeys,
-    Registry, SessionTicket, Statement, Status, Trades, UnconfirmedDeposits, reference_hash,
+    Registry, SessionTicket, Statement, Status, Trade, Trades, UnconfirmedDeposits, reference_hash,
 };
 use crate::request::Credentials;
 use crate::retry_after::Pause;
@@ -410,6 +410,21 @@ impl Client {
         to: DeliveryInterval,
     ) -> Result<Trades, ClientError> {
         self.private(&ranged("trades", participant, from, to))
+    }
+
+    /// A participant's orders for delivery in `from` to `to` that closed without any fill, as
+    /// trades of zero energy. An older node reports none.
+    pub fn lapsed_orders(
+        &self,
+        participant: ParticipantId,
+        from: DeliveryInterval,
+        to: DeliveryInterval,
+    ) -> Result<Vec<Trade>, ClientError> {
+        let target = ranged("trades", participant, from, to) + "&lapsed=true";
+        match self.private::<Trades>(&target) {
+            Err(ClientError::Problem(problem)) if problem.status == 400 => Ok(Vec::new()),
+            other => Ok(other?.trades),
+        }
     }
 
     /// A participant's open bundles, and those of days that begin in `from` to `to`; needs

@@ -7,7 +7,9 @@ use super::failure::Failure;
 use super::history::indexed;
 use super::market::range;
 use super::query::Parameters;
+use super::usage::Range;
 use crate::event_loop::View;
+use crate::index::{Found, Index};
 use axum::Json;
 use axum::extract::{RawQuery, State};
 use wattle_client::api::{
@@ -106,19 +108,39 @@ pub(super) async fn trades(
     reader: Reader,
     RawQuery(query): RawQuery,
 ) -> Result<Json<Trades>, Failure> {
-    let parameters = Parameters::parse(query.as_deref(), &["participant", "from", "to"])?;
-    let participant = participant(&parameters, reader)?;
-    let trades = trades_of(&api, participant, range(&parameters)?);
-    Ok(Json(trades.await?))
+    let parameters = Parameters::parse(query.as_deref(), &["participant", "from", "to", "lapsed"])?;
+    let (participant, range) = (participant(&parameters, reader)?, range(&parameters)?);
+    Ok(Json(match parameters.optional("lapsed")? {
+        Some(true) => lapsed_of(&api, participant, range).await?,
+        _ => trades_of(&api, participant, range).await?,
+    }))
 }
 
 /// A participant's filled orders.
 pub(super) async fn trades_of(
     api: &Api,
     participant: ParticipantId,
-    (from, to): (DeliveryInterval, DeliveryInterval),
+    range: Range,
 ) -> Result<Trades, Failure> {
-    let find = move |view: &View| (view.index.trades(participant, from, to), extent(view));
+    closed_orders(api, participant, range, Index::trades).await
+}
+
+/// A participant's orders that closed without any fill.
+pub(super) async fn lapsed_of(
+    api: &Api,
+    participant: ParticipantId,
+    range: Range,
+) -> Result<Trades, Failure> {
+    closed_orders(api, participant, range, Index::lapsed).await
+}
+
+async fn closed_orders(
+    api: &Api,
+    participant: ParticipantId,
+    (from, to): Range,
+    search: fn(&Index, ParticipantId, DeliveryInterval, DeliveryInterval) -> Found,
+) -> Result<Trades, Failure> {
+    let find = move |view: &View| (search(view.index, participant, from, to), extent(view));
     api.read(find, move |(found, extent), log| {
         // A bundle's one leaf stands for all its legs.
         let facts = log.facts(&indexed(found.leaves())?)?.into_iter();

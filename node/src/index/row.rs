@@ -47,6 +47,8 @@ pub(super) enum Kind {
     Reference = 12,
     /// An event with a record of the office.
     Record = 13,
+    /// An order that closed without any fill, by its participant and delivery interval.
+    Lapsed = 32,
 }
 
 /// A key by its parts.

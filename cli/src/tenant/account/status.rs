@@ -70,6 +70,8 @@ struct Month {
     total: Totals,
     /// One sentence for each running solar contract.
     contracts: Vec<String>,
+    /// The orders of the last 24 hours that closed without any fill.
+    lapsed: usize,
 }
 
 pub(crate) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
@@ -112,6 +114,13 @@ fn month(
     let contracts = client.billing(Some(tenant))?.unwrap_or_default().contracts;
     Ok(Month {
         period,
+        lapsed: client
+            .lapsed_orders(
+                tenant,
+                now.minus(DeliveryInterval::PER_DAY),
+                now.plus(ORDER_HORIZON_INTERVALS),
+            )?
+            .len(),
         total: accounts::totals(client, tenant, (first.min(now), now))?,
         contracts: contracts::running(&contracts, tenant, now, registry),
     })

@@ -1,12 +1,22 @@
-//! `wattle trades`: a tenant's filled orders.
+//! `wattle trades`: what a tenant traded through the pool, contracts and orders.
 
 use tr::tr;
+use wattle_client::api::{SettledLine, Trade};
+use wattle_formats::books::narrow;
+use wattle_market::order::Side;
+use wattle_market::settlement::PostingKind;
+use wattle_market::units::Price;
+use wattle_ordered::Map;
+use wattle_reports::energy;
+use wattle_words::table::Table;
+use wattle_words::{moment, shown};
 
+use crate::client::accounts::current_lines;
 use crate::client::failure::Failure;
 use crate::client::output::Output;
 use crate::client::park::{Park, RangeArgs, parts};
 use crate::client::settings::Settings;
-use crate::client::trade_table::table;
+use crate::client::trade_table::{side_text, table};
 
 pub(crate) fn run(
     args: &RangeArgs,
@@ -24,12 +34,90 @@ pub(crate) fn run(
             all.log = more.log;
         },
     )?;
-    let table = table(&park, &trades.trades);
-    output.print(&trades, |writer| {
-        let nothing = tr!(
-            "No trades in this period; choose another with --from and --to. For surplus pool \
-             results, run: wattle statement"
-        );
-        table.write(writer, &nothing)
+    if output.is_json() {
+        return output.print(&trades, |_| Ok(()));
+    }
+    let first = period.0.max(park.genesis.body().first_interval);
+    let lines = current_lines(
+        &client,
+        participant,
+        (first, period.1.min(park.status.next_gate)),
+    )?;
+    let deliveries = deliveries(&lines, &trades.trades, park.offset());
+    let lapsed = |from, to| client.lapsed_orders(participant, from, to);
+    let mut orders = [
+        trades.trades,
+        parts(period, lapsed, |all, more| all.extend(more))?,
+    ]
+    .concat();
+    orders.sort_by_key(|it| it.leaf);
+    output.print(&(), |writer| {
+        if orders.is_empty() {
+            let nothing =
+                tr!("Nothing was traded in this period; choose another with --from and --to.");
+            return deliveries.write(writer, &nothing);
+        }
+        if !deliveries.is_empty() {
+            deliveries.write(writer, "")?;
+            writeln!(writer)?;
+        }
+        table(&park, &orders).write(writer, "")
     })
+}
+
+/// Each day's energy from the pool and from solar contracts. Like a fill's, an amount is positive
+/// if the tenant receives it.
+fn deliveries(lines: &[SettledLine], fills: &[Trade], offset: i16) -> Table {
+    let mut table = Table::of([
+        tr!("day"),
+        tr!("side"),
+        tr!(">kWh"),
+        tr!(">price"),
+        tr!(">CNY"),
+        tr!("via"),
+    ]);
+    // The energy sold and the money received through orders, which share a posting with contracts.
+    let mut ordered: Map<_, (i128, i128)> = Map::new();
+    for fill in fills {
+        let sum = ordered.entry((fill.interval, fill.point)).or_default();
+        let sign = if fill.side == Side::Sell { 1 } else { -1 };
+        *sum = (
+            sum.0 + sign * i128::from(fill.filled.0),
+            sum.1 + i128::from(fill.amount.0),
+        );
+    }
+    let mut sums: Map<_, (i128, i128)> = Map::new();
+    for settled in lines {
+        let day = moment::day_and_time(settled.interval, offset).0;
+        for (kind, ways) in &energy::of(std::slice::from_ref(settled), &[]) {
+            let mut net = (
+                ways.sold.energy - ways.bought.energy,
+                -ways.sold.amount - ways.bought.amount,
+            );
+            let via = match kind {
+                PostingKind::Pool => tr!("pool"),
+                PostingKind::Forward => {
+                    let orders = ordered.get(&(settled.interval, settled.point)).copied();
+                    net = orders.map_or(net, |(energy, amount)| (net.0 - energy, net.1 - amount));
+                    tr!("contract")
+                }
+                _ => continue,
+            };
+            if net.0 != 0 {
+                let sum = sums.entry((day.clone(), via, net.0 > 0)).or_default();
+                *sum = (sum.0 + net.0, sum.1 + net.1);
+            }
+        }
+    }
+    for ((day, via, is_sale), (energy, amount)) in sums {
+        table.row([
+            day,
+            side_text(if is_sale { Side::Sell } else { Side::Buy }),
+            shown::kwh(energy.abs()),
+            shown::average(Price(narrow(amount / energy))),
+            shown::yuan(amount),
+            via,
+        ]);
+    }
+    table
 }

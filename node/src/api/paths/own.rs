@@ -45,6 +45,10 @@ pub(super) fn participants() -> Vec<Route> {
             get(private::trades),
             own("List trades", "Filled orders for delivery in the period.")
                 .period()
+                .may::<bool>(
+                    "lapsed",
+                    "Whether to list the orders that closed without any fill instead.",
+                )
                 .json::<Trades>(),
         ),
         route(

@@ -121,6 +121,11 @@ fn open_items(overview: &Overview, registry: &Registry, park: &Park<'_>) -> Vec<
         lines.push(tr!("Orders       1 open: wattle orders"
             | "Orders       {n} open: wattle orders" % overview.open_orders));
     }
+    if let Some(month) = overview.month.as_ref().filter(|it| it.lapsed > 0) {
+        lines.push(tr!("Orders       1 lapsed without a fill: wattle trades"
+            | "Orders       {n} lapsed without a fill: wattle trades"
+                % month.lapsed));
+    }
     for contract in &overview.waiting_offers {
         let plant = registry
             .points
