@@ -10,6 +10,8 @@ pub(crate) mod order;
 
 pub use fields::Fields;
 
+use std::collections::BTreeMap;
+
 use maud::{Markup, html};
 use tr::tr;
 use wattle_checks::order::Now;
@@ -28,10 +30,11 @@ use wattle_office::plan::order::Trader;
 use wattle_office::review::Reviewed;
 use wattle_office::{FetchedRecords, Park};
 use wattle_reports::balance::AccountSummary;
+use wattle_reports::contracts::comparison::Estimate;
 
 use crate::assets::FORMS;
 use crate::frame::Content;
-use crate::market::Ahead;
+use crate::market::{Ahead, Auction};
 use crate::sign::Sign;
 use crate::ui::{Icon, Tone, empty, heading, notice};
 use crate::{market, sign};
@@ -72,8 +75,38 @@ pub struct Account {
 /// Turns a form's input into a page that signs it, or says why the input is invalid.
 pub type Review = fn(&Account, &Fields) -> Result<Content, String>;
 
+/// What the page shows of the park's market.
+#[derive(Debug, Default)]
+#[non_exhaustive]
+pub struct Market {
+    /// The prices of the next day.
+    pub ahead: Ahead,
+    /// The auctions whose gates close next.
+    pub auctions: Vec<Auction>,
+    /// The tenant's recent fills. An order that lapsed is a fill of zero energy.
+    pub fills: Vec<Trade>,
+    /// What each proposed contract would have changed, by contract and buyer's point.
+    pub estimates: BTreeMap<(u64, PointId), Estimate>,
+}
+
+/// The page without the order book and the estimates.
+pub fn page(account: &Account, fields: &Fields, fills: &[Trade], ahead: Ahead) -> Content {
+    let market = Market {
+        ahead,
+        fills: fills.to_vec(),
+        ..Market::default()
+    };
+    render(account, fields, market)
+}
+
 /// The page. `fields` select the point and fill in the order form.
-pub fn page(account: &Account, fields: &Fields, fills: &[Trade], mut ahead: Ahead) -> Content {
+pub fn render(account: &Account, fields: &Fields, market: Market) -> Content {
+    let Market {
+        mut ahead,
+        auctions,
+        fills,
+        estimates,
+    } = market;
     let title = tr!("Trade");
     let Some(point) = account.point(fields).ok().or(account.points.first()) else {
         let text = tr!("You have no metering point yet. Ask the park's registrar to register one.");
@@ -112,12 +145,13 @@ pub fn page(account: &Account, fields: &Fields, fills: &[Trade], mut ahead: Ahea
                 (order::card(account, point, fields))
                 div.stack {
                     (open::orders(account, id, fields.text("done")))
-                    (open::fills(account, id, fills))
+                    (open::fills(account, id, &fills))
                 }
             }
             (market::outlook(&ahead, account.offset()))
-            (contracts::card(account, point))
+            (contracts::card(account, point, &estimates))
         }
+        @if !auctions.is_empty() { (market::auctions(&auctions, account.offset())) }
     };
     Content { title, body }
 }

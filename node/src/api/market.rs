@@ -71,10 +71,20 @@ pub(super) async fn prices(
     RawQuery(query): RawQuery,
 ) -> Result<Json<Prices>, Failure> {
     let parameters = Parameters::parse(query.as_deref(), &["from", "to", "draft"])?;
-    let (from, to) = range(&parameters)?;
-    let draft = match parameters.optional("draft")? {
-        Some(true) => park_intervals(&api).await?,
-        _ => None,
+    let range = range(&parameters)?;
+    let is_drafted = parameters.optional("draft")? == Some(true);
+    Ok(Json(cleared(&api, range, is_drafted).await?))
+}
+
+/// The clearing results of a period, optionally with the draft's changes to the pool.
+pub(super) async fn cleared(
+    api: &Api,
+    (from, to): super::usage::Range,
+    is_drafted: bool,
+) -> Result<Prices, Failure> {
+    let draft = match is_drafted {
+        true => park_intervals(api).await?,
+        false => None,
     };
     let find = move |view: &View| {
         let standings = standings(view, (from, to));
@@ -90,7 +100,7 @@ pub(super) async fn prices(
         for one in intervals.iter_mut().filter(|one| one.settled) {
             one.standing = standings.get(&one.interval).copied();
         }
-        Ok(Json(Prices { intervals, log }))
+        Ok(Prices { intervals, log })
     })
     .await
 }

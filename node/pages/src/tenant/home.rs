@@ -11,6 +11,7 @@ use wattle_reports::overview::{Dues, MonthCost};
 use wattle_reports::trading;
 use wattle_reports::usage::{Period, Span, Usage, month_name};
 use wattle_words::shown;
+use wattle_words::text::one_line;
 
 use super::measured::HandReadings;
 use super::{Links, Stage, amount, card_head, charts, content, payment, pending};
@@ -60,6 +61,16 @@ pub fn home(page: &Home) -> Content {
 
 /// Renders the page with the office's recent answers. `readings` replace the estimated figures.
 pub fn render(page: &Home, readings: Option<&HandReadings>, answered: &[DisputeThread]) -> Content {
+    with_contracts(page, readings, answered, &[])
+}
+
+/// The same, with one sentence for each running solar contract.
+pub fn with_contracts(
+    page: &Home,
+    readings: Option<&HandReadings>,
+    answered: &[DisputeThread],
+    contracts: &[String],
+) -> Content {
     let (customer, links) = (&page.customer, Links(page.customer.id));
     let legal_name = Some(&*customer.party.legal_name).filter(|name| *name != customer.name);
     let alerts = page.alerts.iter().filter(|it| it.kind() != Kind::Arrears);
@@ -79,6 +90,7 @@ pub fn render(page: &Home, readings: Option<&HandReadings>, answered: &[DisputeT
             (card_head(&title, &links.bill(one.dispute.month), &tr!("View bill")))
             (crate::dispute::thread(one))
         } }
+        (trading(page, readings, contracts, links))
         div.cards.home {
             (account(page, links, readings.is_some()))
             @match readings {
@@ -99,6 +111,39 @@ pub fn render(page: &Home, readings: Option<&HandReadings>, answered: &[DisputeT
         }
     };
     content(tr!("Home"), &body)
+}
+
+/// The month's trading. Hand-read meters have not measured this month yet, so their tenant sees the
+/// last bill's.
+fn trading(
+    page: &Home,
+    readings: Option<&HandReadings>,
+    contracts: &[String],
+    links: Links,
+) -> Markup {
+    let (title, figures, day) = match readings.map(|it| it.bill.as_ref()) {
+        None => {
+            let title = tr!("{} so far", page.month.period.name());
+            (
+                title,
+                trading::figures(&page.month.total),
+                page.month.total.day,
+            )
+        }
+        Some(Some(bill)) => (
+            month_name(bill.month()),
+            bill.trading_figures(),
+            bill.usage(),
+        ),
+        Some(None) if contracts.is_empty() => return html! {},
+        Some(None) => (tr!("Solar contracts"), Vec::new(), Default::default()),
+    };
+    html! { section id="trading" {
+        (card_head(&title, &links.page("trade"), &tr!("Trade")))
+        div.traded { @for (label, value) in &figures { p { b { (value) } span.soft { (label) } } } }
+        @for contract in contracts { p { (one_line(contract)) } }
+        @if let Some(remark) = trading::remark(&day) { p.soft { (remark) } }
+    } }
 }
 
 fn account(page: &Home, links: Links, is_hand_read: bool) -> Markup {
@@ -201,13 +246,8 @@ fn cost(page: &Home, links: Links) -> Markup {
                 dt { (tr!("Fees and adjustments")) } dd { (shown::money(cost.other)) }
             }
         }
-        dl.facts.savings {
-            dt { (trading::label(&page.month.total.day)) }
-            dd { (shown::money(Measure::Savings.value(&page.month.total.day))) }
-            @if let Some(battery) = page.month.battery {
-                dt { (tr!("Battery savings")) } dd { (shown::amount(battery.money)) }
-            }
-        }
-        @if let Some(remark) = trading::remark(&page.month.total.day) { p.soft { (remark) } }
+        @if let Some(battery) = page.month.battery { dl.facts.savings {
+            dt { (tr!("Battery savings")) } dd { (shown::amount(battery.money)) }
+        } }
     } }
 }

@@ -1,17 +1,20 @@
 //! Solar contracts: viewing, proposing, accepting and ending them.
 
+use std::collections::BTreeMap;
+
 use maud::{Markup, html};
 use tr::tr;
 use wattle_checks::participant::Whose;
 use wattle_client::api::RegisteredPoint;
 use wattle_formats::limits::BROWSER_NOTICE_DAYS_MAX;
-use wattle_formats::supply::{SupplyContract, SupplyShare};
+use wattle_formats::supply::{SupplyContract, SupplyOffer, SupplyShare};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::settlement::supply::SupplyPrice;
 use wattle_office::plan::{self, contract::OfferRequest};
 use wattle_reports::contracts;
 use wattle_reports::contracts::awaited_buyers;
+use wattle_reports::contracts::comparison::{Comparison, Estimate};
 use wattle_words::amount;
 use wattle_words::document::Block;
 use wattle_words::moment::{day_and_time, plain_text};
@@ -26,12 +29,16 @@ use crate::ui::{Tone, badge, notice};
 
 const DAY: u64 = DeliveryInterval::PER_DAY;
 
-pub(super) fn card(account: &Account, point: &RegisteredPoint) -> Markup {
+pub(super) fn card(
+    account: &Account,
+    point: &RegisteredPoint,
+    estimates: &BTreeMap<(u64, PointId), Estimate>,
+) -> Markup {
     let id = point.point.id;
     let own: Vec<_> = account
         .contracts
         .iter()
-        .filter_map(|it| contract(account, it, id))
+        .filter_map(|it| contract(account, it, id, estimates.get(&(it.id, id)).copied()))
         .collect();
     html! { @if account.registry.billing.is_some() { section id="contracts" {
         h2 { (tr!("Solar contracts")) }
@@ -90,6 +97,7 @@ pub(super) fn review(account: &Account, fields: &Fields) -> Result<Content, Stri
         &back,
         html! {
             (terms.body())
+            (comparison(account, &offer, None, None))
             (price_warnings(&reviewed))
             (confirmation(&reviewed, tr!("Send proposal"), &back).form())
         },
@@ -97,7 +105,12 @@ pub(super) fn review(account: &Account, fields: &Fields) -> Result<Content, Stri
 }
 
 /// A contract as the owner of `point` sees it, if that point is a party.
-fn contract(account: &Account, contract: &SupplyContract, point: PointId) -> Option<Markup> {
+fn contract(
+    account: &Account,
+    contract: &SupplyContract,
+    point: PointId,
+    estimate: Option<Estimate>,
+) -> Option<Markup> {
     let (offer, now) = (&contract.offer, account.now.next_open);
     let is_seller = offer.plant == point;
     let shares = offer.buyers.iter().zip(&contract.shares);
@@ -153,6 +166,9 @@ fn contract(account: &Account, contract: &SupplyContract, point: PointId) -> Opt
             }
             (terms.html())
             p.soft { (contracts::price_rule()) }
+            @if !shares.is_empty() {
+                (comparison(account, offer, (!is_seller).then_some(point), estimate))
+            }
             div.actions {
                 @if can_accept { (accept.confirm(tr!("Sign this contract?")).form()) }
                 @if !shares.is_empty() && (!is_binding || notice_ends < until) {
@@ -161,6 +177,22 @@ fn contract(account: &Account, contract: &SupplyContract, point: PointId) -> Opt
             }
         } },
     )
+}
+
+fn comparison(
+    account: &Account,
+    offer: &SupplyOffer,
+    buyer: Option<PointId>,
+    estimate: Option<Estimate>,
+) -> Markup {
+    let comparison = Comparison::new(
+        offer,
+        &account.registry,
+        &account.genesis,
+        account.park().now,
+    );
+    let document = comparison.document(buyer, estimate);
+    html! { div.comparison { p { b { (document.title) } } (document.body()) } }
 }
 
 fn inputs(account: &Account, plant: PointId) -> Markup {
@@ -194,7 +226,7 @@ fn inputs(account: &Account, plant: PointId) -> Markup {
         (fields::choice("pricing", &tr!("Contract price"), pricing, "share"))
         label.if-share {
             (tr!("Percent of the buyer's retail price"))
-            input name="percent" inputmode="decimal" value="85";
+            input name="percent" inputmode="decimal";
         }
         label.if-fixed { (tr!("CNY/kWh")) input name="price" inputmode="decimal"; }
         div.pair {

@@ -48,25 +48,25 @@ pub(super) fn orders(account: &Account, point: PointId, done: &str) -> Markup {
 }
 
 pub(super) fn fills(account: &Account, point: PointId, trades: &[Trade]) -> Markup {
-    let mut fills: Vec<_> = trades
-        .iter()
-        .filter(|it| it.point == point && it.filled.0 > 0)
-        .collect();
+    let mut fills: Vec<_> = trades.iter().filter(|it| it.point == point).collect();
     fills.sort_by_key(|it| Reverse(it.interval));
     let row = |fill: &&Trade| {
+        let is_lapsed = fill.filled.0 == 0;
         html! { li {
             div {
-                b { (headline(fill.side, fill.filled)) }
+                b { (headline(fill.side, if is_lapsed { fill.ordered } else { fill.filled })) }
                 span.soft { (period(fill.interval, fill.interval, account.offset())) }
             }
-            div.number {
-                b { (shown::money(i128::from(fill.amount.0).abs())) }
-                span.soft { (shown::unit_price(fill.price)) }
+            @if is_lapsed { (badge(Tone::Neutral, &tr!("Lapsed without a fill"))) } @else {
+                div.number {
+                    b { (shown::money(i128::from(fill.amount.0).abs())) }
+                    span.soft { (shown::unit_price(fill.price)) }
+                }
             }
         } }
     };
     html! { section id="fills" {
-        h2 { (tr!("Filled orders, last 7 days")) }
+        h2 { (tr!("Closed orders, last 7 days")) }
         (list(&fills, row))
         p.soft {
             @if fills.is_empty() { (tr!("No order was filled.")) }

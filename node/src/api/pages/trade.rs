@@ -1,5 +1,7 @@
 //! The Trade page and its review pages. They only read; the browser signs and submits.
 
+use std::collections::BTreeMap;
+
 use axum::extract::{Path, Query, State};
 use axum::http::StatusCode;
 use axum::response::Response;
@@ -10,9 +12,13 @@ use wattle_formats::limits::ORDER_HORIZON_INTERVALS;
 use wattle_formats::registration::MarketMode;
 use wattle_formats::supply::SupplyContract;
 use wattle_market::interval::DeliveryInterval;
+use wattle_market::point::PointId;
 use wattle_pages::frame::Part;
 use wattle_pages::ticket::{self, Outcome};
+use wattle_pages::trade::Market;
 use wattle_pages::trade::{self, Account, Fields};
+use wattle_reports::contracts::awaited_buyers;
+use wattle_reports::contracts::comparison::{Comparison, Estimate};
 use wattle_words::language::translated;
 
 use super::tenant::account::Account as TenantAccount;
@@ -22,8 +28,9 @@ use crate::api::Api;
 use crate::api::access::{Identified, Reader};
 use crate::api::event::{event_named, state_of};
 use crate::api::failure::Failure;
+use crate::api::market::cleared;
 use crate::api::park::status_of;
-use crate::api::private::{balance_of, orders_of, trades_of};
+use crate::api::private::{balance_of, lapsed_of, orders_of, trades_of};
 use crate::api::registry::registry_of;
 
 type Pairs = Query<Vec<(String, String)>>;
@@ -42,11 +49,48 @@ pub(super) async fn page(
         next.minus(DeliveryInterval::PER_WEEK),
         next.plus(ORDER_HORIZON_INTERVALS),
     );
-    let fills = trades_of(&api, participant, period).await?.trades;
-    let (_, ahead) = ahead(&api, participant, next).await?;
+    let mut market = Market::default();
+    market.fills = trades_of(&api, participant, period).await?.trades;
+    market
+        .fills
+        .extend(lapsed_of(&api, participant, period).await?.trades);
+    market.ahead = ahead(&api, participant, next).await?.1;
+    market.auctions = api.ask(super::live::auctions).await?;
+    market.estimates = estimates(&api, &account).await?;
     Ok(framed(&api, &asked, Part::Mine, || {
-        trade::page(&account, &Fields(pairs), &fills, ahead)
+        trade::render(&account, &Fields(pairs), market)
     }))
+}
+
+/// What each contract that awaits the tenant's acceptance would have changed for it.
+async fn estimates(
+    api: &Api,
+    account: &Account,
+) -> Result<BTreeMap<(u64, PointId), Estimate>, Failure> {
+    let (now, mut all) = (
+        DeliveryInterval::containing(account.now.time),
+        BTreeMap::new(),
+    );
+    let is_own = |id: &PointId| account.points.iter().any(|it| it.point.id == *id);
+    let mut history = None;
+    for contract in &account.contracts {
+        let comparison = Comparison::new(&contract.offer, &account.registry, &account.genesis, now);
+        for buyer in awaited_buyers(contract, account.now.next_open).filter(is_own) {
+            if history.is_none() {
+                let period = comparison.past_period();
+                let tenant = TenantAccount::load(api, account.participant, None).await?;
+                history = Some((
+                    tenant.lines(period).await?,
+                    cleared(api, period, true).await?,
+                ));
+            }
+            let estimate = history
+                .as_ref()
+                .and_then(|(lines, market)| comparison.estimate(buyer, lines, &market.intervals));
+            all.extend(estimate.map(|it| ((contract.id, buyer), it)));
+        }
+    }
+    Ok(all)
 }
 
 /// `GET /participants/{participant}/trade/{form}`: the review of a form's input.

@@ -1,6 +1,6 @@
 //! The data that a tenant's Home, Energy and Bills pages share.
 
-use wattle_client::api::{Draft, Invoice, RegisteredPoint, Registry};
+use wattle_client::api::{Draft, Invoice, RegisteredPoint, Registry, SettledLine};
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::DeliveryInterval;
 use wattle_office::Park;
@@ -75,6 +75,24 @@ impl Account {
             settled: unsettled.minus(1),
             open,
         })
+    }
+
+    /// The settled lines of a period, with the draft's changes.
+    pub(in crate::api::pages) async fn lines(
+        &self,
+        (mut first, last): Range,
+    ) -> Result<Vec<SettledLine>, Failure> {
+        let (offset, mut lines) = (
+            self.source.api.genesis.body().utc_offset_minutes,
+            Vec::new(),
+        );
+        while first <= last.min(self.settled) {
+            let end = Period::of(Span::Day, first, offset).last.min(last);
+            let day = self.source.settled((first, end)).await?;
+            lines.extend(day.into_iter().map(|it| it.line));
+            first = end.next();
+        }
+        Ok(lines)
     }
 
     /// The balance and what is due. It needs an account that was loaded with its draft.

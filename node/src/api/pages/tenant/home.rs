@@ -4,9 +4,11 @@ use axum::extract::{Path, Query, State};
 use axum::response::{IntoResponse, Redirect, Response};
 use wattle_client::api::MeasuredInterval;
 use wattle_formats::registration::{MeterKind, Point};
+use wattle_market::interval::DeliveryInterval;
 use wattle_pages::frame::Part;
 use wattle_pages::tenant::Links;
-use wattle_pages::tenant::home::{Home, render};
+use wattle_pages::tenant::home::{Home, with_contracts};
+use wattle_reports::contracts::running;
 use wattle_reports::overview::{Dues, MonthCost};
 use wattle_reports::usage::Span;
 use wattle_state::State as LedgerState;
@@ -58,9 +60,21 @@ pub(in crate::api::pages) async fn page(
     let points: Vec<Point> = active.iter().map(|it| it.point.clone()).collect();
     let meters = api.ask(move |view| {
         let state = view.ledger().state();
-        (meter_kinds(state, &points), measured(state, &points))
+        let contracts = Vec::from_iter(state.billing.contracts().cloned());
+        (
+            meter_kinds(state, &points),
+            measured(state, &points),
+            contracts,
+            view.now,
+        )
     });
-    let (kinds, measured) = meters.await?;
+    let (kinds, measured, contracts, now) = meters.await?;
+    let contracts = running(
+        &contracts,
+        id,
+        DeliveryInterval::containing(now),
+        &account.registry,
+    );
     let dated = account.dated();
     let readings = super::measured::load(&account, &month, &asked).await?;
     // An answer stays until two more bills are issued, which takes at least a month.
@@ -96,7 +110,12 @@ pub(in crate::api::pages) async fn page(
         customer: account.customer,
     };
     Ok(framed(&api, &asked, Part::Mine, || {
-        dated(render(&page, readings.as_ref(), &answered))
+        dated(with_contracts(
+            &page,
+            readings.as_ref(),
+            &answered,
+            &contracts,
+        ))
     }))
 }
 
