@@ -11,4 +11,4 @@ setInterval(async () => {
   const isInUse = place.matches(":focus-within") || !document.getSelection()?.isCollapsed;
   if (update?.dataset.live) location.reload();
   else if (update && !isInUse) place.replaceChildren(...update.childNodes);
-}, 15_000);
+}, 5_000);

@@ -1,30 +1,30 @@
-//! The park page: the day's results, the market and the ledger's health.
+//! The park page: a picture of the park, and the day's results and prices.
 
+mod building;
+mod compat;
 mod energy;
+mod picture;
 
 use std::sync::Arc;
 
 use maud::{Markup, html};
 use tr::tr;
-use wattle_checks::node::{self, Problem};
 use wattle_client::api::{Registry, Status};
 use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_market::point::BuildingId;
 use wattle_market::units::WattHours;
+use wattle_reports::park::flows::{ParkFlows, ParkTotals};
 use wattle_reports::park::{ParkDay, Ratio};
-use wattle_words::text::one_line;
 use wattle_words::{moment, shown};
 
 use crate::assets::{PARK_SCRIPT, PARK_STYLE};
 use crate::frame::Content;
-use crate::market::{Auction, DayPrices, auctions, prices};
+use crate::market::{Auction, DayPrices, prices};
 use crate::notice::dated;
-use crate::ui::{Tone, badge, heading};
+use crate::ui::heading;
 
-/// Buildings that are shown; those with silent meters come first.
-const BUILDINGS_MAX: usize = 60;
-/// Alarms that are shown.
-const ALARMS_MAX: usize = 5;
+#[allow(deprecated)]
+pub use compat::{park, signed_in, watched};
 
 /// The energy of the whole park in one interval.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -53,6 +53,19 @@ pub struct Flow {
     pub is_partial: bool,
 }
 
+impl Flow {
+    /// The same totals, with `None` for those that may be withheld.
+    pub fn totals(&self) -> ParkTotals {
+        let shown = |energy: i64| (energy != 0 || !self.is_partial).then_some(WattHours(energy));
+        let mut totals = ParkTotals::default();
+        (totals.solar, totals.used) = (shown(self.sun.0), shown(self.used.0));
+        (totals.grid, totals.shared) = (shown(self.bought.0 - self.fed.0), shown(self.shared.0));
+        let balance = || Some(WattHours(totals.used?.0 - totals.solar?.0 - totals.grid?.0));
+        totals.battery = balance();
+        totals
+    }
+}
+
 /// A building's meters.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Building {
@@ -79,7 +92,7 @@ pub struct Park {
     pub day: ParkDay,
     /// Buildings with meters.
     pub buildings: Vec<Building>,
-    /// Auctions whose gates close next.
+    /// Not shown, because the order book is on the trading page.
     pub auctions: Vec<Auction>,
     /// Prices of today.
     pub prices: DayPrices,
@@ -93,56 +106,69 @@ pub struct Park {
     pub seals: Vec<(u64, Timestamp)>,
 }
 
-/// The public page. `address` streams its content after each change.
-pub fn watched(park: &Park, address: &str) -> Content {
-    page(&html! { div id="overview" data-live=(address) { (self::park(park)) } })
+/// The park as one reader may see it.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Overview<'a> {
+    /// What everyone may see.
+    pub park: &'a Park,
+    /// The buildings, with their tenants' names if the reader may see them.
+    pub buildings: &'a [Building],
+    /// The day's totals.
+    pub day: &'a ParkDay,
+    /// The annual ratios, for a signed-in reader.
+    pub year: Option<[Ratio; 3]>,
+    /// The flows in the picture, if anything was measured or billed.
+    pub flows: Option<ParkFlows>,
 }
 
-/// The page with the totals and annual ratios that a signed-in user may see.
-pub fn signed_in(park: &Park, day: &ParkDay, year: Option<[Ratio; 3]>) -> Content {
-    page(&html! {
-        script src=(PARK_SCRIPT.address()) defer {}
-        div id="overview" { (content(park, day, year)) }
-    })
-}
-
-/// The content of the public page.
-pub fn park(park: &Park) -> Markup {
-    content(park, &park.day, None)
-}
-
-fn page(content: &Markup) -> Content {
-    Content {
-        title: tr!("Park overview"),
-        body: html! {
-            link rel="stylesheet" href=(PARK_STYLE.address());
-            p.verdict id="silent" hidden {
-                (tr!("The node is not responding. Live updates have stopped."))
-            }
-            (content)
-        },
-    }
-}
-
-fn content(park: &Park, day: &ParkDay, year: Option<[Ratio; 3]>) -> Markup {
-    let (status, offset) = (&park.status, park.status.utc_offset_minutes);
-    let clock = html! { span.soft.desktop {
-        (tr!("Park time: {}", moment::minute_text(status.park_time_ms, offset)))
-        @if status.speed() > 1 { " " (tr!("(running at {}× speed)", status.speed())) }
-    } };
-    let body = html! {
-        (heading(&tr!("Park overview"), &energy::period(day, park.prices.first, offset), clock))
-        (energy::figures(day))
-        div.cards.park-energy {
-            (energy::flow(park.flow, day, offset))
-            (energy::chart(day, offset))
+impl<'a> Overview<'a> {
+    /// A visitor's overview.
+    pub fn new(park: &'a Park, flows: Option<ParkFlows>) -> Self {
+        Overview {
+            park,
+            buildings: &park.buildings,
+            day: &park.day,
+            year: None,
+            flows,
         }
-        @if let Some(ratios) = year { (energy::targets(ratios)) }
-        (prices(&park.prices))
-        (auctions(&park.auctions, offset))
-        (health(park))
-    };
-    dated(body, park.stale_since, status.park_time_ms, offset)
+    }
+
+    /// The page. It follows the public `stream` at that address, or else polls.
+    pub fn page(&self, stream: Option<&str>) -> Content {
+        Content {
+            title: tr!("Park overview"),
+            body: html! {
+                link rel="stylesheet" href=(PARK_STYLE.address());
+                p.verdict id="silent" hidden {
+                    (tr!("The node is not responding. Live updates have stopped."))
+                }
+                @if stream.is_none() { script src=(PARK_SCRIPT.address()) defer {} }
+                div id="overview" data-live=[stream] { (self.content()) }
+            },
+        }
+    }
+
+    /// The part of the page that changes.
+    pub fn content(&self) -> Markup {
+        let (park, day) = (self.park, self.day);
+        let (status, offset) = (&park.status, park.status.utc_offset_minutes);
+        let clock = html! { span.soft.desktop {
+            (tr!("Park time: {}", moment::minute_text(status.park_time_ms, offset)))
+            @if status.speed() > 1 { " " (tr!("(running at {}× speed)", status.speed())) }
+        } };
+        let purpose =
+            tr!("Tenants sell spare solar power to their neighbors, on one signed ledger.");
+        let body = html! {
+            (heading(&tr!("Park overview"), &purpose, clock))
+            (picture::picture(self))
+            h2 { (energy::period(day, park.prices.first, offset)) }
+            (energy::figures(day))
+            div.cards { (energy::chart(day, offset)) (prices(&park.prices)) }
+            @if let Some(ratios) = self.year { (energy::targets(ratios)) }
+        };
+        dated(body, park.stale_since, status.park_time_ms, offset)
+    }
 }
 
 /// Energy of a quarter of an hour as power.
@@ -156,92 +182,6 @@ pub fn power(energy: WattHours) -> String {
             format!("{whole} kW")
         }
     }
-}
-
-fn alarms(all: &[Problem]) -> Markup {
-    let more = all.len().saturating_sub(ALARMS_MAX);
-    html! {
-        @if !all.is_empty() {
-            div {
-                h2 { (tr!("Alerts")) }
-                ul {
-                    @for problem in all.iter().take(ALARMS_MAX) {
-                        li { (one_line(&problem.what)) }
-                    }
-                }
-                @if more > 0 { p { (tr!("{} more. To see all, run: wattle doctor", more)) } }
-                @else { p { (tr!("The operator finds each remedy with wattle doctor.")) } }
-            }
-        }
-    }
-}
-
-fn buildings(all: &[Building], offset: i16) -> Markup {
-    let mut order: Vec<&Building> = all.iter().collect();
-    order.sort_by_key(|one| (one.reporting == one.meters, one.building));
-    let more = order.len().saturating_sub(BUILDINGS_MAX);
-    html! {
-        @if !all.is_empty() {
-            h2 { (tr!("Buildings")) }
-            ul.buildings {
-                @for one in order.iter().take(BUILDINGS_MAX) {
-                    li.text-warn[one.reporting < one.meters] {
-                        b { (tr!("Building {}", one.building.0)) }
-                        span { @for (place, name) in one.names.iter().enumerate() {
-                            @if place > 0 { ", " }
-                            bdi { (one_line(name)) }
-                        } }
-                        span.soft {
-                            (tr!("{0} of {1} meters reporting", one.reporting, one.meters))
-                            @if let Some(latest) = one.latest {
-                                @let time = moment::plain_text(latest.next(), offset);
-                                ", " (tr!("latest reading at {}", time))
-                            }
-                        }
-                    }
-                }
-            }
-            @if more > 0 { p.soft { (tr!("{} more buildings with all meters reporting", more)) } }
-        }
-    }
-}
-
-/// One line that opens to the seal, the operator's warnings and the meters.
-fn health(park: &Park) -> Markup {
-    let (status, offset) = (&park.status, park.status.utc_offset_minutes);
-    let problems = node::all(status, &park.registry, park.now);
-    let faults = [
-        node::leader(status),
-        node::sealing(status),
-        node::contradiction(status),
-    ];
-    let state = match park.stale_since.is_none() && faults.iter().all(Option::is_none) {
-        true => badge(Tone::Good, &tr!("Ledger healthy")),
-        false => badge(Tone::Bad, &tr!("Ledger needs attention")),
-    };
-    let (today, _) = moment::day_and_time(park.prices.first, offset);
-    html! { details.card.health {
-        summary {
-            (state) " "
-            @if let Some((_, time)) = park.seals.first() {
-                @let time = moment::minute_text(*time, offset);
-                (tr!("sealed {}", time.trim_start_matches(&today).trim())) " "
-            }
-            @if !problems.is_empty() { (badge(Tone::Warn, &tr!("Warnings: {}", problems.len()))) }
-        }
-        p {
-            (tr!(
-                "{0} entries. The last seal was signed by {1} of {2} nodes ({3} required).",
-                shown::grouped(status.tree_size.into()),
-                status.sealing.cosigners.len(),
-                status.sealing.voters,
-                status.sealing.needed
-            ))
-            " " a href="/verify" { (tr!("How to verify the ledger")) }
-        }
-        (alarms(&problems))
-        (buildings(&park.buildings, offset))
-    } }
 }
 
 #[cfg(test)]
@@ -258,19 +198,5 @@ mod tests {
         ] {
             assert_eq!(power(WattHours(energy)), text);
         }
-    }
-
-    #[test]
-    fn names_stay_text_and_silent_buildings_come_first() {
-        let building = |number: u16, reporting| Building {
-            building: BuildingId(number),
-            names: vec!["<b>mill</b>".to_owned()],
-            meters: 2,
-            reporting,
-            latest: None,
-        };
-        let page = buildings(&[building(1, 2), building(2, 1)], 480).into_string();
-        assert!(page.contains("&lt;b&gt;mill&lt;/b&gt;"), "{page}");
-        assert!(page.find("Building 2").unwrap() < page.find("Building 1").unwrap());
     }
 }

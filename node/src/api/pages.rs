@@ -11,6 +11,7 @@ mod flow;
 mod join;
 mod live;
 mod office;
+mod picture;
 mod session;
 mod signing;
 mod tenant;

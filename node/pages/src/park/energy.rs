@@ -1,4 +1,4 @@
-//! The park's key figures, energy flow, day chart and annual targets.
+//! The park's key figures, day chart and annual targets.
 
 use maud::{Markup, html};
 use tr::tr;
@@ -7,8 +7,6 @@ use wattle_reports::daily::Measure;
 use wattle_reports::park::{Audience, ParkDay, Ratio, Sum, Totals};
 use wattle_words::{moment, shown};
 
-use super::{Flow, power};
-use crate::flow::{Flows, diagram};
 use crate::plot::{Plot, Series, Slot, Unit};
 use crate::ui::{Icon, Tone, badge, empty, stat};
 
@@ -104,49 +102,6 @@ pub(super) fn figures(day: &ParkDay) -> Markup {
             }
         }
     }
-}
-
-/// The live flow, or the latest settled one if that shows more.
-pub(super) fn flow(live: Option<Flow>, day: &ParkDay, offset: i16) -> Markup {
-    let settled = day
-        .intervals
-        .iter()
-        .next_back()
-        .filter(|(_, it)| it.load.is_some());
-    let is_best =
-        |it: &Flow| !it.is_partial || day.audience == Audience::Public || settled.is_none();
-    let live = live.filter(is_best);
-    let values = live.map(|it| {
-        let (battery, grid) = (it.discharged.0 - it.charged.0, it.bought.0 - it.fed.0);
-        let known = |energy: i64| (energy != 0 || !it.is_partial).then_some(energy);
-        (it.interval, [it.sun.0, battery, grid, it.used.0].map(known))
-    });
-    let values =
-        values.or(settled.map(|(at, it)| (*at, [it.solar, it.battery(), it.grid, it.load])));
-    html! { section.park-flow {
-        div.card-head {
-            h2 { (tr!("Energy flow")) }
-            @if let Some((at, _)) = values {
-                span.soft { (tr!("{0} to {1}", time(at, offset), time(at.next(), offset))) }
-            }
-        }
-        @if let Some((_, energies)) = values {
-            @let [solar_w, battery_w, grid_w, load_w] = energies.map(watts);
-            @let battery_w = battery_w.filter(|watts| *watts != 0);
-            (diagram(&Flows { solar_w, battery_w, grid_w, park_w: None, load_w }))
-            p.soft {
-                @if grid_w.is_none() { (tr!("Some sources are withheld for privacy.")) " " }
-                @if let Some(it) = live {
-                    @if it.shared.0 > 0 {
-                        (tr!("Shared within the park: {}.", power(it.shared))) " "
-                    }
-                    (tr!("{0} of {1} meters reported.", it.reported, it.meters))
-                }
-            }
-        } @else {
-            (nothing(Icon::Bolt))
-        }
-    } }
 }
 
 pub(super) fn chart(day: &ParkDay, offset: i16) -> Markup {

@@ -8,6 +8,7 @@ use wattle_market::units::WattHours;
 use wattle_ordered::{Map, Set};
 use wattle_pages::park::{Building, Flow};
 use wattle_reports::park::disclosure::{CONTRIBUTORS_MIN, publishable};
+use wattle_reports::park::flows::Flows;
 use wattle_state::State;
 
 /// How many intervals back the latest metered one is looked for.
@@ -45,24 +46,28 @@ impl Point {
     }
 }
 
-/// The latest interval that two thirds of the meters reported.
-///
-/// Totals that were `published` are never revised: the difference would be a late meter's reading.
-pub(super) fn flow(state: &State, now: Timestamp, published: Option<Flow>) -> Option<Flow> {
+/// The meters' energy in one interval, by point.
+pub(super) struct Measured {
+    pub(super) interval: DeliveryInterval,
+    reported: usize,
+    meters: usize,
+    points: Vec<(ParticipantId, BuildingId, Point)>,
+}
+
+/// The latest interval that two thirds of the meters reported, unless it was `published` before.
+pub(super) fn measured(state: &State, now: Timestamp, published: Option<Flow>) -> Option<Measured> {
     let registry = &state.registry;
     let last = DeliveryInterval::containing(now).minus(1);
     let meters: Vec<&Meter> = registry.meters().iter().map(|(_, meter)| meter).collect();
     (0..LOOKBACK).find_map(|back| {
         let interval = last.minus(back);
-        if published.is_some_and(|flow| flow.interval == interval) {
-            return published;
-        }
+        let is_published = published.is_some_and(|flow| flow.interval == interval);
         // Waiting for every punctual meter makes all nodes publish the same totals.
         let is_awaited = |meter: &&Meter| {
             let latest = state.readings.latest(meter.id);
             latest.is_some_and(|(latest, _)| latest.next() == interval)
         };
-        if back == 0 && meters.iter().any(is_awaited) {
+        if back == 0 && !is_published && meters.iter().any(is_awaited) {
             return None;
         }
         let energy = |meter: &&Meter| state.readings.actual(meter.id, interval);
@@ -70,7 +75,7 @@ pub(super) fn flow(state: &State, now: Timestamp, published: Option<Flow>) -> Op
             .iter()
             .filter_map(|meter| Some((meter, energy(meter)?)));
         let read: Vec<(&&Meter, WattHours)> = read.collect();
-        if read.is_empty() || read.len() * 3 < meters.len() * 2 {
+        if read.is_empty() || !is_published && read.len() * 3 < meters.len() * 2 {
             return None;
         }
         let mut points: Map<PointId, Point> = Map::new();
@@ -79,17 +84,52 @@ pub(super) fn flow(state: &State, now: Timestamp, published: Option<Flow>) -> Op
             let point = points.entry(at).or_default();
             point.add(meter.kind, *energy);
         }
-        let holder = |point: &PointId| registry.points().get(point).map(|it| it.participant);
-        let points = points
-            .iter()
-            .filter_map(|(id, point)| Some((holder(id)?, *point)));
-        Some(Flow {
+        let located = points.iter().filter_map(|(id, point)| {
+            let registered = registry.points().get(id)?;
+            Some((registered.participant, registered.building, *point))
+        });
+        Some(Measured {
             interval,
             reported: read.len(),
             meters: meters.len(),
-            ..sums(points)?
+            points: located.collect(),
         })
     })
+}
+
+impl Measured {
+    /// The public totals. Those that were `published` are never revised: the difference would be a
+    /// late meter's reading.
+    pub(super) fn public(&self, published: Option<Flow>) -> Option<Flow> {
+        let points = self
+            .points
+            .iter()
+            .map(|(tenant, _, point)| (*tenant, *point));
+        published
+            .filter(|it| it.interval == self.interval)
+            .or_else(|| {
+                Some(Flow {
+                    interval: self.interval,
+                    reported: self.reported,
+                    meters: self.meters,
+                    ..sums(points)?
+                })
+            })
+    }
+
+    /// Each building's flows, with the surpluses shared among all points.
+    pub(super) fn by_building(&self) -> Map<BuildingId, Flows> {
+        let mut flows = Vec::from_iter(self.points.iter().map(|(.., point)| {
+            let battery = WattHours(point.discharge - point.charge);
+            Flows::measured(WattHours(point.sun), battery, WattHours(point.used()))
+        }));
+        Flows::share(&mut flows);
+        let mut buildings: Map<BuildingId, Flows> = Map::new();
+        for ((_, building, _), flows) in self.points.iter().zip(flows) {
+            *buildings.entry(*building).or_default() += flows;
+        }
+        buildings
+    }
 }
 
 /// The park's totals. Those that would reveal a tenant's meter are zero.

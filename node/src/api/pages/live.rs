@@ -5,8 +5,9 @@ use super::super::failure::Failure;
 use super::super::history::indexed;
 use super::super::market::book_of;
 use super::super::park::status_of;
-use super::super::registry::registry_of;
+use super::super::registry::{hides_names, registry_of};
 use super::super::{Api, green};
+use super::picture::{BilledMonth, Picture};
 use super::today::Today;
 use super::{Asked, flow, framed};
 use crate::clock::wall_ms;
@@ -28,6 +29,7 @@ use wattle_market::units::Price;
 use wattle_ordered::Map;
 use wattle_pages::frame::{Part, Viewer};
 use wattle_pages::market::{Auction, DayPrices};
+use wattle_pages::park::Overview;
 use wattle_pages::{Language, park};
 use wattle_reports::park::{Audience, ParkDay};
 use wattle_state::State as LedgerState;
@@ -46,18 +48,34 @@ const AUCTIONS: u64 = 6;
 /// The park as it was a moment ago.
 pub(super) struct Shown {
     pub(super) park: park::Park,
+    /// The buildings with their tenants' names, which signed-in users always see.
+    named: Vec<park::Building>,
+    picture: Option<Picture>,
     english: OnceLock<Arc<str>>,
     chinese: OnceLock<Arc<str>>,
 }
 
 impl Shown {
+    fn overview(&self, viewer: Viewer) -> Overview<'_> {
+        let picture = self.picture.as_ref();
+        let flows = picture.map(|it| it.seen_by(viewer, &self.park.registry));
+        Overview::new(&self.park, flows)
+    }
+
     /// The part of the page that changes.
     fn text(&self, language: Language) -> Arc<str> {
         let made = match language {
             Language::English => &self.english,
             Language::Chinese => &self.chinese,
         };
-        let make = || within(language, || park::park(&self.park).into_string().into());
+        let make = || {
+            within(language, || {
+                self.overview(Viewer::Visitor)
+                    .content()
+                    .into_string()
+                    .into()
+            })
+        };
         Arc::clone(made.get_or_init(make))
     }
 }
@@ -67,6 +85,7 @@ struct Kept {
     shown: Option<(Instant, Arc<Shown>)>,
     registry: Option<(Instant, Arc<Registry>)>,
     today: Today,
+    billed: BilledMonth,
 }
 
 /// What is kept between two looks.
@@ -103,47 +122,37 @@ impl Live {
             Some(known) => known,
             None => {
                 let shared = api.clone();
-                let mut made = api.ask(move |view| registry_of(&shared, view)).await?;
-                if api.hide_names {
-                    made.hide_names();
-                }
+                let made = api.ask(move |view| {
+                    let mut registry = registry_of(&shared, view);
+                    if hides_names(&shared, view) {
+                        registry.hide_names();
+                    }
+                    registry
+                });
+                let made = made.await?;
                 (Instant::now(), Arc::new(made))
             }
         };
-        let published = kept.shown.as_ref().and_then(|(_, shown)| shown.park.flow);
-        let park = gathered(api, &registry.1, published, &mut kept.today).await?;
-        let shown = Arc::new(Shown {
-            park,
-            english: OnceLock::new(),
-            chinese: OnceLock::new(),
-        });
+        let shown = Arc::new(gathered(api, &registry.1, &mut kept).await?);
         kept.registry = Some(registry);
         kept.shown = Some((Instant::now(), Arc::clone(&shown)));
         Ok(shown)
     }
 }
 
-async fn gathered(
-    api: &Api,
-    registry: &Arc<Registry>,
-    published: Option<park::Flow>,
-    today: &mut Today,
-) -> Result<park::Park, Failure> {
+async fn gathered(api: &Api, registry: &Arc<Registry>, kept: &mut Kept) -> Result<Shown, Failure> {
+    let published = kept.shown.as_ref().and_then(|(_, shown)| shown.park.flow);
     let (shared, speed) = (api.clone(), event_loop::speed(&api.clock));
-    let find = move |view: &crate::event_loop::View| {
+    let find = move |view: &View| {
         let state = view.ledger().state();
         let status = status_of(&shared, view);
         let day = day(state, view.now);
         let cleared = view.index.cleared(day.first, day.first.plus(95));
-        let mut buildings = flow::buildings(state, view.now, speed);
-        // All visitors share this overview, including anonymous ones.
-        if shared.hide_names {
-            buildings.iter_mut().for_each(|it| it.names.clear());
-        }
         let seen = (
-            flow::flow(state, view.now, published),
-            buildings,
-            auctions(view),
+            flow::measured(state, view.now, published),
+            flow::buildings(state, view.now, speed),
+            hides_names(&shared, view),
+            state.runs.course().map(|course| course.month),
         );
         (status, day, cleared, seen)
     };
@@ -151,20 +160,36 @@ async fn gathered(
         day.cleared = indexed(cleared.intervals())?;
         Ok((status, day, seen))
     });
-    let (mut status, prices, (flow, buildings, auctions)) = asked.await?;
+    let (mut status, prices, (measured, named, are_names_hidden, open)) = asked.await?;
     status.disk_free_bytes = crate::api::disk::free_bytes(api);
-    today.update(api, status.next_settlement, flow).await?;
-    Ok(park::Park {
+    let flow = measured.as_ref().and_then(|it| it.public(published));
+    kept.today.update(api, status.next_settlement, flow).await?;
+    let picture = match &measured {
+        Some(measured) => Some(Picture::live(measured, flow, &kept.today)),
+        None => kept.billed.picture(api, registry, open).await?,
+    };
+    let mut buildings = named.clone();
+    if are_names_hidden {
+        buildings.iter_mut().for_each(|it| it.names.clear());
+    }
+    let park = park::Park {
         flow,
         buildings,
-        auctions,
+        auctions: Vec::new(),
         prices,
         registry: Arc::clone(registry),
         stale_since: api.handle.stale_since(),
         now: Timestamp(wall_ms()),
         seals: Vec::from_iter(status.sealed.as_ref().map(|it| (it.size, it.time_ms))),
-        day: today.day(Audience::Public),
+        day: kept.today.day(Audience::Public),
         status,
+    };
+    Ok(Shown {
+        park,
+        named,
+        picture,
+        english: OnceLock::new(),
+        chinese: OnceLock::new(),
     })
 }
 
@@ -196,7 +221,8 @@ fn day(state: &LedgerState, now: Timestamp) -> DayPrices {
     }
 }
 
-fn auctions(view: &View) -> Vec<Auction> {
+/// The auctions whose gates close next.
+pub(super) fn auctions(view: &View) -> Vec<Auction> {
     let state = view.ledger().state();
     let tariff = usual_tariff(state);
     let next = state.clock().next_gate;
@@ -218,7 +244,7 @@ pub(super) async fn page(State(api): State<Api>, asked: Asked) -> Result<Respons
         Viewer::Visitor => {
             let address = format!("/live?lang={}", asked.language.code());
             return Ok(framed(&api, &asked, Part::Park, || {
-                park::watched(&shown.park, &address)
+                shown.overview(Viewer::Visitor).page(Some(&address))
             }));
         }
     };
@@ -227,7 +253,9 @@ pub(super) async fn page(State(api): State<Api>, asked: Asked) -> Result<Respons
         green::annual_ratios(&api).await,
     );
     Ok(framed(&api, &asked, Part::Park, || {
-        park::signed_in(&shown.park, &day, year)
+        let mut overview = shown.overview(asked.viewer);
+        (overview.buildings, overview.day, overview.year) = (&shown.named, &day, year);
+        overview.page(None)
     }))
 }
 

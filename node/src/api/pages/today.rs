@@ -1,8 +1,11 @@
 //! Keeps the park's totals for the day, reading each settlement once.
 
+use wattle_formats::books::Booking;
 use wattle_market::interval::{DeliveryInterval, LocalQuarter};
+use wattle_market::point::BuildingId;
 use wattle_ordered::Map;
 use wattle_pages::park::Flow;
+use wattle_reports::park::flows::Flows;
 use wattle_reports::park::{Audience, ParkDay, Totals};
 
 use crate::api::Api;
@@ -10,12 +13,20 @@ use crate::api::failure::Failure;
 use crate::api::history::indexed;
 use crate::event_loop::View;
 
+/// The night ends at 06:00.
+const NIGHT_INTERVALS: u64 = 6 * DeliveryInterval::PER_HOUR;
+
+/// An interval with its totals for each audience, and each point's building and flows.
+type Settled = (DeliveryInterval, [Totals; 3], Vec<(BuildingId, Flows)>);
+
 #[derive(Default)]
 pub(super) struct Today {
     first: DeliveryInterval,
     /// The first interval that has not been read.
     next: DeliveryInterval,
     totals: Map<DeliveryInterval, [Totals; 3]>,
+    /// The same intervals by building, which only some may see.
+    pub(super) buildings: Map<BuildingId, Flows>,
     /// Flows that were published while readings were missing.
     incomplete: Map<DeliveryInterval, Flow>,
 }
@@ -34,14 +45,30 @@ impl Today {
         if end <= self.next {
             return Ok(());
         }
-        let last = end.minus(1);
-        let local = LocalQuarter::of(last, api.genesis.body().utc_offset_minutes);
-        self.first = last.minus(local.quarter_of_day.into());
-        self.totals.retain(|at, _| *at >= self.first);
-        self.incomplete.retain(|at, _| *at >= self.first);
-        self.totals
-            .extend(settled(api, self.next.max(self.first), last).await?);
-        self.next = end;
+        let offset = api.genesis.body().utc_offset_minutes;
+        let midnight =
+            |at: DeliveryInterval| at.minus(LocalQuarter::of(at, offset).quarter_of_day.into());
+        // A day's totals stay until the next morning, unless the park is younger than that.
+        let shown = end
+            .minus(1 + NIGHT_INTERVALS)
+            .max(api.genesis.body().first_interval);
+        let first = midnight(shown.min(end.minus(1)));
+        let last = end.min(first.plus(DeliveryInterval::PER_DAY)).minus(1);
+        if first != self.first {
+            (self.first, self.next) = (first, first);
+            self.totals.clear();
+            self.buildings.clear();
+            self.incomplete.retain(|at, _| *at >= first);
+        }
+        if self.next <= last {
+            for (at, totals, points) in settled(api, self.next, last).await? {
+                self.totals.insert(at, totals);
+                for (building, flows) in points {
+                    *self.buildings.entry(building).or_default() += flows;
+                }
+            }
+        }
+        self.next = last.next();
         Ok(())
     }
 
@@ -69,20 +96,35 @@ async fn settled(
     api: &Api,
     first: DeliveryInterval,
     last: DeliveryInterval,
-) -> Result<Vec<(DeliveryInterval, [Totals; 3])>, Failure> {
+) -> Result<Vec<Settled>, Failure> {
     let find = move |view: &View| {
         let points = view.ledger().state().registry.points().iter();
         let holders: Map<_, _> = points.map(|(id, point)| (*id, point.participant)).collect();
-        (view.index.cleared(first, last), holders)
+        let points = view.ledger().state().registry.points().iter();
+        let located: Map<_, _> = points.map(|(id, point)| (*id, point.building)).collect();
+        (view.index.cleared(first, last), holders, located)
     };
-    api.read(find, |(cleared, holders), log| {
+    api.read(find, |(cleared, holders, located), log| {
         let settled = indexed(cleared.intervals())?
             .into_iter()
             .filter(|it| it.settled);
         let totals = settled.map(|it| {
             // Each point's contract deliveries and settlement line directly precede the summary.
             let leaves = Vec::from_iter(it.leaf.saturating_sub(2 * holders.len() as u64)..=it.leaf);
-            Ok((it.interval, Totals::of(&it, &log.facts(&leaves)?, &holders)))
+            let facts = log.facts(&leaves)?;
+            let points = facts
+                .iter()
+                .filter_map(|(_, fact)| match Booking::of(fact) {
+                    Booking::Point(run) if !run.is_adjustment && run.interval == it.interval => {
+                        Some((*located.get(&run.point)?, Flows::settled(run.line)))
+                    }
+                    _ => None,
+                });
+            Ok((
+                it.interval,
+                Totals::of(&it, &facts, &holders),
+                points.collect(),
+            ))
         });
         totals.collect()
     })

@@ -1,0 +1,126 @@
+//! Chooses the flows for the picture of the park, and decides who sees which of them.
+
+use wattle_client::api::Registry;
+use wattle_formats::bill::Bill;
+use wattle_formats::registration::ParticipantId;
+use wattle_market::interval::DeliveryInterval;
+use wattle_market::point::BuildingId;
+use wattle_ordered::{Map, Set};
+use wattle_pages::frame::Viewer;
+use wattle_pages::park::Flow;
+use wattle_reports::park::flows::{FlowPeriod, Flows, ParkFlows, ParkTotals};
+use wattle_reports::park::{Audience, ParkDay};
+
+use super::flow::Measured;
+use super::today::Today;
+use crate::api::Api;
+use crate::api::failure::Failure;
+use crate::api::months::accounts;
+
+/// A period's flows with every building's figures, which must pass through [`Picture::seen_by`].
+#[derive(Debug, Clone)]
+pub(super) struct Picture {
+    period: FlowPeriod,
+    public: ParkTotals,
+    all: ParkTotals,
+    buildings: Map<BuildingId, Flows>,
+}
+
+impl Picture {
+    /// The measured interval by day, and the day's totals once its sun has set.
+    pub(super) fn live(measured: &Measured, public: Option<Flow>, today: &Today) -> Picture {
+        let buildings = measured.by_building();
+        let is_night = buildings.values().all(|it| it.solar.0 == 0)
+            && today.buildings.values().any(|it| it.solar.0 > 0);
+        let day = is_night.then(|| Picture::of_day(&today.day(Audience::Public), today));
+        day.flatten().unwrap_or_else(|| Picture {
+            period: FlowPeriod::Live(measured.interval),
+            public: public.map(|it| it.totals()).unwrap_or_default(),
+            all: ParkTotals::of(buildings.values().sum()),
+            buildings,
+        })
+    }
+
+    fn of_day(public: &ParkDay, today: &Today) -> Option<Picture> {
+        Some(Picture {
+            period: FlowPeriod::Day(public.first, *public.intervals.keys().next_back()?),
+            public: ParkTotals::of_day(public),
+            all: ParkTotals::of(today.buildings.values().sum()),
+            buildings: today.buildings.clone(),
+        })
+    }
+
+    /// The last billed month, if there is one.
+    async fn billed(api: &Api, registry: &Registry) -> Result<Option<Picture>, Failure> {
+        let ids = registry.participants.iter().map(|it| it.id).collect();
+        let latest = accounts(api, ids).await?.into_iter();
+        let latest = latest.filter_map(|mut account| Some(account.invoices.pop()?.billing?.bill));
+        let mut bills: Vec<Bill> = latest.collect();
+        let Some(month) = bills.iter().map(|it| it.month).max() else {
+            return Ok(None);
+        };
+        bills.retain(|it| it.month == month);
+        let (mut buildings, mut undivided) = (Map::<BuildingId, Flows>::new(), Set::new());
+        for bill in &bills {
+            let own = buildings_of(registry, |tenant| tenant == bill.participant);
+            match own.first().filter(|_| own.len() == 1) {
+                Some(building) => *buildings.entry(*building).or_default() += Flows::billed(bill),
+                // A bill does not say in which of a tenant's buildings its energy flowed.
+                None => undivided.extend(own),
+            }
+        }
+        buildings.retain(|building, _| !undivided.contains(building));
+        Ok(Some(Picture {
+            period: FlowPeriod::Month(month),
+            public: ParkTotals::of_bills(&bills),
+            all: ParkTotals::of(Vec::from_iter(bills.iter().map(Flows::billed)).iter().sum()),
+            buildings,
+        }))
+    }
+
+    /// The office sees everything, and a tenant only the buildings that it has to itself.
+    pub(super) fn seen_by(&self, viewer: Viewer, registry: &Registry) -> ParkFlows {
+        let mut flows = ParkFlows::new(self.period, self.public);
+        match viewer {
+            Viewer::Visitor => {}
+            Viewer::Office => (flows.totals, flows.buildings) = (self.all, self.buildings.clone()),
+            Viewer::Tenant(own) => {
+                let hidden = buildings_of(registry, |tenant| tenant != own);
+                let visible = buildings_of(registry, |tenant| tenant == own);
+                flows.buildings.clone_from(&self.buildings);
+                flows
+                    .buildings
+                    .retain(|id, _| visible.contains(id) && !hidden.contains(id));
+            }
+        }
+        flows
+    }
+}
+
+/// The buildings in which some tenants have or had a point.
+fn buildings_of(registry: &Registry, is_wanted: impl Fn(ParticipantId) -> bool) -> Set<BuildingId> {
+    let points = registry.points.iter().map(|it| &it.point);
+    points
+        .filter(|it| is_wanted(it.participant))
+        .map(|it| it.building)
+        .collect()
+}
+
+/// The picture of the last billed month, which changes only when another month closes.
+#[derive(Default)]
+pub(super) struct BilledMonth(Option<(Option<DeliveryInterval>, Option<Picture>)>);
+
+impl BilledMonth {
+    /// `open` identifies the first month that is not closed.
+    pub(super) async fn picture(
+        &mut self,
+        api: &Api,
+        registry: &Registry,
+        open: Option<DeliveryInterval>,
+    ) -> Result<Option<Picture>, Failure> {
+        if self.0.as_ref().is_none_or(|(cached, _)| *cached != open) {
+            self.0 = Some((open, Picture::billed(api, registry).await?));
+        }
+        Ok(self.0.as_ref().and_then(|(_, picture)| picture.clone()))
+    }
+}
