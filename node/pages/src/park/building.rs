@@ -105,7 +105,7 @@ impl Scale {
 
     pub(super) fn use_label(&self) -> String {
         match self.period {
-            Some(FlowPeriod::Month(_)) => tr!("Purchases"),
+            Some(FlowPeriod::Month(_)) => tr!("Bought"),
             _ => tr!("Load"),
         }
     }

@@ -236,7 +236,9 @@ fn ledger(park: &Park) -> Markup {
         }
         @if !problems.is_empty() { details {
             summary { (badge(Tone::Warn, &tr!("Warnings: {}", problems.len()))) }
-            ul { @for problem in problems.iter().take(WARNINGS_MAX) { li { (one_line(&problem.what)) } } }
+            ul { @for problem in problems.iter().take(WARNINGS_MAX) {
+                li { (one_line(&problem.what)) }
+            } }
             @if more > 0 { p { (tr!("{} more. To see all, run: wattle doctor", more)) } }
             @else { p { (tr!("The operator finds each remedy with wattle doctor.")) } }
         } }

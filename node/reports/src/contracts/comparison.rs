@@ -159,8 +159,8 @@ impl<'a> Comparison<'a> {
     }
 
     /// Repeats a buyer's past intervals with the contract, from only what that buyer may read: its
-    /// own lines, the pool's volume and the public ratings. `None` if the pool never traded, because
-    /// nothing is then known of the plant's output.
+    /// own lines, the pool's volume and the public ratings. `None` if the pool never traded,
+    /// because nothing is then known of the plant's output.
     pub fn estimate(
         &self,
         buyer: PointId,

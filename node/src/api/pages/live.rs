@@ -164,8 +164,10 @@ async fn gathered(api: &Api, registry: &Arc<Registry>, kept: &mut Kept) -> Resul
     status.disk_free_bytes = crate::api::disk::free_bytes(api);
     let flow = measured.as_ref().and_then(|it| it.public(published));
     kept.today.update(api, status.next_settlement, flow).await?;
+    let last = kept.shown.as_ref().and_then(|(_, it)| it.picture.as_ref());
     let picture = match &measured {
         Some(measured) => Some(Picture::live(measured, flow, &kept.today)),
+        None if last.is_some_and(|it| it.is_recent(status.next_settlement)) => last.cloned(),
         None => kept.billed.picture(api, registry, open).await?,
     };
     let mut buildings = named.clone();

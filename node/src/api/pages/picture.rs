@@ -50,6 +50,13 @@ impl Picture {
         })
     }
 
+    /// Whether this is a measured interval that is still worth showing after the readings stop,
+    /// which it is until an hour after its settlement.
+    pub(super) fn is_recent(&self, next_settlement: DeliveryInterval) -> bool {
+        let oldest = next_settlement.minus(DeliveryInterval::PER_HOUR);
+        matches!(self.period, FlowPeriod::Live(at) if at >= oldest)
+    }
+
     /// The last billed month, if there is one.
     async fn billed(api: &Api, registry: &Registry) -> Result<Option<Picture>, Failure> {
         let ids = registry.participants.iter().map(|it| it.id).collect();
