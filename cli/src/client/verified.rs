@@ -318,6 +318,9 @@ pub(crate) fn read_policy(path: &Path) -> Result<Policy, Failure> {
     })
 }
 
+/// Removes a finished progress line from the terminal.
+pub(crate) const ERASE_LINE: &str = "\r\x1b[2K";
+
 /// Counts on a terminal, one line that is written over.
 pub(crate) fn progress(done: &str) -> impl FnMut(Progress) {
     let is_terminal = io::stderr().is_terminal();
@@ -327,12 +330,10 @@ pub(crate) fn progress(done: &str) -> impl FnMut(Progress) {
         let percent = progress.done.saturating_mul(100) / progress.of.max(1);
         if is_terminal && percent != shown {
             shown = percent;
-            let end = if progress.done == progress.of {
-                "\n"
-            } else {
-                ""
+            let _ = match progress.done == progress.of {
+                true => write!(io::stderr(), "{ERASE_LINE}"),
+                false => write!(io::stderr(), "\r{done} {percent} %"),
             };
-            let _ = write!(io::stderr(), "\r{done} {percent} %{end}");
         }
     }
 }

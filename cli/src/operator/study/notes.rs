@@ -1,5 +1,7 @@
 //! The gaps in a study's data, and what was done about them.
 
+use std::collections::BTreeMap;
+
 use serde::Serialize;
 use tr::tr;
 use wattle_formats::registration::MeterKind;
@@ -54,7 +56,19 @@ impl Note {
     }
 
     pub(super) fn text(&self) -> String {
-        let text = match &self.kind {
+        match &self.meter {
+            Some(meter) => tr!(
+                "{0} ({1}): {2}",
+                meter.point(),
+                meter.label(),
+                self.finding()
+            ),
+            None => self.finding(),
+        }
+    }
+
+    fn finding(&self) -> String {
+        match &self.kind {
             NoteKind::Estimated { intervals } if *intervals as u64 > DeliveryInterval::PER_WEEK => {
                 tr!(
                     "{} missing intervals are copied from the nearest day. Those more than a week \
@@ -116,12 +130,28 @@ impl Note {
                 "The public holidays of {} are not built in, and count as ordinary days.",
                 year
             ),
-        };
-        match &self.meter {
-            Some(meter) => tr!("{0} ({1}): {2}", meter.point(), meter.label(), text),
-            None => text,
         }
     }
+}
+
+/// The notes' texts, in which a finding about several meters appears once, with their number.
+pub(super) fn merged(notes: &[Note]) -> Vec<String> {
+    let mut counts: BTreeMap<String, usize> = BTreeMap::new();
+    for note in notes.iter().filter(|it| it.meter.is_some()) {
+        *counts.entry(note.finding()).or_default() += 1;
+    }
+    let texts = notes.iter().filter_map(|note| {
+        let finding = note.finding();
+        match note
+            .meter
+            .as_ref()
+            .map_or(Some(1), |_| counts.remove(&finding))?
+        {
+            1 => Some(note.text()),
+            count => Some(tr!("Each of {0} meters: {1}", count, finding)),
+        }
+    });
+    texts.collect()
 }
 
 impl MeterName {

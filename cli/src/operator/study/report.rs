@@ -41,8 +41,11 @@ pub(super) fn answer(study: &Study) -> Document {
             document.push(zero_carbon::today(study));
         }
     }
-    if !(study.notes.is_empty() && study.warnings.is_empty()) {
-        assumptions::add_gaps(&mut document, study, None);
+    let mut gaps = super::notes::merged(&study.notes);
+    gaps.extend(study.warnings.iter().map(|(_, text)| text.clone()));
+    if !gaps.is_empty() {
+        document.heading(tr!("Gaps in the data"));
+        document.notes(gaps);
     }
     document
 }

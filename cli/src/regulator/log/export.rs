@@ -179,6 +179,6 @@ fn counting<T>(copy: impl FnOnce(&dyn Fn(u64, u64)) -> T) -> T {
     let copied = copy(&|done, of| {
         let _ = write!(io::stderr(), "\r{}", tr!("{0} of {1} files", done, of));
     });
-    eprintln!();
+    eprint!("{}", crate::client::verified::ERASE_LINE);
     copied
 }

@@ -237,14 +237,18 @@ fn write_details(writer: &mut dyn Write, report: &Report, verdict: &Verdict<'_>)
     }
     page::results((report, verdict)).write_text(writer)?;
     write_not_covered(writer, &report.not_covered)?;
-    for told in &verdict.findings {
-        writeln!(writer)?;
-        paragraph(writer, &told.sentence)?;
-        if let Some(more) = &told.more {
-            writeln!(writer, "  {}{more}", tr!("details: "))?;
-        }
+    let mut findings = verdict.findings.iter();
+    findings.try_for_each(|it| write_finding(writer, it))
+}
+
+/// A failure in plain words, with the command that examines it.
+fn write_finding(writer: &mut dyn Write, finding: &told::Told) -> io::Result<()> {
+    writeln!(writer)?;
+    paragraph(writer, &finding.sentence)?;
+    match &finding.more {
+        Some(more) => writeln!(writer, "  {}{more}", tr!("details: ")),
+        None => Ok(()),
     }
-    Ok(())
 }
 
 /// Leaves out the checks that passed, and the details of the totals.
@@ -284,8 +288,7 @@ fn write_brief(writer: &mut dyn Write, report: &Report, verdict: &Verdict<'_>) -
     write_not_covered(writer, &foreign)?;
     for told in &verdict.findings {
         if !verdict.reason.contains(&told.sentence) {
-            writeln!(writer)?;
-            paragraph(writer, &told.sentence)?;
+            write_finding(writer, told)?;
         }
     }
     let hint = tr!("For the details, add --verbose. For a printable report, add --report FILE.");

@@ -53,11 +53,11 @@ pub(super) fn write(
     };
     let baseline = match i128::from(run.line.grid_alone.0) {
         cost @ ..0 => tr!(
-            "With the grid alone, it would pay {}.",
+            "At the grid's prices, it would pay {}.",
             shown::detailed(-cost)
         ),
         income => tr!(
-            "With the grid alone, it would receive {}.",
+            "At the grid's prices, it would receive {}.",
             shown::detailed(income)
         ),
     };
