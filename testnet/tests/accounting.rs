@@ -289,8 +289,8 @@ fn collect_payments(office: &Office) {
 /// The bakery is either warned or shown its funds for orders.
 fn assert_overdrawn(office: &Office, expected: bool) {
     let key = office.park.path("desk/tenant-1.pem");
-    let [status, balance] =
-        ["status", "balance"].map(|name| office.text(&format!("{name} --key {}", key.display())));
+    let [status, balance] = ["status --verbose", "balance"]
+        .map(|name| office.text(&format!("{name} --key {}", key.display())));
     assert_eq!(
         status.contains("Available for orders"),
         !expected,

@@ -358,7 +358,7 @@ fn a_truncated_export_fails(fixture: &Fixture) {
     };
     let bytes = fs::read(&bundle).unwrap();
     fs::write(&bundle, &bytes[..bytes.len() - 7]).unwrap();
-    let output = fixture.wattle(&["log", "verify", &out, "--policy", &policy]);
+    let output = fixture.wattle(&["verify", &out, "--policy", &policy, "--verbose"]);
     assert_eq!(output.status.code(), Some(5));
     let stdout = String::from_utf8_lossy(&output.stdout);
     assert!(

@@ -160,7 +160,7 @@ fn a_park_that_is_founded_by_hand_speaks_tls() {
     park.copy(&["node-1.crt"]);
     let address = park.start();
     let doctor = park.run("tenant", &format!("doctor --url https://{address}"));
-    let told = String::from_utf8_lossy(&doctor.stdout).into_owned();
+    let told = wording::unwrapped_rows(&String::from_utf8_lossy(&doctor.stdout));
     wording::assert_values(&told, "wattle node certificate --all");
     // Fewer than the 30 days remain, rounded down.
     let days = ["1 28", "1 29"].map(|values| wording::lines_with(&told, values));
@@ -214,6 +214,7 @@ fn a_park_set_up_by_the_manual_issues_an_invoice() {
     done("registrar start --demand 40 --fee 10");
     assert_eq!(run("registrar start --demand 41").status.code(), Some(2));
     let (findings, _) = done("doctor");
+    let findings = wording::unwrapped_rows(&findings);
     wording::check_with(wording::lines_with(&findings, STALE)[0], STALE);
     wording::check(&passed_checks(&done("doctor --json").0).join("\n\n"));
     wording::check_with(&done("registrar participant mill").1, "1 mill");

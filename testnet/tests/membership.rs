@@ -202,7 +202,7 @@ fn a_second_node_joins_and_the_first_one_goes() {
     // The pinned policy trusts node 1 alone; what it vouched for leads to who votes now.
     second.done("office", &url, "log export --out export");
     let policy = second.park.park.folder().join("policy");
-    let verify = format!("log verify export --policy {}", policy.display());
+    let verify = format!("verify export --verbose --policy {}", policy.display());
     let refused = second.run("office", &url, &verify);
     let told = String::from_utf8_lossy(&refused.stdout).into_owned();
     assert_eq!(refused.status.code(), Some(5), "{told}");
@@ -210,8 +210,8 @@ fn a_second_node_joins_and_the_first_one_goes() {
         wording::unwrapped(&told).contains("quorum FAILED"),
         "{told}"
     );
-    // The paragraph after the checks and the checkpoint compares the voters with the policy.
-    wording::check_with(told.split("\n\n").nth(2).unwrap(), "1 2");
+    // After the verdict, the checks and the checkpoint, the voters are compared with the policy.
+    wording::check_with(told.split("\n\n").nth(3).unwrap(), "1 2");
     let next = format!("log next-policy export --policy {}", policy.display());
     let (told, _) = second.done("office", &url, &next);
     fs::write(second.path("next"), told).unwrap();

@@ -182,6 +182,7 @@ fn doctor_finds_a_node_that_is_down(small: &SmallPark, setup_check: &str) {
         .collect();
     let line = format!("doctor --url {} --url {}", urls[1], urls[2]);
     let (told, error) = ended(&small.run("none", &line), 1);
+    let told = wording::unwrapped_rows(&told);
     wording::check(wording::lines_with(&told, &urls[2])[0]);
     assert!(told.contains("wattle node remove 3"), "{told}");
     wording::check(&error);

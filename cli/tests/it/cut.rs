@@ -41,6 +41,7 @@ impl Desk {
         let (export, policy) = (self.path(export), self.path("policy"));
         let mut all = vec!["log", command, text(&export), "--policy", text(&policy)];
         all.extend(words);
+        all.push("--verbose");
         wattle(&self.path("unused"), &all)
     }
 }
@@ -183,6 +184,7 @@ fn verification_goes_on_where_the_last_one_ended() {
         text(&policy),
         resume[0],
         resume[1],
+        "--verbose",
     ];
     let other = wattle(&desk.path("unused"), &words).failed(5, "history");
     wording::check(other.claim("history", ""));

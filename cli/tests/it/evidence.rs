@@ -184,7 +184,8 @@ fn recorded_evidence_is_listed_and_can_be_taken_out_of_an_export() {
             .unwrap()
             .contains(&treasurer.public().to_string())
     );
-    let verified = run(&park, &["log", "verify", "--policy"], &[&policy, &export]).succeeded();
+    let words = ["log", "verify", "--verbose", "--policy"];
+    let verified = run(&park, &words, &[&policy, &export]).succeeded();
     let key = treasurer.public().to_string();
     wording::check_with(
         wording::paragraph_with(&verified.stdout, &key),

@@ -436,8 +436,12 @@ fn a_copy_made_in_the_wrong_order_gives_its_newest_whole_export() {
     // With all files of the newer size, the older ones do not disturb.
     copy(&it.path("export"), &it.path("mixed"));
     fs::write(it.path("mixed/checkpoint.tmp"), "half").unwrap();
-    let ended = it.run("log verify @mixed --policy @policy").succeeded();
-    let exact = it.run("log verify @export --policy @policy").succeeded();
+    let ended = it
+        .run("log verify @mixed --policy @policy --verbose")
+        .succeeded();
+    let exact = it
+        .run("log verify @export --policy @policy --verbose")
+        .succeeded();
     wording::check_with(
         &wording::added(&ended.stdout, &exact.stdout),
         "checkpoint.tmp",

@@ -18,7 +18,8 @@ fn help_fits_one_screen_in_both_languages() {
                 assert_eq!(line.is_ascii(), language == "en", "{line}");
             }
             for name in
-                "login status buy sell orders usage bill verify study reading correct".split(' ')
+                "login status buy sell contract usage bill export verify study reading correct"
+                    .split(' ')
             {
                 assert!(help.contains(&format!("\n  {name} ")), "{name}: {help}");
             }
@@ -29,8 +30,15 @@ fn help_fits_one_screen_in_both_languages() {
 #[test]
 fn command_list_includes_what_the_overview_omits() {
     let home = tempfile::tempdir().unwrap();
-    let short = wattle(home.path(), &["commands"]).succeeded().stdout;
-    assert!(short.contains("\nBilling office:\nreading import ") && !short.contains("\ninvoice "));
+    let topic = |name| wattle(home.path(), &["commands", name]).succeeded().stdout;
+    let topics = wattle(home.path(), &["commands"]).succeeded().stdout;
+    let names = topics.lines().filter_map(|line| line.strip_prefix("  "));
+    let listed: String = names
+        .map(|line| topic(line.split(' ').next().unwrap()))
+        .collect();
+    assert!(topic("meters").contains("reading import "), "{listed}");
+    assert!(topic("trading").contains("orders "), "{listed}");
+    assert!(!listed.contains("order place "), "{listed}");
     let help = wattle(home.path(), &["order", "place", "--help"])
         .succeeded()
         .stdout;

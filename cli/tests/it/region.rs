@@ -85,7 +85,7 @@ fn a_signed_forgery_stays_invalid_but_a_newer_format_is_none() {
         .run("verify out/export --policy policy --resume kept")
         .succeeded();
     let check = format!(
-        "verify store/{} --policy policy --resume kept",
+        "verify store/{} --policy policy --resume kept --verbose",
         park["evidence"][0].as_str().unwrap()
     );
     monitor.run(&check).claim("replay", "FAILED");

@@ -66,7 +66,7 @@ impl Recorded {
     }
 
     fn explained(&self, point: u32, step: u64) -> String {
-        let line = "statement explain --export EXPORT --policy POLICY";
+        let line = "statement explain --export EXPORT --policy POLICY --verbose";
         let line = format!("{line} --point {point} --interval #{}", FIRST.plus(step).0);
         self.run(&self.export(), &line).succeeded().stdout
     }
@@ -402,8 +402,8 @@ fn explanation_is_text_for_people_and_json_for_programs() {
         "statement explain --export EXPORT --policy POLICY --point 1 --interval #{}",
         FIRST.plus(50).0
     );
-    let text = day.run(&day.export(), &line).succeeded().stdout;
-    wording::check_with(&text, &day.day.genesis.origin());
+    wording::check(&day.run(&day.export(), &line).succeeded().stdout);
+    wording::check_with(&day.explained(1, 50), &day.day.genesis.origin());
     let json = day
         .run(&day.export(), &format!("{line} --json"))
         .succeeded()

@@ -51,7 +51,7 @@ fn help_of_every_level_is_data_and_succeeds() {
     let help = wattle(folder.path(), &["park", "init", "--help"]);
     // The introduction warns that the default prices are assumptions.
     wording::check(&help.stdout);
-    let help = wattle(folder.path(), &["--help"]);
+    let help = wattle(folder.path(), &["commands", "options"]);
     assert!(help.stdout.contains("WATTLE_URL"), "{help:?}");
 }
 

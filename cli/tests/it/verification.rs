@@ -41,6 +41,7 @@ fn verify_by(park: &Park, export: &Path, policy: &Path, extra: &[&str]) -> Ended
         export.to_str().unwrap(),
         "--policy",
         policy.to_str().unwrap(),
+        "--verbose",
     ];
     let words: Vec<&str> = words.iter().chain(extra).copied().collect();
     wattle(&park.path("unused"), &words)
@@ -141,7 +142,7 @@ fn forged_amount_is_told_with_whose_it_is_when_and_what_it_ought_to_be() {
         );
     }
     wording::check(finding);
-    wording::check(wording::last_paragraph(&ended.stdout));
+    wording::check(wording::first_paragraph(&ended.stdout));
     assert!(!page.contains("<script"), "{page}");
     wording::check(wording::lines_with(&page.replace('<', "\n"), "class verdict")[0]);
 
@@ -179,7 +180,7 @@ fn page_to_sign_is_written_in_chinese_too() {
         "--report", &report,
     ];
     let ended = wattle(folder.path(), &words).succeeded();
-    let verdict = wording::last_paragraph(&ended.stdout);
+    let verdict = wording::first_paragraph(&ended.stdout);
     assert!(!verdict.is_ascii(), "{verdict}");
     wording::check(verdict);
     let page = fs::read_to_string(&report).unwrap();

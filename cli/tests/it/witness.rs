@@ -173,6 +173,7 @@ fn a_view_of_a_witness_is_compared_offline() {
             policy.to_str().unwrap(),
             "--witness",
             path.to_str().unwrap(),
+            "--verbose",
         ];
         let words: Vec<&str> = words.iter().chain(extra).copied().collect();
         wattle(&park.path("unused"), &words)

@@ -59,6 +59,12 @@ pub(crate) fn lines_with<'a>(text: &'a str, values: &str) -> Vec<&'a str> {
         .collect()
 }
 
+/// Each of `wattle doctor`'s rows and remedies on one line.
+pub(crate) fn unwrapped_rows(text: &str) -> String {
+    let joined = Regex::new(r"\n +").unwrap().replace_all(text, " ");
+    joined.replace(" fix: ", "\nfix: ")
+}
+
 /// The first paragraph that has all `values`.
 #[track_caller]
 pub(crate) fn paragraph_with<'a>(text: &'a str, values: &str) -> &'a str {
@@ -68,6 +74,10 @@ pub(crate) fn paragraph_with<'a>(text: &'a str, values: &str) -> &'a str {
 
 pub(crate) fn last_line(text: &str) -> &str {
     text.lines().last().unwrap()
+}
+
+pub(crate) fn first_paragraph(text: &str) -> &str {
+    text.split("\n\n").next().unwrap()
 }
 
 pub(crate) fn last_paragraph(text: &str) -> &str {
