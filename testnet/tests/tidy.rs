@@ -341,7 +341,9 @@ fn nobody_imports_the_programs_or_the_front() {
         let manifest = fs::read_to_string(root.join(&package).join("Cargo.toml")).unwrap();
         for line in manifest.lines() {
             let name = line.split(['.', ' ', '=']).next().unwrap_or_default();
-            if ["wattle-cli", "wattle-testnet", "wattle-ledger"].contains(&name) {
+            // The demo runs the real `wattle` commands, although Cargo builds only its program.
+            let is_demo = package == "testnet" && name == "wattle-cli";
+            if ["wattle-cli", "wattle-testnet", "wattle-ledger"].contains(&name) && !is_demo {
                 offenses.push(format!("{package}/Cargo.toml: {line}"));
             }
         }

@@ -1,4 +1,4 @@
-//! Simulated meters that repeat their first day, so that a park can run for as long as a user likes.
+//! Simulated meters that repeat their first day, so that a park can run indefinitely.
 
 use serde::{Deserialize, Serialize};
 use wattle_formats::event::{Action, Reading};
