@@ -26,7 +26,7 @@ impl Drop for Demo {
 }
 
 #[test]
-fn a_suspended_demo_prints_the_readmes_bill_and_passes_doctor() {
+fn a_suspended_run_prints_the_same_bill_and_passes_doctor() {
     let temporary = tempfile::tempdir().unwrap();
     let path = |name: &str| temporary.path().join(name);
     let child = Command::new(NODE)
@@ -64,16 +64,10 @@ fn a_suspended_demo_prints_the_readmes_bill_and_passes_doctor() {
     );
     assert_eq!(audit.tenants.len(), 10);
     assert!(audit.tenants.iter().all(|tenant| tenant.substituted == 0));
-    let (_, sample) = include_str!("../../README.md")
-        .split_once("```text\n")
-        .unwrap();
-    let (sample, _) = sample.split_once("```").unwrap();
-    for part in sample.split(['\n', '…']) {
-        assert!(
-            printed.contains(part),
-            "the README shows {part:?}:\n{printed}"
-        );
+    for total in ["23,275.38", "29,337.72", "6,062.34"] {
+        assert!(printed.contains(total), "{total}:\n{printed}");
     }
+    assert!(printed.lines().last().unwrap().starts_with("PASS"));
 
     let doctor = Command::new(wattle())
         .args(["doctor", "--json", "--url", &url.unwrap(), "--data-dir"])
@@ -84,11 +78,11 @@ fn a_suspended_demo_prints_the_readmes_bill_and_passes_doctor() {
     assert!(doctor.status.success(), "{findings}");
     assert!(!findings.contains("wattle registrar start"), "{findings}");
     wording::check(&passed_checks(&findings).join("\n\n"));
-    follow_the_tenant_tutorial(&printed);
+    follow_the_printed_commands(&printed);
 }
 
-/// Prepares a shell as the demo says, and runs the tutorial, which has the demo's other commands.
-fn follow_the_tenant_tutorial(printed: &str) {
+/// Prepares a shell as `run --keep` says, and runs its other commands.
+fn follow_the_printed_commands(printed: &str) {
     let commands_between = |start: &str, end: &str| -> Vec<&str> {
         let section = printed
             .split_once(start)
@@ -119,19 +113,8 @@ fn follow_the_tenant_tutorial(printed: &str) {
         )))
         .unwrap()
     };
-    let page = include_str!("../../docs/tutorials/first-trade.md");
-    let tutorial: Vec<_> = page.lines().filter(|it| it.starts_with("wattle")).collect();
     for command in commands_between("Sell as", "End the park") {
-        assert!(tutorial.contains(&command), "the tutorial omits {command}");
-    }
-    for command in tutorial {
-        match command.strip_suffix("ID") {
-            Some(start) => run(&format!(
-                "{start}{}",
-                json("offices", "status")["waiting_offers"][0]["id"]
-            )),
-            None => run(command),
-        };
+        run(command);
     }
 
     let mut amounts = Vec::new();

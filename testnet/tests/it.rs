@@ -43,5 +43,6 @@ mod study;
 mod surveillance;
 mod tenant;
 mod tidy;
+mod tour;
 mod verifier;
 mod views;

@@ -255,7 +255,7 @@ fn the_table_names_every_tenant_and_the_factor() {
 #[test]
 fn readme_describes_the_bundled_park() {
     let profile = bundled(DEFAULT_FIRST_DAY, 1).unwrap();
-    let meters = format!("Ten tenants and their {} meters", profile.meters.len());
+    let meters = format!("10 tenants with {} meters", profile.meters.len());
     assert_eq!(profile.participants.len(), 10);
     assert!(
         include_str!("../../README.md").contains(&meters),

@@ -40,10 +40,8 @@ fn the_commands_of_both_guides_work() {
     let [english, chinese] = guides.each_ref().map(|guide| commands(guide));
     assert!(english.len() >= 5 && english.len() == chinese.len());
     assert_eq!(english[0], chinese[0]);
-    let readme = include_str!("../../README.md")
-        .replace("cargo run --bin wattle --", "wattle")
-        .replace("cargo run --bin wattle-testnet --", "wattle-testnet");
-    assert!(readme.contains(&english[..2].join("\n")));
+    let readme = include_str!("../../README.md");
+    assert!(english[..2].iter().all(|line| readme.contains(line)));
     typed(english[0], directory);
 
     let (summary, progress) = typed(english[1], directory);

@@ -1,0 +1,270 @@
+//! `wattle-testnet demo` and its shell, against the transcripts in the READMEs.
+
+use std::fs;
+use std::io::{Read as _, Write as _};
+use std::os::unix::process::CommandExt as _;
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, Stdio};
+use std::time::Duration;
+
+use regex::Regex;
+use rustix::process::{Pid, Signal, kill_process, kill_process_group};
+use tempfile::TempDir;
+use wattle_testnet::park::wait_for;
+use wattle_words::terminal::width;
+
+use crate::small_park::NODE;
+
+const PATIENCE: Duration = Duration::from_secs(300);
+const PROMPT: &str = "demo$ ";
+
+/// A demo with a temporary directory of its own.
+struct Demo {
+    process: Child,
+    temporary: TempDir,
+}
+
+impl Demo {
+    fn start(mut command: Command) -> Demo {
+        let temporary = tempfile::tempdir().unwrap();
+        let process = command
+            .env("TMPDIR", temporary.path())
+            .envs([
+                ("LC_ALL", "C.UTF-8"),
+                ("TERM", "dumb"),
+                ("SHELL", "/bin/sh"),
+            ])
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .process_group(0)
+            .spawn();
+        Demo {
+            process: process.unwrap(),
+            temporary,
+        }
+    }
+
+    fn with_arguments(arguments: &[&str]) -> Demo {
+        let mut command = Command::new(NODE);
+        command.arg("demo").args(arguments);
+        Demo::start(command)
+    }
+
+    /// The worker and the nodes, whose arguments name the directory.
+    fn processes(&self) -> Vec<Pid> {
+        let directory = self.temporary.path().to_str().unwrap();
+        let all = fs::read_dir("/proc")
+            .unwrap()
+            .flatten()
+            .filter_map(|entry| {
+                let arguments = fs::read(entry.path().join("cmdline")).ok()?;
+                let is_own = String::from_utf8_lossy(&arguments).contains(directory);
+                Pid::from_raw(
+                    entry
+                        .file_name()
+                        .to_str()?
+                        .parse()
+                        .ok()
+                        .filter(|_| is_own)?,
+                )
+            });
+        all.collect()
+    }
+
+    fn wait_for_nodes(&self) {
+        let are_started = || Ok((self.processes().len() == 6).then_some(()));
+        wait_for("the nodes", PATIENCE, are_started).unwrap();
+    }
+
+    /// Reads up to one of these endings, or to the end of the output.
+    fn read_until(&mut self, endings: &[&str]) -> String {
+        let (output, mut bytes) = (self.process.stdout.as_mut().unwrap(), Vec::new());
+        let mut byte = [0];
+        while !endings.iter().any(|it| bytes.ends_with(it.as_bytes()))
+            && output.read(&mut byte).unwrap() == 1
+        {
+            bytes.push(byte[0]);
+        }
+        String::from_utf8(bytes).unwrap()
+    }
+
+    /// Types a command, answers yes to any question, and returns the screen and the exit code.
+    fn type_in(&mut self, command: &str) -> (String, i32) {
+        let mut screen = self.enter(command);
+        while screen.ends_with("] ") {
+            screen += &self.enter("y");
+        }
+        let code = self.enter("echo $?");
+        let code = code.lines().nth(1).unwrap_or_else(|| panic!("{screen}"));
+        // The terminal echoes the command, and a progress line is overwritten.
+        let screen = screen.strip_suffix(PROMPT).unwrap().split("\r\n").skip(1);
+        let lines = screen.map(|line| line.rsplit(['\r']).next().unwrap().replace("\x1b[2K", ""));
+        (
+            Vec::from_iter(lines).join("\n"),
+            code.trim().parse().unwrap(),
+        )
+    }
+
+    fn enter(&mut self, line: &str) -> String {
+        writeln!(self.process.stdin.as_mut().unwrap(), "{line}").unwrap();
+        self.read_until(&[PROMPT, "[y/N] "])
+    }
+
+    fn assert_nothing_is_left(&self) {
+        assert_eq!(self.processes(), []);
+        assert_eq!(fs::read_dir(self.temporary.path()).unwrap().count(), 0);
+    }
+}
+
+impl Drop for Demo {
+    fn drop(&mut self) {
+        let _ = self.process.kill();
+        let _ = self.process.wait();
+    }
+}
+
+fn page(name: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(name)
+}
+
+/// Replaces node IDs, entry counts and minutes, which vary between runs. Amounts stay.
+fn masked(text: &str) -> String {
+    let varying = r"([Nn]ode|节点|entry) \d[\d,]*|\d[\d,]* (entries|条)|(?<hour>\b1[14]):0[1-9]";
+    let text = Regex::new(varying).unwrap().replace_all(text, "$hour#");
+    Vec::from_iter(text.split_whitespace()).join(" ")
+}
+
+/// Compares what a program printed with a page's text, in which a line "…" stands for the rest.
+/// With `UPDATE_EXPECT`, it rewrites the page instead.
+fn check(name: &str, introduction: &str, shown: &str, printed: &str) {
+    let (start, is_abridged) = match shown.strip_suffix("…\n") {
+        Some(start) => (start, true),
+        None => (shown, false),
+    };
+    let [expected, found] = [start, printed].map(masked);
+    if expected == found || is_abridged && found.starts_with(&expected) {
+        return;
+    }
+    assert!(
+        std::env::var_os("UPDATE_EXPECT").is_some() && !is_abridged,
+        "{name} shows:\n{shown}\nbut the program printed:\n{printed}"
+    );
+    let text = fs::read_to_string(page(name)).unwrap();
+    let [old, new] = [shown, printed].map(|it| format!("{introduction}{it}"));
+    fs::write(page(name), text.replacen(&old, &new, 1)).unwrap();
+}
+
+/// A page's code blocks in one language.
+fn blocks(name: &str, language: &str) -> Vec<String> {
+    let text = fs::read_to_string(page(name)).unwrap();
+    let blocks = text.split("```").skip(1).step_by(2);
+    let own = blocks.filter_map(|it| it.strip_prefix(language)?.strip_prefix('\n'));
+    own.map(str::to_owned).collect()
+}
+
+fn check_story(mut demo: Demo, readme: &str) {
+    let story = demo.read_until(&[]);
+    assert!(demo.process.wait().unwrap().success(), "{story}");
+    assert!(story.lines().count() <= 40, "{story}");
+    assert!(story.lines().all(|line| width(line) <= 80), "{story}");
+    check(readme, "```text\n", &blocks(readme, "text")[0], &story);
+    demo.assert_nothing_is_left();
+}
+
+#[test]
+fn the_demo_prints_the_readmes_story() {
+    check_story(Demo::with_arguments(&[]), "README.md");
+}
+
+#[test]
+fn the_chinese_demo_prints_its_story_although_the_machine_stalls() {
+    let demo = Demo::with_arguments(&["--lang", "zh"]);
+    demo.wait_for_nodes();
+    // These sleeps are the fault: the stalls outlast an election timeout.
+    for _ in 0..2 {
+        std::thread::sleep(Duration::from_secs(5));
+        let processes = demo.processes();
+        for (signal, seconds) in [(Signal::STOP, 6), (Signal::CONT, 0)] {
+            // The story may have killed one of them meanwhile.
+            processes
+                .iter()
+                .for_each(|pid| _ = kill_process(*pid, signal));
+            std::thread::sleep(Duration::from_secs(seconds));
+        }
+    }
+    check_story(demo, "docs/zh/README.md");
+}
+
+#[test]
+fn a_signal_leaves_no_process_or_file_behind() {
+    for signal in [Signal::INT, Signal::TERM, Signal::HUP] {
+        let mut demo = Demo::with_arguments(&["--shell"]);
+        demo.wait_for_nodes();
+        kill_process_group(Pid::from_child(&demo.process), signal).unwrap();
+        let status = demo.process.wait().unwrap();
+        assert_eq!(status.code(), Some(128 + signal.as_raw()));
+        demo.assert_nothing_is_left();
+    }
+}
+
+#[test]
+fn a_failed_step_fails_the_demo() {
+    let mut demo = Demo::with_arguments(&[]);
+    demo.wait_for_nodes();
+    let directory = fs::read_dir(demo.temporary.path()).unwrap().next();
+    fs::remove_file(directory.unwrap().unwrap().path().join("bin/wattle")).unwrap();
+    let story = demo.read_until(&[]);
+    assert_eq!(demo.process.wait().unwrap().code(), Some(1), "{story}");
+    assert!(!story.contains("--shell"), "{story}");
+    demo.assert_nothing_is_left();
+}
+
+#[test]
+fn the_readme_and_the_tutorial_work_as_typed_into_the_shell() {
+    if Command::new("script").arg("--version").output().is_err() {
+        let skip = "skipped: the demo's shell: script is not installed (apt install bsdutils)";
+        return writeln!(std::io::stderr(), "{skip}").unwrap();
+    }
+    let mut terminal = Command::new("script");
+    let line = format!("stty cols 200; exec '{NODE}' demo --shell");
+    terminal.args(["--quiet", "--return", "--command", &line, "/dev/null"]);
+    let mut demo = Demo::start(terminal);
+    let welcome = demo.read_until(&[PROMPT]);
+    assert!(welcome.contains("/open?ticket="), "{welcome}");
+
+    let mut commands = Vec::new();
+    for block in blocks("README.md", "console") {
+        for step in block.split(PROMPT).skip(1) {
+            let (command, shown) = step.split_once('\n').unwrap();
+            let (screen, code) = demo.type_in(command);
+            let is_forged = commands
+                .last()
+                .is_some_and(|it: &String| it.contains("| dd "));
+            assert_eq!(code, if is_forged { 5 } else { 0 }, "{command}\n{screen}");
+            check("README.md", &format!("{PROMPT}{command}\n"), shown, &screen);
+            commands.push(command.to_owned());
+        }
+    }
+    let chinese = blocks("docs/zh/README.md", "sh")[1..4].concat();
+    assert_eq!(Vec::from_iter(chinese.lines()), commands);
+
+    // The tutorial starts in the morning, in an empty directory.
+    assert_eq!(demo.type_in("rm -r audit; demo advance 11:00").1, 0);
+    let mut contract = String::new();
+    for command in blocks("docs/tutorials/first-trade.md", "sh")[1..]
+        .concat()
+        .lines()
+    {
+        let (screen, code) = demo.type_in(&command.replace("ID", &contract));
+        assert_eq!(code, 0, "{command}\n{screen}");
+        if let Some((_, rest)) = screen.split_once("wattle contract accept ") {
+            contract = rest.split_whitespace().next().unwrap().to_owned();
+        }
+        if command.contains("contract accept") {
+            assert!(screen.contains("CNY less than doing nothing"), "{screen}");
+        }
+    }
+    demo.enter("exit");
+    assert!(demo.process.wait().unwrap().success());
+    demo.assert_nothing_is_left();
+}
