@@ -60,8 +60,9 @@ impl Flow {
         let mut totals = ParkTotals::default();
         (totals.solar, totals.used) = (shown(self.sun.0), shown(self.used.0));
         (totals.grid, totals.shared) = (shown(self.bought.0 - self.fed.0), shown(self.shared.0));
-        let balance = || Some(WattHours(totals.used?.0 - totals.solar?.0 - totals.grid?.0));
-        totals.battery = balance();
+        if let (Some(used), Some(solar), Some(grid)) = (totals.used, totals.solar, totals.grid) {
+            totals.battery = Some(WattHours(used.0 - solar.0 - grid.0));
+        }
         totals
     }
 }

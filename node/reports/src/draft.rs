@@ -154,7 +154,10 @@ impl<'a> DraftReport<'a> {
             }
         }
         self.checks(&mut document, false);
-        document.notes([calculated(self.calculated_ms, self.offset)]);
+        document.notes([
+            calculated(self.calculated_ms, self.offset),
+            extent_text(&self.log),
+        ]);
         document
     }
 

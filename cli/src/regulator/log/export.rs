@@ -105,7 +105,7 @@ pub(crate) fn run(
         previous: exported.previous,
         transferred: exported.transferred,
     };
-    print(&copied, output)?;
+    print(&copied, since.is_some(), output)?;
     if recorded > copied.size {
         eprintln!(
             "{}",
@@ -129,7 +129,7 @@ fn missing_entries(count: u64, is_witnessed: bool) -> String {
     }
 }
 
-fn print(copied: &Copied, output: &mut Output<'_>) -> Result<(), Failure> {
+fn print(copied: &Copied, is_increment: bool, output: &mut Output<'_>) -> Result<(), Failure> {
     let out = &copied.folder;
     let is_verbose = output.is_verbose();
     output.print(copied, |writer| {
@@ -152,7 +152,7 @@ fn print(copied: &Copied, output: &mut Output<'_>) -> Result<(), Failure> {
         }
     })?;
     let advice = match copied.previous {
-        0 => tr!(
+        previous if previous == 0 || !is_increment => tr!(
             "Not verified yet. Run: wattle verify {} --policy FILE",
             out.display()
         ),

@@ -3,6 +3,7 @@
 use tr::tr;
 use wattle_client::api::{SettledLine, Trade};
 use wattle_formats::books::narrow;
+use wattle_market::interval::LocalQuarter;
 use wattle_market::order::Side;
 use wattle_market::settlement::PostingKind;
 use wattle_market::units::Price;
@@ -24,7 +25,12 @@ pub(crate) fn run(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
-    let period = park.period(&args.period)?;
+    let mut period = park.period(&args.period)?;
+    // Deliveries are summed by day, so the text does not start in the middle of one unless asked.
+    if !output.is_json() && args.period.from.is_none() {
+        let quarter = LocalQuarter::of(period.0, park.offset()).quarter_of_day;
+        period.0 = period.0.minus(quarter.into());
+    }
     let (client, participant) = park.private_of(&args.who)?;
     let trades = parts(
         period,
