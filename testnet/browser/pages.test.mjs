@@ -13,7 +13,7 @@ const SIGN_OUT = "form[action='/close'] button";
 const QUOTE = "#order button";
 const SIGN = "form[data-sign] button";
 
-test("everybody sees the park, live and in both languages", async () => {
+test("everybody sees the park in both languages, and a tenant sees the order book", async () => {
   const page = await open();
   let bytes = 0;
   page.on("response", async (response) => {
@@ -22,21 +22,23 @@ test("everybody sees the park, live and in both languages", async () => {
   });
   await page.goto(`${url}/`);
   assert.ok(bytes > 0 && bytes < 100_000, `the first view has ${bytes} bytes`);
-  assert.ok(await page.isVisible("[data-live] section [role=region] tbody tr"));
+  assert.ok(await page.isVisible("[data-live] #picture .site"));
   await check(page, "park-en");
 
-  // The node sends the page anew when there is an order more.
-  const wanted = () => page.locator("tbody tr").nth(3).textContent();
-  const before = await wanted();
+  // The order book is on a tenant's Trade page. The picture's own tests cover live updates.
   const next = JSON.parse(wattle("canteen", "--json")).next_interval;
   const words = ["--side", "buy", "--quantity", "7.5kWh", "--limit", "0.40"];
   const where = ["--point", "5", "--interval", `#${next}`, "--intervals", "8"];
+  const tenant = await open();
+  await signIn(tenant, "canteen");
+  const trade = `${tenant.url()}/trade`;
+  const book = async () => {
+    await tenant.goto(trade);
+    return tenant.locator("[aria-label='Upcoming auctions'] tbody tr").nth(3).textContent();
+  };
+  const bids = await book();
   wattle("canteen", "order", "place", ...where, ...words);
-  await page.waitForFunction(
-    (before) => document.querySelectorAll("tbody tr")[3]?.textContent !== before,
-    before,
-    { timeout: 10_000 },
-  );
+  assert.notEqual(await book(), bids, "the Trade page's order book has the new bid");
 
   await page.click("a[hreflang^=zh]");
   assert.equal(await page.getAttribute("html", "lang"), "zh-CN");
@@ -166,8 +168,15 @@ test("the Trade page lists a point's fills, and the office cannot trade there", 
       .filter((it) => it.point === id && it.filled)
       .map((it) => it.filled / 1000);
     await page.goto(`${url}/participants/${participant}/trade?point=${id}`);
-    const rows = await page.locator("#fills li > div:first-child b").allTextContents();
-    assert.deepEqual(rows.map((row) => Number(row.match(/[\d.]+/))).sort(), filled.sort());
+    const listed = async (rows) => {
+      const texts = await page.locator(`#fills ${rows} > div:first-child b`).allTextContents();
+      return texts.map((text) => Number(text.match(/[\d.]+/))).sort();
+    };
+    assert.deepEqual(await listed("li:has(.number)"), filled.sort());
+    const closed = await read(`/v1/trades?participant=${participant}&${period}&lapsed=true`);
+    const lapsed = [...trades, ...closed.trades].filter((it) => it.point === id && !it.filled);
+    const ordered = lapsed.map((it) => it.ordered / 1000);
+    assert.deepEqual(await listed("li:not(:has(.number))"), ordered.sort());
     assert.ok(await page.isDisabled("[role=switch]"));
     if (filled.length && !count++) await check(page, "fills-en");
   }

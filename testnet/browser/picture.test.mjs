@@ -33,7 +33,9 @@ const { check, open, PICTURES } = await import("./browser.mjs");
 async function visit(address, settings) {
   const page = await open(settings);
   await page.goto(address);
-  await page.goto(`${url}/`);
+  // The office's link must open the picture by itself.
+  if (address.includes("to=/mine")) await page.goto(`${url}/`);
+  assert.equal(new URL(page.url()).pathname, "/");
   return page;
 }
 
@@ -104,8 +106,12 @@ test("the picture works in dark mode, and stands still with reduced motion", asy
 });
 
 test("a dead node drops out of an open page, and returns", async () => {
+  // A visitor's page is streamed, and the office's is polled.
+  const visitor = await visit(url);
   const [, dead] = (await type("demo kill leader")).match(/node (\d)/);
-  await office.waitForSelector(`.node.offline[data-node="${dead}"]`);
+  for (const page of [visitor, office]) {
+    await page.waitForSelector(`.node.offline[data-node="${dead}"]`);
+  }
   await inspect(office, "picture-dead-node");
   await type("demo restart && demo advance 13:00");
   await office.waitForSelector(".node.offline", { state: "detached" });

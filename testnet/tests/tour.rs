@@ -230,7 +230,7 @@ fn the_readme_and_the_tutorial_work_as_typed_into_the_shell() {
     terminal.args(["--quiet", "--return", "--command", &line, "/dev/null"]);
     let mut demo = Demo::start(terminal);
     let welcome = demo.read_until(&[PROMPT]);
-    assert!(welcome.contains("/open?ticket="), "{welcome}");
+    assert!(welcome.contains("/open?to=/&ticket="), "{welcome}");
 
     let mut commands = Vec::new();
     for block in blocks("README.md", "console") {

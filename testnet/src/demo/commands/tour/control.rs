@@ -225,7 +225,10 @@ fn state(demo: &DemoPark) -> anyhow::Result<String> {
     wait_for("the nodes to catch up", STEP_TIMEOUT, || {
         let statuses = demo.park.statuses()?;
         let has_all = statuses.iter().all(|it| it.tree_size >= leader.tree_size);
-        Ok(has_all.then_some(()))
+        // A node redials a restarted peer only after a pause, and `doctor` would report the gap.
+        let mut unreached = statuses.iter().flat_map(|it| &it.unreached);
+        let is_split = unreached.any(|it| demo.running().any(|node| node.id() == it.node));
+        Ok((has_all && !is_split).then_some(()))
     })?;
     Ok(match running >= leader.sealing.needed {
         true => tr!(

@@ -155,7 +155,8 @@ impl DemoPark {
             .client_as(key, &[url.to_owned()])?
             .session()?
             .ticket;
-        Ok(format!("{url}/open?ticket={ticket}"))
+        let page = tenant.map_or("/", |_| "/mine");
+        Ok(format!("{url}/open?to={page}&ticket={ticket}"))
     }
 
     /// Runs the real `wattle` in the home directory. Spaces separate the arguments.
