@@ -6,7 +6,7 @@ use wattle_client::api::Registry;
 use wattle_formats::registration::{Participant, ParticipantId};
 pub(crate) use wattle_office::plan::tenants::check_new;
 
-use crate::client::failure::Failure;
+use crate::client::failure::{Exit, Failure};
 
 /// Names that an error suggests.
 const SUGGESTED_MAX: usize = 8;
@@ -68,6 +68,17 @@ fn unknown(all: &[Participant], text: &str) -> Failure {
         return Failure::usage(
             what,
             tr!("register one first: wattle registrar participant NAME"),
+        );
+    }
+    let is_hidden = |it: &Participant| it.name == format!("#{}", it.id);
+    if text.trim_start_matches('#').parse::<u32>().is_err() && all.iter().all(is_hidden) {
+        return Failure::new(
+            Exit::Refused,
+            tr!(
+                "cannot look up {}, because the park shows its tenants' names only to valid keys",
+                format!("{text:?}")
+            ),
+            tr!("use a key that is registered and not revoked, or an ID such as '#1'"),
         );
     }
     let mut names: Vec<&str> = all.iter().map(|known| known.name.as_str()).collect();
