@@ -113,6 +113,12 @@ test("a dead node drops out of an open page, and returns", async () => {
     await page.waitForSelector(`.node.offline[data-node="${dead}"]`);
   }
   await inspect(office, "picture-dead-node");
+  // Four nodes can still sign a checkpoint, and three cannot.
+  assert.match(await office.textContent(".ledger"), /Ledger healthy/);
+  const { node } = await (await office.request.get(`${url}/v1/status`)).json();
+  await type(`demo kill ${[1, 2, 3].find((id) => id !== node && id !== Number(dead))}`);
+  await office.waitForFunction(() => document.querySelectorAll(".node.offline").length === 2);
+  assert.match(await office.textContent(".ledger"), /Ledger needs attention/);
   await type("demo restart && demo advance 13:00");
   await office.waitForSelector(".node.offline", { state: "detached" });
   await office.waitForSelector(`.node.signed[data-node="${dead}"]`);

@@ -214,10 +214,14 @@ fn ledger(park: &Park) -> Markup {
         node::sealing(status),
         node::contradiction(status),
     ];
+    // The other checks notice only later that too few nodes are left to sign.
+    let voters = status.voters.iter();
+    let reachable = voters.filter(|id| status.unreached.iter().all(|it| it.node != **id));
+    let can_sign = reachable.count() >= status.sealing.needed;
     let more = problems.len().saturating_sub(WARNINGS_MAX);
     html! {
         p {
-            @if park.stale_since.is_none() && faults.iter().all(Option::is_none) {
+            @if can_sign && park.stale_since.is_none() && faults.iter().all(Option::is_none) {
                 (badge(Tone::Good, &tr!("Ledger healthy")))
             } @else {
                 (badge(Tone::Bad, &tr!("Ledger needs attention")))
