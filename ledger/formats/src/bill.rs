@@ -234,6 +234,14 @@ pub struct Note {
 }
 
 impl Note {
+    /// The reason of a note whose account is changed only by someone else's correction.
+    pub const NEIGHBOR_REASON: &str = "effect of a neighbor's correction";
+
+    /// Whether it follows from someone else's correction, and so has no document of its own.
+    pub fn is_side_effect(&self) -> bool {
+        self.reason == Note::NEIGHBOR_REASON
+    }
+
     /// The sum of its lines.
     pub fn total(&self) -> Money {
         Money(

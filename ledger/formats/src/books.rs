@@ -27,7 +27,7 @@ pub use grid_purchases::{GridPurchases, average_price};
 pub use legacy::EarlierMarket;
 pub use months::Books;
 pub use movements::{ChargeKind, movements};
-pub use reconciliation::bill_check::BillCheck;
+pub use reconciliation::bill_check::{BillCheck, BillException, MovedBand};
 pub use reconciliation::change::{Change, ChangeKind};
 pub use reconciliation::check::{Check, CheckCode, CheckOutcome, CheckPart, MissingInput};
 pub use reconciliation::inputs::{

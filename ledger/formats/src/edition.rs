@@ -61,11 +61,19 @@ pub const EDITIONS: Editions = Editions(&[
         actions: 94,
         rules: 8,
     },
+    Edition {
+        actions: 94,
+        rules: 8,
+    },
 ]);
 
 /// The edition whose recording makes a demand price of zero inclusive, and takes the landlord's
 /// plants out of the surplus pool's default (docs/reference/rules/leases.md).
 pub const INCLUSIVE_LEASES: u32 = 7;
+
+/// The edition whose recording keeps estimates from changing what a register shows, and lets a
+/// seller be paid its issued bills (docs/reference/rules/registers.md).
+pub const REGISTER_RULES: u32 = 8;
 
 /// The first edition that knows [`Action::SetEdition`] and stops at a ledger too new for it.
 pub const FIRST_RECORDED: u32 = 5;

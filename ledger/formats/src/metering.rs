@@ -15,6 +15,20 @@ pub const BANDS: usize = 5;
 /// The register that counts outside all windows.
 pub const FLAT_BAND: u8 = 2;
 
+/// The band that takes over a register's advance: its own if that has hours, and otherwise the
+/// nearest one that has. A tie goes to the band that is closer to flat, and then to the cheaper one.
+pub fn band_with_hours(band: usize, has_hours: [bool; BANDS]) -> usize {
+    let distance = |other: &usize| {
+        (
+            other.abs_diff(band),
+            other.abs_diff(FLAT_BAND.into()),
+            BANDS - other,
+        )
+    };
+    let candidates = (0..BANDS).filter(|other| has_hours[*other]);
+    candidates.min_by_key(distance).unwrap_or(band)
+}
+
 /// The expected shape of a meter's energy. It determines timing, never quantity.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]

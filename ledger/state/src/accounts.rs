@@ -4,14 +4,16 @@ use crate::journal::{AccountId, JournalEntry};
 use crate::rows::table::Table;
 use crate::rows::{RowError, parts, require};
 use crate::sound::CollateralTotals;
-use crate::{Facts, State, table_number};
+use crate::{Facts, State, ensure, table_number};
 use bincode::{Decode, Encode};
 use serde::Serialize;
 use wattle_formats::billing::Party;
 use wattle_formats::derived::Fact;
+use wattle_formats::edition::REGISTER_RULES;
 use wattle_formats::limits::{TEXT_BYTES_MAX, TREASURY_AMOUNT_MAX};
-use wattle_formats::registration::ParticipantId;
+use wattle_formats::registration::{MeterKind, ParticipantId};
 use wattle_formats::rejection::Rejection;
+use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::Money;
 
 /// One account, in nano-yuan.
@@ -184,13 +186,7 @@ impl Accounts {
         amount: Money,
     ) -> Result<(), Rejection> {
         check_amount(amount)?;
-        let size = i128::from(amount.0).abs();
         let id = AccountId::Participant(participant);
-        let account = self.get(id);
-        let free = i128::from(account.balance.0) - i128::from(account.reserved.0);
-        if amount.0 < 0 && free < size {
-            return Err(Rejection::InsufficientFunds);
-        }
         self.post(&JournalEntry::transfer(AccountId::Cash, id, amount))
     }
 }
@@ -224,8 +220,45 @@ impl State {
         }
         check_amount(amount)?;
         self.check_payout(amount)?;
-        self.check_confirmed(participant, amount)?;
+        let left = self.payable(participant) - i128::from(amount.0);
+        ensure(left >= 0, Rejection::InsufficientFunds)?;
+        let withheld = self.browsers.withheld(participant);
+        ensure(left >= withheld.0.into(), Rejection::DepositUnconfirmed)?;
         self.move_funds(participant, moved, facts)
+    }
+
+    /// The most that an account can be paid if it has no unconfirmed deposits.
+    ///
+    /// The open months forecast a seller's consumption, but not its unread generation. From
+    /// edition 8, they therefore cannot hold back what its issued bills owe it.
+    fn payable(&self, participant: ParticipantId) -> i128 {
+        let account = self.accounts.get(AccountId::Participant(participant));
+        let balance = i128::from(account.balance.0);
+        let free = balance - i128::from(account.reserved.0);
+        if self.registry.members().edition() < REGISTER_RULES || !self.is_seller(participant) {
+            return free;
+        }
+        let open = self.months.accounts().filter(|it| it.0.1 == participant);
+        let billed = balance - open.flat_map(|it| it.1.postings).sum::<i128>();
+        free.max(match account.reserved {
+            Money::ZERO => billed,
+            _ => billed.min(account.available()),
+        })
+    }
+
+    /// Whether a generation or export meter measures one of a participant's points.
+    fn is_seller(&self, participant: ParticipantId) -> bool {
+        let (registry, now) = (
+            &self.registry,
+            DeliveryInterval::containing(self.clock().time),
+        );
+        registry.meters().iter().any(|(_, meter)| {
+            matches!(meter.kind, MeterKind::Generation | MeterKind::Export)
+                && self
+                    .point(registry.tenancy().point_of(meter, now))
+                    .participant
+                    == participant
+        })
     }
 
     fn move_funds(

@@ -3,7 +3,8 @@
 //! * Inputs: `setup`, `record`, `revise`, `backdate`, `prices` and `supply`, with `corrections`
 //!   telling tenants. `lock` freezes them.
 //! * Energy: `month` runs `series` for each meter and `points` for each point, and posts each
-//!   `true_up`. `spread` holds the arithmetic, and `forecast` covers missing registers.
+//!   `true_up`. In between, `two_way` keeps estimated imports and exports apart. `spread` holds the
+//!   arithmetic, and `forecast` covers missing registers.
 //! * Money: `lines` sums the intervals, `close` issues the bills, and `notes` corrects them.
 //! * `draft` does all this on a copy.
 
@@ -30,6 +31,7 @@ mod spread;
 mod supply;
 mod supply_revision;
 mod true_up;
+mod two_way;
 
 pub use draft::{Carried, Draft, Gap, MonthDraft, Rehearsal};
 pub use lock::MonthStatus;
@@ -90,6 +92,8 @@ pub struct Billing {
     deadlines: Table<LocalMonth, u64>,
     utility_bills: Table<LocalMonth, UtilityBill>,
     downstream: Groups<MeterKey, points::Downstream>,
+    /// The closing month's exporting points that await `two_way`, with their export meter's depth.
+    unseparated: Table<PointId, u8>,
     /// A parent's own use, where scaling to the month's total changed it.
     own_use: Groups<(PointId, DeliveryInterval), WattHours>,
     /// Points for which the closing month carries energy forward.
@@ -123,6 +127,7 @@ parts!(Billing {
     deadlines,
     utility_bills,
     downstream,
+    unseparated,
     own_use,
     true_up_payers,
     lines,
@@ -192,6 +197,7 @@ impl Default for Billing {
             deadlines: Table::new(table_number::APPROVAL_DEADLINES),
             utility_bills: Table::new(table_number::OPEN_UTILITY_BILLS),
             downstream: Groups::new(table_number::SUB_METER_SUMS),
+            unseparated: Table::new(table_number::UNSEPARATED_POINTS),
             own_use: Groups::new(table_number::SCALED_USE),
             true_up_payers: Table::new(table_number::AWAITING_TRUE_UP),
             lines: Table::new(table_number::BILL_LINES),

@@ -201,6 +201,8 @@ pub mod table_number {
     pub const SUPERSEDED_SUPPLIES: u8 = 122;
     pub const LATE_CONNECTIONS: u8 = 123;
     pub const INCLUSIVE_FROM: u8 = 124;
+    pub const REGISTERS_FROM: u8 = 125;
+    pub const UNSEPARATED_POINTS: u8 = 126;
     pub const EDITION: u8 = 130;
     pub const RECOVERY_RECORDS: u8 = 131;
     pub const KEPT_SEQUENCES: u8 = 132;

@@ -1,7 +1,8 @@
 //! Fixes the locked month's energy and demand, one meter or point per due item.
 
+use super::forecast::rating;
 use super::lock::Closing;
-use super::points::{self, Downstream};
+use super::points::{self, DemandBasis, Downstream};
 use super::series::{Estimator, Slot};
 use super::{DAY, EARLIEST, LATEST, Range, intervals, keys, narrow, wide};
 use crate::readings::Metered;
@@ -12,7 +13,7 @@ use std::cmp::Reverse;
 use wattle_formats::bill::BilledMeter;
 use wattle_formats::derived::BillingFact;
 use wattle_formats::metering::BillingRead;
-use wattle_formats::registration::{Meter, MeterId, Point};
+use wattle_formats::registration::{Meter, MeterId, MeterKind, Point};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::units::WattHours;
@@ -30,6 +31,25 @@ pub(super) struct MeterMonth {
     pub(super) closed: Vec<Slot>,
     /// The slots that a register after the month's end can still change.
     pub(super) carried: Vec<Slot>,
+}
+
+/// The part of a meter's month that one point pays for, or deducts.
+#[derive(Clone, Copy)]
+struct Share {
+    range: Range,
+    energy: i128,
+    estimated: u32,
+}
+
+/// The shares by whether they are deducted, and by point.
+type Shares = Map<(bool, PointId), Share>;
+
+impl Share {
+    /// The mean energy per interval, if none was measured.
+    fn estimated_mean(&self) -> Option<i128> {
+        let length = i128::from(self.range.1.0 - self.range.0.0 + 1);
+        (i128::from(self.estimated) == length).then(|| self.energy / length)
+    }
 }
 
 impl State {
@@ -51,6 +71,14 @@ impl State {
             .filter(|(_, closing)| !closing.is_fixed);
         if let Some((&id, &closing)) = waiting.min_by_key(|(_, closing)| Reverse(closing.depth)) {
             self.fix_meter(id, closing, range, facts);
+            return true;
+        }
+        let unseparated = self.billing.unseparated.iter();
+        if let Some((&point, _)) = unseparated.min_by_key(|(_, depth)| Reverse(**depth)) {
+            self.billing.unseparated.remove(&point);
+            if let Some(occupied) = self.occupancy(self.point(point), range) {
+                self.separate_directions(point, occupied);
+            }
             return true;
         }
         let next = self
@@ -109,6 +137,7 @@ impl State {
             },
             range,
         );
+        let shares = self.shares(&result, range);
         let values = intervals((first, closing.reach)).zip(&result.values);
         for (at, &value) in values.filter(|(at, _)| *at >= meter.from) {
             let is_plain =
@@ -118,22 +147,28 @@ impl State {
                     .finals
                     .insert((id, at), (value.energy, value.actual));
             }
-            if let Some(parent) = self
-                .deducted_from(&meter, at, value)
-                .map(|parent| parent.id)
-            {
-                let sum: Downstream = self
-                    .billing
-                    .downstream
-                    .get(&(parent, at))
-                    .copied()
-                    .unwrap_or_default();
-                self.billing
-                    .downstream
-                    .insert((parent, at), sum.plus(&meter, value));
+            if let Some(parent) = self.deducted_from(&meter, at, value) {
+                // The mean is on the bill, so that the parent can check its demand on paper.
+                let assumed = match self.occupant(parent, at) {
+                    Some(point) if self.demand_basis(point) == DemandBasis::Estimates => {
+                        let mean = shares.get(&(true, point)).and_then(Share::estimated_mean);
+                        mean.unwrap_or(wide(value.energy))
+                    }
+                    _ => rating(&meter),
+                };
+                let (key, downstream) = ((parent.id, at), &mut self.billing.downstream);
+                let sum: Downstream = downstream.get(&key).copied().unwrap_or_default();
+                downstream.insert(key, sum.plus(&meter, value, assumed));
             }
         }
-        self.report_meter(&result, &closing, range, facts);
+        if meter.kind == MeterKind::Export && self.closes_by_registers() {
+            let exporting = shares.iter().filter(|(key, it)| !key.0 && it.energy > 0);
+            for ((_, point), _) in exporting {
+                let depth = self.billing.unseparated.entry(*point);
+                *depth = closing.depth.max(*depth);
+            }
+        }
+        self.report_meter(&meter, &closing, shares, facts);
         self.post_true_ups(&result, last, facts);
         let rows = self.carried_rows(&result, range);
         for (point, _) in rows.iter().flat_map(|(_, row)| row.payers).flatten() {
@@ -206,16 +241,9 @@ impl State {
         result
     }
 
-    /// Derives the meter's part of each occupant's bill, and then of each parent's.
-    fn report_meter(
-        &self,
-        result: &MeterMonth,
-        closing: &Closing,
-        range: Range,
-        facts: &mut Facts,
-    ) {
-        let (meter, id) = (&result.meter, result.meter.id);
-        let mut parts: Map<(bool, PointId), (Range, i128, u32)> = Map::new();
+    /// Divides a meter's month among its occupants and those of its parents.
+    fn shares(&self, result: &MeterMonth, range: Range) -> Shares {
+        let (meter, mut shares) = (&result.meter, Shares::new());
         for (at, value) in intervals(range)
             .zip(&result.values)
             .filter(|(at, _)| *at >= meter.from)
@@ -225,16 +253,25 @@ impl State {
                 (true, self.deducted_from(meter, at, *value)),
             ] {
                 if let Some(point) = payer.and_then(|payer| self.occupant(payer, at)) {
-                    let ((_, last), energy, estimated) = parts
-                        .entry((is_deducted, point))
-                        .or_insert_with(|| ((at, at), 0, 0));
-                    *last = at;
-                    *energy += wide(value.energy);
-                    *estimated += u32::from(!value.actual);
+                    let share = shares.entry((is_deducted, point)).or_insert_with(|| Share {
+                        range: (at, at),
+                        energy: 0,
+                        estimated: 0,
+                    });
+                    share.range.1 = at;
+                    share.energy += wide(value.energy);
+                    share.estimated += u32::from(!value.actual);
                 }
             }
         }
-        for ((is_deducted, point), ((first, last), energy, estimated)) in parts {
+        shares
+    }
+
+    /// Derives the meter's part of each occupant's bill, and then of each parent's.
+    fn report_meter(&self, meter: &Meter, closing: &Closing, shares: Shares, facts: &mut Facts) {
+        let id = meter.id;
+        for ((is_deducted, point), share) in shares {
+            let (first, last) = share.range;
             let shown = |(interval, register)| {
                 let bands = self
                     .billing
@@ -269,8 +306,8 @@ impl State {
                     .next()
                     .and_then(shown),
                 ratio: self.readings.breaks().of(id).at(last).ratio,
-                energy: narrow(energy),
-                estimated,
+                energy: narrow(share.energy),
+                estimated: share.estimated,
             };
             facts.push((
                 Some(self.point(point).participant),
@@ -293,7 +330,7 @@ impl State {
             let row = self.billing.deficits.entry(point);
             *row = narrow(wide(*row) + deficit);
         }
-        if let Some(demand) = points::demand(&sums, self.billing.demand(month, point)) {
+        if let Some(demand) = points::demand(&sums, self.demand_basis(point)) {
             self.months.raise_demand(month, point, demand);
         }
         let scaled = sums

@@ -1,6 +1,7 @@
 //! From meters to points: sums, sub-meter deductions and demand.
 
 use super::forecast::{SimilarDays, rating};
+use super::lock::Closing;
 use super::setup::direction;
 use super::spread::spread;
 use super::{narrow, wide};
@@ -35,28 +36,42 @@ impl Default for PointEnergy {
 pub(super) struct Downstream {
     /// Their net consumption.
     pub(super) net: WattHours,
-    /// The highest net consumption that the measurements allow.
+    /// What the parent's demand deducts for them.
     most: WattHours,
     is_estimated: bool,
 }
 
 impl Downstream {
-    pub(super) fn plus(self, meter: &Meter, metered: Metered) -> Downstream {
+    /// Adds a sub-meter. If it is an estimated load, the parent's demand deducts `assumed` for it.
+    pub(super) fn plus(self, meter: &Meter, metered: Metered, assumed: i128) -> Downstream {
+        let deducted = -lowest(metered, -direction(meter), assumed);
         Downstream {
             net: narrow(wide(self.net) + direction(meter) * wide(metered.energy)),
-            most: narrow(wide(self.most) - lowest(meter, metered, -direction(meter))),
+            most: narrow(wide(self.most) + deducted),
             is_estimated: self.is_estimated || !metered.actual,
         }
     }
 }
 
-/// The lowest possible value of a meter's energy times a sign.
-fn lowest(meter: &Meter, metered: Metered, sign: i128) -> i128 {
+/// A meter's energy times a sign. An estimate counts as 0 if it would raise the result, and as
+/// `assumed` if it would lower it.
+fn lowest(metered: Metered, sign: i128, assumed: i128) -> i128 {
     if metered.actual {
         sign * wide(metered.energy)
     } else {
-        sign.min(0) * rating(meter)
+        sign.min(0) * assumed
     }
+}
+
+/// What the demand of an estimated interval rests on.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum DemandBasis {
+    /// A maximum-demand register in watts, which only proven import can exceed.
+    Entered(u32),
+    /// Unread sources and sub-meters count at their ratings, as they did before edition 8.
+    Ratings,
+    /// They count at their estimates.
+    Estimates,
 }
 
 /// The meters of one point and interval.
@@ -70,6 +85,8 @@ pub(super) struct Sums {
     deducted: Option<i128>,
     /// The lowest net import that the measurements allow.
     provable: i128,
+    /// The same with the point's unread sources at their estimates.
+    likely: i128,
     estimated: Vec<MeterId>,
 }
 
@@ -88,6 +105,17 @@ impl Sums {
             - self.deducted.unwrap_or(0)
     }
 
+    /// The generation of the point and its sub-meters, less the sub-meters' consumption.
+    pub(super) fn supply(&self) -> i128 {
+        self.of(MeterKind::Generation) - self.deducted.unwrap_or(0)
+    }
+
+    /// What a two-way point's own loads and battery would have taken. It is negative if the point
+    /// exports more than its sources supply.
+    pub(super) fn implied_load(&self) -> i128 {
+        self.own_use() + self.of(MeterKind::Generation) + self.of(MeterKind::Discharge)
+    }
+
     /// Whether the point is a parent that cannot export energy of its own.
     pub(super) fn is_clipped(&self) -> bool {
         let has_source = self.has(MeterKind::Generation) || self.has(MeterKind::Discharge);
@@ -97,13 +125,15 @@ impl Sums {
     fn add(&mut self, meter: &Meter, metered: Metered, sign: i128) {
         self.has_kind[meter.kind as usize] = true;
         self.kinds[meter.kind as usize] += wide(metered.energy);
-        self.provable += lowest(meter, metered, sign);
+        self.provable += lowest(metered, sign, rating(meter));
+        self.likely += lowest(metered, sign, wide(metered.energy));
         self.mark(meter.id, !metered.actual);
     }
 
     fn deduct(&mut self, parent: MeterId, downstream: Downstream) {
         *self.deducted.get_or_insert(0) += wide(downstream.net);
         self.provable -= wide(downstream.most);
+        self.likely -= wide(downstream.most);
         self.mark(parent, downstream.is_estimated);
     }
 
@@ -177,9 +207,9 @@ pub(super) fn balance(month: &mut [(DeliveryInterval, Sums)]) -> i128 {
     if is_estimated { (-total).max(0) } else { 0 }
 }
 
-/// A point's demand: its highest provable import, or more where it has estimates. These count with
+/// A point's demand: its highest measured import, or more where it has estimates. These count with
 /// the entered demand or else their average, never with a profile's peak.
-pub(super) fn demand(month: &[(DeliveryInterval, Sums)], entered_w: Option<u32>) -> Option<Demand> {
+pub(super) fn demand(month: &[(DeliveryInterval, Sums)], basis: DemandBasis) -> Option<Demand> {
     let mut highest: Option<Demand> = None;
     let mut consider = |at, need: i128| {
         let need = narrow(need.max(0));
@@ -190,27 +220,43 @@ pub(super) fn demand(month: &[(DeliveryInterval, Sums)], entered_w: Option<u32>)
     for run in month.chunk_by(|a, b| a.1.estimated.is_empty() == b.1.estimated.is_empty()) {
         let is_actual = run[0].1.estimated.is_empty();
         for (at, sums) in run {
-            consider(
-                *at,
-                if is_actual {
-                    sums.net_import()
-                } else {
-                    sums.provable
-                },
-            );
+            let need = match basis {
+                _ if is_actual => sums.net_import(),
+                DemandBasis::Estimates => sums.likely,
+                DemandBasis::Entered(_) | DemandBasis::Ratings => sums.provable,
+            };
+            consider(*at, need);
         }
         if !is_actual {
             let total: i128 = run.iter().map(|(_, sums)| sums.net_import()).sum();
-            consider(
-                run[0].0,
-                entered_w.map_or(total / run.len() as i128, |watts| i128::from(watts / 4)),
-            );
+            let need = match basis {
+                DemandBasis::Entered(watts) => i128::from(watts / 4),
+                DemandBasis::Ratings | DemandBasis::Estimates => total / run.len() as i128,
+            };
+            consider(run[0].0, need);
         }
     }
     highest
 }
 
 impl State {
+    /// Whether the month that is closing is under the amendments of edition 8.
+    pub(super) fn closes_by_registers(&self) -> bool {
+        self.registry.leases().keeps_registers(self.billing.open())
+    }
+
+    /// The basis of a point's demand in the month that is closing.
+    pub(super) fn demand_basis(&self, point: PointId) -> DemandBasis {
+        match self
+            .billing
+            .demand(self.month_of(self.billing.open()), point)
+        {
+            Some(watts) => DemandBasis::Entered(watts),
+            None if self.closes_by_registers() => DemandBasis::Estimates,
+            None => DemandBasis::Ratings,
+        }
+    }
+
     /// The parent that deducts a value. An unread meter in a vacant unit is not deducted, so that
     /// it does not make its parent an estimate.
     pub(super) fn deducted_from(
@@ -248,29 +294,29 @@ impl State {
         sums
     }
 
+    /// A fixed meter's energy in the month that is closing.
+    pub(super) fn fixed_energy(
+        &self,
+        meter: MeterId,
+        at: DeliveryInterval,
+        closing: &Closing,
+    ) -> Metered {
+        let measured = || self.measured_until(meter, at, closing.register);
+        let fixed = self.billing.finals.get(&(meter, at)).copied();
+        let (energy, actual) = fixed.unwrap_or_else(|| (measured().unwrap_or_default(), true));
+        Metered { energy, actual }
+    }
+
     fn add_fixed(&self, sums: &mut Sums, (point, at): (PointId, DeliveryInterval), meter: &Meter) {
         let Some(closing) = self.billing.closings.get(&meter.id) else {
             return;
         };
-        let measured = || {
-            (
-                self.measured_until(meter.id, at, closing.register)
-                    .unwrap_or_default(),
-                true,
-            )
-        };
-        let (energy, actual) = self
-            .billing
-            .finals
-            .get(&(meter.id, at))
-            .copied()
-            .unwrap_or_else(measured);
         sums.add(
             &Meter {
                 rated_w: closing.rated_w,
                 ..*meter
             },
-            Metered { energy, actual },
+            self.fixed_energy(meter.id, at, closing),
             self.import_sign(meter, point),
         );
         if let Some(downstream) = self.billing.downstream.get(&(meter.id, at)) {
@@ -321,7 +367,7 @@ impl State {
                 points
                     .entry(point)
                     .or_default()
-                    .deduct(parent.id, Downstream::default().plus(meter, metered));
+                    .deduct(parent.id, Downstream::default().plus(meter, metered, 0));
             }
         }
         let energies = points.into_iter().map(|(point, mut sums)| {

@@ -8,7 +8,7 @@ use super::spread::{has_weight, spread, spread_within};
 use super::{Billed, DAY, Range, intervals, keys, narrow, wide};
 use crate::State;
 use crate::readings::registers::Read;
-use wattle_formats::metering::{BANDS, BillingRead};
+use wattle_formats::metering::{BANDS, BillingRead, band_with_hours};
 use wattle_formats::registration::Meter;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::point::PointId;
@@ -177,18 +177,29 @@ impl Estimator<'_> {
                 (high.0, high.0.plus(BAND_REACH).min(self.closing.register)),
             )
             .find_map(banded)?;
-        let mut left = state.band_advances(meter.id, opening, closing)?;
-        let (mut inside, mut outside) = ([0; BANDS], [0; BANDS]);
+        let advances = state.band_advances(meter.id, opening, closing)?;
+        let (mut left, mut inside, mut outside) = ([0; BANDS], [0; BANDS], [0; BANDS]);
+        let mut has_hours = [false; BANDS];
         for slot in slots {
             left[slot.band] -= slot.known;
             inside[slot.band] += i128::from(slot.is_gap());
+            has_hours[slot.band] = true;
         }
         for at in intervals((opening.0.next(), low.0)).chain(intervals((high.0.next(), closing.0)))
         {
             let (_, band) = state.weight_and_band(meter, at);
             match state.measured(meter.id, at) {
                 Some(energy) => left[band] -= wide(energy),
-                None => outside[band] += i128::from(state.occupant(meter, at).is_some()),
+                None if state.occupant(meter, at).is_some() => outside[band] += 1,
+                None => continue,
+            }
+            has_hours[band] = true;
+        }
+        let keeps_registers = state.closes_by_registers();
+        for (band, advance) in advances.into_iter().enumerate() {
+            match keeps_registers {
+                true => left[band_with_hours(band, has_hours)] += advance,
+                false => left[band] += advance,
             }
         }
         let share =

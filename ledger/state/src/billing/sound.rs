@@ -92,6 +92,12 @@ impl State {
                 is_near && rates.all(|(energy, _)| (0..=ENERGY_BOUND).contains(&energy.0)),
             )?;
         }
+        for (point, _) in billing.unseparated.iter() {
+            check(
+                table_number::UNSEPARATED_POINTS,
+                billing.locked().is_some() && registry.points().contains(point),
+            )?;
+        }
         for (_, bill) in billing.utility_bills.iter() {
             check(table_number::OPEN_UTILITY_BILLS, bill.check().is_ok())?;
         }

@@ -1,8 +1,8 @@
 //! Deposits that await the treasurer's own key, and the payouts that they hold up.
 
 use super::Browsers;
+use crate::State;
 use crate::journal::AccountId;
-use crate::{State, ensure};
 use wattle_formats::browser::{DepositId, UnconfirmedDeposit, reversed_entry};
 use wattle_formats::event::{Action, EventBody};
 use wattle_formats::registration::{ParticipantId, Role};
@@ -65,21 +65,6 @@ impl Browsers {
 }
 
 impl State {
-    pub(crate) fn check_confirmed(
-        &self,
-        participant: ParticipantId,
-        payout: Money,
-    ) -> Result<(), Rejection> {
-        let account = self.accounts.get(AccountId::Participant(participant));
-        let left =
-            i128::from(account.balance.0) - i128::from(account.reserved.0) - i128::from(payout.0);
-        // A payout above the whole balance has its own rejection.
-        ensure(
-            left < 0 || left >= self.browsers.withheld(participant).0.into(),
-            Rejection::DepositUnconfirmed,
-        )
-    }
-
     /// Updates the unconfirmed deposits after an accepted action of any key.
     pub(crate) fn track_deposits(&mut self, role: Role, body: &EventBody, leaf: u64) {
         match body.action {

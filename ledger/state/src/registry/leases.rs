@@ -4,7 +4,7 @@ use super::Registry;
 use crate::rows::table::Table;
 use crate::rows::{RowError, parts, require};
 use crate::{State, ensure, table_number};
-use wattle_formats::edition::INCLUSIVE_LEASES;
+use wattle_formats::edition::{INCLUSIVE_LEASES, REGISTER_RULES};
 use wattle_formats::lease::Lease;
 use wattle_formats::registration::{MeterKind, Point};
 use wattle_formats::rejection::Rejection;
@@ -24,13 +24,16 @@ pub struct Leases {
     late_connections: Table<DeliveryInterval, Option<DeliveryInterval>>,
     /// The first interval under the amendments of edition 7.
     inclusive_from: Table<(), DeliveryInterval>,
+    /// The first interval under the amendments of edition 8.
+    registers_from: Table<(), DeliveryInterval>,
 }
 
 parts!(Leases {
     from,
     terms,
     late_connections,
-    inclusive_from
+    inclusive_from,
+    registers_from
 });
 
 impl Default for Leases {
@@ -40,6 +43,7 @@ impl Default for Leases {
             terms: Table::new(table_number::LEASES),
             late_connections: Table::new(table_number::LATE_CONNECTIONS),
             inclusive_from: Table::new(table_number::INCLUSIVE_FROM),
+            registers_from: Table::new(table_number::REGISTERS_FROM),
         }
     }
 }
@@ -63,6 +67,16 @@ impl Leases {
     /// Whether an interval is under the lease rules as edition 7 amends them.
     pub(crate) fn is_amended(&self, at: DeliveryInterval) -> bool {
         self.covers(at) && self.inclusive_from().is_some_and(|from| from <= at)
+    }
+
+    /// The first interval under the amendments of edition 8.
+    pub fn registers_from(&self) -> Option<DeliveryInterval> {
+        self.registers_from.get(&()).copied()
+    }
+
+    /// Whether an interval is under the lease rules as edition 8 amends them.
+    pub(crate) fn keeps_registers(&self, at: DeliveryInterval) -> bool {
+        self.covers(at) && self.registers_from().is_some_and(|from| from <= at)
     }
 
     /// Whether a lease from an interval has a demand price that a capacity charge would override.
@@ -128,15 +142,18 @@ impl State {
         Ok(())
     }
 
-    /// Records an edition. The amendments of edition 7 leave closed and locked months as they are.
+    /// Records an edition. Its amendments leave closed and locked months as they are.
     pub(crate) fn set_edition(&mut self, edition: u32) -> Result<(), Rejection> {
         self.registry.members_mut().set_edition(edition)?;
+        let first = self.billing.from().map(|_| self.billing.first_unlocked());
         let leases = &mut self.registry.leases;
-        if edition >= INCLUSIVE_LEASES && leases.inclusive_from().is_none() {
-            let first = self.billing.from().map(|_| self.billing.first_unlocked());
-            leases
-                .inclusive_from
-                .insert((), first.unwrap_or(DeliveryInterval(0)));
+        for (amending, start) in [
+            (INCLUSIVE_LEASES, &mut leases.inclusive_from),
+            (REGISTER_RULES, &mut leases.registers_from),
+        ] {
+            if edition >= amending && !start.contains(&()) {
+                start.insert((), first.unwrap_or(DeliveryInterval(0)));
+            }
         }
         Ok(())
     }

@@ -28,6 +28,9 @@ pub struct RegisteredLeases {
     /// power factor adjustment and the excess demand charge. It needs edition 7.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub inclusive_from: Option<DeliveryInterval>,
+    /// The first interval in which no estimate changes what a register shows. It needs edition 8.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub registers_from: Option<DeliveryInterval>,
     /// Leases that were replaced by others with the same start, oldest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub replaced: Vec<(PointId, Lease)>,
@@ -85,6 +88,12 @@ impl Registry {
         self.leases()
             .and_then(|it| it.inclusive_from)
             .is_some_and(|from| from <= at)
+    }
+
+    /// Whether an interval is under the register rules of edition 8.
+    pub fn keeps_registers(&self, at: DeliveryInterval) -> bool {
+        self.leases()
+            .is_some_and(|it| it.from <= at && it.registers_from.is_some_and(|from| from <= at))
     }
 
     /// The day on which the park reads its meters by hand, unless that is the first.

@@ -7,6 +7,54 @@ use serde::{Deserialize, Serialize};
 use wattle_market::interval::LocalMonth;
 use wattle_market::units::{Money, WattHours};
 
+/// Why registers and leases do not determine all of a bill.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum BillException {
+    /// A register or an average price is missing.
+    MissingInput,
+    /// Some intervals are on hold.
+    Held,
+    /// Timing decides how much of a point's generation or storage it used itself.
+    SelfUse,
+    /// Timing decides how a parent's energy and that of its sub-meters offset each other.
+    SubMeters,
+    /// Import and export were measured in the same intervals, which are netted.
+    BothDirections,
+    /// Orders were filled, which need not match the meters.
+    Orders,
+    /// Some prices follow the spot market, or the park's average price.
+    MarketPrices,
+    /// The registers do not show at which price the energy flowed.
+    Timing,
+    /// The maximum demand is an estimate.
+    Demand,
+    /// The bill corrects an earlier month's estimate.
+    TrueUp,
+}
+
+/// A register's advance that is billed in another band, because its own has no hours.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct MovedBand {
+    /// The register, from 0 (sharp peak) to 4 (deep valley).
+    pub from: u8,
+    /// The band whose price applies.
+    pub to: u8,
+    /// The advance, with the ratio applied.
+    pub energy: WattHours,
+}
+
+impl MovedBand {
+    /// An advance with its own band and the one that takes it.
+    pub fn new(from: u8, to: u8, energy: WattHours) -> MovedBand {
+        MovedBand { from, to, energy }
+    }
+}
+
 /// The check `lease.bill` of one participant.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -14,15 +62,20 @@ use wattle_market::units::{Money, WattHours};
 pub struct BillCheck {
     /// The participant.
     pub participant: ParticipantId,
-    /// The result. A bill is not checked if a register is missing, or if its amount depends on an
-    /// estimate of when the energy was used.
+    /// The result. A bill passes only if all of it was checked.
     pub outcome: CheckOutcome,
     /// The total of the draft.
     pub billed: Money,
     /// The lowest and highest total that the registers and lease allow, if they are known.
     pub expected: Option<(Money, Money)>,
-    /// The energy on the bill less that of the registers.
+    /// The energy on the bill less that of the registers: net, or else in one direction.
     pub energy_difference: WattHours,
+    /// The main reason why the bill could not be checked wholly.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub exception: Option<BillException>,
+    /// The largest advance that is billed in another band.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub moved_band: Option<MovedBand>,
 }
 
 impl BillCheck {
@@ -44,6 +97,8 @@ impl BillCheck {
             billed,
             expected: calculated.map(|(range, _)| range),
             energy_difference: calculated.map_or(WattHours::ZERO, |(_, energy)| energy),
+            exception: None,
+            moved_band: None,
         };
         let tolerance = BillCheck::TOLERANCE.0.unsigned_abs();
         if check.excess().0.unsigned_abs() > tolerance || check.has_wrong_energy() {
@@ -53,8 +108,23 @@ impl BillCheck {
             .is_some_and(|(low, high)| low.0.abs_diff(high.0) <= tolerance)
         {
             check.outcome = CheckOutcome::Passed;
+        } else {
+            check.exception = Some(match calculated {
+                Some(_) => BillException::Timing,
+                None => BillException::MissingInput,
+            });
         }
         check
+    }
+
+    /// Records that a part of the bill was not checked. A difference still fails it.
+    #[must_use]
+    pub fn except(mut self, exception: Option<BillException>) -> BillCheck {
+        self.exception = self.exception.into_iter().chain(exception).min();
+        if self.exception.is_some() && self.outcome == CheckOutcome::Passed {
+            self.outcome = CheckOutcome::NotChecked;
+        }
+        self
     }
 
     /// Whether the bill has other energy than the registers.
