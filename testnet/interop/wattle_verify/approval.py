@@ -112,6 +112,9 @@ class Approval(LedgerPart):
         meters = [(-row.depth, key[0]) for key, row in rows[f.T_CLOSING].items() if not row.fixed]
         if meters:
             return self.fix_meter(min(meters)[1], lock.last)
+        if points := [(-depth, key[0]) for key, depth in rows[f.T_UNSEPARATED].items()]:
+            self.separate_point(min(points)[1], lock.last)
+            return []
         for (point,) in sorted(rows[f.T_POINTS]):
             if (lock.point is None or point > lock.point) and self.occupancy(point, lock.last):
                 self.fix_point(point, lock.last)

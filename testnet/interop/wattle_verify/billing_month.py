@@ -4,6 +4,7 @@ from collections import Counter, defaultdict
 from collections.abc import Iterator
 from contextlib import contextmanager
 from itertools import groupby
+from operator import attrgetter
 from typing import Any
 
 from . import formats as f
@@ -21,15 +22,17 @@ class Sums:
     def __init__(self) -> None:
         self.kinds: Counter[int] = Counter()
         self.estimated: set[int] = set()
-        self.own, self.provable, self.is_parent = 0, 0, False
+        self.own, self.provable, self.likely, self.is_parent = 0, 0, 0, False
 
     def count(self, meter: Any, value: Any, sign: int, deducted: Any) -> None:
         energy, actual = value
         self.kinds[meter.kind] += energy
         self.own += direction(meter) * energy * (meter.kind in (f.LOAD, f.IMPORT, f.EXPORT))
         self.provable += sign * energy if actual else min(sign, 0) * (meter.rated // 4)
+        self.likely += (sign if actual else min(sign, 0)) * energy
         if deducted:
             self.own, self.provable = self.own - deducted[0], self.provable - deducted[1]
+            self.likely -= deducted[1]
             self.is_parent = True
         if not actual or (deducted and deducted[2]):
             self.estimated.add(meter.id)
@@ -51,10 +54,10 @@ class Sums:
         return both[0] - both[1] if both else load + charge - generation - discharge
 
 
-def deduct(total: Any, meter: Any, value: Any) -> Any:
-    """A parent's sums with one more sub-meter."""
+def deduct(total: Any, meter: Any, value: Any, assumed: int = 0) -> Any:
+    """A parent's sums with one more sub-meter. Its demand deducts `assumed` for an unread load."""
     (net, highest, estimated), (energy, actual) = total or (0, 0, False), value
-    bound = direction(meter) * energy if actual else pos(direction(meter)) * (meter.rated // 4)
+    bound = direction(meter) * energy if actual else pos(direction(meter)) * assumed
     return net + direction(meter) * energy, highest + bound, estimated or not actual
 
 
@@ -175,11 +178,23 @@ class BillingMonth(LedgerPart):
             values = {at: values.get(at, (0, False)) for at in times}
             facts = self.meter_facts(meter, {at: values[at] for at in times if at <= last})
             self.drop_readings(number, last)
+        shares = self.shares(meter, {at: values[at] for at in times if at <= last})
+        means = {
+            point: sum(values[at][0] for at in own) // len(own)
+            for (is_deducted, point), own in shares.items()
+            if is_deducted and sum(not values[at][1] for at in own) == own[-1] - own[0] + 1
+        }
+        for (is_deducted, point), own in shares.items():
+            if not is_deducted and any(values[at][0] for at in own):
+                self.await_separation(meter, point, closing.depth)
         for at, value in values.items():
             if at <= last and value != (self.measured_at_lock(number, at), True):
                 state.put(f.T_FIXED, (number, at), value)
             if parent := self.deducted_from(meter, at, value):
-                total = deduct(state.get(f.T_DEDUCTED, parent.id, at), meter, value)
+                payer, assumed = self.occupant(parent, at), meter.rated // 4
+                if payer is not None and self.estimates_demand(payer):
+                    assumed = means.get(payer, value[0])
+                total = deduct(state.get(f.T_DEDUCTED, parent.id, at), meter, value, assumed)
                 state.put(f.T_DEDUCTED, (parent.id, at), total)
         facts += self.true_up(meter, closed, last)
         self.carry(meter, carried)
@@ -187,13 +202,18 @@ class BillingMonth(LedgerPart):
         state.put(f.T_CLOSING, (number,), closing._replace(fixed=True))
         return facts
 
-    def meter_facts(self, meter: Any, values: Any) -> Any:
-        periods, facts, number = defaultdict(list), [], meter.id
+    def shares(self, meter: Any, values: Any) -> Any:
+        """A meter's intervals by whether they are deducted, and by point."""
+        periods = defaultdict(list)
         for at, value in values.items():
             for is_deducted, one in enumerate((meter, self.deducted_from(meter, at, value))):
                 if one and (point := self.occupant(one, at)) is not None:
                     periods[is_deducted, point].append(at)
-        for (is_deducted, point), times in sorted(periods.items()):
+        return periods
+
+    def meter_facts(self, meter: Any, values: Any) -> Any:
+        facts, number = [], meter.id
+        for (is_deducted, point), times in sorted(self.shares(meter, values).items()):
             first, last = times[0], times[-1]
             setup = self.state.in_force(f.T_SETUPS, number, last)
             closing = self.since(number, last) or self.before(number, last)
@@ -243,9 +263,10 @@ class BillingMonth(LedgerPart):
             if energy != pos(own[i]):
                 self.state.put(f.T_OWN_USE, (point, clipped[i]), energy)
         watts, needs = self.state.get(f.T_ENTERED_DEMANDS, *key), []
+        basis = attrgetter("likely" if self.estimates_demand(point) else "provable")
         for actual, group in groupby(month.items(), lambda item: not item[1].estimated):
             run = list(group)
-            needs += [(sums.net_import() if actual else sums.provable, at) for at, sums in run]
+            needs += [(sums.net_import() if actual else basis(sums), at) for at, sums in run]
             if not actual:
                 mean = sum(sums.net_import() for _, sums in run) // len(run)
                 needs.append((mean if watts is None else watts // 4, run[0][0]))

@@ -158,9 +158,10 @@ class BillingSeries(LedgerPart):
         reads = self.rows_of(f.T_READS, meter.id, low - 32 * DAY, high + 32 * DAY)
         opening = max((at for at, read in reads if read.bands and at <= low), default=low)
         closing = min((at for at, read in reads if read.bands and at >= high), default=high)
-        left, inside, outside = self.band_advances(meter.id, opening, closing), [0] * 5, [0] * 5
-        if left is None:
+        advances = self.band_advances(meter.id, opening, closing)
+        if advances is None:
             return None
+        left, inside, outside, hours = [0] * 5, [0] * 5, [0] * 5, {slot.band for slot in slots}
         for slot in slots:
             left[slot.band] -= slot.known
             inside[slot.band] += slot.gap
@@ -168,6 +169,10 @@ class BillingSeries(LedgerPart):
             band, energy = self.weight_and_band(meter, at)[1], self.measured(meter.id, at)
             left[band] -= energy or 0
             outside[band] += energy is None and self.occupant(meter, at) is not None
+            if energy is not None or self.occupant(meter, at) is not None:
+                hours.add(band)
+        for band, advance in enumerate(advances):
+            left[self.priced_band(band, hours)] += advance
         weights = [max(0, left[b]) * inside[b] // max(1, inside[b] + outside[b]) for b in range(5)]
         return weights if any(weights) else None
 

@@ -29,6 +29,7 @@ from .months import Months
 from .notes import Notes
 from .offices import Offices
 from .recovery import Recovery
+from .registers import RegisterRules
 from .registry import Registry
 from .repricing import Repricing
 from .rules import (
@@ -175,6 +176,7 @@ class Ledger(
     Billing,
     BillingSeries,
     BillingMonth,
+    RegisterRules,
     Approval,
     Backdating,
     Repricing,

@@ -1,0 +1,74 @@
+#!/usr/bin/env python3
+"""register_park.py OUT SEED: one short month of hand-read two-way meters under edition 8.
+
+Even seeds read every meter by hand. In odd seeds, the connection also has some interval data.
+"""
+
+import sys
+from pathlib import Path
+
+from billing_park import FIRST, METERS, STEPS
+from exports import write_export
+from lease_park import LeasePark
+from wattle_verify import formats as f
+from wattle_verify.market import FEN
+from wattle_verify.rules import DAY, QUARTER
+
+# It has the export meter, and its consumption is forecast in the open month.
+SELLER = 1
+
+
+class RegisterPark(LeasePark):
+    def advance(self, interval: int) -> None:
+        while self.ledger.next_settlement < interval:
+            if self.ledger.next_settlement + 20 > self.interval():
+                self.time += 14 * QUARTER
+            self.say("treasurer", f.DEPOSIT, (1, FEN, ""))
+            self.batch()
+
+    def read(self, number: int, at: int) -> None:
+        """No hours belong to the deep valley's register, and none to the sharp one's in July."""
+        total = (at + 1 - FIRST) * STEPS[number] + self.rng.randrange(1000)
+        bands = tuple(total // part for part in (9, 3, 4, 5, 50)) if number % 3 == 1 else None
+        self.say(f"meter {number}", f.SUBMIT_BILLING_READS, [(at, total, bands)])
+
+    def pay_out(self) -> None:
+        """Tries just over and exactly what the seller may be paid."""
+        payable = self.ledger.payable(SELLER) // FEN * FEN
+        account = self.ledger.state.get(f.T_ACCOUNTS, (f.A_PARTICIPANT, SELLER))
+        assert payable > account.balance, "the open month holds nothing back"
+        for amount in (payable + FEN, payable):
+            self.say("treasurer", f.WITHDRAW, (SELLER, amount, "proceeds"))
+        self.batch()
+
+    def live(self, *, has_curves: bool = False) -> None:
+        self.set_up()
+        self.register(f.SET_EDITION, 8)
+        end = self.ledger.month_first(FIRST)
+        self.advance(end + 1)
+        for number in METERS:
+            self.read(number, end - 1)
+        for number in (1, 2) if has_curves else ():
+            times = range(FIRST + 60 * number, FIRST + 2 * DAY)
+            values = [(at, 2 * STEPS[number] * (at % 2 == number % 2)) for at in times]
+            self.say(f"meter {number}", f.SUBMIT_ENERGY, values)
+        self.say("treasurer", f.APPROVE_MONTH, self.ledger.month_of(FIRST))
+        self.batch()
+        while not self.counts["MonthBalanced"]:
+            self.advance(self.ledger.next_settlement + 1)
+        self.say("treasurer", f.DEPOSIT, (SELLER, 10**7 * FEN, "advance"))
+        self.advance(self.ledger.next_settlement + 20)
+        self.pay_out()
+
+
+def main() -> None:
+    # Even seeds of the lease park are founded with the billing rules.
+    out, seed = Path(sys.argv[1]), int(sys.argv[2])
+    park = RegisterPark(2 * seed, 1, False, FIRST)
+    park.live(has_curves=seed % 2 == 1)
+    write_export(str(out / "export"), park.origin, park.leaves, park.voters(), park.time // 1000)
+    (out / "policy").write_text(park.policy(), encoding="utf-8")
+
+
+if __name__ == "__main__":
+    main()
