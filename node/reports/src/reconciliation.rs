@@ -16,6 +16,7 @@ use wattle_words::document::{Block, Document};
 use wattle_words::table::Table;
 use wattle_words::{moment, shown};
 
+use crate::bands;
 use crate::overcharge::{self, PeriodExcess};
 pub use picture::{Picture, Share};
 pub use sentences::{bill_remedy, remedy, title};
@@ -164,12 +165,53 @@ impl<'a> ReconciliationReport<'a> {
         (!self.month.bills.is_empty()).then(|| {
             tr!(
                 "Bills recomputed from registers and leases: {0} agree, {1} differ, {2} depend on \
-                 estimates.",
+                 more than these.",
                 count(CheckOutcome::Passed),
                 count(CheckOutcome::Failed),
                 count(CheckOutcome::NotChecked)
             )
         })
+    }
+
+    /// Those counts, and one sentence for each exception and each band that was billed as another.
+    pub fn bill_remarks(&self) -> Vec<String> {
+        let (mut excepted, mut moved) =
+            (BTreeMap::<_, Vec<_>>::new(), BTreeMap::<_, Vec<_>>::new());
+        for check in &self.month.bills {
+            let name = self.name(check.participant);
+            if let Some(it) = check.moved_band {
+                let own = format!("{name} {}", shown::energy(it.energy));
+                moved.entry((it.from, it.to)).or_default().push(own);
+            }
+            let exception = check
+                .exception
+                .filter(|_| check.outcome == CheckOutcome::NotChecked);
+            if let Some(exception) = exception {
+                excepted.entry(exception).or_default().push(name);
+            }
+        }
+        let excepted = excepted.into_iter().map(|(exception, names)| {
+            let cause = sentences::bill_exception(exception);
+            tr!(
+                "Partly checked, because {0}: {1}.",
+                cause,
+                names.join(&tr!(", "))
+            )
+        });
+        let moved = moved.into_iter().map(|((from, to), tenants)| {
+            tr!(
+                "The month has no hours of the {0}, so that register is billed at the price of \
+                 the {1}: {2}.",
+                bands::name(from),
+                bands::name(to),
+                tenants.join(&tr!(", "))
+            )
+        });
+        self.bill_counts()
+            .into_iter()
+            .chain(excepted)
+            .chain(moved)
+            .collect()
     }
 
     /// The office's reason for a failure, or that it is unexplained.
@@ -285,7 +327,7 @@ impl<'a> ReconciliationReport<'a> {
             });
             document.table(table);
         }
-        document.notes(self.bill_counts().into_iter().chain(self.unchecked()));
+        document.notes(self.bill_remarks().into_iter().chain(self.unchecked()));
     }
 
     /// The failed checks, overridden warnings and open disputes, each with its label. With

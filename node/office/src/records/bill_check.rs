@@ -1,17 +1,21 @@
 //! Recomputes each draft bill from its registers and lease (docs/reference/reconciliation.md).
 //!
-//! It calls no settlement code, so that it cannot share a mistake with what it checks. Lines that
-//! no lease determines, such as trades, true-ups and cap refunds, are taken from the bill.
+//! It calls no settlement code, so that it cannot share a mistake with what it checks. A trader's
+//! energy is compared at the grid's prices, through the baseline that settlement sums over the same
+//! intervals. Lines that no lease determines, such as cap refunds, are taken from the bill.
 
 mod energy;
+mod point;
 
 use std::collections::BTreeMap;
 
 use wattle_checks::reconciliation;
 use wattle_formats::bill::{Bill, BilledMeter, LineKind, Section};
-use wattle_formats::books::{BillCheck, Books, Reconciliation, narrow};
+use wattle_formats::books::{
+    BillCheck, BillException, Books, CheckOutcome, Reconciliation, narrow,
+};
 use wattle_formats::derived::{BillingFact, Fact};
-use wattle_formats::registration::{MeterKind, Point};
+use wattle_formats::registration::{ParticipantId, Point};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::units::{Money, WattHours};
@@ -19,8 +23,9 @@ use wattle_state::State;
 use wattle_state::billing::MonthDraft;
 use wattle_words::moment::of_month;
 
-use crate::{Park, Period};
+use crate::Park;
 use energy::{Cost, Pricer};
+use point::{Metered, PointMeters};
 
 /// The reconciliations of some drafts of `state`, with the check of each bill of a complete month.
 pub fn reconcile_drafts(
@@ -69,15 +74,32 @@ struct Calculation<'a> {
     draft: &'a MonthDraft,
     meters: BTreeMap<PointId, Vec<&'a BilledMeter>>,
     points: BTreeMap<PointId, Occupancy<'a>>,
+    /// What each participant's energy would have cost without trading.
+    baselines: BTreeMap<ParticipantId, i128>,
     pricer: Pricer<'a>,
+}
+
+/// The sum of a participant's points.
+struct Expected {
+    net: i128,
+    bought: Option<Cost>,
+    /// The revenue at the usual prices, and at all possible ones.
+    revenue: [Cost; 2],
+    /// The loss uplift on all purchases.
+    losses: (i128, i128),
+    monthly: i128,
+    exception: Option<BillException>,
 }
 
 impl<'a> Calculation<'a> {
     fn new(state: &'a State, park: Park<'a>, draft: &'a MonthDraft) -> Self {
         let (mut meters, mut points) = (BTreeMap::<_, Vec<_>>::new(), BTreeMap::new());
-        let registry = &state.registry;
-        for (_, fact) in &draft.facts {
+        let (registry, mut baselines) = (&state.registry, BTreeMap::new());
+        for (participant, fact) in &draft.facts {
             match fact {
+                Fact::MonthInvoiced { grid_alone, .. } => {
+                    baselines.extend(participant.map(|id| (id, -i128::from(grid_alone.0))));
+                }
                 Fact::Billing(BillingFact::MeterBilled(row)) => {
                     meters.entry(row.point).or_default().push(&**row);
                 }
@@ -121,85 +143,133 @@ impl<'a> Calculation<'a> {
             draft,
             meters,
             points,
+            baselines,
             pricer,
         }
     }
 
     fn check(&mut self, bill: &Bill) -> BillCheck {
-        BillCheck::new((bill.participant, bill.total), self.expected(bill))
+        let Some(expected) = self.expected(bill.participant) else {
+            return BillCheck::new((bill.participant, bill.total), None);
+        };
+        let [usual, possible] = expected.revenue.map(|it| self.compare(bill, &expected, it));
+        let has_failed = |it: &BillCheck| it.outcome == CheckOutcome::Failed;
+        let mut check = match has_failed(&usual) && !has_failed(&possible) {
+            true => possible.except(Some(BillException::SelfUse)),
+            false => usual,
+        };
+        check.moved_band = expected.bought.and_then(|it| it.moved);
+        check.except(expected.exception)
     }
 
-    /// The range of the total, and the bill's energy less that of the registers.
-    fn expected(&mut self, bill: &Bill) -> Option<((Money, Money), WattHours)> {
+    fn compare(&self, bill: &Bill, expected: &Expected, revenue: Cost) -> BillCheck {
         use LineKind::*;
-        let has = |kind| bill.lines.iter().any(|it| it.kind == kind);
+        let has = |kinds: &[LineKind]| bill.lines.iter().any(|it| kinds.contains(&it.kind));
         let sum = |kinds: &[LineKind]| -> i128 {
             let own = bill.lines.iter().filter(|it| kinds.contains(&it.kind));
             own.map(|it| i128::from(it.amount.0)).sum()
         };
-        let trades = bill.lines.iter().any(|it| {
-            it.kind.section() == Section::Sales || (SupplyBought..=Wheeling).contains(&it.kind)
-        });
-        let own = self
-            .points
-            .values()
-            .filter(|it| it.point.participant == bill.participant);
-        let own: Vec<Occupancy<'_>> = own.copied().collect();
-        let (mut energy, mut cost, mut losses, mut monthly) = (0, Some((0, 0)), (0, 0), 0);
-        for occupancy in &own {
-            let used = self.energy(occupancy.point)?;
-            let rate = self.loss_bp(occupancy.point);
-            energy += used.energy;
-            cost = cost
-                .zip(used.range)
-                .map(|(sum, it)| (sum.0 + it.0, sum.1 + it.1));
-            let (low, high) = used.range.unwrap_or_default();
-            losses = (
-                losses.0 + low * rate / 10_000,
-                losses.1 + high * rate / 10_000,
-            );
-            monthly += self.monthly(occupancy);
-        }
+        let has_orders = has(&[ForwardBought, ForwardSold, Shortfall, Excess]);
+        let trades = has_orders || has(&[SupplyBought, SupplySold, PoolBought, PoolSold]);
+        let cost = expected.bought.filter(|_| !has(&[Other]));
+        let cost = cost.map(|it| it.plus(revenue, false).range);
         let mut rest =
             i128::from(bill.total.0) - sum(&[Demand, Capacity, PowerFactor, Overrun, Fee]);
         let (mut low, mut high) = (0, 0);
-        if let Some(cost) = cost.filter(|_| !trades && !has(Other)) {
-            rest -= sum(&[GridEnergy]);
+        if let Some(cost) = cost.flatten() {
+            rest -= match self.baselines.get(&bill.participant).filter(|_| trades) {
+                Some(baseline) => *baseline,
+                None => sum(&[GridEnergy, FeedIn, Export]),
+            };
             (low, high) = cost;
-            // The uplift also applies to true-ups, which belong to earlier months.
-            if !has(TrueUp) {
+            // The uplift applies to true-ups of earlier months, but not to a neighbor's energy.
+            if !has(&[TrueUp]) && !trades {
                 rest -= sum(&[Losses]);
-                (low, high) = (low + losses.0, high + losses.1);
+                (low, high) = (low + expected.losses.0, high + expected.losses.1);
             }
         }
-        let total = |cost: i128| Money(narrow(rest + monthly + cost));
-        let difference = if has(Other) {
-            0
-        } else {
-            net_purchases(bill) - energy
-        };
-        Some(((total(low), total(high)), WattHours(narrow(difference))))
+        let (bought, sold) = energy_of(bill);
+        let gross = expected.bought.filter(|_| !has_orders);
+        let differences = [
+            Some(bought - sold - expected.net),
+            gross.map(|it| bought - it.energy),
+        ];
+        let difference = differences.into_iter().flatten().max_by_key(|it| it.abs());
+        let difference = difference.filter(|_| !has(&[Other])).unwrap_or(0);
+        let total = |cost: i128| Money(narrow(rest + expected.monthly + cost));
+        let calculated = ((total(low), total(high)), WattHours(narrow(difference)));
+        let is_unpriced = cost.is_some_and(|it| it.is_none());
+        let exceptions = [
+            (has(&[Other]), BillException::Held),
+            (has_orders, BillException::Orders),
+            (is_unpriced, BillException::MarketPrices),
+            (has(&[TrueUp, SalesTrueUp]), BillException::TrueUp),
+        ];
+        BillCheck::new((bill.participant, bill.total), Some(calculated))
+            .except(exceptions.into_iter().find(|it| it.0).map(|it| it.1))
     }
 
-    /// A point's meters less its sub-meters. `None` if a register is missing.
-    fn energy(&mut self, point: &Point) -> Option<Cost> {
-        let rows = self.meters.get(&point.id).map_or(&[][..], Vec::as_slice);
-        let is_connection =
-            |it: &BilledMeter| matches!(it.kind, MeterKind::Import | MeterKind::Export);
-        let has_connection = rows.iter().any(|it| is_connection(it) && !it.is_deducted);
-        let tariff = self.state.registry.lease_of(point, self.draft.last).tariff;
-        let mut sum = Cost::ZERO;
-        for row in rows
-            .iter()
-            .filter(|it| it.is_deducted || is_connection(it) || !has_connection)
-        {
-            let period: Period = (row.first, row.last);
-            let cost = self.pricer.cost(row.meter, period, tariff)?;
-            sum = sum.plus(cost, row.kind.is_credit() == row.is_deducted);
+    /// `None` if a register is missing.
+    fn expected(&mut self, participant: ParticipantId) -> Option<Expected> {
+        let mut sum = Expected {
+            net: 0,
+            bought: Some(Cost::ZERO),
+            revenue: [Cost::ZERO; 2],
+            losses: (0, 0),
+            monthly: 0,
+            exception: None,
+        };
+        let own = self.points.values();
+        for occupancy in own.filter(|it| it.point.participant == participant) {
+            let (point, state, draft) = (occupancy.point, self.state, self.draft);
+            let rows = self.meters.get(&point.id).map_or(&[][..], Vec::as_slice);
+            let meters = PointMeters { state, draft, rows };
+            let tariff = state.registry.lease_of(point, draft.last).tariff;
+            let metered = meters.metered(&mut self.pricer, tariff)?;
+            sum.net += metered.net;
+            sum.bought = sum.bought.zip(metered.bought).map(|(a, b)| a.plus(b, true));
+            let sold = metered.bought.map_or(0, |it| it.energy - metered.net);
+            for (revenue, is_usual) in sum.revenue.iter_mut().zip([true, false]) {
+                let own = self.pricer.revenue(sold, &meters.sales_prices(is_usual));
+                *revenue = revenue.plus(own, true);
+            }
+            let (low, high) = metered.bought.and_then(|it| it.range).unwrap_or_default();
+            sum.losses.0 += low * self.loss_bp(point) / 10_000;
+            sum.losses.1 += high * self.loss_bp(point) / 10_000;
+            let demand_w = self.demand_w(occupancy, &meters, &metered);
+            let charge = |demand_w| {
+                self.monthly(&Occupancy {
+                    demand_w,
+                    ..*occupancy
+                })
+            };
+            let monthly = charge(demand_w.unwrap_or(occupancy.demand_w));
+            let is_estimated = demand_w.is_none() && monthly != charge(0);
+            let exceptions = [
+                sum.exception,
+                metered.exception,
+                is_estimated.then_some(BillException::Demand),
+            ];
+            sum.exception = exceptions.into_iter().flatten().min();
+            sum.monthly += monthly;
         }
-        // Sub-meters that exceed their parent fail the identity of the books.
-        let is_clipped = sum.energy < 0 && rows.iter().any(|it| it.is_deducted);
-        (!is_clipped).then_some(sum)
+        Some(sum)
+    }
+
+    /// The maximum demand that a load curve or a register shows.
+    fn demand_w(
+        &self,
+        own: &Occupancy<'_>,
+        meters: &PointMeters<'_>,
+        metered: &Metered,
+    ) -> Option<i128> {
+        let entered = self.state.billing.demand(self.draft.month, own.point.id);
+        let entered = entered.map(|watts| match meters.is_unmeasured() {
+            true => i128::from(watts / 4 * 4),
+            // Measured intervals can exceed the register that was typed for the others.
+            false => own.demand_w,
+        });
+        metered.peak.map(|it| 4 * it).or(entered)
     }
 
     fn loss_bp(&self, point: &Point) -> i128 {
@@ -272,12 +342,15 @@ impl<'a> Calculation<'a> {
     }
 }
 
-/// The energy that a bill buys less the energy that it sells, without true-ups.
-fn net_purchases(bill: &Bill) -> i128 {
-    let signed = bill.lines.iter().map(|line| match line.kind {
-        LineKind::Wheeling | LineKind::TrueUp | LineKind::SalesTrueUp => 0,
-        kind if kind.section() == Section::Sales => -i128::from(line.energy.0),
-        _ => line.energy.0.into(),
-    });
-    signed.sum()
+/// The energy that a bill buys and the energy that it sells, without true-ups.
+fn energy_of(bill: &Bill) -> (i128, i128) {
+    let (mut bought, mut sold) = (0, 0);
+    for line in &bill.lines {
+        match line.kind {
+            LineKind::Wheeling | LineKind::TrueUp | LineKind::SalesTrueUp => {}
+            kind if kind.section() == Section::Sales => sold += i128::from(line.energy.0),
+            _ => bought += i128::from(line.energy.0),
+        }
+    }
+    (bought, sold)
 }

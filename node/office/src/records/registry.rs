@@ -123,6 +123,7 @@ pub fn registry_of<'a>(
         let leases = served.start_leases(from);
         leases.versions = registry.leases().iter().collect();
         leases.inclusive_from = registry.leases().inclusive_from();
+        leases.registers_from = registry.leases().registers_from();
     }
     records.for_each(|record| served.add_record(record));
     served

@@ -113,6 +113,7 @@ fn compare(before: (&State, &Registry), after: (&State, &Registry)) -> Effect {
                     old,
                     new,
                     is_note: false,
+                    is_side_effect: false,
                 });
             }
         }

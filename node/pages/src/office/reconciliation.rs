@@ -84,7 +84,7 @@ pub(super) fn card(month: &Reconciliation, park: Park<'_>) -> Markup {
         p.no-print { a href=(super::disputes::HERE) { (tr!("All disputes and answers")) } }
         details {
             summary { (tr!("Balances, and checks that were not possible")) }
-            @for text in report.bill_counts().into_iter().chain(report.unchecked()) {
+            @for text in report.bill_remarks().into_iter().chain(report.unchecked()) {
                     p.soft { (text) }
                 }
             (balances.body())

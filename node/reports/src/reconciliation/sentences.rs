@@ -2,7 +2,7 @@
 
 use tr::tr;
 use wattle_formats::books::{
-    BillCheck, Check, CheckCode, CheckPart, MissingInput, Overcharge, Reconciliation,
+    BillCheck, BillException, Check, CheckCode, CheckPart, MissingInput, Overcharge, Reconciliation,
 };
 use wattle_formats::record::Override;
 use wattle_market::interval::LocalMonth;
@@ -197,6 +197,22 @@ pub(super) fn failure(check: &Check, month: &Reconciliation) -> String {
                 .meter
                 .map_or(text.clone(), |meter| tr!("Meter {0}: {1}", meter, text))
         }
+    }
+}
+
+/// Completes "Partly checked, because".
+pub(super) fn bill_exception(exception: BillException) -> String {
+    match exception {
+        BillException::MissingInput => tr!("a reading or the utility bill is missing"),
+        BillException::Held => tr!("some intervals are on hold"),
+        BillException::SelfUse => tr!("their use of their own solar or battery power is estimated"),
+        BillException::SubMeters => tr!("timing decides how their sub-meters offset their energy"),
+        BillException::BothDirections => tr!("import and export in one interval are netted"),
+        BillException::Orders => tr!("their orders need not match their meters"),
+        BillException::MarketPrices => tr!("their prices follow a market or the park's average"),
+        BillException::Demand => tr!("their maximum demand is estimated"),
+        BillException::TrueUp => tr!("their bills correct earlier estimates"),
+        _ => tr!("their registers do not show at which price the energy flowed"),
     }
 }
 

@@ -2,10 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use wattle_formats::metering::BANDS;
+use wattle_formats::books::{MovedBand, narrow};
+use wattle_formats::metering::{BANDS, band_with_hours};
 use wattle_formats::registration::{MeterId, TariffId};
 use wattle_market::interval::{DeliveryInterval, LocalQuarter};
-use wattle_market::units::Price;
+use wattle_market::settlement::ParkTerms;
+use wattle_market::units::{Price, WattHours};
 use wattle_reports::bands::Bands;
 use wattle_state::State;
 use wattle_state::billing::MonthDraft;
@@ -21,12 +23,15 @@ pub(super) struct Cost {
     /// The lowest and the highest cost, unless spot prices apply. They differ if the registers do
     /// not show at which of several prices the energy was used.
     pub(super) range: Option<(i128, i128)>,
+    /// The largest advance that is priced in another band.
+    pub(super) moved: Option<MovedBand>,
 }
 
 impl Cost {
     pub(super) const ZERO: Cost = Cost {
         energy: 0,
         range: Some((0, 0)),
+        moved: None,
     };
 
     pub(super) fn plus(self, other: Cost, is_added: bool) -> Cost {
@@ -37,10 +42,19 @@ impl Cost {
         Cost {
             energy: self.energy + energy,
             range: self.range.zip(range).map(|(a, b)| (a.0 + b.0, a.1 + b.1)),
+            moved: (self.moved.into_iter().chain(other.moved)).max_by_key(|it| it.energy),
         }
     }
 
-    fn within(energy: i128, prices: impl Iterator<Item = Price> + Clone) -> Cost {
+    /// The same energy at an unknown price.
+    pub(super) fn unpriced(self) -> Cost {
+        Cost {
+            range: None,
+            ..self
+        }
+    }
+
+    pub(super) fn within(energy: i128, prices: impl Iterator<Item = Price> + Clone) -> Cost {
         let at = |price: Price| energy * i128::from(price.0);
         Cost {
             energy,
@@ -49,9 +63,13 @@ impl Cost {
                 .min()
                 .zip(prices.max())
                 .map(|(a, b)| (at(a), at(b))),
+            moved: None,
         }
     }
 }
+
+/// Selects the feed-in or the export price.
+pub(super) type SalesPrice = fn(&ParkTerms) -> Price;
 
 /// A tariff in one interval.
 #[derive(Clone, Copy)]
@@ -68,6 +86,8 @@ pub(super) struct Pricer<'a> {
     park: Park<'a>,
     draft: &'a MonthDraft,
     rates: BTreeMap<TariffId, Option<Vec<Rate>>>,
+    /// The distinct feed-in and export prices of the month, once a seller has needed them.
+    terms: Option<Vec<ParkTerms>>,
 }
 
 impl<'a> Pricer<'a> {
@@ -77,6 +97,7 @@ impl<'a> Pricer<'a> {
             park,
             draft,
             rates: BTreeMap::new(),
+            terms: None,
         }
     }
 
@@ -88,19 +109,67 @@ impl<'a> Pricer<'a> {
         period: Period,
         tariff: TariffId,
     ) -> Option<Cost> {
+        let rates = self.rates_in(period, tariff)?;
+        let cost = self.metered(meter, period, &rates)?;
+        Some(self.unless_spot(cost, &rates))
+    }
+
+    /// What the positive values of a curve cost. It starts with the month.
+    pub(super) fn cost_of_curve(&mut self, curve: &[i128], tariff: TariffId) -> Option<Cost> {
+        let first = self.draft.first;
+        let rates = self.rates_in((first, self.draft.last), tariff)?;
+        let cost = rates.iter().fold(Cost::ZERO, |sum, rate| {
+            let energy = curve[(rate.at.0 - first.0) as usize].max(0);
+            sum.plus(Cost::within(energy, [rate.price].into_iter()), true)
+        });
+        Some(self.unless_spot(cost, &rates))
+    }
+
+    /// What some energy earns from the grid, at any of the prices that `prices` selects.
+    pub(super) fn revenue(&mut self, energy: i128, prices: &[SalesPrice]) -> Cost {
+        if energy == 0 {
+            return Cost::ZERO;
+        }
+        let (registry, draft) = (&self.state.registry, self.draft);
+        let terms = self.terms.get_or_insert_with(|| {
+            let all =
+                (draft.first.0..=draft.last.0).map(|at| registry.terms_at(DeliveryInterval(at)));
+            let mut all = Vec::from_iter(all);
+            all.dedup();
+            all
+        });
+        let all = terms
+            .iter()
+            .flat_map(|it| prices.iter().map(move |price| price(it)));
+        let revenue = Cost::within(energy, all);
+        // Final settlement derives these prices again, from spot prices or the average price.
+        let is_final = registry.billing_terms_at(draft.first).average.is_none()
+            && (draft.first.0..=draft.last.0)
+                .all(|at| registry.spot().at(DeliveryInterval(at)).is_none());
+        if is_final {
+            revenue
+        } else {
+            revenue.unpriced()
+        }
+    }
+
+    fn rates_in(&mut self, period: Period, tariff: TariffId) -> Option<Vec<Rate>> {
         if !self.rates.contains_key(&tariff) {
             self.rates.insert(tariff, self.rates_of(tariff));
         }
         let all = self.rates[&tariff].as_ref()?.iter().copied();
-        let rates: Vec<Rate> = all
-            .filter(|it| (period.0..=period.1).contains(&it.at))
-            .collect();
-        let mut cost = self.metered(meter, period, &rates)?;
-        let is_spot = rates
-            .iter()
-            .any(|it| self.state.registry.spot().at(it.at).is_some());
-        cost.range = cost.range.filter(|_| !is_spot);
-        Some(cost)
+        Some(
+            all.filter(|it| (period.0..=period.1).contains(&it.at))
+                .collect(),
+        )
+    }
+
+    fn unless_spot(&self, cost: Cost, rates: &[Rate]) -> Cost {
+        let spot = self.state.registry.spot();
+        match rates.iter().any(|it| spot.at(it.at).is_some()) {
+            true => cost.unpriced(),
+            false => cost,
+        }
     }
 
     fn metered(&self, meter: MeterId, period: Period, rates: &[Rate]) -> Option<Cost> {
@@ -141,14 +210,21 @@ impl<'a> Pricer<'a> {
             return None;
         }
         let prices = self.band_prices(meter, rates);
+        let has_hours = prices.each_ref().map(|it| !it.is_empty());
+        let is_uniform = rates.windows(2).all(|it| it[0].price == it[1].price);
+        let is_moved = !is_uniform && self.park.registry.keeps_registers(period.0);
         let mut cost = Cost::ZERO;
-        for (advance, prices) in advances.into_iter().zip(prices).filter(|(it, _)| *it > 0) {
-            let part = Cost::within(advance * total / sum, prices.into_iter());
+        for (band, advance) in advances.into_iter().enumerate().filter(|it| it.1 > 0) {
+            let (priced, energy) = (band_with_hours(band, has_hours), advance * total / sum);
+            let mut part = Cost::within(energy, prices[priced].iter().copied());
+            part.moved = (is_moved && priced != band)
+                .then(|| MovedBand::new(band as u8, priced as u8, WattHours(narrow(energy))));
             cost = cost.plus(part, true);
         }
+        cost.range?;
         Some(Cost {
             energy: total,
-            range: Some(cost.range?),
+            ..cost
         })
     }
 
