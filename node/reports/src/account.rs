@@ -167,6 +167,22 @@ impl Customer {
         }
     }
 
+    /// What bills and notes have credited for sales, as far as it is neither paid out nor used up.
+    pub fn proceeds(&self) -> i128 {
+        let is_deposit = |it: &&Entry| matches!(it.kind, EntryKind::Payment(_)) && it.amount < 0;
+        let credit = |it: &Entry| -it.amount;
+        let earned: i128 = self
+            .entries
+            .iter()
+            .filter(|it| !is_deposit(it))
+            .map(credit)
+            .sum();
+        match self.is_landlord {
+            true => 0,
+            false => earned.min(self.entries.iter().map(credit).sum()).max(0),
+        }
+    }
+
     /// All payments, including reversals.
     pub fn payments(&self) -> impl Iterator<Item = &Payment> {
         self.entries.iter().filter_map(|entry| match &entry.kind {
@@ -250,6 +266,11 @@ fn entries(invoices: &Invoices, began: Date, offset: i16) -> Vec<Entry> {
 }
 
 impl Entry {
+    /// Whether it is a note that follows from a neighbor's correction.
+    pub fn is_side_effect(&self) -> bool {
+        matches!(&self.kind, EntryKind::Note(it) if it.note.is_side_effect())
+    }
+
     /// The description on a bill or voucher.
     pub fn label(&self) -> String {
         let month = self
@@ -259,6 +280,7 @@ impl Entry {
         match &self.kind {
             EntryKind::Opening => tr!("Charges before invoicing began"),
             EntryKind::Bill => tr!("Electricity charges for {}", month),
+            _ if self.is_side_effect() => tr!("Effect of a neighbor's correction for {}", month),
             EntryKind::Note(it) if self.amount < 0 => tr!(
                 "Credit note {0} for {1}: {2}",
                 it.number,

@@ -115,7 +115,7 @@ struct VoucherLine {
     credit: i128,
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Debug, Clone, Serialize)]
 struct VatLine {
     document: String,
     /// The bill that the document corrects.
@@ -137,6 +137,13 @@ struct VatLine {
     gross: i128,
 }
 
+impl VatLine {
+    /// What two lines must share in order to be on one invoice as an item and its adjustment.
+    fn subject(&self) -> (bool, &str, u32) {
+        (self.is_incoming, &self.code, self.vat_basis_points)
+    }
+}
+
 impl Journal {
     /// Books the month's bills, notes and payments. The landlord's own use is not a sale.
     pub fn of(
@@ -151,16 +158,21 @@ impl Journal {
         let mut all: Vec<_> = all.filter(|(_, entry)| period.contains(entry)).collect();
         all.sort_by_key(|(_, entry)| entry.leaf);
         let (mut journal, first) = (Journal::default(), Date::first_of(period.month));
+        let mut side_effects: BTreeMap<ParticipantId, Journal> = BTreeMap::new();
         for (customer, entry) in all {
             let Some((document, items)) = source(customer, entry, bills) else {
                 continue;
             };
+            let documents = match entry.is_side_effect() {
+                true => side_effects.entry(customer.id).or_default(),
+                false => &mut journal,
+            };
             if let EntryKind::Note(issued) = &entry.kind {
-                journal
+                documents
                     .notes
                     .push((issued.number, note_document(customer, entry, issued)));
             }
-            let postings = journal.book((customer, entry), (&document, &items), settings);
+            let postings = documents.book((customer, entry), (&document, &items), settings);
             let (buyer, _) = customer.parties_at(entry.leaf);
             let line = |((account, name), debit): (&Coded, i128)| VoucherLine {
                 account: account.clone(),
@@ -181,7 +193,54 @@ impl Journal {
                 });
             }
         }
+        // Until the month closes, it is not known whether its invoice can take them.
+        if period
+            .closed
+            .iter()
+            .any(|(_, month)| *month == period.month)
+        {
+            for (participant, own) in side_effects {
+                journal.adjust_invoice(&bill_number(period.month, participant), own);
+            }
+        }
         journal
+    }
+
+    /// Turns a tenant's notes from its neighbors' corrections into one more line of each of its
+    /// invoices. If an invoice is absent or too small, the notes keep their own documents.
+    fn adjust_invoice(&mut self, bill: &str, notes: Journal) {
+        let mut adjustments = BTreeMap::<usize, VatLine>::new();
+        let fits =
+            notes.vat_invoices.iter().all(|line| {
+                let Some(place) = self.vat_invoices.iter().position(|it| {
+                    it.document == bill && !it.is_red && it.subject() == line.subject()
+                }) else {
+                    return false;
+                };
+                let sum = adjustments.entry(place).or_insert_with(|| VatLine {
+                    energy: None,
+                    net: 0,
+                    vat: 0,
+                    gross: 0,
+                    ..self.vat_invoices[place].clone()
+                });
+                (sum.net, sum.vat, sum.gross) = (
+                    sum.net + line.net,
+                    sum.vat + line.vat,
+                    sum.gross + line.gross,
+                );
+                true
+            });
+        let is_covered =
+            |(place, it): (&usize, &VatLine)| self.vat_invoices[*place].gross + it.gross > 0;
+        if fits && adjustments.iter().all(is_covered) {
+            for (place, line) in adjustments.into_iter().rev().filter(|it| it.1.gross != 0) {
+                self.vat_invoices.insert(place + 1, line);
+            }
+        } else {
+            self.vat_invoices.extend(notes.vat_invoices);
+            self.notes.extend(notes.notes);
+        }
     }
 
     /// Adds a document's VAT lines, and returns its postings with debits positive.

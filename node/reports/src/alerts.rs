@@ -240,7 +240,7 @@ impl Recipient {
                         total: amount,
                     },
                 ),
-                EntryKind::Note(issued) => {
+                EntryKind::Note(issued) if !entry.is_side_effect() => {
                     let reason = issued.note.reason.clone();
                     let correction = Correction::Bill {
                         month,

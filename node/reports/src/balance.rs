@@ -6,7 +6,7 @@ use wattle_client::api::Balance;
 use wattle_market::units::Money;
 use wattle_words::shown;
 
-use crate::account::{Customer, Entry, EntryKind, fen};
+use crate::account::{Customer, EntryKind, fen};
 use crate::overview::Dues;
 use crate::payment::Date;
 
@@ -41,6 +41,9 @@ pub struct AccountSummary {
     /// The part of `paid_in_advance` that bills credited for sales, and that is not paid out yet.
     #[serde(skip)]
     owed: i128,
+    /// Whether the latest bill was a credit.
+    #[serde(skip)]
+    is_seller: bool,
     #[serde(skip)]
     is_landlord: bool,
     /// What the ledger accepts as collateral, which ignores the draft.
@@ -61,14 +64,13 @@ impl AccountSummary {
         let unposted_credit = (balance - fen(posted.balance.0.into())).max(0);
         let [credit_limit, collateral] =
             [posted.credit_limit, posted.reserved].map(|it| fen(it.0.into()));
-        let is_deposit = |it: &&Entry| matches!(it.kind, EntryKind::Payment(_)) && it.amount < 0;
-        let others = customer.entries.iter().filter(|it| !is_deposit(it));
+        let latest = customer
+            .entries
+            .iter()
+            .rfind(|it| matches!(it.kind, EntryKind::Bill));
         AccountSummary {
-            owed: others
-                .map(|it| -it.amount)
-                .sum::<i128>()
-                .min(dues.prepaid)
-                .max(0),
+            owed: customer.proceeds(),
+            is_seller: latest.is_some_and(|it| it.amount < 0),
             is_prepaid: customer.is_prepaid,
             balance,
             amount_due: dues.outstanding,
@@ -91,9 +93,10 @@ impl AccountSummary {
         !self.is_prepaid && !self.is_landlord
     }
 
-    /// How far a prepaid account is overdrawn beyond its credit limit.
+    /// How far a prepaid account is overdrawn beyond its credit limit. A seller that was paid its
+    /// bills only seems so, until its generation is read.
     pub fn shortfall(&self) -> i128 {
-        if self.is_prepaid && !self.is_landlord {
+        if self.is_prepaid && !self.is_landlord && !self.is_seller {
             (-self.balance - self.credit_limit).max(0)
         } else {
             0

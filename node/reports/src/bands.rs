@@ -13,6 +13,7 @@ use wattle_market::tariff::{Band, BandRange};
 use wattle_market::units::Price;
 use wattle_words::moment;
 
+const VALLEY: u8 = 3;
 const DEEP_VALLEY: u8 = 4;
 /// 03:00, which is a valley hour in most provinces.
 const NIGHT: usize = 12;
@@ -104,33 +105,38 @@ impl<'a> Bands<'a> {
 
     /// The program of a meter that follows these bands.
     pub fn windows(self) -> Option<Vec<BandWindow>> {
-        let mut months: BTreeMap<_, u16> = BTreeMap::new();
-        for index in 0..12 {
-            // A tariff repeats every year.
-            let month = LocalMonth::new(2000, index + 1)?;
-            let mut days: BTreeMap<_, u8> = BTreeMap::new();
-            for kind in DayKind::ALL {
-                let mut from = 0;
-                for run in self.day(month, kind)?.chunk_by(|a, b| a == b) {
-                    let until = from + run.len() as u8;
-                    *days.entry((run[0], from, until)).or_default() |= 1 << kind as u8;
-                    from = until;
-                }
-            }
-            for window in days {
-                *months.entry(window).or_default() |= 1 << index;
+        program(|month, kind| self.day(month, kind))
+    }
+}
+
+/// The windows of a meter that counts the band which `day` gives each interval.
+pub fn program(day: impl Fn(LocalMonth, DayKind) -> Option<Vec<u8>>) -> Option<Vec<BandWindow>> {
+    let mut months: BTreeMap<_, u16> = BTreeMap::new();
+    for index in 0..12 {
+        // A tariff repeats every year.
+        let month = LocalMonth::new(2000, index + 1)?;
+        let mut days: BTreeMap<_, u8> = BTreeMap::new();
+        for kind in DayKind::ALL {
+            let mut from = 0;
+            for run in day(month, kind)?.chunk_by(|a, b| a == b) {
+                let until = from + run.len() as u8;
+                *days.entry((run[0], from, until)).or_default() |= 1 << kind as u8;
+                from = until;
             }
         }
-        let window = |(((band, from_quarter, until_quarter), days), months)| BandWindow {
-            band,
-            months,
-            days,
-            from_quarter,
-            until_quarter,
-        };
-        let all = months.into_iter().map(window);
-        Some(all.filter(|window| window.band != FLAT_BAND).collect())
+        for window in days {
+            *months.entry(window).or_default() |= 1 << index;
+        }
     }
+    let window = |(((band, from_quarter, until_quarter), days), months)| BandWindow {
+        band,
+        months,
+        days,
+        from_quarter,
+        until_quarter,
+    };
+    let all = months.into_iter().map(window);
+    Some(all.filter(|window| window.band != FLAT_BAND).collect())
 }
 
 /// The time-of-use register of a seasonal tariff's band.
@@ -145,15 +151,37 @@ pub fn register_of(band: Band) -> u8 {
 
 /// The band of each price in a month, by rank. `None` if the prices do not fit five bands.
 pub fn of(tariff: &RegisteredTariff, month: LocalMonth) -> Option<BTreeMap<Price, u8>> {
+    ranked(tariff, month, None)
+}
+
+/// The same for the successor of a version. Four prices whose lowest is at midday can have a deep
+/// valley or a sharp peak, and the night's band in the earlier version decides which.
+pub fn succeeding(
+    tariff: &RegisteredTariff,
+    month: LocalMonth,
+    earlier: Option<Bands<'_>>,
+) -> Option<BTreeMap<Price, u8>> {
+    let workday = earlier.and_then(|it| it.day(month, DayKind::ALL[0]));
+    let workday = workday.filter(|it| it.iter().any(|band| *band != it[0]));
+    ranked(tariff, month, workday.map(|it| it[NIGHT]))
+}
+
+fn ranked(
+    tariff: &RegisteredTariff,
+    month: LocalMonth,
+    night: Option<u8>,
+) -> Option<BTreeMap<Price, u8>> {
     let workday = day(tariff, month, DayKind::ALL[0])?;
     let ascending = BTreeSet::from_iter(workday.iter().copied());
     let lowest = *ascending.first()?;
-    let names: &[u8] = match ascending.len() {
-        1 => &[2],
-        2 => &[3, 1],
-        3 => &[3, 2, 1],
-        4 if workday[NIGHT] == lowest => &[3, 2, 1, 0],
-        5 => &[4, 3, 2, 1, 0],
+    let below_night = ascending.range(..workday[NIGHT]).count();
+    let names: &[u8] = match (ascending.len(), below_night, night) {
+        (1, ..) => &[2],
+        (2, ..) => &[3, 1],
+        (3, ..) => &[3, 2, 1],
+        (4, 0, _) | (4, 1, Some(FLAT_BAND)) => &[3, 2, 1, 0],
+        (4, 1, Some(VALLEY)) => &[4, 3, 2, 1],
+        (5, ..) => &[4, 3, 2, 1, 0],
         _ => return None,
     };
     let mut bands: BTreeMap<Price, u8> = ascending.into_iter().zip(names.iter().copied()).collect();

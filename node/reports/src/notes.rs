@@ -26,7 +26,11 @@ pub fn append(document: &mut Document, label: &str, note: &Note, registry: &Regi
         whose,
         note.month,
         amount,
-        note.reason
+        if note.is_side_effect() {
+            tr!("effect of a neighbor's correction")
+        } else {
+            note.reason.clone()
+        }
     ));
     let mut table = Table::new(&["", &tr!(">kWh"), &tr!(">CNY")]);
     for line in &note.lines {
@@ -37,4 +41,31 @@ pub fn append(document: &mut Document, label: &str, note: &Note, registry: &Regi
         ]);
     }
     document.table(table);
+}
+
+/// Appends notes with their labels. Those that follow from a neighbor's correction share one line.
+pub fn append_all<'a>(
+    document: &mut Document,
+    notes: impl IntoIterator<Item = (String, &'a Note)>,
+    registry: &Registry,
+) {
+    let (mut count, mut total) = (0, 0);
+    for (label, note) in notes {
+        match note.is_side_effect() {
+            true => (count, total) = (count + 1, total + i128::from(note.total().0)),
+            false => append(document, &label, note, registry),
+        }
+    }
+    if count > 0 {
+        let (label, text) = side_effects(count, total);
+        document.text(tr!("{0}: {1}", label, text));
+    }
+}
+
+/// The one row for some notes that follow from a neighbor's correction, with their total.
+pub fn side_effects(count: usize, total: i128) -> (String, String) {
+    (
+        tr!("Neighbors' bills ({})", count),
+        tr!("{}, settled with their next bills", shown::money(total)),
+    )
 }

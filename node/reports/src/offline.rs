@@ -14,12 +14,13 @@ use wattle_client::api::{AccountHistory, Extent, Funds, Invoices, Registry, Stan
 use wattle_formats::batch::SignedHeader;
 use wattle_formats::books::{Booking, movements};
 use wattle_formats::derived::{BillingFact, Fact, IssuedNote, Topic};
+use wattle_formats::edition::REGISTER_RULES;
 use wattle_formats::entry::Entry;
 use wattle_formats::event::{Action, SignedEvent};
 use wattle_formats::export::{EntriesError, IndexedEntry};
 use wattle_formats::genesis::Genesis;
 use wattle_formats::registration::ParticipantId;
-use wattle_market::interval::{LocalMonth, Timestamp};
+use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
 use wattle_market::units::Money;
 use wattle_words::document::{Document, Report};
 use wattle_words::moment::of_month;
@@ -43,6 +44,10 @@ pub struct LoggedAccounts {
     /// The time of each seal that follows a document, by the seal's entry.
     seals: BTreeMap<u64, Timestamp>,
     has_undated: bool,
+    /// The first month that is neither locked nor closed, once one has been.
+    first_unlocked: Option<LocalMonth>,
+    /// Where the rules of edition 8 start, once it is recorded.
+    registers_from: Option<DeliveryInterval>,
     now: Timestamp,
     /// The bank reference of the latest event.
     reference: Option<String>,
@@ -100,12 +105,17 @@ impl LoggedAccounts {
             sellers: Vec::new(),
             seals: BTreeMap::new(),
             has_undated: false,
+            first_unlocked: None,
+            registers_from: None,
             now: Timestamp(0),
             reference: None,
             view,
         };
         for entry in entries {
             all.take(entry?);
+        }
+        if let Some(from) = all.registry.leases().map(|it| it.from) {
+            all.registry.start_leases(from).registers_from = all.registers_from;
         }
         Ok(all)
     }
@@ -130,6 +140,12 @@ impl LoggedAccounts {
                             .push((index, Fact::PartyRecorded(Box::new(seller))));
                     }
                     registry::apply(&mut self.registry, &action);
+                    if let Action::SetEdition(REGISTER_RULES..) = *action {
+                        let offset = self.genesis.body().utc_offset_minutes;
+                        let month = self.first_unlocked.and_then(|it| of_month(it, offset));
+                        self.registers_from
+                            .get_or_insert(month.unwrap_or_default().0);
+                    }
                     if let Action::Deposit { reference, .. }
                     | Action::Withdraw { reference, .. }
                     | Action::ReversePayment { reference, .. } = &*action
@@ -149,6 +165,16 @@ impl LoggedAccounts {
             } => {
                 self.park.push((index, fact));
             }
+            Entry::Derived {
+                fact: Fact::Billing(fact),
+                ..
+            } => match fact {
+                BillingFact::Locked { month, .. } => {
+                    self.first_unlocked = Some(LocalMonth(month.0 + 1))
+                }
+                BillingFact::Reopened { month } => self.first_unlocked = Some(month),
+                _ => {}
+            },
             Entry::Seal { .. } if self.has_undated => {
                 self.seals.insert(index, self.now);
                 self.has_undated = false;
@@ -332,6 +358,7 @@ impl CheckedBill {
             issued_notes: notes.iter().map(|(_, issued)| (*issued).clone()).collect(),
             sheets: notes
                 .iter()
+                .filter(|(entry, _)| !entry.is_side_effect())
                 .map(|(entry, issued)| note_document(customer, entry, issued))
                 .collect(),
             bill,
@@ -344,7 +371,7 @@ impl CheckedBill {
 impl Report for CheckedBill {
     fn document(&self) -> Document {
         let mut document = self.bill.document();
-        if !self.sheets.is_empty() {
+        if !self.issued_notes.is_empty() {
             let total = wattle_words::shown::money(self.total_with_notes);
             document.text(tr!("With its notes, this bill comes to {}.", total));
         }

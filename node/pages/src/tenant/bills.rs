@@ -262,7 +262,9 @@ fn notes<'a>(entries: impl Iterator<Item = &'a Entry>, links: Links) -> Markup {
             b.number { (shown::money(entry.amount)) }
         };
         match &entry.kind {
-            EntryKind::Note(it) => row(&links.page(&format!("bills?note={}", it.number)), &label),
+            EntryKind::Note(it) if !entry.is_side_effect() => {
+                row(&links.page(&format!("bills?note={}", it.number)), &label)
+            }
             _ => html! { li { (label) } },
         }
     });

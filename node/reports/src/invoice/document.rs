@@ -315,7 +315,7 @@ impl Bill {
     }
 }
 
-/// Omits a payment whose reversal is in the same list.
+/// Omits a payment whose reversal is in the same list, and sums the effects of other corrections.
 fn add_entries(table: &mut Table, entries: &[Entry]) {
     let pairs = entries.iter().filter_map(|entry| match &entry.kind {
         EntryKind::Payment(it) => Some([it.reverses?, entry.leaf]),
@@ -325,8 +325,14 @@ fn add_entries(table: &mut Table, entries: &[Entry]) {
         .filter(|[original, _]| entries[0].leaf <= *original)
         .flatten()
         .collect();
-    for entry in entries.iter().filter(|entry| !void.contains(&entry.leaf)) {
+    let valid = entries.iter().filter(|entry| !void.contains(&entry.leaf));
+    let (side_effects, own): (Vec<_>, Vec<_>) = valid.partition(|it| it.is_side_effect());
+    for entry in own {
         table.row([entry.label(), shown::yuan(entry.amount)]);
+    }
+    if !side_effects.is_empty() {
+        let amount = side_effects.iter().map(|it| it.amount).sum();
+        table.row([tr!("Effect of neighbors' corrections"), shown::yuan(amount)]);
     }
 }
 

@@ -16,6 +16,7 @@ impl Bill {
     /// refund.
     pub(super) fn calculations(&self, registry: &Registry) -> Vec<String> {
         let mut all = self.average_prices(registry);
+        all.extend(self.demand_deductions(registry));
         for line in self.lines(registry) {
             let (formula, legend) = match line.item.kind {
                 LineKind::Losses

@@ -1,6 +1,7 @@
 //! A bill's meter readings, and its remarks on estimates and corrections.
 
 use tr::tr;
+use wattle_client::api::Registry;
 use wattle_formats::bill::BilledMeter;
 use wattle_formats::metering::{BillingRead, MeteringChange};
 use wattle_formats::registration::{MeterId, MeterKind, Ratio};
@@ -128,6 +129,44 @@ impl Bill {
             table.labeled(label, only(difference));
             table.labeled(tr!("· billed"), only(billed));
         }
+    }
+
+    /// What a parent's demand deducts for each sub-meter that lacks interval data.
+    pub(super) fn demand_deductions(&self, registry: &Registry) -> Vec<String> {
+        let is_deducted = |meter: &&BilledMeter| {
+            let mut shares = self.invoice.billing.iter().flat_map(|it| &it.occupancy);
+            let mut charges = self.invoice.points.iter();
+            meter.is_deducted
+                && meter.estimated > 0
+                && !meter.kind.is_credit()
+                && registry.keeps_registers(meter.first)
+                && shares.all(|it| it.point != meter.point || it.entered_w.is_none())
+                && charges.any(|it| {
+                    it.point == meter.point
+                        && it.demand.0 != 0
+                        && (meter.first..=meter.last).contains(&it.at)
+                })
+        };
+        let sentence = |meter: &BilledMeter| {
+            let (number, length) = (
+                self.meter_number(meter.meter),
+                meter.last.0 - meter.first.0 + 1,
+            );
+            if u64::from(meter.estimated) < length {
+                return tr!(
+                    "Where sub-meter {} has no interval data, your demand deducts its usual load.",
+                    number
+                );
+            }
+            tr!(
+                "Your demand deducts {0} kW, the average load of sub-meter {1}: {2} in {3} hours.",
+                shown::kwh(i128::from(meter.energy.0) / i128::from(length) * 4),
+                number,
+                shown::energy(meter.energy),
+                shown::decimal(length.into(), 4, if length % 4 == 0 { 0 } else { 2 })
+            )
+        };
+        self.meters().filter(is_deducted).map(sentence).collect()
     }
 
     /// How the energy and demand were determined.
