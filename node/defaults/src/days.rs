@@ -28,6 +28,8 @@ pub(crate) struct DayTable {
     kinds: Option<Vec<DayKind>>,
     /// The price from each time of day on.
     prices: BTreeMap<String, String>,
+    /// The time-of-use band from each time of day on, unless the prices' ranks name them.
+    bands: Option<BTreeMap<String, String>>,
 }
 
 /// Parses a TOML file of `[[days]]` tables. The caller must still check the tariff.
@@ -37,6 +39,29 @@ pub(crate) struct DayTable {
 pub fn parse(text: &str) -> Result<CalendarTariff, String> {
     let file: DaysFile = toml::from_str(text).map_err(|error| error.to_string())?;
     tariff(&file.days, amount::price)
+}
+
+/// The bands that each `[[days]]` table names for its 96 intervals, in the order of
+/// [`CalendarTariff::days`]. `band` parses a name.
+///
+/// # Errors
+/// A description of the invalid entry.
+pub fn bands(
+    text: &str,
+    band: impl Fn(&str) -> Result<u8, String>,
+) -> Result<Vec<Option<Vec<u8>>>, String> {
+    let file: DaysFile = toml::from_str(text).map_err(|error| error.to_string())?;
+    let day = |names: &BTreeMap<String, String>| {
+        let mut all = Vec::new();
+        for (until, name) in periods(names)? {
+            all.resize(until.into(), band(name)?);
+        }
+        Ok(all)
+    };
+    let tables = file.days.iter();
+    tables
+        .map(|it| it.bands.as_ref().map(day).transpose())
+        .collect()
 }
 
 /// A tariff of such days, whose texts mean prices.
@@ -77,30 +102,32 @@ fn ranges(
     prices: &BTreeMap<String, String>,
     price: impl Fn(&str) -> Result<Price, String>,
 ) -> Result<Vec<PriceRange>, String> {
+    let range = |(until_quarter, text)| {
+        Ok(PriceRange {
+            until_quarter,
+            price: price(text)?,
+        })
+    };
+    periods(prices)?.into_iter().map(range).collect()
+}
+
+/// Values that are given by the times at which they begin, each with the quarter at which it ends.
+fn periods(values: &BTreeMap<String, String>) -> Result<Vec<(u8, &str)>, String> {
     // As text, "8:00" would sort after "18:00".
     let mut starts = BTreeMap::new();
-    for (time, text) in prices {
-        if starts.insert(quarter(time)?, text).is_some() {
+    for (time, text) in values {
+        if starts.insert(quarter(time)?, text.as_str()).is_some() {
             return Err(tr!(
-                "a day has two prices for {time}",
+                "a day has two values for {time}",
                 time = format!("{time:?}")
             ));
         }
     }
     if !starts.contains_key(&0) {
-        return Err(tr!("the first price of a day must start at \"00:00\""));
+        return Err(tr!("a day's prices and bands must start at \"00:00\""));
     }
-    let ends = starts.keys().skip(1).copied();
-    let ranges = ends.chain([QUARTERS_PER_DAY]).zip(starts.values());
-    ranges
-        .map(|(until_quarter, text)| {
-            let price = price(text)?;
-            Ok(PriceRange {
-                until_quarter,
-                price,
-            })
-        })
-        .collect()
+    let ends = starts.keys().skip(1).copied().chain([QUARTERS_PER_DAY]);
+    Ok(ends.zip(starts.values().copied()).collect())
 }
 
 /// `00:00` to `24:00` as a quarter of the day, 0 to 96.

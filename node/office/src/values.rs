@@ -116,6 +116,21 @@ fn band(text: &str) -> Result<(usize, &str), String> {
     ))
 }
 
+/// The index of a time-of-use band, given its English or Chinese name.
+pub fn band_name(name: &str) -> Result<u8, String> {
+    let index = BAND_NAMES
+        .iter()
+        .position(|names| names.contains(&name.trim()));
+    let known = || BAND_NAMES.map(|it| it[0]).join(", ");
+    index.map(|it| it as u8).ok_or_else(|| {
+        tr!(
+            "unknown band {0}: expected {1}",
+            format!("{name:?}"),
+            known()
+        )
+    })
+}
+
 /// A time-of-use register, such as `valley=812.4kWh`.
 pub fn band_register(text: &str) -> Result<(usize, WattHours), String> {
     let (index, register) = band(text)?;

@@ -61,6 +61,7 @@ pub fn check(fields: &Fields, park: Park<'_>, records: &mut dyn Records) -> Opti
         "replacement" => meter::replacement(task),
         "ratio" => meter::ratio(task),
         "reading" => meter::reading(task),
+        "demand" => meter::demand(task),
         "credit" => account::credit(task),
         "payout" => account::payout(task),
         "note" => account::note(task),
@@ -261,14 +262,13 @@ impl<'a> Task<'a> {
         Ok(plan.into())
     }
 
-    /// A correction that `wattle correct` signs. `preview` describes it, and `flags` state it.
+    /// A correction that a command signs. `preview` describes it, and `flags` state it.
     fn correction(
         &self,
         (mut preview, correction): (Plan, Correction),
         (what, flags): (&str, &[(&str, String)]),
-        form: &Form,
+        reason: String,
     ) -> Result<Submission, String> {
-        let reason = form.required("reason", text)?;
         let calculated = match self.records.correction(&correction, &reason) {
             Some(calculated) => calculated.map(|it| it.plan),
             None => correction.stated(&reason, self.park).map(|mut plan| {
@@ -282,7 +282,7 @@ impl<'a> Task<'a> {
         preview.append(calculated.map_err(|it| it.what)?);
         preview.show(tr!("Reason"), &reason);
         let flags = [flags, &[("reason", reason)]].concat();
-        Ok(command(preview, &format!("correct {what}"), &flags))
+        Ok(command(preview, what, &flags))
     }
 
     fn time_argument(&self, at: DeliveryInterval) -> String {

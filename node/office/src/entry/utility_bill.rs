@@ -50,6 +50,16 @@ pub fn check(
     let [imported, exported] = main
         .unwrap_or_default()
         .map(|it| it.map(|it| tr!("Main meter: {}", shown::kwh(it.0.into()))));
+    let lines = utility_bill::items(status, month.month);
+    // A form that has waited since version 0.4 states the amount net of the payment for exports.
+    let amount = match fields.get("amount") {
+        Some(_) => Input::new("amount", InputKind::Signed, tr!("Amount payable, CNY")),
+        None => Input::new("purchases", InputKind::Number, tr!("Purchases, CNY"))
+            .value(old.map(|it| typed(it.amount.0.saturating_add(lines.exports.0), 9)))
+            .hint(Some(tr!(
+                "As printed, with VAT and all charges, before any payment for exports."
+            ))),
+    };
     form.inputs = vec![
         Input::hidden("form", "utility-bill"),
         Input::hidden("month", month.month),
@@ -62,17 +72,12 @@ pub fn check(
         Input::new("imported", InputKind::Number, tr!("Imported energy, kWh"))
             .value(old.map(|it| typed(it.imported.0, 3)))
             .hint(imported),
-        Input::new("amount", InputKind::Signed, tr!("Amount payable, CNY"))
-            .value(old.map(|it| typed(it.amount.0, 9)))
-            .hint(Some(tr!(
-                "Including VAT and the items below, after any export credit."
-            ))),
+        amount,
         Input::new("exported", InputKind::Number, tr!("Exported energy, kWh"))
             .optional()
             .value(old.map(|it| typed(it.exported.0, 3)))
             .hint(exported),
     ];
-    let lines = utility_bill::items(status, month.month);
     for ((name, label), amount) in ITEMS
         .into_iter()
         .zip(item_labels())
@@ -114,18 +119,22 @@ fn plan(
     park: Park<'_>,
     records: &mut dyn Records,
 ) -> Result<Submission, String> {
+    let net = form.optional("amount", yuan)?;
     let bill = UtilityBill {
         imported: form.required("imported", kwh)?,
         exported: form.optional("exported", kwh)?.unwrap_or_default(),
-        amount: form.required("amount", yuan)?,
+        amount: net.unwrap_or_default(),
         reference: form.required("reference", text)?,
     };
-    bill.check().map_err(rejected)?;
     let mut request = UtilityBillRequest::new(stage.month, bill);
     // The form shows the recorded items, so an empty field clears one.
     for (name, item) in ITEMS.into_iter().zip(&mut request.items) {
         *item = Some(form.optional(name, yuan)?.unwrap_or_default());
     }
+    if net.is_none() {
+        request.set_purchases(form.required("purchases", yuan)?);
+    }
+    request.bill.check().map_err(rejected)?;
     request.reason = stage
         .utility_bill()
         .map(|_| form.required("reason", text))

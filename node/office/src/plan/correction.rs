@@ -19,6 +19,8 @@ mod recorded;
 #[cfg(feature = "correction")]
 mod request;
 #[cfg(feature = "correction")]
+mod restart;
+#[cfg(feature = "correction")]
 mod tenancy;
 #[cfg(feature = "correction")]
 mod working_copy;
@@ -27,7 +29,7 @@ mod working_copy;
 pub(crate) use archive::calculate_open;
 #[cfg(feature = "correction")]
 pub use archive::{Archive, Earlier, calculate};
-pub use input::{Correction, Input, LateBill, SetupChange, Tenancy};
+pub use input::{Correction, Input, LateBill, Restart, SetupChange, Tenancy};
 #[cfg(feature = "correction")]
 pub use pricing::Pricing;
 pub use recorded::RecordedActions;

@@ -10,6 +10,7 @@ use wattle_reports::labels::point_name;
 use wattle_words::shown;
 
 use super::Plan;
+use super::correction::{Correction, Input};
 use crate::readings::demand::{Demand, by_month};
 use crate::{Park, Records};
 
@@ -37,6 +38,24 @@ pub fn plan(point: PointId, month: LocalMonth, watts: u32, reason: &str, park: P
     );
     plan.actions.push(action(point, month, watts, reason));
     plan
+}
+
+/// The correction that a demand is, if its month is closed.
+pub fn correction(
+    point: PointId,
+    month: LocalMonth,
+    watts: u32,
+    records: &dyn Records,
+) -> Option<Correction> {
+    let closed = records
+        .closed_months()
+        .into_iter()
+        .find(|it| it.month == month)?;
+    Some(Correction::new(
+        closed.first,
+        Some(month),
+        Input::PointDemand(point, watts),
+    ))
 }
 
 pub(super) fn action(point: PointId, month: LocalMonth, watts: u32, reason: &str) -> Action {

@@ -87,6 +87,7 @@ pub fn may_follow(action: &Action, registry: &Registry) -> bool {
             values: MeterValues::Reads(_),
             ..
         }
+        | Action::SubmitBillingReads(_)
         | Action::ReviseReadings(_)
         | Action::EndPoint { .. }
         | Action::AssignMeter { .. } => has_reading_day,

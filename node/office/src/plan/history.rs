@@ -10,7 +10,7 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_words::shown;
 
 use super::{Doubt, DoubtCode};
-use crate::{Period, Records};
+use crate::{Park, Period, Records, directory};
 
 const DAY: u64 = DeliveryInterval::PER_DAY;
 /// How far back the readings of a hand-read meter are compared.
@@ -87,7 +87,7 @@ impl Usage {
 }
 
 /// A meter's readings up to an interval.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(crate) struct History {
     pub(crate) known: MeterRegisters,
 }
@@ -192,6 +192,49 @@ impl History {
             };
             (usage.intervals >= PERIOD_MIN).then_some(usage)
         })
+    }
+
+    /// Forgets what an earlier tenant used, or a vacant unit, because that says nothing about the
+    /// occupant at `at`.
+    pub(crate) fn keep_tenancy(&mut self, at: DeliveryInterval, park: Park<'_>) {
+        let handovers = park
+            .installed(self.known.meter)
+            .into_iter()
+            .flat_map(|it| &it.points);
+        let handover = handovers.map(|it| it.0).filter(|it| *it <= at).max();
+        let point = directory::point_at(self.known.meter, at, park);
+        let changes = point
+            .into_iter()
+            .flat_map(|it| [Some(it.point.from), it.until]);
+        let changes = changes.chain([handover]).flatten();
+        if let Some(start) = changes.filter(|it| *it <= at).max() {
+            self.known
+                .registers
+                .retain(|it| start <= it.interval.next());
+            if let Some(billing) = &mut self.known.billing {
+                billing.energies.retain(|it| start <= it.interval);
+            }
+        }
+    }
+
+    /// Returns the readings that close a month to the times at which they were taken, unless
+    /// another reading lies in between.
+    pub(crate) fn restore_times(&mut self, park: Park<'_>) {
+        let (meter, registers) = (self.known.meter, &mut self.known.registers);
+        for index in 0..registers.len() {
+            let mut moves = park.registry.derived_entries().iter();
+            let own = moves.rfind(|it| {
+                (it.meter, it.interval) == (meter, registers[index].interval)
+                    && it.read_at.is_some()
+            });
+            let is_in_order = |at: &DeliveryInterval| {
+                registers[..index].last().is_none_or(|it| it.interval < *at)
+                    && registers.get(index + 1).is_none_or(|it| *at < it.interval)
+            };
+            if let Some(taken) = own.and_then(|it| it.read_at).filter(is_in_order) {
+                registers[index].interval = taken;
+            }
+        }
     }
 
     pub(crate) fn ratio(&self, at: DeliveryInterval) -> Ratio {

@@ -10,6 +10,7 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
 use wattle_words::shown;
 
+use super::correction::{Correction, Input, Restart};
 use super::history::History;
 use super::{Doubt, DoubtCode, Plan, Refusal};
 
@@ -56,11 +57,70 @@ impl MeterChange {
         }
     }
 
+    /// The correction that this is, if the replacement is recorded already. With a new key, an open
+    /// month simply takes it again.
+    pub fn correction(&self, park: Park<'_>, records: &dyn Records) -> Option<Correction> {
+        let MeterChange {
+            meter, interval, ..
+        } = *self;
+        let segments = records
+            .registers(meter, (interval.minus(1), interval))?
+            .segments;
+        segments.iter().skip(1).find(|it| it.from == interval)?;
+        let is_closed = || records.closed_months().iter().any(|it| interval <= it.last);
+        if !records.keys().iter().any(|it| it.0 == self.key) && !is_closed() {
+            return None;
+        }
+        let (installed, billing) = (park.installed(meter)?, park.registry.billing.as_ref()?);
+        let [mut last, mut start] = self.reads(park);
+        if !self.has_bands(park) {
+            (last.bands, start.bands) = (None, None);
+        }
+        let restart = Input::Restart(Restart { meter, last, start });
+        let registers = Correction::new(last.interval.max(billing.from), None, restart);
+        match self.ratio.filter(|it| *it != installed.ratio(interval)) {
+            Some(ratio) => {
+                let ratio = Correction::new(interval, None, Input::Ratio { meter, ratio });
+                Correction::of_several(vec![registers, ratio])
+            }
+            None => Some(registers),
+        }
+    }
+
+    fn has_bands(&self, park: Park<'_>) -> bool {
+        park.installed(self.meter).is_some_and(|it| {
+            let setup = it.setup(self.interval);
+            setup.periodic && !setup.windows.is_empty()
+        })
+    }
+
+    /// The old device's reading, and the new one's 15 minutes later.
+    fn reads(&self, park: Park<'_>) -> [BillingRead; 2] {
+        // A new meter that shows zero shows it in every band.
+        let is_unused = self.start.0 == WattHours::ZERO && self.interval < park.now;
+        let start = (
+            self.start.0,
+            self.start.1.or(is_unused.then(Default::default)),
+        );
+        [(self.interval.minus(1), self.last), (self.interval, start)].map(
+            |(interval, (register, bands))| BillingRead {
+                interval,
+                register,
+                bands,
+            },
+        )
+    }
+
     /// The old device's ratio. The ledger explains an unknown meter.
     pub fn old_ratio(&self, records: &dyn Records) -> Ratio {
         let at = self.interval.minus(1);
         History::load(self.meter, at, records).map_or(Ratio::ONE, |it| it.ratio(self.interval))
     }
+}
+
+/// The reason that is recorded for a repeated replacement if the user gives none.
+pub fn repeat_reason() -> String {
+    tr!("the replacement was entered again")
 }
 
 /// Plans the old device's reading, the replacement, and the new device's reading 15 minutes later.
@@ -109,11 +169,7 @@ pub fn replace(
         ratio,
         key,
     });
-    let has_bands = park.installed(meter).is_some_and(|it| {
-        let setup = it.setup(interval);
-        setup.periodic && !setup.windows.is_empty()
-    });
-    if !has_bands {
+    if !change.has_bands(park) {
         if last.1.or(start.1).is_some() {
             plan.notes.push(tr!(
                 "This meter is not billed by time-of-use registers, so they are not recorded."
@@ -127,19 +183,8 @@ pub fn replace(
             tr!("repeat the command after {}", park.time(interval.next())),
         ));
     }
-    // A new meter that shows zero shows it in every band.
-    let unused = (start.0 == WattHours::ZERO && interval < park.now).then(Default::default);
-    let reads = [
-        (0, interval.minus(1), last),
-        (usize::MAX, interval, (start.0, start.1.or(unused))),
-    ];
-    for (place, interval, (register, bands)) in reads {
-        let read = BillingRead {
-            interval,
-            register,
-            bands,
-        };
-        if bands.is_some() {
+    for (place, read) in [0, usize::MAX].into_iter().zip(change.reads(park)) {
+        if read.bands.is_some() {
             let action = super::reading::opening(read).entered_for(meter);
             plan.actions.insert(place.min(plan.actions.len()), action);
         }

@@ -2,9 +2,10 @@
 
 use tr::tr;
 use wattle_client::api::{ChargeKind, ClosedMonth, Invoice, Position};
+use wattle_formats::books::narrow;
 use wattle_formats::browser::UnconfirmedDeposit;
 use wattle_formats::event::Action;
-use wattle_formats::registration::ParticipantId;
+use wattle_formats::registration::{Meter, MeterKind, ParticipantId};
 use wattle_market::units::Money;
 use wattle_reports::account::Customer;
 use wattle_reports::payment;
@@ -13,7 +14,7 @@ use wattle_words::shown;
 
 use super::payment::PaymentRequest;
 use super::{Plan, Refusal};
-use crate::Park;
+use crate::{Park, directory};
 
 #[allow(deprecated)]
 pub use super::compat::payout_plan as plan;
@@ -74,6 +75,41 @@ pub fn withheld(deposits: &[UnconfirmedDeposit], payee: ParticipantId) -> Money 
             .iter()
             .filter(|it| it.traded || it.participant == payee),
     )
+}
+
+/// What a seller's issued bills owe it, which the ledger pays whatever the open months hold. `None`
+/// for an account without a generation or export meter, and before edition 8.
+pub fn proceeds(customer: &Customer, park: Park<'_>) -> Option<Money> {
+    park.registry.leases()?.registers_from?;
+    let sells = |meter: &Meter| {
+        let point = directory::point_at(meter.id, park.now, park);
+        matches!(meter.kind, MeterKind::Generation | MeterKind::Export)
+            && point.is_some_and(|it| it.point.participant == customer.id)
+    };
+    let is_seller = park.registry.meters.iter().any(sells);
+    is_seller.then(|| Money(narrow(customer.proceeds())))
+}
+
+/// Refuses a payout to a seller that exceeds its proceeds, and that unbilled charges would turn into
+/// a debt. The ledger itself would accept all that the seller has paid in advance.
+pub fn check_seller(
+    amount: Money,
+    proceeds: Money,
+    position: Position,
+    withheld: Money,
+) -> Result<(), Refusal> {
+    let it = position.with_balance(Money(position.balance.0.saturating_sub(withheld.0)));
+    if amount <= proceeds.max(it.position) || amount <= position.balance && amount > it.balance {
+        return Ok(());
+    }
+    Err(Refusal::new(
+        tr!(
+            "only {0} is payable now, because its issued bills owe this seller {1}",
+            shown::amount(proceeds.max(it.refundable())),
+            shown::amount(proceeds)
+        ),
+        tr!("refund at most that amount, or add --allow-unbilled"),
+    ))
 }
 
 /// Refuses a refund that unbilled charges would turn into a debt. The ledger itself rejects an

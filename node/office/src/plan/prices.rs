@@ -4,18 +4,22 @@ use std::collections::BTreeMap;
 
 use tr::tr;
 use wattle_checks::price_change::PriceChange;
+use wattle_client::api::RegisteredTariff;
 use wattle_formats::billing::MonthCloseTerms;
 use wattle_formats::event::Action;
 use wattle_formats::genesis::GenesisBody;
+use wattle_formats::record::BandNames;
 use wattle_formats::registration::TariffId;
 use wattle_formats::spot::SpotTerms;
-use wattle_market::interval::DeliveryInterval;
+use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::settlement::ParkTerms;
 use wattle_market::tariff::{CalendarTariff, Tariff};
 use wattle_market::units::{Money, Price};
+use wattle_reports::bands::{self, Bands};
 use wattle_words::shown;
 
-use super::{Doubt, DoubtCode};
+use super::derive::tariff_at;
+use super::{Doubt, DoubtCode, Plan};
 use crate::Park;
 
 /// A new version of some prices.
@@ -50,6 +54,69 @@ impl Prices {
             Prices::Monthly(terms) => Action::SetMonthClose { from, terms },
         }
     }
+}
+
+/// Plans the record that names a new version's bands, unless the ranks of its prices do that.
+/// `named` has the bands that the user gave for each of its days.
+pub fn name_bands(
+    (id, prices): (TariffId, &CalendarTariff),
+    named: &[Option<Vec<u8>>],
+    from: DeliveryInterval,
+    park: Park<'_>,
+) -> Plan {
+    let (registry, mut plan) = (park.registry, Plan::default());
+    let new = RegisteredTariff {
+        id,
+        from,
+        price: Price::ZERO,
+        lowest: None,
+        prices: None,
+        by_calendar: Some(prices.clone()),
+    };
+    let earlier = tariff_at(id, from, registry).map(|it| Bands::of(it, registry));
+    let windows = bands::program(|month, kind| {
+        let table = prices.months[kind as usize][month.0 as usize % 12];
+        named
+            .get(usize::from(table))
+            .cloned()
+            .flatten()
+            .or_else(|| {
+                let ranks = bands::succeeding(&new, month, earlier)?;
+                let day = bands::day(&new, month, kind)?;
+                day.iter().map(|price| ranks.get(price).copied()).collect()
+            })
+    });
+    let current = Bands::of(&new, registry).windows();
+    let is_named = named.iter().any(Option::is_some);
+    let meters = registry.billing.iter().flat_map(|it| &it.meters);
+    let has_registers = meters
+        .map(|it| it.setup(from))
+        .any(|it| !it.windows.is_empty());
+    match windows {
+        _ if current.is_some() && (!is_named || windows == current) => {}
+        Some(windows) if registry.leases().is_some() => {
+            let month = LocalMonth::of(from, park.offset());
+            let ranks = bands::succeeding(&new, month, earlier).filter(|_| !is_named);
+            for (price, band) in ranks.into_iter().flatten() {
+                plan.show(
+                    tr!("Band of {}", shown::unit_price(price)),
+                    bands::name(band),
+                );
+            }
+            plan.actions
+                .push(BandNames::new(id, prices, windows).action());
+        }
+        _ if has_registers || is_named => {
+            let text = tr!(
+                "The time-of-use bands of these prices are unknown, so hand-read meters keep their \
+                 old hours. Name the bands in each table of the file (docs/guides/operator/tariffs.md)."
+            );
+            plan.doubts
+                .push(Doubt::question(DoubtCode::BandWithoutHours, text));
+        }
+        _ => {}
+    }
+    plan
 }
 
 /// The old and new values of an action that sets any price, and the doubts about them.

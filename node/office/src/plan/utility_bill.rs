@@ -57,6 +57,13 @@ impl UtilityBillRequest {
         }
     }
 
+    /// Sets the amount from the charges for purchases, as the bill prints them. An omitted payment
+    /// for exports then means that there is none.
+    pub fn set_purchases(&mut self, purchases: Money) {
+        let exports = self.items[2].get_or_insert_default();
+        self.bill.amount = Money(purchases.0.saturating_sub(exports.0));
+    }
+
     /// The correction that settles a closed month at this bill.
     pub fn correction(&self, records: &dyn Records) -> Option<Correction> {
         let closed = records
@@ -145,6 +152,11 @@ pub fn record(
         plan.preview
             .extend(amount.map(|it| (label, shown::yuan(it.0.into()))));
     }
+    let exports = request.items[2].unwrap_or(items(status, month).exports);
+    if exports != Money::ZERO {
+        let purchases = i128::from(bill.amount.0) + i128::from(exports.0);
+        plan.show(tr!("Purchases, CNY"), shown::yuan(purchases));
+    }
     let request = &request.signable(status, records);
     let reason = request
         .reason
@@ -157,7 +169,6 @@ pub fn record(
     plan.actions.push(Action::RecordUtilityBill { month, bill });
     let unclosed = status.months.iter().find(|it| it.month == month);
     if let Some(unclosed) = unclosed {
-        let exports = request.items[2].unwrap_or(items(status, month).exports);
         plan.append(super::lease::energy_charge(
             unclosed,
             (&request.bill, exports),
@@ -267,7 +278,7 @@ pub(crate) fn compare(
         .extend(assessed.average.into_iter().chain(assessed.warnings));
     if assessed.lacks_credit {
         plan.notes.push(tr!(
-            "If the amount is net of an export credit, enter that credit too."
+            "The park exported energy. If the utility pays for that, enter the payment too."
         ));
     }
     plan

@@ -9,7 +9,7 @@ use wattle_client::api::{
 };
 use wattle_files::Series;
 use wattle_formats::event::Action;
-use wattle_formats::registration::{MeterId, Point};
+use wattle_formats::registration::{MeterId, MeterKind, Point};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::point::PointId;
 use wattle_market::units::WattHours;
@@ -193,7 +193,8 @@ fn point(registry: &Registry, id: Option<PointId>) -> Option<&RegisteredPoint> {
     registry.points.iter().find(|row| Some(row.point.id) == id)
 }
 
-/// The meter's point, if it has one meter, no sub-meter and one occupant in the month.
+/// The meter's point, if only this meter shows its import, and it has no sub-meter and one
+/// occupant in the month.
 fn sole_point<'a>(
     meter: &InstalledMeter,
     (first, last): (DeliveryInterval, DeliveryInterval),
@@ -217,12 +218,26 @@ fn sole_point<'a>(
                 .iter()
                 .any(|row| row.1.parent == Some(meter.meter))
     };
+    // An import meter's register shows the demand, whatever else the point exports or generates.
+    let kind = |id| {
+        registry
+            .meters
+            .iter()
+            .find(|it| it.id == id)
+            .map(|it| it.kind)
+    };
+    let is_behind = |other: &InstalledMeter| {
+        kind(meter.meter) == Some(MeterKind::Import) && kind(other.meter) != Some(MeterKind::Import)
+    };
     let is_shared = billing.meters.iter().filter(is_related).any(|other| {
         changes(other)
             .into_iter()
             .any(|at| match other.meter == meter.meter {
                 true => other.point(at).is_some() && other.point(at) != id,
-                false => other.point(at) == id || other.setup(at).parent == Some(meter.meter),
+                false => {
+                    other.point(at) == id && !is_behind(other)
+                        || other.setup(at).parent == Some(meter.meter)
+                }
             })
     });
     let consumes = registry

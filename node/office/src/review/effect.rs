@@ -8,6 +8,7 @@ use wattle_formats::rejection::Rejection;
 use wattle_market::interval::LocalMonth;
 use wattle_market::units::Money;
 use wattle_reports::account::Customer;
+use wattle_reports::notes;
 use wattle_words::shown;
 
 /// How much a plan can change the bills of open months, which decides whether it is worth a draft.
@@ -68,6 +69,9 @@ pub struct BillChange {
     pub new: Money,
     /// Whether the month is closed, so that a note settles the difference.
     pub is_note: bool,
+    /// Whether only a neighbor's correction changes it.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_side_effect: bool,
 }
 
 /// The landlord's result for a month: all bills and notes, less the utility bill.
@@ -99,7 +103,9 @@ impl Effect {
     pub fn rows(&self) -> Vec<(String, String)> {
         let yuan = |it: Money| shown::yuan(it.0.into());
         let mut rows = Vec::new();
-        for bill in &self.bills {
+        let (side_effects, own): (Vec<_>, Vec<_>) =
+            self.bills.iter().partition(|it| it.is_side_effect);
+        for bill in own {
             let change = format!("{} → {}", yuan(bill.old), yuan(bill.new));
             let note = yuan(Money(
                 bill.new
@@ -114,6 +120,12 @@ impl Effect {
                 (true, false) => tr!("{0} (debit note of {1})", change, note),
             };
             rows.push((format!("{}, {}", bill.name, bill.month), text));
+        }
+        if !side_effects.is_empty() {
+            let changes = side_effects
+                .iter()
+                .map(|it| i128::from(it.new.0) - i128::from(it.old.0));
+            rows.push(notes::side_effects(side_effects.len(), changes.sum()));
         }
         if self.is_drafted && self.bills.is_empty() {
             rows.push((tr!("Draft bills"), tr!("unchanged")));
@@ -171,10 +183,12 @@ impl Effect {
                     old,
                     new: old,
                     is_note: true,
+                    is_side_effect: true,
                 });
                 self.bills.len() - 1
             });
             self.bills[index].new.0 = self.bills[index].new.0.saturating_add(amount);
+            self.bills[index].is_side_effect &= note.is_side_effect();
             self.add_result(month, amount);
         }
         self.bills.sort_by_key(|it| (it.month, it.participant));

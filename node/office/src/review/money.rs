@@ -127,7 +127,9 @@ impl Examiner<'_> {
             self.raise(note::repetition(new.map(|(note, _)| note), &standing));
             let notes: Vec<Note> = own.into_iter().map(|(note, _)| note).collect();
             let compared = note::review(&notes, customer.as_slice(), self.park);
-            self.plan.preview.extend(compared.preview);
+            if !notes.iter().all(Note::is_side_effect) {
+                self.plan.preview.extend(compared.preview);
+            }
             self.raise(compared.doubts);
             let name = self.park.name(id).unwrap_or_default();
             self.result

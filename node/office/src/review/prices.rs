@@ -3,7 +3,7 @@
 use tr::tr;
 use wattle_checks::billing::time_argument;
 use wattle_checks::price_change::PriceChange;
-use wattle_formats::edition::INCLUSIVE_LEASES;
+use wattle_formats::edition::{INCLUSIVE_LEASES, REGISTER_RULES};
 use wattle_formats::event::Action;
 use wattle_formats::lease::Lease;
 use wattle_formats::registration::{Point, TariffId};
@@ -93,9 +93,15 @@ impl Examiner<'_> {
         Some(Doubt::probable(DoubtCode::ImplausiblePrice, text))
     }
 
-    /// Edition 7 also changes future bills, which no draft shows.
+    /// Editions 7 and 8 change the drafts. The former also changes future bills, which none shows.
     pub(super) fn edition(&mut self, edition: u32) {
         let registry = self.park.registry;
+        let older = registry.leases().filter(|it| it.registers_from.is_none());
+        if let Some(leases) =
+            older.filter(|_| edition >= REGISTER_RULES && !registry.points.is_empty())
+        {
+            self.affects(leases.from, Impact::Replacement);
+        }
         let leases = registry.leases().filter(|it| it.inclusive_from.is_none());
         let Some(leases) =
             leases.filter(|_| edition >= INCLUSIVE_LEASES && !registry.points.is_empty())

@@ -23,6 +23,8 @@ use crate::{Period, directory};
 /// Readings this far apart are monthly ones, and each is compared with the period before it.
 /// Closer ones vary with the day of the week, so only their sum is compared.
 const MONTHLY_GAP_MIN: u64 = 20 * DeliveryInterval::PER_DAY;
+/// A reading that closes a month was taken at most this long before the month's end.
+const READING_MOVED_MAX: u64 = 20 * DeliveryInterval::PER_DAY;
 /// The preview lists this many replaced registers of one meter.
 const CHANGES_SHOWN_MAX: usize = 6;
 /// A ratio that changes by this factor suggests a slipped digit, or 400/5 typed as 400.
@@ -266,6 +268,8 @@ impl Examiner<'_> {
             values.energies.len(),
             (first, intervals.next_back().unwrap_or(first)),
         );
+        let mut history = history.clone();
+        history.keep_tenancy(first, self.park);
         let doubt = history
             .previous(first.minus(1))
             .and_then(|it| usage.doubt(it, factor));
@@ -274,7 +278,14 @@ impl Examiner<'_> {
 
     /// Compares new registers with the earlier ones, as they will be once the plan is signed.
     fn reads(&mut self, values: &MeterValues, mut history: History, is_single: bool) {
-        let reads: Vec<BillingRead> = values.reads.values().copied().collect();
+        // The history does not have a replacement of the same plan, and so no start for the new device.
+        let replaced = self.statements.iter().find_map(|it| match it {
+            Statement::Restart(it) if it.meter == history.known.meter => Some(it.last.interval),
+            _ => None,
+        });
+        let reads = values.reads.values().copied();
+        let reads =
+            Vec::from_iter(reads.filter(|it| replaced.is_none_or(|last| it.interval <= last)));
         let Some((first, last)) = reads.first().zip(reads.last()) else {
             return;
         };
@@ -303,7 +314,9 @@ impl Examiner<'_> {
             };
             if let Some(start) = start {
                 self.compare((start, read), &history, (factor, is_single));
-                self.compare_bands(history.known.meter, (start, read));
+                if history.usage(total(&start), total(&read)).is_some() {
+                    self.compare_bands(history.known.meter, (start, read));
+                }
                 self.move_out_between(history.known.meter, (start.interval, read.interval));
             }
         }
@@ -319,8 +332,18 @@ impl Examiner<'_> {
         let Some(usage) = history.usage(total(&previous), total(&read)) else {
             return;
         };
-        let usual = history.previous(previous.interval);
-        let doubt = usual.and_then(|usual| usage.doubt(usual, factor));
+        let mut own = history.clone();
+        own.keep_tenancy(read.interval, self.park);
+        own.restore_times(self.park);
+        // The earlier reading is forgotten if it belongs to another tenancy.
+        let mut registers = own.known.registers.iter();
+        let start =
+            registers.rfind(|it| it.register == previous.register && it.interval < read.interval);
+        let usual = start.and_then(|it| own.previous(it.interval));
+        let taken = start.and_then(|it| own.usage(*it, total(&read)));
+        let doubt = taken
+            .zip(usual)
+            .and_then(|(usage, usual)| usage.doubt(usual, factor));
         self.raise_about(history.known.meter, read.interval, doubt);
         if !is_single {
             return;
@@ -385,7 +408,12 @@ impl Examiner<'_> {
                 )
             }
             (Some(old), Some(new)) => {
-                let period = (previous.interval.next(), read.interval);
+                let moved = self
+                    .park
+                    .registry
+                    .reading_day()
+                    .map_or(0, |_| READING_MOVED_MAX);
+                let period = (previous.interval.next().minus(moved), read.interval);
                 let mut advanced = (0..)
                     .zip(old.into_iter().zip(new))
                     .filter(|(_, it)| it.1 > it.0);
@@ -396,7 +424,7 @@ impl Examiner<'_> {
                 };
                 let text = tr!(
                     "The register of the {} advanced, but the meter has no such hours in this \
-                     period, so that energy is billed at the other prices. Check the tariff and \
+                     period, so that energy is billed at another price. Check the tariff and \
                      the meter's hours.",
                     bands::name(band)
                 );
@@ -413,7 +441,7 @@ impl Examiner<'_> {
             self.park.offset(),
         );
         let counts = |at: DeliveryInterval| {
-            let setup = setups.and_then(|all| all.iter().rfind(|it| it.0 <= at));
+            let setup = setups.and_then(|all| all.iter().rfind(|it| it.0 <= at).or(all.first()));
             let day = self.park.registry.kind_of_day(at, offset);
             setup.is_none_or(|(_, it)| {
                 it.windows.is_empty() || it.band(LocalQuarter::of(at, offset), day) == band

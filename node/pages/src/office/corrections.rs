@@ -34,6 +34,16 @@ pub fn corrections(open: Option<LocalMonth>) -> Content {
             Icon::Meter,
             tr!("A reading that was billed"),
         ),
+        (
+            task("demand"),
+            Icon::Meter,
+            tr!("A maximum demand that was billed"),
+        ),
+        (
+            task("replacement"),
+            Icon::Meter,
+            tr!("The registers of a replaced meter"),
+        ),
         (task("ratio"), Icon::Bolt, tr!("A transformer ratio")),
         (
             task("move-out"),

@@ -38,8 +38,14 @@ pub(super) fn credit(task: Task<'_>) -> Built {
 
 pub(super) fn payout(task: Task<'_>) -> Built {
     let (form, id) = task.about_tenant(tr!("Payout or refund"))?;
+    let customer = task.records.customer(id);
+    let proceeds = customer.and_then(|it| payout::proceeds(&it, task.park));
+    let proceeds = proceeds.filter(|it| it.0 > 0);
+    let hint = |it| tr!("Its issued bills owe this seller {}.", shown::amount(it));
     let inputs = [
-        Input::new("amount", InputKind::Number, tr!("Amount, CNY")),
+        Input::new("amount", InputKind::Number, tr!("Amount, CNY"))
+            .value(proceeds.map(|it| typed(it.0, 9)))
+            .hint(proceeds.map(hint)),
         Input::new("date", InputKind::Date, tr!("Date")).value(Some(task.park.today())),
         Input::new(
             "reference",

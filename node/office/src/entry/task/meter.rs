@@ -1,4 +1,4 @@
-//! A meter's handover and replacement, and the correction of its ratio or of a billed reading.
+//! A meter's handover and replacement, and the correction of its ratio or of a billed value.
 
 use tr::tr;
 use wattle_files::ratio_text;
@@ -7,11 +7,13 @@ use wattle_formats::event::Action;
 use wattle_formats::keys::PublicKey;
 use wattle_formats::metering::{Amendment, BANDS, FLAT_BAND};
 use wattle_formats::registration::{MeterId, Ratio};
+use wattle_formats::rejection::Rejection;
 use wattle_market::units::WattHours;
 use wattle_reports::bands;
+use wattle_words::moment;
 
 use super::{Built, Task, reason_input, what};
-use crate::entry::{Form, Input, InputKind, kwh, text};
+use crate::entry::{Form, Input, InputKind, kw, kwh, rejected, text};
 use crate::plan::correction::{self, Correction};
 use crate::plan::meter_change::{self, MeterChange};
 use crate::plan::reading::{self, ReadingRequest};
@@ -110,6 +112,12 @@ pub(super) fn replacement(task: Task<'_>) -> Built {
         change.ratio = Some(form.required("ratio", values::ratio)?);
         let mut plan = meter_change::replace(&change, park, task.records).map_err(what)?;
         plan.show(tr!("Time of the replacement"), park.time(at));
+        if let Some(correction) = change.correction(park, task.records) {
+            plan.actions.clear();
+            let flags = replacement_flags(&change, task);
+            let command = ("registrar meter-replace", &flags[..]);
+            return task.correction((plan, correction), command, meter_change::repeat_reason());
+        }
         plan.preview
             .extend(key.map(|key| (tr!("Key"), key.to_string())));
         if key.is_none()
@@ -123,6 +131,66 @@ pub(super) fn replacement(task: Task<'_>) -> Built {
             ));
         }
         task.dated(plan, form)
+    })
+}
+
+/// A replacement as the options of its command.
+fn replacement_flags(change: &MeterChange, task: &Task<'_>) -> Vec<(&'static str, String)> {
+    let mut flags = vec![
+        ("meter", change.meter.to_string()),
+        ("interval", task.time_argument(change.interval)),
+        ("meter-key", change.key.to_string()),
+    ];
+    flags.extend(
+        change
+            .ratio
+            .map(|it| ("ratio", format!("{}/{}", it.numerator, it.denominator))),
+    );
+    for (total, band, (register, bands)) in [
+        ("last", "last-band", change.last),
+        ("start", "start-band", change.start),
+    ] {
+        flags.push((total, format!("{}Wh", register.0)));
+        let named = BAND_NAMES.iter().zip(bands.into_iter().flatten());
+        flags.extend(named.map(|(name, it)| (band, format!("{}={}Wh", name[0], it.0))));
+    }
+    flags
+}
+
+pub(super) fn demand(task: Task<'_>) -> Built {
+    let (form, point) = task.about_point(tr!("Correct a billed demand"))?;
+    let closed = task.records.closed_months();
+    let months = closed
+        .iter()
+        .rev()
+        .map(|it| (it.month.to_string(), it.month.to_string()));
+    let inputs = [
+        Input::new(
+            "month",
+            InputKind::Choice(months.collect()),
+            tr!("Closed month"),
+        )
+        .value(closed.last().map(|it| it.month)),
+        Input::new("demand", InputKind::Number, tr!("Maximum demand, kW"))
+            .hint(Some(tr!("Actual power, with the ratio applied."))),
+        Input::reason(),
+    ];
+    task.finish(form, inputs, |form, task| {
+        let (month, watts) = (
+            form.required("month", moment::month)?,
+            form.required("demand", kw)?,
+        );
+        let correction = demand::correction(point.id, month, watts, task.records);
+        let correction = correction.ok_or_else(|| rejected(Rejection::MonthNotClosed))?;
+        let mut preview = demand::plan(point.id, month, watts, "", task.park);
+        preview.actions.clear();
+        let flags = [
+            ("point", point.id.0.to_string()),
+            ("month", month.to_string()),
+            ("power", format!("{watts}W")),
+        ];
+        let reason = form.required("reason", text)?;
+        task.correction((preview, correction), ("metering demand", &flags), reason)
     })
 }
 
@@ -172,8 +240,8 @@ pub(super) fn ratio(task: Task<'_>) -> Built {
             let input = correction::Input::Ratio { meter, ratio };
             return task.correction(
                 (plan, Correction::new(from, None, input)),
-                ("ratio", &flags),
-                form,
+                ("correct ratio", &flags),
+                form.required("reason", text)?,
             );
         }
         let amendment = Amendment {
@@ -223,8 +291,8 @@ pub(super) fn reading(task: Task<'_>) -> Built {
         let correction = Correction::of_reading(meter, request.read(register), park);
         task.correction(
             (reading::preview(&request, park), correction),
-            ("reading", &flags),
-            form,
+            ("correct reading", &flags),
+            form.required("reason", text)?,
         )
     })
 }

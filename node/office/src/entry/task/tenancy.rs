@@ -97,8 +97,8 @@ pub(super) fn move_out(task: Task<'_>) -> Built {
         (plan.actions, plan.notes) = Default::default();
         task.correction(
             (plan, Correction::new(from, None, input)),
-            ("move-out", &flags),
-            form,
+            ("correct move-out", &flags),
+            form.required("reason", text)?,
         )
     })
 }
@@ -211,6 +211,10 @@ pub(super) fn lease(task: Task<'_>) -> Built {
                 .map(|watts| ("connection", format!("{watts}W"))),
         );
         let correction = Correction::new(from, None, correction::Input::Lease(point.id, change));
-        task.correction((Plan::default(), correction), ("lease", &flags), form)
+        task.correction(
+            (Plan::default(), correction),
+            ("correct lease", &flags),
+            form.required("reason", text)?,
+        )
     })
 }

@@ -88,6 +88,10 @@ pub enum Input {
     Setup(MeterId, SetupChange),
     /// A maximum-demand register in watts as displayed, read at the end of an interval.
     Demand(MeterId, DeliveryInterval, i64),
+    /// A point's maximum demand in watts, in the month in which the correction starts.
+    PointDemand(PointId, u32),
+    /// The registers of a meter's replacement.
+    Restart(Restart),
     /// The utility bill of a closed month.
     Bill(LateBill),
     /// The differences in one file. They change no value that the file lacks.
@@ -104,6 +108,16 @@ pub struct Tenancy {
     pub(crate) until: Option<DeliveryInterval>,
     /// Its meters, each with the interval from which the tenant has it.
     pub(crate) meters: Vec<(MeterId, DeliveryInterval)>,
+}
+
+/// What the old and the new device showed when a meter was replaced.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+pub struct Restart {
+    pub(crate) meter: MeterId,
+    /// The old device's registers, at the end of the interval before the replacement.
+    pub(crate) last: BillingRead,
+    /// The new device's, at the end of the interval of the replacement.
+    pub(crate) start: BillingRead,
 }
 
 /// The attributes to change. The others keep their values.
@@ -277,6 +291,8 @@ impl Correction {
             | Input::Handover(..)
             | Input::Setup(..)
             | Input::Demand(..)
+            | Input::PointDemand(..)
+            | Input::Restart(_)
             | Input::Bill(_)
             | Input::Several(_)
             | Input::Actions(_) => return Ok(plan),

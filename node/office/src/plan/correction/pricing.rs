@@ -47,8 +47,19 @@ pub struct Pricing {
 struct Difference {
     lines: Lines,
     is_liable: bool,
+    /// Whether the new correction concerns only other participants' inputs.
+    is_side_effect: bool,
     /// The part in a meter's last reading period of the month, which a true-up will settle.
     carried: Map<(MeterId, DeliveryInterval), Lines>,
+}
+
+/// A month with its corrections applied.
+struct Corrected {
+    rehearsal: Rehearsal,
+    /// Who pays the full difference, through any correction.
+    liable: Set<ParticipantId>,
+    /// Whose own inputs the new correction changes.
+    subjects: Set<ParticipantId>,
 }
 
 /// Energy and amount by kind and VAT rate.
@@ -145,7 +156,12 @@ impl Pricing {
             return Ok(());
         };
         let last = closed.last;
-        let Some((rehearsal, liable)) = self.rehearse(&closed, &locked)? else {
+        let Some(Corrected {
+            rehearsal,
+            liable,
+            subjects,
+        }) = self.rehearse(&closed, &locked)?
+        else {
             return Ok(());
         };
         self.recalculated.insert(month);
@@ -156,6 +172,8 @@ impl Pricing {
             for (participant, line) in lines_of(draft, month).ok_or_else(under_old_rules)? {
                 let difference = self.differences.entry((month, participant)).or_default();
                 difference.is_liable = liable.contains(&participant);
+                difference.is_side_effect =
+                    !subjects.is_empty() && !subjects.contains(&participant);
                 difference.lines.add(sign, [line]);
             }
         }
@@ -215,12 +233,12 @@ impl Pricing {
     }
 
     /// Applies all corrections and the current utility bill, unless the month does not have the
-    /// error. Also returns who is liable.
+    /// error.
     fn rehearse(
         &mut self,
         closed: &ClosedMonth,
         locked: &Ledger,
-    ) -> Result<Option<(Rehearsal, Set<ParticipantId>)>, Refusal> {
+    ) -> Result<Option<Corrected>, Refusal> {
         let (state, period @ (first, last)) = (locked.state(), (closed.first, closed.last));
         let unknown = Context::default();
         let context = self.request.as_ref().map_or(&unknown, |it| &it.context);
@@ -255,16 +273,26 @@ impl Pricing {
         if state.rules_at(last).is_billing() {
             copy.perform(self.utility_bill(closed, copy.state()))?;
         }
+        let mut subjects = liable.clone();
         if let Some(request) = &mut self.request {
+            let average = copy.state().average_price(last);
             copy.plan = Plan::default();
             let own = request.correct_closed((&mut copy, state), closed, &self.corrections)?;
             is_reached = own.is_some();
-            liable.extend(own.into_iter().flatten());
+            subjects = own.unwrap_or_default();
+            liable.extend(subjects.iter().copied());
+            if copy.state().average_price(last) != average {
+                subjects = Set::new();
+            }
         }
         if copy.state().average_price(last) != state.average_price(last) {
             liable.extend(state.registry.participants().iter().map(|(id, _)| *id));
         }
-        Ok(is_reached.then_some((copy.rehearsal, liable)))
+        Ok(is_reached.then_some(Corrected {
+            rehearsal: copy.rehearsal,
+            liable,
+            subjects,
+        }))
     }
 
     /// Replaces the utility bill that the month was locked with by the one recorded now. The ledger
@@ -345,7 +373,10 @@ impl Pricing {
                     participant,
                     month,
                     lines: owed.rounded().collect(),
-                    reason: reason.to_owned(),
+                    reason: match difference.is_side_effect {
+                        true => Note::NEIGHBOR_REASON.to_owned(),
+                        false => reason.to_owned(),
+                    },
                     evidence,
                 }
             });

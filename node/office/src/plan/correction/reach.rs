@@ -6,7 +6,7 @@ use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_ordered::Set;
 use wattle_state::State;
 
-use super::input::{Correction, Error, Input};
+use super::input::{Correction, Error, Input, Restart};
 use crate::Period;
 use crate::plan::Refusal;
 use crate::plan::lease::{LeaseChange, LeasePricing};
@@ -174,6 +174,7 @@ impl Correction {
         | Input::Parent(meter, _)
         | Input::Setup(meter, _)
         | Input::Handover(meter, _)
+        | Input::Restart(Restart { meter, .. })
         | Input::Demand(meter, ..) = &self.input
             && let Some(meter) = registry.meters().get(meter)
         {
@@ -192,6 +193,7 @@ impl Correction {
                 | Input::Parent(..)
                 | Input::Setup(..)
                 | Input::Handover(..)
+                | Input::Restart(_)
                 | Input::Demand(..) => metered.contains(*id),
                 Input::Tariff(tariff, _) | Input::CalendarTariff(tariff, _) => {
                     registry.lease_of(point, last).tariff == *tariff
@@ -201,7 +203,7 @@ impl Correction {
                     false
                 }
                 Input::Tenancy(tenancy) => tenancy.point.participant == point.participant,
-                Input::Lease(own, _) => own == *id,
+                Input::Lease(own, _) | Input::PointDemand(own, _) => own == *id,
                 Input::MoveOut(own, next) => {
                     own == *id || next.as_ref().is_some_and(|it| it.id == point.participant)
                 }
@@ -215,7 +217,10 @@ pub(super) fn ratio_at(state: &State, meter: MeterId, at: DeliveryInterval) -> O
     Some(state.readings.breaks().of(meter).at(at.max(start)).ratio)
 }
 
-fn tariff_versions(state: &State, id: TariffId) -> impl Iterator<Item = (DeliveryInterval, Input)> {
+pub(super) fn tariff_versions(
+    state: &State,
+    id: TariffId,
+) -> impl Iterator<Item = (DeliveryInterval, Input)> {
     let plain = state
         .registry
         .tariffs()

@@ -131,7 +131,11 @@ impl Request {
     fn describe(&mut self, actions: &[Action], before: &WorkingCopy) -> Result<(), Refusal> {
         if !matches!(
             self.whole.input,
-            Input::Several(_) | Input::Tenancy(_) | Input::Bill(_)
+            Input::Several(_)
+                | Input::Tenancy(_)
+                | Input::Bill(_)
+                | Input::PointDemand(..)
+                | Input::Restart(_)
         ) {
             return Ok(());
         }
@@ -178,6 +182,7 @@ fn billed_by(action: &Action, copy: &WorkingCopy, last: DeliveryInterval) -> Vec
             Action::SetTariff { tariff, .. } => registry.lease(point, last).tariff == *tariff,
             Action::SetLease { point: id, .. }
             | Action::AssignMeter { point: id, .. }
+            | Action::SetDemand { point: id, .. }
             | Action::EndPoint { point: id, .. } => *id == point.id,
             Action::SetGridLines { .. } => true,
             _ => false,

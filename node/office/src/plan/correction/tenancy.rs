@@ -3,16 +3,20 @@
 //! A point's start never changes, and its end cannot move once that month has closed. A new point
 //! then continues the lease, and a point that is no longer needed ends at its own start.
 
+use std::collections::BTreeSet;
+
 use tr::tr;
 use wattle_formats::event::Action;
 use wattle_formats::lease::NO_END;
-use wattle_formats::registration::{Meter, MeterId, Point};
+use wattle_formats::registration::{Meter, MeterId, Point, TariffId};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::point::PointId;
 use wattle_state::State;
 
-use super::input::Tenancy;
+use super::input::{Input, Tenancy};
+use super::reach::tariff_versions;
 use super::working_copy::{Context, WorkingCopy};
+use crate::plan::prices::Prices;
 use crate::plan::tenants::next_id;
 use crate::plan::{Refusal, demand};
 
@@ -84,16 +88,24 @@ impl WorkingCopy {
             .find(|it| it.id == template.participant);
         let participant = participant.filter(|it| !registry.participants().contains(&it.id));
         let mut actions = Vec::from_iter(participant.cloned().map(Action::RegisterParticipant));
+        let all = registry.points().iter().map(|(_, it)| it);
+        let ended = all.filter(|it| {
+            is_same_unit(it, template) && it.from < from && end_of(state, it.id) > it.from
+        });
+        let old = replaced.or(ended.max_by_key(|it| it.from));
+        let leased = old.map(|it| registry.lease_of(it, from.max(it.from)).tariff);
+        let tariffs = BTreeSet::from_iter(leased.into_iter().chain([template.tariff]));
+        actions.extend(
+            tariffs
+                .into_iter()
+                .filter_map(|it| earlier_start(state, it, from)),
+        );
         actions.push(Action::RegisterPoint(Point {
             id,
             from,
             ..template.clone()
         }));
-        let all = registry.points().iter().map(|(_, it)| it);
-        let ended = all.filter(|it| {
-            is_same_unit(it, template) && it.from < from && end_of(state, it.id) > it.from
-        });
-        if let Some(old) = replaced.or(ended.max_by_key(|it| it.from)) {
+        if let Some(old) = old {
             let start = from.max(old.from);
             let versions = registry
                 .leases()
@@ -203,6 +215,17 @@ impl WorkingCopy {
             }
         }
         Ok(())
+    }
+}
+
+/// Lets a tariff's first prices start at `from`, if they start later. A tenant's own price starts
+/// with the tenancy.
+fn earlier_start(state: &State, id: TariffId, from: DeliveryInterval) -> Option<Action> {
+    let first = tariff_versions(state, id).min_by_key(|it| it.0);
+    match first.filter(|it| it.0 > from)?.1 {
+        Input::Tariff(id, prices) => Some(Prices::Tariff(id, prices).action(from)),
+        Input::CalendarTariff(id, prices) => Some(Prices::CalendarTariff(id, prices).action(from)),
+        _ => None,
     }
 }
 

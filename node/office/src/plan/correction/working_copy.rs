@@ -237,6 +237,13 @@ impl WorkingCopy {
                 plan = self.revised((*meter, values, is_partial), first)
             }
             &Input::Demand(meter, at, shown) => plan = self.demand((meter, at, shown)),
+            &Input::PointDemand(id, watts) => {
+                let point = self.point(id, from, context).map(|it| it.id);
+                let point = point.filter(|it| state.billing.demand(self.month, *it) != Some(watts));
+                let action = |it| demand::action(it, self.month, watts, &self.reason);
+                plan.actions.extend(point.map(action));
+            }
+            Input::Restart(restart) => plan = self.restarted(restart, first),
             Input::Bill(bill) => plan = self.bill_items(bill),
             _ => plan = correction.plan(state, first, &self.reason)?,
         }
@@ -282,7 +289,7 @@ impl WorkingCopy {
             .unwrap_or_default()
     }
 
-    fn revised(
+    pub(super) fn revised(
         &self,
         (meter, values, is_partial): (MeterId, &Converted, bool),
         first: DeliveryInterval,
