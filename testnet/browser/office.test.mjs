@@ -126,13 +126,14 @@ test("the utility bill is checked, and can be replaced", async () => {
   await visit("");
   await submit(page, "#warnings a[href*=utility-bill]");
   await check(page, "office-utility-bill");
-  await enter({ ...paper.utility_bill, amount: "9,000,000" });
+  const { purchases, exports } = paper.utility_bill;
+  await enter({ ...paper.utility_bill, purchases: "9,000,000" });
   await page.check("[name=checked][required]");
   await submit(page, SAVE);
   await submit(page, "#utility-bill a");
-  await enter({ amount: paper.utility_bill.amount, reason: "typo" });
+  await enter({ purchases, reason: "typo" });
   await submit(page, SAVE);
-  assert.equal(draft().utility_bill.amount / 1e9, Number(paper.utility_bill.amount));
+  assert.equal(draft().utility_bill.amount / 1e7, Math.round(100 * (purchases - exports)));
 });
 
 const REASON = "the cap refunds the excess <b>";

@@ -145,7 +145,7 @@ def awaiting_inputs(home: Path) -> Office:
     office.reading_files(end)
     imported, exported, charges, credit = office.park.utility_bill(DECEMBER)
     bill = {"reference": "SGCC-12", "imported": imported / 1000, "exported": exported / 1000}
-    bill |= {"amount": yuan(charges - credit), "exports": yuan(credit)}
+    bill |= {"purchases": yuan(charges), "exports": yuan(credit)}
     paper = {"read": office.hand_read("SH-11", end), "utility_bill": bill}
     office.write("paper.json", [json.dumps(paper, ensure_ascii=False, indent=2)])
     return office

@@ -53,7 +53,8 @@ def quarter(home: Path) -> None:
     for month, period in park.months.items():
         office.advance(period.stop + DAY)
         imported, exported, charges, _ = park.utility_bill(month)
-        bill = {"imported": imported / 1000, "exported": exported / 1000, "amount": yuan(charges)}
+        bill = {"imported": imported / 1000, "exported": exported / 1000}
+        bill |= {"purchases": yuan(charges)}
         read = {"at": stamp(period.stop), "register": kiosk_register(start, period.stop)}
         paper = {
             "files": office.reading_files(period.stop),

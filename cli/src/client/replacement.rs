@@ -11,7 +11,7 @@ use wattle_formats::hash::sha256;
 use wattle_formats::keys::SigningKey;
 use wattle_formats::record::{CORRECTION_BYTES_MAX, RECORD_EDITION, Record};
 use wattle_formats::registration::Role;
-use wattle_office::plan::correction::CorrectionPlan;
+use wattle_office::plan::correction::{Correction, CorrectionPlan};
 use wattle_office::plan::replacement::{self, Difference, Replace, Replacement};
 use wattle_office::plan::{Plan, note};
 use wattle_words::text::printable;
@@ -285,4 +285,45 @@ pub(crate) fn store(
         folder::write_new(&path, inputs, true)?;
     }
     Ok(())
+}
+
+/// Signs the correction of a typed value that is recorded already. `preview` describes it.
+pub(crate) fn enter_again(
+    correction: &Correction,
+    mut preview: Plan,
+    options: (&str, Consent),
+    context @ (park, _): Context<'_>,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let ((reason, consent), offices) = (options, Offices::at_hand(park));
+    let no_key = || {
+        missing_key(
+            tr!("recorded values can be replaced only with an office key"),
+            REGISTRAR_KEY,
+        )
+    };
+    let key = offices.reader().ok_or_else(no_key)?;
+    let calculated = with_records(context, key, |records| {
+        records.correction(correction, reason)
+    })?;
+    let calculated = calculated.ok_or_else(no_key)??;
+    preview.actions.clear();
+    preview.append(offices.signable(&calculated, consent)?);
+    let gate = Gate::with_key(context, consent, key.clone()).asking(tr!("Sign this change?"));
+    let is_new = !preview.actions.is_empty() || calculated.marker.is_some();
+    let Some(actions) = gate.confirm(preview, output)? else {
+        return review::print_unsigned(output);
+    };
+    offices.sign(&calculated, actions, context)?;
+    let count = calculated
+        .notes
+        .iter()
+        .filter(|it| !it.is_side_effect())
+        .count();
+    let outcome = match is_new {
+        true => tr!("The recorded values are corrected. Notes: {}", count),
+        false => tr!("the ledger already has these values"),
+    };
+    let value = serde_json::json!({ "notes": calculated.notes });
+    output.print(&value, |writer| writeln!(writer, "{outcome}"))
 }

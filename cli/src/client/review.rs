@@ -151,7 +151,9 @@ pub(crate) fn backdated(
 ) -> Action {
     let is_past = action
         .effective_from()
-        .is_none_or(|from| from < park.status.next_open());
+        .map_or(!matches!(action, Action::Record(_)), |from| {
+            from < park.status.next_open()
+        });
     match is_past && park.office(registry).allows_backdating() {
         true => action.backdate(reason),
         false => action,

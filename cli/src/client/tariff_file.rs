@@ -160,6 +160,15 @@ pub(crate) fn read_days(path: &Path) -> Result<CalendarTariff, Failure> {
     checked(path, &example, days::parse, CalendarTariff::check)
 }
 
+/// The bands that a file of days names.
+pub(crate) fn read_bands(path: &Path) -> Result<Vec<Option<Vec<u8>>>, Failure> {
+    let example = tr!("correct the file, following the example in docs/guides/operator/tariffs.md");
+    let parse = |text: &str| days::bands(text, wattle_office::values::band_name);
+    checked(path, &example, parse, |_| {
+        Ok::<_, std::convert::Infallible>(())
+    })
+}
+
 /// Reads a file that is a tariff of some form, and checks it.
 fn checked<T, E: std::error::Error>(
     path: &Path,

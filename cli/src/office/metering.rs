@@ -6,6 +6,7 @@ pub(crate) mod reading;
 mod reports;
 mod typed_reading;
 
+use wattle_client::api::Registry;
 use wattle_market::point::PointId;
 use wattle_office::plan::demand;
 
@@ -14,9 +15,11 @@ use crate::client::failure::Failure;
 use crate::client::meter_setup::{amend, install};
 use crate::client::output::Output;
 use crate::client::park::Park;
-use crate::client::review::{self};
+use crate::client::records::with_records;
+use crate::client::replacement::{Offices, enter_again};
+use crate::client::review;
 use crate::client::settings::Settings;
-use args::MeteringCommand;
+use args::{DemandArgs, MeteringCommand};
 
 pub(crate) fn run(
     command: &MeteringCommand,
@@ -30,15 +33,7 @@ pub(crate) fn run(
         MeteringCommand::Install(args) => install(args, &park, &registry, output),
         MeteringCommand::Amend(args) => amend(args, (&park, &registry), output),
         MeteringCommand::Demand(args) => {
-            billing()?;
-            let plan = demand::plan(
-                PointId(args.point),
-                args.month,
-                args.power,
-                &args.reason,
-                park.office(&registry),
-            );
-            review::submit_plan(plan, &args.consent.into(), (&park, &registry), output)
+            billing().and_then(|_| enter_demand(args, (&park, &registry), output))
         }
         MeteringCommand::Read(args) => typed_reading::read(args, (&park, &registry), output),
         MeteringCommand::Revise(args) => file::revise(args, (&park, &registry), output),
@@ -52,5 +47,25 @@ pub(crate) fn run(
         MeteringCommand::Losses { month } => {
             reports::losses(*month, (&registry, billing()?), &park, output)
         }
+    }
+}
+
+fn enter_demand(
+    args: &DemandArgs,
+    context @ (park, registry): (&Park<'_>, &Registry),
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let (point, office) = (PointId(args.point), park.office(registry));
+    let plan = demand::plan(point, args.month, args.power, &args.reason, office);
+    let is_registered = registry.points.iter().any(|it| it.point.id == point);
+    let correction = match Offices::at_hand(park).reader().filter(|_| is_registered) {
+        Some(key) => with_records(context, key, |records| {
+            demand::correction(point, args.month, args.power, records)
+        })?,
+        None => None,
+    };
+    match correction {
+        Some(it) => enter_again(&it, plan, (&args.reason, args.consent), context, output),
+        None => review::submit_plan(plan, &args.consent.into(), context, output),
     }
 }

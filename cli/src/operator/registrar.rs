@@ -21,7 +21,7 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::{BuildingId, PointId};
 use wattle_market::settlement::ParkTerms;
 use wattle_office::plan::Plan;
-use wattle_office::plan::prices::Prices;
+use wattle_office::plan::prices::{Prices, name_bands};
 use wattle_words::shown;
 
 use crate::client::failure::Failure;
@@ -32,7 +32,7 @@ use crate::client::review::Consent;
 use crate::client::review::{self, ReviewArgs};
 use crate::client::rule_sets::RulesArg;
 use crate::client::settings::Settings;
-use crate::client::tariff_file::tariff_prices;
+use crate::client::tariff_file::{read_bands, tariff_prices};
 use crate::client::{export_price, participant, published};
 use crate::operator::registrar::rules::args::ReadingCommand;
 use args::{
@@ -238,8 +238,20 @@ fn set_tariff(args: &TariffSetArgs, park: &Park<'_>, registry: &Registry) -> Res
         }
         _ => Vec::new(),
     };
-    let calendars = calendars.into_iter().map(Action::SetCalendar);
-    Ok(Plan::of(calendars.chain([prices.action(from)])))
+    // The names come first, so that the prices never apply without them.
+    let mut plan = match (&prices, &args.source.days) {
+        (Prices::CalendarTariff(id, prices), Some(path)) => name_bands(
+            (*id, prices),
+            &read_bands(path)?,
+            from,
+            park.office(registry),
+        ),
+        _ => Plan::default(),
+    };
+    plan.actions
+        .extend(calendars.into_iter().map(Action::SetCalendar));
+    plan.actions.push(prices.action(from));
+    Ok(plan)
 }
 
 /// `needed` is the province whose holidays the park's tariffs follow.

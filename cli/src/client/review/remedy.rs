@@ -64,7 +64,6 @@ pub(super) fn remedy(
             Action::RegisterPoint(_) | Action::InstallMeter { .. } | Action::RegisterMeter(_) => {
                 "registrar import FILE --reason TEXT"
             }
-            Action::SetDemand { .. } => "reading import FILE --replace",
             _ => "billing note issue",
         };
         match billing {
@@ -85,11 +84,15 @@ pub(super) fn remedy(
                 wattle_checks::billing::time_argument(from, park.offset())
             )
         ),
-        (Rejection::KeyTaken, Action::ReplaceMeter { .. }) => tr!(
-            "give the new meter a key of its own. If this replacement is recorded already, \
-             correct its registers with: {}",
-            "wattle registrar meter-reset"
-        ),
+        (Rejection::AfterFinal, Action::ReplaceMeter { .. } | Action::ResetRegister { .. })
+            if billing.is_some() =>
+        {
+            tr!(
+                "record it with the same registers at 00:00 on the first day of the oldest open \
+                 month, and the next bill settles the energy. To correct a recorded one, repeat: {}",
+                "wattle registrar meter-replace"
+            )
+        }
         (Rejection::GateClosed, _) if action.effective_from().is_some_and(is_covered) => {
             tr!(
                 "add --reason TEXT to backdate it in an open month, or {}",

@@ -17,7 +17,7 @@ use wattle_market::units::Money;
 use wattle_office::plan::note::NoteRequest;
 use wattle_office::plan::{Plan, note as planner};
 use wattle_reports::labels::extent_text;
-use wattle_reports::notes::append;
+use wattle_reports::notes::{append, append_all};
 use wattle_words::document::Document;
 
 use super::Context;
@@ -77,14 +77,9 @@ impl Notes {
                 registry,
             );
         }
-        for own in &self.pending {
-            append(
-                &mut document,
-                &tr!("Pending entry {}", own.event),
-                &own.note,
-                registry,
-            );
-        }
+        let pending = self.pending.iter();
+        let pending = pending.map(|own| (tr!("Pending entry {}", own.event), &own.note));
+        append_all(&mut document, pending, registry);
         document.notes([extent_text(&self.log)]);
         document
     }
@@ -175,10 +170,10 @@ impl<'a> Office<'a> {
         output: &mut Output<'_>,
     ) -> Result<Option<Vec<Confirmed>>, Failure> {
         if !notes.is_empty() {
-            let mut document = Document::new(tr!("Debit and credit notes: {}", notes.len()));
-            for note in notes {
-                append(&mut document, &tr!("New note"), note, self.context.1);
-            }
+            let count = notes.iter().filter(|it| !it.is_side_effect()).count();
+            let mut document = Document::new(tr!("Debit and credit notes: {}", count));
+            let labeled = notes.iter().map(|note| (tr!("New note"), note));
+            append_all(&mut document, labeled, self.context.1);
             document.write_text(&mut io::stderr())?;
         }
         let gate = Gate::with_key(self.context, consent, self.treasurer.clone());

@@ -87,9 +87,14 @@ pub(crate) struct BillRecordArgs {
     #[arg(long, value_name = "ENERGY", value_parser = amount::energy, default_value = "0Wh")]
     pub(crate) exported: WattHours,
 
-    /// Amount paid by the park, in CNY; negative if the park received money
+    /// Charges for the park's purchases as printed, in CNY, before any payment for exports
+    #[arg(long, value_name = "CNY", value_parser = amount::money, conflicts_with = "amount")]
+    #[arg(required_unless_present = "amount")]
+    pub(crate) purchases: Option<Money>,
+
+    /// Instead, the purchases less the payment for exports; negative if the park received money
     #[arg(long, value_name = "CNY", value_parser = amount::money, allow_hyphen_values = true)]
-    pub(crate) amount: Money,
+    pub(crate) amount: Option<Money>,
 
     /// Bill number, 1 to 64 bytes
     #[arg(long)]

@@ -121,7 +121,7 @@ fn bill(
                 args.consent,
                 tr!(
                     "utility bill of {0} for {1}",
-                    shown::amount(args.amount),
+                    shown::amount(request.bill.amount),
                     args.month
                 ),
             ))

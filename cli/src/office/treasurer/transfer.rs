@@ -86,7 +86,13 @@ impl Treasury<'_> {
     fn check_unbilled(&self, payee: ParticipantId, amount: Money) -> Result<(), Failure> {
         match if_available(self.client.position(payee))? {
             Some(Some(position)) => {
-                payout::check_unbilled(amount, position, accounts::withheld(&self.client, payee)?)?
+                let office = self.park.office(self.registry);
+                let customer = accounts::customer(&self.client, payee, office)?;
+                let withheld = accounts::withheld(&self.client, payee)?;
+                match payout::proceeds(&customer, office).filter(|_| amount > Money::ZERO) {
+                    Some(proceeds) => payout::check_seller(amount, proceeds, position, withheld)?,
+                    None => payout::check_unbilled(amount, position, withheld)?,
+                }
             }
             Some(None) => eprintln!(
                 "{}",

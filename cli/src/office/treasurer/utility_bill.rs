@@ -20,12 +20,15 @@ pub(super) fn request(args: &BillRecordArgs) -> UtilityBillRequest {
     let bill = UtilityBill {
         imported: args.imported,
         exported: args.exported,
-        amount: args.amount,
+        amount: args.amount.unwrap_or_default(),
         reference: args.reference.clone(),
     };
     let mut request = UtilityBillRequest::new(args.month, bill);
     request.items = [args.power_factor, args.overrun, args.exports];
     request.energy_charge = args.energy_charge;
+    if let Some(purchases) = args.purchases {
+        request.set_purchases(purchases);
+    }
     request
 }
 

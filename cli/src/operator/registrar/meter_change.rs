@@ -15,7 +15,7 @@ use crate::client::output::Output;
 use crate::client::park::{Park, REGISTRAR_KEY};
 use crate::client::records::with_records;
 use crate::client::review::Gate;
-use crate::client::{question, review, values};
+use crate::client::{question, replacement, review, values};
 
 pub(super) fn run(
     args: &MeterReplaceArgs,
@@ -43,12 +43,27 @@ pub(super) fn run(
     );
     let mut change = MeterChange::new((meter, interval), registers, new_key);
     let key = park.key(REGISTRAR_KEY)?;
-    let plan = with_records(context, &key, |records| {
+    let (plan, correction) = with_records(context, &key, |records| {
         change.ratio = args
             .ratio
             .or_else(|| ask_ratio(change.old_ratio(records), park));
-        meter_change::replace(&change, office, records)
-    })??;
+        let plan = meter_change::replace(&change, office, records);
+        (plan, change.correction(office, records))
+    })?;
+    let plan = plan?;
+    if let Some(correction) = correction {
+        let reason = args
+            .reason
+            .clone()
+            .unwrap_or_else(meter_change::repeat_reason);
+        return replacement::enter_again(
+            &correction,
+            plan,
+            (&reason, args.consent),
+            context,
+            output,
+        );
+    }
     let gate = Gate::with_key(context, args.consent, key.clone());
     let Some(actions) = gate.confirm(plan, output)? else {
         return review::print_unsigned(output);

@@ -342,6 +342,10 @@ pub(crate) struct MeterReplaceArgs {
     #[arg(long = "meter-key", value_name = "KEY")]
     pub(crate) meter_key: Option<PublicKey>,
 
+    /// Reason for replacing values, which tenants and the regulator see
+    #[arg(long)]
+    pub(crate) reason: Option<String>,
+
     #[command(flatten)]
     pub(crate) consent: Consent,
 }
