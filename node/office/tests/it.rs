@@ -9,7 +9,10 @@ mod it {
     mod effect;
     mod mistakes;
     mod office;
+    mod physical;
     mod questions;
     mod remarks;
+    mod sellers;
+    mod typed;
     mod waiting;
 }

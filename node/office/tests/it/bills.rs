@@ -8,6 +8,7 @@ mod resale;
 mod twin;
 
 pub(crate) use clerk::time_of_use;
+pub(crate) use model::Random;
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -29,12 +30,12 @@ const USUAL_SEEDS: Range<u64> = 4..14;
 /// The lines of a bill are rounded, and so is an average price.
 const TOLERANCE: f64 = 0.50;
 
-fn seeds() -> Range<u64> {
+pub(crate) fn seeds(usual: Range<u64>) -> Range<u64> {
     let chosen = std::env::var("WATTLE_BILL_SEEDS").ok();
     let ends = chosen
         .as_deref()
         .map(|it| it.split_once("..").expect("FIRST..END"));
-    ends.map_or(USUAL_SEEDS, |(first, end)| {
+    ends.map_or(usual, |(first, end)| {
         first.parse().unwrap()..end.parse().unwrap()
     })
 }
@@ -50,7 +51,7 @@ fn the_true_files_correct_a_park_that_made_mistakes() {
 }
 
 fn for_each_park(run: impl Fn(&Park, u64)) {
-    let failed = seeds().filter(|seed| {
+    let failed = seeds(USUAL_SEEDS).filter(|seed| {
         let park = Park::random(*seed);
         let has_failed = catch_unwind(AssertUnwindSafe(|| run(&park, *seed))).is_err();
         if has_failed {

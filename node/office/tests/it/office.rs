@@ -22,6 +22,7 @@ use wattle_formats::keys::SigningKey;
 use wattle_formats::nodes::NodeRecord;
 use wattle_formats::record::{Audience, Record};
 use wattle_formats::registration::{MeterId, NodeId, ParticipantId, Role};
+use wattle_formats::rejection::Rejection;
 use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
 use wattle_market::point::BuildingId;
 use wattle_market::tariff::Tariff;
@@ -191,8 +192,29 @@ impl Office {
 
     /// Signs an action as its office, and returns its entry.
     pub(crate) fn submit(&mut self, action: Action) -> u64 {
-        let signer = key(1 + u8::from(task::signer(&action) == Role::Treasurer));
-        let outcome = self.driver.submit(&signer, action.clone()).unwrap();
+        self.submit_with(
+            1 + u8::from(task::signer(&action) == Role::Treasurer),
+            action,
+        )
+    }
+
+    /// Signs an action as a tenant, who gets a key if it has none.
+    pub(crate) fn submit_as(&mut self, tenant: ParticipantId, action: Action) -> u64 {
+        let seed = 100 + tenant.0 as u8;
+        let (key, role) = (key(seed).public(), Role::Tenant(tenant));
+        if !self.driver.ledger.state().registry.keys().contains(&key) {
+            self.submit(Action::AddKey { key, role });
+        }
+        self.submit_with(seed, action)
+    }
+
+    /// What the ledger would say to an action of its office.
+    pub(crate) fn rehearse(&self, action: &Action) -> Result<(), Rejection> {
+        self.at_counter(|_, records| records.rehearse(task::signer(action), action))
+    }
+
+    fn submit_with(&mut self, seed: u8, action: Action) -> u64 {
+        let outcome = self.driver.submit(&key(seed), action.clone()).unwrap();
         assert!(
             outcome.outcome.iter().all(|it| *it == 0),
             "{action:?}: {outcome:?}"

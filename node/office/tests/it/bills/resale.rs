@@ -262,7 +262,7 @@ fn random(seed: u64) -> (Vec<Tenant>, f64) {
 
 #[test]
 fn random_resellers_have_only_the_excess_that_was_planted() {
-    for seed in seeds() {
+    for seed in seeds(super::USUAL_SEEDS) {
         let (mut tenants, losses) = random(seed);
         let (import, own) = (main_meter(&tenants, losses), tenants[0].load.clone());
         let (kwh, average) = (
@@ -311,7 +311,7 @@ fn other_honest_resellers_have_at_most_a_small_excess() {
         ("mixed leases and meters", Metering::Bands, true),
     ];
     let mut accused = [(0, 0, 0.0_f64); 3];
-    for seed in seeds() {
+    for seed in seeds(super::USUAL_SEEDS) {
         let ((mut tenants, losses), kind) = (random(seed), (seed % 3) as usize);
         let (_, metering, is_mixed) = kinds[kind];
         for (index, tenant) in tenants.iter_mut().enumerate() {

@@ -1,0 +1,184 @@
+//! A bill shows what the meters measured, however true curves are metered and read.
+//!
+//! Each seed is a park. `WATTLE_BILL_SEEDS=100..200` runs others than the usual ones.
+
+mod clerk;
+mod truth;
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+use wattle_formats::bill::{Bill, LineKind, Section};
+use wattle_formats::books::{BillException, CheckOutcome, Reconciliation};
+use wattle_formats::derived::Fact;
+use wattle_formats::edition::{EDITIONS, REGISTER_RULES};
+use wattle_formats::event::Action;
+use wattle_state::billing::MonthDraft;
+
+use super::bills::seeds;
+use clerk::Clerk;
+use truth::{Layout, MONTHS, Park};
+
+/// These parks have every layout, both read by hand and with interval meters.
+const USUAL_SEEDS: Range<u64> = 0..6;
+
+/// In CNY and in kWh. Lines are rounded, and so is each register.
+const TOLERANCE: f64 = 0.50;
+
+/// What a bill gets wrong.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Fault {
+    NetEnergy,
+    Direction,
+    Contract,
+    Amount,
+    Demand,
+    /// The draft's own check disagrees with the truth.
+    Check,
+    /// The office is asked about a correct input.
+    Question,
+}
+
+#[test]
+fn bills_show_what_the_meters_measured() {
+    let failed = seeds(USUAL_SEEDS).filter(|seed| {
+        let park = Park::random(*seed);
+        let faults = faults(&park, EDITIONS.newest());
+        if !faults.is_empty() {
+            println!(
+                "WATTLE_BILL_SEEDS={seed}..{}\n{park}\n{faults:#?}",
+                seed + 1
+            );
+        }
+        !faults.is_empty()
+    });
+    assert_eq!(Vec::from_iter(failed), [0_u64; 0], "these seeds failed");
+}
+
+#[test]
+fn the_earlier_rules_let_estimates_decide_and_the_draft_notices() {
+    let mut missing = BTreeSet::from([
+        Fault::Direction,
+        Fault::Contract,
+        Fault::Amount,
+        Fault::Demand,
+    ]);
+    for seed in USUAL_SEEDS {
+        for (fault, text) in faults(&Park::random(seed), REGISTER_RULES - 1) {
+            assert!(
+                !matches!(fault, Fault::NetEnergy | Fault::Check),
+                "{seed}: {text}"
+            );
+            missing.remove(&fault);
+        }
+        if missing.is_empty() {
+            return;
+        }
+    }
+    panic!("no usual seed shows {missing:?}");
+}
+
+#[test]
+fn the_usual_parks_have_every_layout_in_both_reading_modes() {
+    let parks = Vec::from_iter(USUAL_SEEDS.map(Park::random));
+    let sites = parks.iter().flat_map(|it| &it.sites);
+    let covered = BTreeSet::from_iter(sites.map(|it| (it.layout, it.meters[0].is_hand_read)));
+    assert_eq!(covered.len(), 2 * Layout::ALL.len(), "{covered:?}");
+    assert!(parks.iter().any(|it| it.has_reading_day && it.has_bands));
+}
+
+fn faults(park: &Park, edition: u32) -> Vec<(Fault, String)> {
+    let (mut clerk, mut faults) = (Clerk::found(park, edition), Vec::new());
+    for month in 0..MONTHS {
+        clerk.enter_month(month);
+        let (draft, reconciled) = clerk.office.oldest_draft();
+        for site in 0..park.sites.len() {
+            let own = compare(&clerk, site, month, &draft, &reconciled);
+            let name = park.name(site);
+            faults.extend(
+                own.into_iter()
+                    .map(|it| (it.0, format!("{name}, {month}: {}", it.1))),
+            );
+        }
+        if month + 1 < MONTHS {
+            clerk
+                .office
+                .submit(Action::ApproveMonth { month: draft.month });
+        }
+    }
+    faults.extend(clerk.questions.into_iter().map(|it| (Fault::Question, it)));
+    faults
+}
+
+fn compare(
+    clerk: &Clerk<'_>,
+    site: usize,
+    month: usize,
+    draft: &MonthDraft,
+    reconciled: &Reconciliation,
+) -> Vec<(Fault, String)> {
+    use LineKind::*;
+    let (id, truth) = (clerk.participant(site), clerk.park.truth(site, month));
+    let bill: &Bill = &draft.bills[&id];
+    let sum = |is_counted: &dyn Fn(LineKind) -> bool| {
+        let lines = bill.lines.iter().filter(|it| is_counted(it.kind));
+        lines.fold((0.0, 0.0), |sum, it| {
+            (
+                sum.0 + it.energy.0 as f64 / 1e3,
+                sum.1 + it.amount.0 as f64 / 1e9,
+            )
+        })
+    };
+    let bought = sum(&|it| it.section() == Section::Purchases && it != Wheeling).0;
+    let sold = sum(&|it| it.section() == Section::Sales).0;
+    let trades = sum(&|it| matches!(it, PoolBought | PoolSold | SupplyBought | SupplySold)).0 > 0.0;
+    let baseline = draft.facts.iter().find_map(|(own, fact)| match fact {
+        Fact::MonthInvoiced { grid_alone, .. } if *own == Some(id) => Some(-grid_alone.0),
+        _ => None,
+    });
+    let amount = match trades {
+        true => baseline.unwrap() as f64 / 1e9,
+        false => sum(&|it| matches!(it, GridEnergy | FeedIn | Export)).1,
+    };
+    let exactly = |value: Option<f64>| value.map(|it| it..it);
+    let supplied = sum(&|it| it == SupplyBought).0;
+    let compared = [
+        (
+            Fault::NetEnergy,
+            bought - sold,
+            exactly(Some(truth.net_kwh)),
+        ),
+        (Fault::Direction, bought, exactly(truth.bought_kwh)),
+        (Fault::Contract, supplied, exactly(truth.supplied_kwh)),
+        (Fault::Amount, amount, exactly(truth.amount)),
+        (
+            Fault::Demand,
+            sum(&|it| it == Demand).1,
+            truth.demand_charge.clone(),
+        ),
+    ];
+    let mut faults = Vec::from_iter(compared.into_iter().filter_map(|(fault, billed, truth)| {
+        let truth =
+            truth.filter(|it| !(it.start - TOLERANCE..it.end + TOLERANCE).contains(&billed))?;
+        Some((
+            fault,
+            format!("billed {billed:.3}, but the truth is {truth:.3?}"),
+        ))
+    }));
+    let check = reconciled
+        .bills
+        .iter()
+        .find(|it| it.participant == id)
+        .unwrap();
+    let is_wrong = faults.iter().any(|it| it.0 != Fault::Contract);
+    let is_determined = truth.amount.is_some() && truth.is_demand_measured;
+    let is_sound = match check.outcome {
+        CheckOutcome::Passed => !is_wrong,
+        CheckOutcome::Failed => is_wrong || !clerk.keeps_registers,
+        // A battery can send either its own or solar energy.
+        _ if check.exception == Some(BillException::Timing) && truth.has_battery => true,
+        _ => check.exception.is_some() && (!is_determined || is_wrong),
+    };
+    faults.extend((!is_sound).then(|| (Fault::Check, format!("{check:?}\n{truth:?}"))));
+    faults
+}

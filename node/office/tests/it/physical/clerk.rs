@@ -1,0 +1,235 @@
+//! Enters a physical park through a tenant list, reading sheets and forms, and counts the questions.
+
+use std::fmt::Write as _;
+
+use wattle_defaults::park::{MONTH_TERMS, TARIFF, UTC_OFFSET_MINUTES};
+use wattle_formats::edition::REGISTER_RULES;
+use wattle_formats::event::Action;
+use wattle_formats::record::Record;
+use wattle_formats::registration::ParticipantId;
+use wattle_formats::supply::SupplyOffer;
+use wattle_market::point::PointId;
+use wattle_market::settlement::supply::{Sharing, SupplyPrice};
+use wattle_office::Fields;
+use wattle_office::entry::task;
+use wattle_office::plan::prices::Prices;
+use wattle_office::review::{Reviewed, review};
+use wattle_office::upload::{Kind, Parsed, readings};
+use wattle_words::moment::plain_text;
+
+use super::super::office::{Office, accepted, at, price, submitted, uniform, uploaded};
+use super::truth::{self, DAY, Layout, Meter, Park};
+
+const NAMES: [&str; 3] = ["2026-11", "2026-12", "2027-01"];
+const COLUMNS: &str = "participant,building,connection,generation,metering,meter,asset,parent,\
+    register (kWh),mode,profile,windows,sharp (kWh),peak (kWh),flat (kWh),valley (kWh)";
+
+pub(super) struct Clerk<'a> {
+    pub(super) park: &'a Park,
+    pub(super) office: Office,
+    pub(super) keeps_registers: bool,
+    pub(super) questions: Vec<String>,
+}
+
+fn tariff(park: &Park) -> Prices {
+    if !park.has_bands {
+        return uniform(&truth::UNIFORM_PRICE.to_string());
+    }
+    let day = |first: usize| {
+        let price = |hour: usize| truth::PRICES[truth::band(first + 4 * hour)];
+        let hours = (0..24).filter(|hour| *hour == 0 || price(*hour) != price(hour - 1));
+        Vec::from_iter(hours.map(|hour| format!("\"{hour}:00\"=\"{}\"", price(hour)))).join(",")
+    };
+    let (december, november) = (day(30 * DAY), day(0));
+    let file =
+        format!("[[days]]\nprices={{{december}}}\n[[days]]\nmonths=[11]\nprices={{{november}}}");
+    Prices::CalendarTariff(TARIFF, wattle_defaults::days::parse(&file).unwrap())
+}
+
+fn time(interval: usize) -> String {
+    plain_text(at("2026-11-01").plus(interval as u64), UTC_OFFSET_MINUTES)
+}
+
+fn kwh(watt_hours: i64) -> f64 {
+    watt_hours as f64 / 1e3
+}
+
+impl<'a> Clerk<'a> {
+    pub(super) fn found(park: &'a Park, edition: u32) -> Clerk<'a> {
+        let (from, mut monthly) = (at("2026-11-01"), MONTH_TERMS);
+        let mut clerk = Clerk {
+            park,
+            office: Office::empty(from, edition),
+            keeps_registers: edition >= REGISTER_RULES,
+            questions: Vec::new(),
+        };
+        monthly.prices.demand = (truth::DEMAND_PRICE * 1e6) as i64;
+        clerk.office.submit(tariff(park).action(from));
+        clerk.office.submit(Prices::Monthly(monthly).action(from));
+        if park.has_reading_day {
+            clerk.office.submit(Record::of_reading_day(25));
+        }
+        let list = Parsed::of(Kind::Tenants, clerk.list().as_bytes(), UTC_OFFSET_MINUTES);
+        assert!(list.stop.is_none(), "{:?}", list.stop);
+        let reviewed = clerk.office.at_counter(|park, records| {
+            let fields = task::list_fields(&list.rows, park).with("from", "2026-11-01");
+            accepted(task::check(&fields, park, records).unwrap())
+        });
+        clerk.sign(&reviewed);
+        let mut sites = park.sites.iter();
+        if let Some(host) = sites.position(|it| it.layout == Layout::Host) {
+            clerk.agree_contract(host);
+        }
+        clerk
+    }
+
+    /// Every meter with its asset number.
+    fn meters(&self) -> impl Iterator<Item = (String, &'a Meter)> + use<'a> {
+        let sites = self
+            .park
+            .sites
+            .iter()
+            .map(|it| &it.meters[..])
+            .chain([&self.park.main[..]]);
+        sites.enumerate().flat_map(|(site, meters)| {
+            meters
+                .iter()
+                .enumerate()
+                .map(move |(index, it)| (format!("M{site}{index}"), it))
+        })
+    }
+
+    fn list(&self) -> String {
+        let (park, mut points) = (self.park, Vec::new());
+        for (index, site) in park.sites.iter().enumerate() {
+            let is_child = matches!(site.layout, Layout::SubMeter | Layout::Investor);
+            let point = format!(
+                "{},{},500kW,{},{}",
+                park.name(index),
+                index + 1,
+                if site.layout.has_roof() { "200kW" } else { "" },
+                if site.layout.is_two_way() {
+                    "connection"
+                } else {
+                    ""
+                },
+            );
+            let parent = is_child
+                .then(|| format!("M{}0", index - 1))
+                .unwrap_or_default();
+            points.extend(vec![(point, parent); site.meters.len()]);
+        }
+        points.extend(vec![("park-operator,,3MW,,".to_owned(), String::new()); 2]);
+        let mut file = format!("\n{COLUMNS}\n");
+        for ((point, parent), (asset, meter)) in points.into_iter().zip(self.meters()) {
+            let Meter { kind, profile, .. } = meter;
+            let mode = if meter.is_hand_read {
+                format!("periodic,{profile}")
+            } else {
+                ",".to_owned()
+            };
+            let bands = if meter.has_registers && park.has_bands {
+                "tariff,0,0,0,0"
+            } else {
+                ",,,,"
+            };
+            writeln!(file, "{point},{kind},{asset},{parent},0,{mode},{bands}").unwrap();
+        }
+        file
+    }
+
+    pub(super) fn participant(&self, site: usize) -> ParticipantId {
+        let name = self.park.name(site);
+        self.office.at_counter(|park, _| {
+            park.registry
+                .participants
+                .iter()
+                .find(|it| it.name == name)
+                .unwrap()
+                .id
+        })
+    }
+
+    /// The investor follows its host, and points are numbered like the sites, from 1.
+    fn agree_contract(&mut self, host: usize) {
+        let offer = SupplyOffer {
+            plant: PointId(host as u32 + 2),
+            buyers: vec![(PointId(host as u32 + 1), 1)],
+            from: at("2026-11-01"),
+            until: at("2028-01-01"),
+            notice_days: 30,
+            sharing: Sharing::Static,
+            price: SupplyPrice::Fixed(price("0.50")),
+            wheeling: None,
+        };
+        let (buyer, seller) = (self.participant(host), self.participant(host + 1));
+        let contract = self.office.submit_as(seller, Action::OfferSupply(offer));
+        self.office
+            .submit_as(buyer, Action::AcceptSupply { contract });
+    }
+
+    fn sign(&mut self, reviewed: &Reviewed) {
+        self.questions
+            .extend(reviewed.doubts().iter().map(|it| it.text.clone()));
+        self.office.sign(reviewed);
+    }
+
+    fn upload(&mut self, file: &str) {
+        let asked = self.office.at_counter(|park, records| {
+            let text = format!("\n{file}");
+            let mut parsed = Parsed::of(Kind::Readings, text.as_bytes(), UTC_OFFSET_MINUTES);
+            let rows = readings::preview(&mut parsed, &Fields::default(), park, records);
+            let asked = rows.iter().filter(|it| it.needs_decision());
+            Vec::from_iter(asked.map(|it| format!("{it:?}")))
+        });
+        let reviewed = self.office.at_counter(|park, records| {
+            review(uploaded(file, park, records), park, records).unwrap()
+        });
+        self.questions.extend(asked);
+        self.sign(&reviewed);
+    }
+
+    /// Enters a month's sheet, curves and utility bill on the day after its end.
+    pub(super) fn enter_month(&mut self, month: usize) {
+        let park = self.park;
+        self.office.advance(&format!("{}-02", NAMES[month + 1]));
+        let mut sheet =
+            "资产编号,抄表时间,总示数(kWh),尖(kWh),峰(kWh),平(kWh),谷(kWh),最大需量(kW)\n"
+                .to_owned();
+        let mut curves = "asset,time,register (kWh)\n".to_owned();
+        for (asset, meter) in self.meters() {
+            let (period, mut registers) = (meter.period(park, month), [0; 4]);
+            for (at, energy) in meter.curve[..period.end].iter().enumerate() {
+                registers[truth::band(at)] += energy;
+                if !meter.is_hand_read && period.contains(&at) {
+                    let total = kwh(registers.iter().sum());
+                    writeln!(curves, "{asset},{},{total:.3}", time(at + 1)).unwrap();
+                }
+            }
+            let cell = |is_shown: bool, value: f64| {
+                is_shown.then(|| value.to_string()).unwrap_or_default()
+            };
+            let bands = registers
+                .map(|it| cell(meter.has_registers && park.has_bands, kwh(it)))
+                .join(",");
+            let demand = cell(meter.has_registers, meter.peak_kw(park, month));
+            if meter.is_hand_read {
+                let (time, total) = (time(period.end), kwh(registers.iter().sum()));
+                writeln!(sheet, "{asset},{time},{total},{bands},{demand}").unwrap();
+            }
+        }
+        for file in [curves, sheet].iter().filter(|it| it.lines().count() > 1) {
+            self.upload(file);
+        }
+        let (purchases, [imported, exported]) = park.utility_bill(month);
+        let (name, exports) = (NAMES[month], exported * 0.4155);
+        let fields = submitted(&format!(
+            "form=utility-bill&month={name}&reference={name}&imported={imported}&exported={exported}\
+             &purchases={purchases:.2}&exports={exports:.2}"
+        ));
+        let reviewed = self
+            .office
+            .at_counter(|park, records| accepted(task::check(&fields, park, records).unwrap()));
+        self.sign(&reviewed);
+    }
+}
