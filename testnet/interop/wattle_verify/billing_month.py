@@ -258,10 +258,12 @@ class BillingMonth(LedgerPart):
         if sum(own) < 0 and any(sums.estimated for sums in month.values()):
             deficit = self.state.get(f.T_DEFICITS, point) or 0
             self.state.put(f.T_DEFICITS, (point,), deficit - sum(own))
-        for i, energy in enumerate(spread(pos(sum(own)), list(map(pos, own)))):
-            month[clipped[i]].own = energy
-            if energy != pos(own[i]):
-                self.state.put(f.T_OWN_USE, (point, clipped[i]), energy)
+        for group in self.scaled_together(point, month, clipped):
+            own = [month[at].own for at in group]
+            for i, energy in enumerate(spread(pos(sum(own)), list(map(pos, own)))):
+                month[group[i]].own = energy
+                if energy != pos(own[i]):
+                    self.state.put(f.T_OWN_USE, (point, group[i]), energy)
         watts, needs = self.state.get(f.T_ENTERED_DEMANDS, *key), []
         basis = attrgetter("likely" if self.estimates_demand(point) else "provable")
         for actual, group in groupby(month.items(), lambda item: not item[1].estimated):

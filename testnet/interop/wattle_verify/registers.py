@@ -12,13 +12,14 @@ from .rules import QUARTER
 
 
 def runs(curves: list[Any], times: range) -> list[list[int]]:
-    """The stretches in which some meter is free, and none changes its payers."""
+    """The stretches in which some meter is free, none changes its payers, and not all are read."""
     found: list[list[int]] = []
     for at in times:
         if not any(at in curve.free for curve in curves):
             continue
         is_same = all(curve.payers.get(at) == curve.payers.get(at - 1) for curve in curves)
-        if not (found and found[-1][-1] == at - 1 and is_same):
+        is_unread = any(at - 1 in curve.unread for curve in curves)
+        if not (found and found[-1][-1] == at - 1 and is_same and is_unread):
             found.append([])
         found[-1].append(at)
     return found
@@ -114,7 +115,7 @@ class RegisterRules(LedgerPart):
             if meter.kind != kind or closing is None:
                 continue
             curve = SimpleNamespace(meter=meter, rating=closing.rated // 4, free=set(), payers={})
-            curve.values = dict.fromkeys(times, 0)
+            curve.values, curve.unread = dict.fromkeys(times, 0), set()
             for at in (at for at in times if meter.start <= at):
                 occupant, parent = self.occupant(meter, at), self.parent_meter(meter, at)
                 above = parent and (parent.id, self.occupant(parent, at))
@@ -126,6 +127,8 @@ class RegisterRules(LedgerPart):
                 curve.values[at], curve.payers[at] = energy, (occupant, above)
                 if measured is None and not actual:
                     curve.free.add(at)
+                    if at > closing.register or self.state.get(f.T_READINGS, number, at) is None:
+                        curve.unread.add(at)
             found.append(curve)
         return found
 
@@ -139,10 +142,22 @@ class RegisterRules(LedgerPart):
                 net += direction(curve.meter) * change
                 state.put(f.T_DEDUCTED, (above[0], at), (net, *rest))
 
-    def price_band(self, meter: Any, point: int, at: int) -> Any:
+    def tariff_price(self, point: int, at: int) -> Any:
         row = self.state.get(f.T_POINTS, point)
-        price = self.retail(row, at) if self.spot_at(at) is None else None
-        return self.weight_and_band(meter, at)[1], price
+        return self.retail(row, at) if self.spot_at(at) is None else None
+
+    def price_band(self, meter: Any, point: int, at: int) -> Any:
+        return self.weight_and_band(meter, at)[1], self.tariff_price(point, at)
+
+    def scaled_together(self, point: int, month: Any, clipped: list[int]) -> list[list[int]]:
+        """The groups of a parent's clipped intervals that each keep their total."""
+        if not self.closes_by_registers() or not any(it.estimated for it in month.values()):
+            return [clipped]
+        groups: dict[Any, list[int]] = {}
+        for at in clipped:
+            groups.setdefault(self.tariff_price(point, at), []).append(at)
+        fits = all(sum(month[at].own for at in group) >= 0 for group in groups.values())
+        return list(groups.values()) if fits else [clipped]
 
     def separate_point(self, point: int, last: int) -> None:
         self.state.remove(f.T_UNSEPARATED, (point,))

@@ -325,7 +325,9 @@ impl State {
             .map(|at| (at, self.fixed_sums(&meters, point, at)))
             .collect();
         let unscaled: Vec<i128> = sums.iter().map(|(_, sums)| sums.own_use().max(0)).collect();
-        let deficit = points::balance(&mut sums);
+        let keeps_registers = self.closes_by_registers();
+        let price = |at| keeps_registers.then(|| self.tariff_price(point, at))?;
+        let deficit = points::balance(&mut sums, price);
         if deficit > 0 {
             let row = self.billing.deficits.entry(point);
             *row = narrow(wide(*row) + deficit);

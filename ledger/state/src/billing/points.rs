@@ -13,7 +13,7 @@ use wattle_formats::registration::{Meter, MeterId, MeterKind};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::settlement::{ConnectionEnergy, MeteredEnergy};
-use wattle_market::units::WattHours;
+use wattle_market::units::{Price, WattHours};
 use wattle_ordered::Map;
 
 /// A point's energy in one interval, after deducting sub-meters.
@@ -186,23 +186,33 @@ impl Sums {
 
 /// Scales a parent's own use to the difference of the month's totals. Otherwise, clipping negative
 /// intervals at zero would bill some energy twice. Returns by how much estimates make it negative.
-pub(super) fn balance(month: &mut [(DeliveryInterval, Sums)]) -> i128 {
+///
+/// With estimates, the intervals of each `price` keep their own total if all of those allow it.
+pub(super) fn balance(
+    month: &mut [(DeliveryInterval, Sums)],
+    price: impl Fn(DeliveryInterval) -> Option<Price>,
+) -> i128 {
     let is_estimated = month.iter().any(|(_, sums)| !sums.estimated.is_empty());
-    let clipped: Vec<&mut Sums> = month
-        .iter_mut()
-        .map(|(_, sums)| sums)
-        .filter(|sums| sums.is_clipped())
-        .collect();
-    let total: i128 = clipped.iter().map(|sums| sums.own_use()).sum();
-    let weights: Vec<i128> = clipped
-        .iter()
-        .map(|sums| wide(narrow(sums.own_use().max(0))))
-        .collect();
-    for (sums, own) in clipped
-        .into_iter()
-        .zip(spread(wide(narrow(total.max(0))), &weights))
-    {
-        sums.set_own_use(own);
+    let clipped = Vec::from_iter((0..month.len()).filter(|it| month[*it].1.is_clipped()));
+    let own = Vec::from_iter(month.iter().map(|(_, sums)| sums.own_use()));
+    let sum = |places: &[usize]| places.iter().map(|it| own[*it]).sum::<i128>();
+    let (total, mut groups) = (sum(&clipped), Map::<_, Vec<usize>>::new());
+    for &index in &clipped {
+        let key = price(month[index].0).filter(|_| is_estimated);
+        groups.entry(key).or_default().push(index);
+    }
+    let mut groups = Vec::from_iter(groups.into_values());
+    if groups.iter().any(|it| sum(it) < 0) {
+        groups = vec![clipped];
+    }
+    for places in groups {
+        let weights = Vec::from_iter(places.iter().map(|it| wide(narrow(own[*it].max(0)))));
+        for (index, part) in places
+            .iter()
+            .zip(spread(wide(narrow(sum(&places).max(0))), &weights))
+        {
+            month[*index].1.set_own_use(part);
+        }
     }
     if is_estimated { (-total).max(0) } else { 0 }
 }

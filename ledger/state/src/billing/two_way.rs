@@ -31,6 +31,8 @@ struct Curve {
     values: Vec<i128>,
     /// Whether a value is an estimate, which may move.
     is_free: Vec<bool>,
+    /// Whether a register ends the interval.
+    is_read: Vec<bool>,
     /// Absent where the meter does not count for the point.
     payers: Vec<Option<Payers>>,
 }
@@ -138,6 +140,7 @@ impl State {
             },
             values: Vec::new(),
             is_free: Vec::new(),
+            is_read: Vec::new(),
             payers: Vec::new(),
         };
         for at in intervals(occupied) {
@@ -157,20 +160,29 @@ impl State {
             curve
                 .is_free
                 .push(fixed.is_some_and(|it| !it.actual) && !is_measured());
+            curve
+                .is_read
+                .push(at <= closing.register && self.readings.register(meter.id, at).is_some());
             curve.payers.push(occupant.map(|it| (it, parent)));
         }
         Some(curve)
     }
 
-    /// Spot prices differ in every interval, so only the register's band counts under them.
+    /// A point's retail price. Spot prices differ in every interval, so they count as none.
+    pub(super) fn tariff_price(&self, point: PointId, at: DeliveryInterval) -> Option<Price> {
+        let registry = &self.registry;
+        let tariff = registry.lease_of(self.point(point), at).tariff;
+        registry
+            .retail_at(tariff, at)
+            .filter(|_| registry.spot().at(at).is_none())
+    }
+
     fn price_bands(&self, meter: &Meter, point: PointId, occupied: Range) -> Vec<PriceBand> {
-        let (registry, point) = (&self.registry, self.point(point));
-        let band = |at: DeliveryInterval| {
-            let price = match registry.spot().at(at) {
-                Some(_) => None,
-                None => registry.retail_at(registry.lease_of(point, at).tariff, at),
-            };
-            (self.weight_and_band(meter, at).1, price)
+        let band = |at| {
+            (
+                self.weight_and_band(meter, at).1,
+                self.tariff_price(point, at),
+            )
         };
         intervals(occupied).map(band).collect()
     }
@@ -198,13 +210,16 @@ impl State {
     }
 }
 
-/// The longest stretches in which some meter is estimated and no meter changes its payers.
+/// The longest stretches in which some meter is estimated, no meter changes its payers, and the
+/// estimated meters are not all read at once.
 fn runs(curves: &[&Curve]) -> Vec<Vec<usize>> {
     let length = curves.first().map_or(0, |curve| curve.values.len());
     let is_estimated = |i: &usize| curves.iter().any(|curve| curve.is_free[*i]);
     let estimated = Vec::from_iter((0..length).filter(is_estimated));
     let continues = |a: &usize, b: &usize| {
-        a + 1 == *b && curves.iter().all(|it| it.payers[*a] == it.payers[*b])
+        a + 1 == *b
+            && curves.iter().all(|it| it.payers[*a] == it.payers[*b])
+            && curves.iter().any(|it| it.is_free[*a] && !it.is_read[*a])
     };
     estimated
         .chunk_by(continues)
