@@ -188,6 +188,15 @@ pub(crate) fn examine(
     records: &dyn Records,
 ) -> Result<Examination, Refusal> {
     let actions = || plan.corrected_inputs.iter().chain(&plan.actions);
+    if park.registry.hides_names() && actions().any(|it| matches!(it, Action::AmendMeter(_))) {
+        return Err(Refusal::new(
+            tr!("this would erase a meter's asset number, which the node did not show"),
+            tr!(
+                "run the command on the computer that has {}",
+                "registrar.pem"
+            ),
+        ));
+    }
     let statements: Vec<Statement> = actions().flat_map(statement::statements).collect();
     let reasons: Vec<String> = actions().filter_map(statement::reason).collect();
     let mut examiner = Examiner {

@@ -63,8 +63,10 @@ pub(crate) fn complete(
         true => Some(key.clone()),
         false => park.key_unasked(&path).ok().flatten().filter(is_registrar),
     };
-    let registry = park.client.registry()?;
-    let derived = missing((park, &registry), registrar.as_ref().unwrap_or(key), before)?;
+    // An amendment repeats the meter's asset number, which the public registry may hide.
+    let reader = registrar.as_ref().unwrap_or(key);
+    let registry = park.private_client(reader.clone())?.registry()?;
+    let derived = missing((park, &registry), reader, before)?;
     let may_ask = !derived.is_empty() && path.is_file() && question::is_possible(park.settings);
     let registrar = registrar.or_else(|| may_ask.then(|| park.own_key(REGISTRAR_KEY).ok())?);
     let Some(key) = registrar else {

@@ -89,7 +89,8 @@ pub(super) fn remedy(
         {
             tr!(
                 "record it with the same registers at 00:00 on the first day of the oldest open \
-                 month, and the next bill settles the energy. To correct a recorded one, repeat: {}",
+                 month, and the next bill settles the energy. To correct a recorded one, \
+                 repeat: {}",
                 "wattle registrar meter-replace"
             )
         }

@@ -206,7 +206,7 @@ pub(super) fn approve(
         true => derived::missing((park, registry), &key, None)?,
         false => derived::complete(park, &key, None)?,
     };
-    let registry = &park.client.registry()?;
+    let registry = &client.registry()?;
     let draft = client.draft(None)?.ok_or_else(no_draft)?;
     let shown = select(&draft, month)?;
     let month = shown.status.month;

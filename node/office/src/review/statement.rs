@@ -319,7 +319,7 @@ pub(super) fn reason(action: &Action) -> Option<String> {
         | Action::ReverseUtilityBill { reason, .. } => reason,
         Action::ReviseReadings(revision) => &revision.reason,
         Action::AmendMeter(amendment) => &amendment.reason,
-        Action::IssueNote(note) => &note.reason,
+        Action::IssueNote(note) if !note.is_side_effect() => &note.reason,
         Action::Record(record) => return record.lease_reason().map(|(_, it)| it.text),
         _ => return None,
     };
