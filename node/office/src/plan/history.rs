@@ -5,7 +5,7 @@ use tr::tr;
 use wattle_client::api::MeterRegisters;
 use wattle_formats::event::Reading;
 use wattle_formats::metering::BillingRead;
-use wattle_formats::registration::{MeterId, Ratio};
+use wattle_formats::registration::{MeterId, MeterKind, Ratio};
 use wattle_market::interval::DeliveryInterval;
 use wattle_words::shown;
 
@@ -84,6 +84,13 @@ impl Usage {
             meter: None,
         })
     }
+}
+
+/// Whether a change in a meter's daily energy is worth a question. An export is what remains of a
+/// plant's output, so it swings with the weather, and only a probable mistake is.
+pub(crate) fn is_notable(doubt: &Doubt, meter: MeterId, park: Park<'_>) -> bool {
+    let mut devices = directory::devices(park);
+    doubt.is_probably_wrong || !devices.any(|it| (it.0, it.1) == (meter, MeterKind::Export))
 }
 
 /// A meter's readings up to an interval.

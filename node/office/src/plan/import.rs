@@ -5,7 +5,7 @@ use wattle_client::api::MeterRegisters;
 use wattle_files::{ReadOptions, Values};
 use wattle_formats::event::{Action, Reading};
 
-use super::history::{History, wrong_factor};
+use super::history::{History, is_notable, wrong_factor};
 use super::{Doubt, Usage};
 use crate::readings::{Converted, Import, Problem, is_primary};
 use crate::{Park, Period, Records, directory};
@@ -84,7 +84,8 @@ pub fn review(
     let factor = wrong_factor(readings.len(), (first, last));
     let doubt = usage
         .zip(previous)
-        .and_then(|(usage, previous)| usage.doubt(previous, factor));
+        .and_then(|(usage, previous)| usage.doubt(previous, factor))
+        .filter(|it| is_notable(it, import.meter, park));
     Ok(ImportPreview {
         owner: directory::owner(import.meter, last, park),
         usage,

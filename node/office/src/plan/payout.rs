@@ -90,8 +90,8 @@ pub fn proceeds(customer: &Customer, park: Park<'_>) -> Option<Money> {
     is_seller.then(|| Money(narrow(customer.proceeds())))
 }
 
-/// Refuses a payout to a seller that exceeds its proceeds, and that unbilled charges would turn into
-/// a debt. The ledger itself would accept all that the seller has paid in advance.
+/// Refuses a payout to a seller that exceeds its proceeds, and that unbilled charges would turn
+/// into a debt. The ledger itself would accept all that the seller has paid in advance.
 pub fn check_seller(
     amount: Money,
     proceeds: Money,

@@ -109,7 +109,8 @@ pub fn name_bands(
         _ if has_registers || is_named => {
             let text = tr!(
                 "The time-of-use bands of these prices are unknown, so hand-read meters keep their \
-                 old hours. Name the bands in each table of the file (docs/guides/operator/tariffs.md)."
+                 old hours. Name the bands in each table of the file \
+                 (docs/guides/operator/tariffs.md)."
             );
             plan.doubts
                 .push(Doubt::question(DoubtCode::BandWithoutHours, text));

@@ -15,7 +15,7 @@ use wattle_words::{moment, shown};
 
 use super::statement::{Readings, Restart, Statement};
 use super::{ABSENT, Examiner, Impact};
-use crate::plan::history::{History, TYPED_WRONG_FACTOR, total, wrong_factor};
+use crate::plan::history::{History, TYPED_WRONG_FACTOR, is_notable, total, wrong_factor};
 use crate::plan::{Doubt, DoubtCode, Usage};
 use crate::readings::check_bands;
 use crate::{Period, directory};
@@ -272,13 +272,14 @@ impl Examiner<'_> {
         history.keep_tenancy(first, self.park);
         let doubt = history
             .previous(first.minus(1))
-            .and_then(|it| usage.doubt(it, factor));
+            .and_then(|it| usage.doubt(it, factor))
+            .filter(|it| is_notable(it, history.known.meter, self.park));
         self.raise_about(history.known.meter, first, doubt);
     }
 
     /// Compares new registers with the earlier ones, as they will be once the plan is signed.
     fn reads(&mut self, values: &MeterValues, mut history: History, is_single: bool) {
-        // The history does not have a replacement of the same plan, and so no start for the new device.
+        // The history lacks a replacement of the same plan, and so the new device's start.
         let replaced = self.statements.iter().find_map(|it| match it {
             Statement::Restart(it) if it.meter == history.known.meter => Some(it.last.interval),
             _ => None,
@@ -343,7 +344,8 @@ impl Examiner<'_> {
         let taken = start.and_then(|it| own.usage(*it, total(&read)));
         let doubt = taken
             .zip(usual)
-            .and_then(|(usage, usual)| usage.doubt(usual, factor));
+            .and_then(|(usage, usual)| usage.doubt(usual, factor))
+            .filter(|it| is_notable(it, history.known.meter, self.park));
         self.raise_about(history.known.meter, read.interval, doubt);
         if !is_single {
             return;

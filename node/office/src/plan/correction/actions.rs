@@ -116,7 +116,10 @@ pub(super) fn under_old_rules() -> Refusal {
 
 pub(super) fn rejected(rejection: Rejection, month: LocalMonth) -> Refusal {
     Refusal::from(rejection).with_remedy(match rejection {
-        Rejection::DemandInvalid => tr!("check the connection rating. When correcting a ratio, add --keep-demand if the entered demand was right"),
+        Rejection::DemandInvalid => tr!(
+            "check the connection rating. When correcting a ratio, add --keep-demand if the \
+             entered demand was right"
+        ),
         _ => tr!(
             "check the corrected values for {}, or settle it with wattle billing note issue",
             month
