@@ -33,8 +33,8 @@ pub enum View {
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum Withheld {
-    /// Green energy, because notes changed the energy without recording when it flowed.
+    /// Green energy, because readings are awaited. Up to version 0.4, a note had this effect too.
     GreenEnergy,
-    /// Also consumption and generation, because the notes do not record which of them was wrong.
+    /// Also consumption and generation, because notes do not record which of them was wrong.
     Consumption,
 }

@@ -17,6 +17,7 @@ mod grid_purchases;
 mod legacy;
 mod months;
 mod movements;
+mod observed;
 mod reconciliation;
 mod restatement;
 
@@ -27,6 +28,7 @@ pub use grid_purchases::{GridPurchases, average_price};
 pub use legacy::EarlierMarket;
 pub use months::Books;
 pub use movements::{ChargeKind, movements};
+pub use observed::{AwaitedReadings, Observed};
 pub use reconciliation::bill_check::{BillCheck, BillException, MovedBand};
 pub use reconciliation::change::{Change, ChangeKind};
 pub use reconciliation::check::{Check, CheckCode, CheckOutcome, CheckPart, MissingInput};

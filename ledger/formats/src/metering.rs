@@ -16,7 +16,7 @@ pub const BANDS: usize = 5;
 pub const FLAT_BAND: u8 = 2;
 
 /// The band that takes over a register's advance: its own if that has hours, and otherwise the
-/// nearest one that has. A tie goes to the band that is closer to flat, and then to the cheaper one.
+/// nearest one that has. A tie goes to the band that is closer to flat, and then to the cheaper.
 pub fn band_with_hours(band: usize, has_hours: [bool; BANDS]) -> usize {
     let distance = |other: &usize| {
         (

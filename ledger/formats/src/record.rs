@@ -6,11 +6,13 @@
 
 mod billing;
 mod correction;
+mod grid;
 mod prices;
 mod request;
 
 pub use billing::{DerivedEntry, LeaseReason, READING_DAYS};
 pub use correction::{CORRECTION_BYTES_MAX, UncitedCorrection};
+pub use grid::DemandLine;
 pub use prices::{AverageInputs, AveragePrice, BandNames};
 pub use request::{Decision, Request};
 

@@ -8,6 +8,7 @@
 //! * Money: `lines` sums the intervals, `close` issues the bills, and `notes` corrects them.
 //! * `draft` does all this on a copy.
 
+mod awaited;
 mod backdate;
 mod close;
 mod corrections;
@@ -265,7 +266,8 @@ impl Billing {
         self.notes.iter().map(|(event, note)| (*event, note))
     }
 
-    fn open(&self) -> DeliveryInterval {
+    /// The first interval under the billing rules whose month is not closed.
+    pub fn open(&self) -> DeliveryInterval {
         self.progress
             .get(&())
             .map_or(LATEST, |progress| progress.open)

@@ -1,8 +1,10 @@
 //! The books of closed months: their documents, and the true-ups and notes that restate them.
 
 mod account;
+mod grid;
 mod history;
 mod notes;
+mod overdue;
 mod receivables;
 mod reconcile;
 #[cfg(test)]
@@ -91,6 +93,14 @@ impl Books {
         let change = Change::of(author, action).map(|it| (self.closes.len(), it));
         self.changes.extend(change);
         self.keep_action(author, action);
+        if let Action::Deposit {
+            participant,
+            reference,
+            ..
+        } = action
+        {
+            self.read_deposit(*participant, reference);
+        }
         match action {
             Action::Withdraw {
                 participant,
@@ -105,6 +115,7 @@ impl Books {
                     self.overrides.entry(one.month).or_default().push(one);
                 }
                 self.read_derived(&record.derived_entries());
+                self.read_grid_record(record);
                 if let Some((tenant, answer)) = record.answer() {
                     self.open_disputes
                         .retain(|(_, it)| (it.participant, it.event) != (tenant, answer.dispute));
@@ -135,8 +146,9 @@ impl Books {
                 self.receivables.adjust(participant, -i128::from(amount.0));
             }
             Booking::Note(issued) => {
-                let note = &issued.note;
-                self.account(note.participant, note.month).add_note(note);
+                let (note, was_overdue) = (&issued.note, self.was_overdue(issued));
+                self.account(note.participant, note.month)
+                    .add_note(note, was_overdue);
                 self.receivables.post_note(note);
                 if note.total() < Money::ZERO {
                     self.open_disputes.retain(|(_, it)| {

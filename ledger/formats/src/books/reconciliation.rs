@@ -10,6 +10,7 @@ pub(super) mod listed;
 pub(super) mod overcharge;
 
 use crate::billing::UtilityBill;
+use crate::books::Observed;
 use crate::derived::Dispute;
 use crate::record::Override;
 use crate::registration::ParticipantId;
@@ -39,6 +40,9 @@ pub struct Reconciliation {
     pub utility_bill: Option<UtilityBill>,
     /// The meters against the grid connection.
     pub energy: EnergyBalance,
+    /// The import on which the park's CO₂ rests.
+    #[serde(default)]
+    pub grid_import: Observed<WattHours>,
     /// The bills against the utility bill.
     pub money: MoneyBalance,
     /// The prices of grid energy.

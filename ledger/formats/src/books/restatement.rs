@@ -129,10 +129,14 @@ impl Restatement {
         let mut each = *self;
         if own.clone().count() > 1 {
             each = self.portion((self.first, self.last), [0, 0, 1]);
-            let is_remetered = self.used != WattHours::ZERO || self.withheld.is_some();
-            each.withheld = is_remetered.then_some(Withheld::Consumption);
+            each.withheld = self.is_remetered().then_some(Withheld::Consumption);
         }
         own.map(|(point, _)| (*point, each)).collect()
+    }
+
+    /// Whether it changes the participant's consumption or generation.
+    pub(crate) fn is_remetered(&self) -> bool {
+        (self.used.0, self.generated.0) != (0, 0) || self.withheld.is_some()
     }
 
     fn portion(
@@ -174,16 +178,21 @@ pub fn withheld_by<'a>(
     worst.filter(|worst| has_solar || *worst == Withheld::Consumption)
 }
 
-/// Restates a park's green energy totals, and returns those that cannot be restated.
+/// Restates a park's green energy totals. Each changes by at most the restated energy, so none
+/// becomes unknown, and the result is always `None`.
 ///
 /// A restatement never adds green energy. More generation counts as exported, and less is taken
-/// from the exports first.
+/// from the exports first. If a note does not say which meter was wrong, its purchases count as
+/// consumption and its sales as generation.
 pub fn restate_park(park: &mut ParkUse, changes: &[Restatement]) -> Option<Withheld> {
-    let withheld = withheld_by(
-        changes,
-        park.generated != 0 || changes.iter().any(|it| it.generated.0 != 0),
-    );
-    let change: Energy = changes.iter().map(Restatement::energy).sum();
+    let attributed = |change: &Restatement| {
+        let mut energy = change.energy();
+        if change.withheld == Some(Withheld::Consumption) {
+            (energy.used, energy.generated) = (energy.purchased, energy.sold);
+        }
+        energy
+    };
+    let change: Energy = changes.iter().map(attributed).sum();
     if (change.used, change.generated) != (0, 0) {
         let exported = park.exported + change.generated;
         park.used += change.used;
@@ -191,5 +200,5 @@ pub fn restate_park(park: &mut ParkUse, changes: &[Restatement]) -> Option<Withh
         park.exported = exported.max(0);
         park.green = (park.green + exported.min(0)).min(park.used).max(0);
     }
-    withheld
+    None
 }

@@ -90,7 +90,7 @@ impl State {
         Some(energy.min(narrow(INTERVAL_ENERGY_BOUND)))
     }
 
-    fn day_kind(&self, at: DeliveryInterval) -> DayKind {
+    pub(super) fn day_kind(&self, at: DeliveryInterval) -> DayKind {
         self.registry
             .calendars()
             .kind(at, self.registry.utc_offset_minutes())

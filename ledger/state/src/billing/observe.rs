@@ -1,15 +1,18 @@
 //! The inputs of a reconciliation that only the state holds.
 
 use super::meter_total::is_main_outdated;
-use super::{MeterTotal, MonthDraft, Range};
+use super::spread::spread;
+use super::{MeterTotal, MonthDraft, Range, narrow, wide};
 use crate::State;
 use crate::journal::AccountId;
 use std::collections::{BTreeMap, BTreeSet};
 use wattle_formats::books::{
     Books, LeasePrices, PricedImport, ReconciliationInputs, TariffInForce,
 };
+use wattle_formats::metering::{BANDS, MeterSetup};
+use wattle_formats::record::DemandLine;
 use wattle_formats::registration::{MeterKind, ParticipantId, Role, TariffId};
-use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_market::interval::{DeliveryInterval, LocalMonth, LocalQuarter};
 use wattle_market::units::{Price, WattHours};
 
 impl State {
@@ -43,11 +46,22 @@ impl State {
             own.tariffs = self.tariffs_in_force(period);
             own.feed_in = self.registry.terms_at(period.1).feed_in;
             // Old spot prices are pruned, so a closed month keeps the value already computed.
-            if draft.is_some() || own.import.is_none() {
+            let line = books.demand_line(month).filter(|it| it.bands.is_some());
+            if draft.is_some()
+                || own
+                    .import
+                    .as_ref()
+                    .is_none_or(|it| it.line.as_ref() != line)
+            {
                 let curve = draft
                     .map(|it| it.net_import.clone())
                     .or_else(|| books.net_import(period));
-                own.import = curve.map(|it| self.priced_import(period, &it));
+                own.import = curve.map(|curve| {
+                    let fitted = line.and_then(|it| self.fitted(period.0, &curve, it));
+                    let mut import = self.priced_import(period, &fitted.unwrap_or(curve));
+                    import.line = line.cloned();
+                    import
+                });
             }
         }
         let (registry, gate) = (&self.registry, self.clock().next_gate);
@@ -111,6 +125,42 @@ impl State {
             .collect()
     }
 
+    /// Scales the park's import to the utility's total of each band, after spreading the unmetered
+    /// energy evenly. `None` if the line has no totals.
+    fn fitted(
+        &self,
+        first: DeliveryInterval,
+        curve: &[WattHours],
+        line: &DemandLine,
+    ) -> Option<Vec<WattHours>> {
+        let totals = line.bands?.map(wide);
+        let imported = Vec::from_iter(curve.iter().map(|it| wide(*it).max(0)));
+        let unmetered = (totals.iter().sum::<i128>() - imported.iter().sum::<i128>()).max(0);
+        let even = unmetered.checked_div(curve.len() as i128)?;
+        let hours = MeterSetup {
+            windows: line.windows.clone(),
+            ..MeterSetup::default()
+        };
+        let mut places = [const { Vec::new() }; BANDS];
+        for index in 0..curve.len() {
+            let at = first.plus(index as u64);
+            let local = LocalQuarter::of(at, self.registry.utc_offset_minutes());
+            places[usize::from(hours.band(local, self.day_kind(at)))].push(index);
+        }
+        let mut fitted = vec![WattHours::ZERO; curve.len()];
+        for (total, places) in totals.into_iter().zip(places).filter(|it| !it.1.is_empty()) {
+            let weights =
+                Vec::from_iter(places.iter().map(|it| wide(narrow(imported[*it] + even))));
+            for (index, part) in places
+                .into_iter()
+                .zip(spread(wide(narrow(total)), &weights))
+            {
+                fitted[index] = narrow(part);
+            }
+        }
+        Some(fitted)
+    }
+
     /// Applies each lease to the park's net import. Under average pricing, none applies.
     fn priced_import(&self, period @ (first, last): Range, curve: &[WattHours]) -> PricedImport {
         let (registry, mut import) = (&self.registry, PricedImport::default());
@@ -133,6 +183,7 @@ impl State {
         let end_of_month = |at: DeliveryInterval| at.last_of_month(registry.utc_offset_minutes());
         let end = end_of_month(first);
         let length = end.0 - end_of_month(end.minus(32 * DeliveryInterval::PER_DAY)).0;
+        import.calendar_intervals = length.into();
         let prorated = |charge: i128| charge * curve.len() as i128 / i128::from(length.max(1));
         let mut by_tariff = BTreeMap::new();
         let points = registry.points().iter().map(|(_, point)| point);

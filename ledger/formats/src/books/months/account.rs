@@ -37,6 +37,10 @@ pub(super) struct AccountMonth {
     pub(super) carried: (i128, i128),
     /// Purchases in the park, their wheeling, and late fees.
     pub(super) uncounted: [i128; 3],
+    /// The part of the late fees that was charged although nothing was overdue.
+    pub(super) unearned_late_fees: i128,
+    /// The sum of the points' billed demands, in watts.
+    pub(super) demand_w: i128,
 }
 
 /// A meter's part of a bill.
@@ -95,11 +99,15 @@ impl AccountMonth {
         }
     }
 
-    pub(super) fn add_note(&mut self, note: &Note) {
+    pub(super) fn add_note(&mut self, note: &Note, was_overdue: bool) {
         self.noted += i128::from(note.total().0);
         self.noted_energy.add(note);
         for line in &note.lines {
             self.add_line(line.kind, line.energy.0.into(), line.amount);
+            if line.kind == LineKind::LateFee && (!was_overdue || line.amount < Money::ZERO) {
+                self.unearned_late_fees =
+                    (self.unearned_late_fees + i128::from(line.amount.0)).max(0);
+            }
         }
     }
 

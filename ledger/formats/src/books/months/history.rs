@@ -8,11 +8,11 @@ use crate::derived::{BillingFact, Fact};
 use crate::event::Action;
 use crate::keys::PublicKey;
 use crate::metering::{MeterValues, MeteringChange};
-use crate::record::Override;
+use crate::record::{DemandLine, DerivedEntry, Override};
 use crate::registration::{MeterId, ParticipantId};
 use bincode::{Decode, Encode};
 use std::collections::{BTreeMap, BTreeSet};
-use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
 use wattle_market::point::PointId;
 use wattle_market::units::{Money, WattHours};
 
@@ -33,6 +33,33 @@ pub(super) struct History {
     entered: BTreeMap<(MeterId, usize), OfficeReadings>,
     pub(super) is_running: bool,
     demands: BTreeSet<(Option<PointId>, DeliveryInterval)>,
+    pub(super) demand_lines: BTreeMap<LocalMonth, DemandLine>,
+    /// The first line of each month that was replaced after the close.
+    pub(super) replaced_lines: BTreeMap<LocalMonth, DemandLine>,
+    pub(super) closing_times: BTreeMap<LocalMonth, Timestamp>,
+    /// The value date of each participant's latest payment of a debt.
+    pub(super) debts_paid: BTreeMap<ParticipantId, Timestamp>,
+    /// The derived entries that were announced, and not made yet.
+    announced: Vec<DerivedEntry>,
+    /// Whether the latest action made one of them.
+    is_derived: bool,
+}
+
+/// Whether an action does what a derived entry announced, and no more.
+fn carries_out(action: &Action, entry: &DerivedEntry) -> bool {
+    match (action, entry.read_at) {
+        (Action::ReviseReadings(it), Some(read_at)) => {
+            let ends = [it.first, it.last];
+            it.meter == entry.meter
+                && it.registers.is_empty()
+                && it.energies.is_empty()
+                && matches!(it.reads[..], [read] if read.interval == entry.interval)
+                && ends.contains(&read_at)
+                && ends.contains(&entry.interval)
+        }
+        (Action::AmendMeter(it), None) => (it.meter, it.from) == (entry.meter, entry.interval),
+        _ => false,
+    }
 }
 
 impl History {
@@ -65,6 +92,11 @@ impl History {
 impl Books {
     pub(super) fn keep_action(&mut self, author: PublicKey, action: &Action) {
         let (history, closes) = (&mut self.history, self.closes.len());
+        let made = history
+            .announced
+            .iter()
+            .position(|it| carries_out(action, it));
+        history.is_derived = made.map(|it| history.announced.swap_remove(it)).is_some();
         match action {
             Action::SubmitReadings(_) | Action::SubmitEnergy(_) => {
                 history.signing_meters.insert(author);
@@ -115,6 +147,7 @@ impl Books {
                 _ = history.export_credits.insert(*month, lines.exports)
             }
             Action::Record(record) => {
+                history.announced.extend(record.derived_entries());
                 let reasons = record
                     .overrides()
                     .into_iter()
@@ -139,7 +172,21 @@ impl Books {
                 let slot = history.slot(run.interval);
                 *slot = slot.saturating_add(crate::books::narrow(run.change().net_import()));
             }
-            (Booking::Close(_), _) => history.is_running = true,
+            (Booking::Close(_), _) => {
+                history.is_running = true;
+                history.announced.clear();
+            }
+            (
+                _,
+                &Fact::Billing(BillingFact::Locked {
+                    month, closes_at, ..
+                }),
+            ) => {
+                history.closing_times.insert(month, closes_at);
+            }
+            (_, &Fact::PointCharged { month, need, .. }) => {
+                self.account(participant, month).demand_w += 4 * i128::from(need.0);
+            }
             (Booking::Note(issued), _) => history.listed.push(ListedChange::Note {
                 month: issued.note.month,
                 number: issued.number,
@@ -208,10 +255,10 @@ impl Books {
     }
 
     /// The event of a fact that the ledger records as a correction, although it replaces nothing: a
-    /// registration, a month's first demand, or the terms of a park that has no readings or orders
-    /// yet. Ask before the books read the fact.
+    /// registration, a month's first demand, a derived entry, or the terms of a park that has no
+    /// readings or orders yet. Ask before the books read the fact.
     pub fn first_entry(&self, fact: &Fact) -> Option<u64> {
-        let is_setup = !self.history.is_running;
+        let (is_setup, is_derived) = (!self.history.is_running, self.history.is_derived);
         match fact {
             Fact::Billing(BillingFact::Backdated(it)) => {
                 let registers = it.action.starts_with("register_") || it.action == "install_meter";
@@ -221,7 +268,10 @@ impl Books {
                 MeteringChange::Demand { .. } => {
                     !self.history.demands.contains(&(it.point, it.first))
                 }
-                MeteringChange::Meter { .. } => is_setup,
+                MeteringChange::Meter { before, after, .. } => {
+                    is_setup || is_derived && before == after
+                }
+                MeteringChange::Readings { .. } => is_derived,
                 _ => false,
             }
             .then_some(it.event),

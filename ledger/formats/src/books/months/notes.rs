@@ -65,7 +65,6 @@ impl NotedEnergy {
         let grid = self.imported - self.exported;
         let net = grid + self.received - self.delivered;
         let (mut used, mut generated) = (0, 0);
-        change.withheld = (net != 0).then_some(Withheld::GreenEnergy);
         match (consumes, supplies) {
             (true, false) => {
                 used = net;

@@ -6,6 +6,7 @@ mod history;
 mod money;
 mod overcharge;
 mod periods;
+mod weighting;
 
 use super::account::AccountMonth;
 use super::{Books, Close};
@@ -134,7 +135,7 @@ impl Restated {
                     self.true_up_purchases.1 += cost;
                 }
             }
-            Cause::Notes => self.has_energy_notes |= change.withheld.is_some(),
+            Cause::Notes => self.has_energy_notes |= change.is_remetered(),
         }
     }
 }
@@ -211,7 +212,9 @@ impl<'a> Reconciler<'a> {
         let is_corrected = listed_changes.iter().any(|it| {
             matches!(
                 it,
-                ListedChange::Note { .. } | ListedChange::UtilityBill { .. }
+                ListedChange::Note { .. }
+                    | ListedChange::UtilityBill { .. }
+                    | ListedChange::MainMeter { .. }
             )
         });
         let has_later_readings = own.restated_sum(|it| it.has_true_ups.into()) > 0
@@ -231,6 +234,9 @@ impl<'a> Reconciler<'a> {
             utc_offset_minutes: self.inputs.utc_offset_minutes,
             is_draft,
             utility_bill: own.close.utility_bill.clone(),
+            grid_import: self
+                .books
+                .grid_import(own.close.sums.period, self.inputs.utc_offset_minutes),
             energy,
             money,
             prices: own.prices(),

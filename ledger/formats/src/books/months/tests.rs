@@ -160,12 +160,11 @@ fn notes_restate_consumption_or_generation_unless_the_tenant_has_both() {
         (LineKind::Wheeling, 300),
     ]);
     let less = note(&[(LineKind::FeedIn, -700), (LineKind::PoolSold, -300)]);
-    let green = Some(Withheld::GreenEnergy);
     assert_eq!(
         restated(&[load.clone(), more.clone()]),
-        [(1, 1_000, 0, green)]
+        [(1, 1_000, 0, None)]
     );
-    assert_eq!(restated(&[solar.clone(), less]), [(1, 0, -1_000, green)]);
+    assert_eq!(restated(&[solar.clone(), less]), [(1, 0, -1_000, None)]);
     let both = |note| restated(&[load.clone(), solar.clone(), note]);
     assert_eq!(both(more), [(1, 0, 0, Some(Withheld::Consumption))]);
     assert_eq!(

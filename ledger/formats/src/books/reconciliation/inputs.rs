@@ -1,7 +1,9 @@
 //! What a reconciliation takes from the ledger's state, because no month close records it.
 
 use crate::keys::PublicKey;
+use crate::record::DemandLine;
 use crate::registration::{MeterId, ParticipantId};
+use bincode::{Decode, Encode};
 use std::collections::{BTreeMap, BTreeSet};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::point::PointId;
@@ -9,7 +11,7 @@ use wattle_market::tariff::{CalendarTariff, Tariff};
 use wattle_market::units::{Money, Price, WattHours};
 
 /// The state after the last entry that the books have read. `State::observe` fills it.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone, Default, Encode, Decode)]
 #[non_exhaustive]
 pub struct ReconciliationInputs {
     /// The park's offset from UTC.
@@ -37,7 +39,7 @@ pub struct ReconciliationInputs {
 }
 
 /// What the state holds about one month.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone, Default, Encode, Decode)]
 #[non_exhaustive]
 pub struct MonthInputs {
     /// The main meters, for as long as the state keeps their readings.
@@ -53,7 +55,7 @@ pub struct MonthInputs {
 }
 
 /// The points' net import in a month, and what it would cost under each of their leases.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone, Default, Encode, Decode)]
 #[non_exhaustive]
 pub struct PricedImport {
     /// The sum over the intervals in which the park imported, in Wh.
@@ -62,12 +64,16 @@ pub struct PricedImport {
     pub peak: i128,
     /// The number of intervals in the month.
     pub intervals: i128,
+    /// The same for the calendar month, which a park's first month may not fill.
+    pub calendar_intervals: i128,
+    /// The demand line to whose band totals the curve was scaled, if it has any.
+    pub line: Option<DemandLine>,
     /// The prices of each point that was occupied.
     pub leases: BTreeMap<PointId, LeasePrices>,
 }
 
 /// A lease applied to the whole park. Amounts are nano-yuan, and prices micro-yuan.
-#[derive(Debug, Clone, Copy, Default)]
+#[derive(Debug, Clone, Copy, Default, Encode, Decode)]
 #[non_exhaustive]
 pub struct LeasePrices {
     /// The import at its tariff.
@@ -84,7 +90,7 @@ pub struct LeasePrices {
 pub type MainMeterTotals = (WattHours, WattHours);
 
 /// A tariff's prices.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Encode, Decode)]
 pub enum TariffInForce {
     /// The same on all days.
     Plain(Tariff),

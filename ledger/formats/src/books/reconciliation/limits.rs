@@ -98,8 +98,13 @@ pub fn bill_mismatch(
     };
     let percent = LIMITS.utility_energy_percent;
     match imported {
-        Some(_) => differs(bill.imported, imported, percent)
-            .or_else(|| differs(bill.exported, exported, percent)),
+        Some(_) => differs(bill.imported, imported, percent).or_else(|| {
+            differs(
+                bill.exported,
+                exported.filter(|_| bill.exported.0 != 0),
+                percent,
+            )
+        }),
         None => differs(
             WattHours(bill.imported.0.saturating_sub(bill.exported.0)),
             consumed,

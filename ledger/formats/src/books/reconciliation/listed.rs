@@ -6,7 +6,7 @@ use crate::registration::{MeterId, ParticipantId};
 use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
-use wattle_market::units::{Money, WattHours};
+use wattle_market::units::{Money, Price, WattHours};
 
 /// One such change.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
@@ -61,6 +61,24 @@ pub enum ListedChange {
         last: WattHours,
         /// The new device's first register.
         start: WattHours,
+    },
+    /// The demand line of a closed month's utility bill was recorded or replaced.
+    DemandLine {
+        /// The month.
+        month: LocalMonth,
+        /// The park's maximum demand, in watts.
+        watts: u32,
+        /// The utility's price per kW.
+        price: Price,
+    },
+    /// A closed month's main meters were corrected.
+    MainMeter {
+        /// The month.
+        month: LocalMonth,
+        /// The earlier import and export, if they were read.
+        old: Option<(WattHours, WattHours)>,
+        /// The corrected ones.
+        new: (WattHours, WattHours),
     },
 }
 

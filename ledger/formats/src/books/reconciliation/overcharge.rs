@@ -77,6 +77,10 @@ pub enum OverchargeObstacle {
     ExportPrice,
     /// A utility bill that was replaced after the close would show an excess.
     ReplacedUtilityBill,
+    /// The answer depends on the park's estimated peak, which the utility bill's demand line gives.
+    DemandLine,
+    /// The export is a cut, which later notes and true-ups may follow.
+    Cut,
 }
 
 /// One tenant's month. Amounts include VAT.
@@ -91,6 +95,10 @@ pub struct TenantExcess {
     /// The energy of the park's own mix that would cost as much under the tenant's lease; null if
     /// the park's load curve is unknown.
     pub weighted_energy: Option<WattHours>,
+    /// The same if the park's peak was the sum of the billed demands, or under a demand line that
+    /// was replaced after the close; null unless that is less.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub weighted_energy_min: Option<WattHours>,
     /// The grid charges and fees, after notes, refunds and true-ups.
     pub paid: Money,
     /// What the limit allows; null if the month has no figure.
@@ -110,7 +118,7 @@ pub struct UncountedCharges {
     pub trades: Money,
     /// Wheeling charges on those.
     pub wheeling: Money,
-    /// Late fees.
+    /// Late fees of tenants who were overdue.
     pub late_fees: Money,
 }
 
@@ -131,6 +139,9 @@ pub struct Overcharge {
     pub utility_price: Option<Price>,
     /// The lowest average price of the utility bills that were replaced after the close.
     pub replaced_price: Option<Price>,
+    /// Whether the utility bill's demand line was replaced after the close.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_replaced_line: bool,
     /// What is missing or contradicted. That never hides an excess.
     pub obstacles: Vec<OverchargeObstacle>,
     /// Everyone but the landlord and pure producers.
@@ -143,12 +154,15 @@ impl TenantExcess {
     pub(crate) fn new(
         participant: ParticipantId,
         (energy, paid): (i128, i128),
-        weighted: Option<i128>,
+        weighted: Option<[i128; 2]>,
     ) -> Self {
         TenantExcess {
             participant,
             energy: WattHours(narrow(energy)),
-            weighted_energy: weighted.map(|it| WattHours(narrow(it))),
+            weighted_energy: weighted.map(|it| WattHours(narrow(it[0]))),
+            weighted_energy_min: weighted
+                .filter(|it| it[1] < it[0])
+                .map(|it| WattHours(narrow(it[1]))),
             paid: Money(narrow(paid)),
             allowed: None,
             excess: None,
@@ -184,7 +198,7 @@ impl Overcharge {
     pub(crate) fn new(
         (utility_price, replaced_price): (Option<Price>, Option<Price>),
         (tenants, uncounted): (Vec<TenantExcess>, UncountedCharges),
-        obstacles: Vec<OverchargeObstacle>,
+        (obstacles, has_replaced_line): (Vec<OverchargeObstacle>, bool),
     ) -> Overcharge {
         let mut month = Overcharge {
             limit: ResaleLimit::default(),
@@ -193,6 +207,7 @@ impl Overcharge {
             excused: Money::ZERO,
             utility_price,
             replaced_price,
+            has_replaced_line,
             obstacles,
             tenants,
             uncounted,
@@ -203,9 +218,9 @@ impl Overcharge {
 
     /// Calculates the month again under another limit. No tenant offsets another.
     pub fn apply(&mut self, limit: ResaleLimit) {
-        use OverchargeObstacle::{LoadCurve, ReplacedUtilityBill};
+        use OverchargeObstacle::{DemandLine, LoadCurve, ReplacedUtilityBill};
         self.obstacles
-            .retain(|it| !matches!(it, LoadCurve | ReplacedUtilityBill));
+            .retain(|it| !matches!(it, DemandLine | LoadCurve | ReplacedUtilityBill));
         let plain = ResaleLimit::new(limit.markup_bp, false);
         let (mut excess, mut excused) = (0, 0);
         for (tenant, price) in self
@@ -230,6 +245,17 @@ impl Overcharge {
             {
                 self.obstacles.push(ReplacedUtilityBill);
             }
+            let at_least = TenantExcess {
+                weighted_energy: tenant.weighted_energy_min.or(tenant.weighted_energy),
+                ..*tenant
+            };
+            if at_least.against(price, limit).1 > own {
+                self.obstacles.push(if self.has_replaced_line {
+                    ReplacedUtilityBill
+                } else {
+                    DemandLine
+                });
+            }
         }
         self.obstacles.sort();
         self.obstacles.dedup();
@@ -240,6 +266,12 @@ impl Overcharge {
         };
         self.excess = (self.answer != OverchargeAnswer::CannotTell).then(|| Money(narrow(excess)));
         (self.limit, self.excused) = (limit, Money(narrow(excused)));
+    }
+
+    /// Adds a reason why the month cannot be cleared.
+    pub fn add_obstacle(&mut self, obstacle: OverchargeObstacle) {
+        self.obstacles.push(obstacle);
+        self.apply(self.limit);
     }
 
     /// The tenants who paid too much, each with the excess.

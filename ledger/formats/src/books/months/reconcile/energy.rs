@@ -52,28 +52,22 @@ impl ClosedMonth<'_> {
             (None, Some(_)) => Check::lacking(CheckCode::Losses, MissingInput::WholeMonth),
             (None, None) => Check::lacking(CheckCode::Losses, MissingInput::GridImport),
         };
-        let mut checks = self.utility_checks();
-        checks.push(losses);
+        let mut checks = vec![self.utility_check(), losses];
         checks.extend(self.export_check(energy));
         checks
     }
 
-    fn utility_checks(&self) -> Vec<Check> {
+    /// Exports are left out, because the utility often settles them on another document.
+    fn utility_check(&self) -> Check {
         let code = CheckCode::UtilityEnergy;
-        let Some((_, (imported, exported))) = self.main_meter() else {
-            return vec![Check::lacking(code, MissingInput::MainMeter)];
+        let Some((_, (imported, _))) = self.main_meter() else {
+            return Check::lacking(code, MissingInput::MainMeter);
         };
         let Some(bill) = &self.close.utility_bill else {
-            return vec![Check::lacking(code, MissingInput::UtilityBill)];
+            return Check::lacking(code, MissingInput::UtilityBill);
         };
-        let compare = |part, billed: WattHours, metered| {
-            let usual = LIMITS.around(metered, bill, LIMITS.utility_energy_percent);
-            Check::compare(code, billed.0.into(), usual).of_part(part)
-        };
-        vec![
-            compare(CheckPart::Import, bill.imported, imported),
-            compare(CheckPart::Export, bill.exported, exported),
-        ]
+        let usual = LIMITS.around(imported, bill, LIMITS.utility_energy_percent);
+        Check::compare(code, bill.imported.0.into(), usual).of_part(CheckPart::Import)
     }
 
     /// `None` if the park neither generates nor exports.

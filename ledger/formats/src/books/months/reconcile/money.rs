@@ -48,7 +48,7 @@ impl ClosedMonth<'_> {
     }
 
     /// The utility's charges before its payment for exports.
-    fn utility_charges(&self) -> Option<i128> {
+    pub(super) fn utility_charges(&self) -> Option<i128> {
         let bill = self.close.utility_bill.as_ref()?;
         Some(i128::from(bill.amount.0) + i128::from(self.export_credit().0))
     }

@@ -1,0 +1,62 @@
+//! The park's import from the grid, and the records that describe its connection.
+
+use super::{Books, Period};
+use crate::books::{ListedChange, Observed, narrow};
+use crate::record::{DemandLine, Record};
+use wattle_market::interval::LocalMonth;
+use wattle_market::units::WattHours;
+
+impl Books {
+    pub(super) fn read_grid_record(&mut self, record: &Record) {
+        if let Some(line) = record.demand_line() {
+            let (month, watts, price) = (line.month, line.watts, line.price);
+            let is_new = self.demand_line(month) != Some(&line);
+            if is_new && self.closes.contains_key(&month) {
+                self.history.listed.push(ListedChange::DemandLine {
+                    month,
+                    watts,
+                    price,
+                });
+            }
+            let replaced = self.history.demand_lines.insert(month, line);
+            if let Some(old) = replaced.filter(|_| is_new && self.closes.contains_key(&month)) {
+                self.history.replaced_lines.entry(month).or_insert(old);
+            }
+        }
+        if let Some((month, new)) = record.main_meter()
+            && let Some(close) = self.closes.get_mut(&month)
+            && close.sums.main_meter != Some(new)
+        {
+            let old = close.sums.main_meter.replace(new);
+            self.history
+                .listed
+                .push(ListedChange::MainMeter { month, old, new });
+        }
+    }
+
+    /// The latest demand line that was recorded for a month.
+    pub fn demand_line(&self, month: LocalMonth) -> Option<&DemandLine> {
+        self.history.demand_lines.get(&month)
+    }
+
+    /// The import in a period within one month. For a whole month it is the main meter's, or else
+    /// the utility bill's. Otherwise it is estimated from the points, and so lacks the losses.
+    pub fn grid_import(&self, period: Period, utc_offset_minutes: i16) -> Observed<WattHours> {
+        let close = self
+            .closes
+            .get(&LocalMonth::of(period.0, utc_offset_minutes));
+        let close = close.filter(|it| period.0 <= it.sums.period.0 && it.sums.period.1 <= period.1);
+        let measured = close.and_then(|it| {
+            let billed = it.utility_bill.as_ref().map(|bill| bill.imported);
+            it.sums.main_meter.map(|(imported, _)| imported).or(billed)
+        });
+        let estimated = || {
+            let curve = self.net_import(period)?.into_iter();
+            let settled: i128 = curve.map(|it| i128::from(it.0.max(0))).sum();
+            let changes = self.restatements(period, utc_offset_minutes);
+            let restated: i128 = changes.iter().map(|it| it.energy().net_import()).sum();
+            Some(WattHours(narrow((settled + restated).max(0))))
+        };
+        Observed::new(measured.or_else(estimated), measured.is_some())
+    }
+}

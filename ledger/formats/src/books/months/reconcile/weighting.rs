@@ -1,0 +1,166 @@
+//! How much of the park's own mix a tenant's energy and demand are worth
+//! (docs/reference/overcharge.md).
+
+use super::super::account::AccountMonth;
+use super::ClosedMonth;
+use crate::books::{LeasePrices, PricedImport, average_price};
+use crate::record::DemandLine;
+use std::collections::BTreeMap;
+
+/// The highest demand price that excuses anything, in micro-yuan per kW. The published tables reach
+/// 51.20 CNY.
+const DEMAND_PRICE_MAX: i128 = 52_000_000;
+/// The resolution of a point's share in its tenant's charges.
+const WHOLE: i128 = 1_000_000_000;
+
+/// The park's month, as far as it bears on every tenant.
+pub(super) struct Weighting<'a> {
+    import: &'a PricedImport,
+    /// The energy that the utility billed beyond the curve.
+    unmetered: i128,
+    /// The lowest and the highest value that the park's peak may have, in watts.
+    peaks: [i128; 2],
+    /// The highest demand price that counts, prorated like those of the leases.
+    price_max: i128,
+    demand_charge: Option<UtilityDemand>,
+}
+
+/// The utility bill, divided by its demand line.
+struct UtilityDemand {
+    price: i128,
+    /// The charges without that line.
+    rest: i128,
+    average_price: i128,
+}
+
+/// `value × part ÷ whole`. It saturates, because the entries may be forged.
+fn scaled(value: i128, part: i128, whole: i128) -> i128 {
+    value.saturating_mul(part) / whole.max(1)
+}
+
+impl ClosedMonth<'_> {
+    /// `None` without the park's load curve.
+    pub(super) fn weighting(&self, line: Option<&DemandLine>) -> Option<Weighting<'_>> {
+        let import = self.inputs?.import.as_ref()?;
+        let billed = self
+            .close
+            .utility_bill
+            .as_ref()
+            .map_or(0, |it| i128::from(it.imported.0));
+        let (unmetered, intervals) = ((billed - import.energy).max(0), import.intervals.max(1));
+        let prorated = |price| scaled(price, import.intervals, import.calendar_intervals);
+        let estimated = 4 * import.peak + 4 * unmetered / intervals;
+        let peaks = match line {
+            // No peak is below the average load.
+            Some(line) => [i128::from(line.watts).max(4 * billed / intervals); 2],
+            None if self.close.sums.has_estimates => {
+                [estimated, estimated.max(self.sum(|it| it.demand_w))]
+            }
+            None => [estimated; 2],
+        };
+        let demand_charge = line.filter(|it| it.price.0 > 0).and_then(|line| {
+            let price = prorated(line.price.0.into());
+            Some(UtilityDemand {
+                price: price.min(prorated(DEMAND_PRICE_MAX)),
+                rest: (self.utility_charges()? - price * peaks[0]).max(0),
+                average_price: self.utility_price().filter(|it| *it > 0)?,
+            })
+        });
+        Some(Weighting {
+            import,
+            unmetered,
+            peaks,
+            price_max: prorated(DEMAND_PRICE_MAX),
+            demand_charge,
+        })
+    }
+}
+
+impl Weighting<'_> {
+    /// A tenant's weighted energy at the park's lowest peak, and at its highest.
+    pub(super) fn energies(&self, account: &AccountMonth, energy: i128) -> [i128; 2] {
+        self.peaks
+            .map(|peak_w| self.energy(account, energy, peak_w).unwrap_or(energy))
+    }
+
+    /// What the park's whole import would cost at a lease's energy prices.
+    fn energy_cost(&self, lease: &LeasePrices) -> i128 {
+        lease.energy_cost.saturating_add(scaled(
+            self.unmetered,
+            lease.price_sum,
+            self.import.intervals,
+        ))
+    }
+
+    /// A bill has one line for all of a tenant's points, so that is divided by their metered energy
+    /// and their prices. `None` if no lease prices the park's import.
+    fn energy(&self, account: &AccountMonth, energy: i128, peak_w: i128) -> Option<i128> {
+        let mut used = BTreeMap::new();
+        for (point, energy) in account.signed_meters() {
+            *used.entry(point).or_insert(0) += energy;
+        }
+        let mut points = Vec::new();
+        for (point, used) in used {
+            let (lease, used) = (self.import.leases.get(&point)?, used.max(1));
+            let price =
+                average_price(self.energy_cost(lease), self.import.energy + self.unmetered)?;
+            let pays_demand = lease.demand_price > 0 || lease.capacity_charge > 0;
+            points.push((
+                lease,
+                [
+                    used.saturating_mul(price.max(1)),
+                    used * i128::from(pays_demand),
+                ],
+            ));
+        }
+        let (billed_energy, billed_cost) = account.grid_energy;
+        let charges = [
+            energy.saturating_mul(average_price(billed_cost, billed_energy).unwrap_or(0)),
+            account.demand,
+        ];
+        let totals = [0, 1].map(|part| {
+            points
+                .iter()
+                .fold(0_i128, |sum, it| sum.saturating_add(it.1[part]))
+        });
+        points.iter().try_fold(0_i128, |sum, (lease, weights)| {
+            let own = [0, 1].map(|part| {
+                scaled(
+                    charges[part],
+                    scaled(weights[part], WHOLE, totals[part]),
+                    WHOLE,
+                )
+            });
+            Some(sum.saturating_add(self.of_point(lease, own, peak_w)?))
+        })
+    }
+
+    /// The weighted energy of one point's energy and demand charges.
+    fn of_point(
+        &self,
+        lease: &LeasePrices,
+        [energy, demand]: [i128; 2],
+        peak_w: i128,
+    ) -> Option<i128> {
+        let energy_cost = self.energy_cost(lease);
+        let demand_at = |price: i128| match price < lease.demand_price {
+            true => scaled(demand, price, lease.demand_price),
+            false => demand,
+        };
+        if let Some(utility) = self
+            .demand_charge
+            .as_ref()
+            .filter(|it| it.price < lease.demand_price)
+        {
+            let cost =
+                scaled(energy, utility.rest, energy_cost).saturating_add(demand_at(utility.price));
+            return Some(cost / utility.average_price);
+        }
+        let demand_cost = lease.demand_price.min(self.price_max) * peak_w + lease.capacity_charge;
+        let park_price = average_price(
+            energy_cost.saturating_add(demand_cost),
+            self.import.energy + self.unmetered,
+        );
+        Some(energy.saturating_add(demand_at(self.price_max)) / park_price.filter(|it| *it > 0)?)
+    }
+}

@@ -1,0 +1,45 @@
+//! How far the readings of the open months reach.
+
+use crate::State;
+use wattle_formats::books::AwaitedReadings;
+use wattle_formats::registration::{Meter, MeterKind};
+use wattle_market::interval::DeliveryInterval;
+
+/// Readings may lag by this many intervals, or by a twentieth of the open months, before a report
+/// waits for them.
+const LAG_MAX: u64 = 8;
+
+impl State {
+    /// The readings that a green share awaits: those of any plant, whose unread generation counts
+    /// as zero, or those of most consumers. `None` before the billing rules.
+    pub fn missing_readings(&self) -> Option<AwaitedReadings> {
+        self.billing.from()?;
+        let (open, end) = (self.billing.open(), self.clock().next_settlement);
+        let lag = (end.0.saturating_sub(open.0) / 20).max(LAG_MAX);
+        let unread_from = |meter: &Meter| {
+            let register = self.readings.latest(meter.id).map(|(at, _)| at);
+            let latest = register.max(self.billing.latest_energy(meter.id));
+            let from = latest.map_or(meter.from, DeliveryInterval::next).max(open);
+            let is_awaited = from.plus(lag) < end && self.occupant(meter, from.plus(lag)).is_some();
+            (if is_awaited { from } else { end }, meter.id)
+        };
+        let of = |kinds: [MeterKind; 2]| {
+            let meters = self.registry.meters().iter().map(|(_, meter)| meter);
+            let mut all = Vec::from_iter(
+                meters
+                    .filter(|it| kinds.contains(&it.kind))
+                    .map(unread_from),
+            );
+            all.sort_unstable();
+            all
+        };
+        let plants = of([MeterKind::Generation, MeterKind::Export]);
+        let consumers = of([MeterKind::Load, MeterKind::Import]);
+        let limits = [plants.first(), consumers.get(consumers.len() / 2)];
+        let (from, _) = *limits.into_iter().flatten().min().filter(|it| it.0 < end)?;
+        let unread = plants.iter().chain(&consumers).filter(|it| it.0 <= from);
+        let mut meters = Vec::from_iter(unread.map(|it| it.1));
+        meters.sort_unstable();
+        Some(AwaitedReadings::new(from, meters))
+    }
+}
