@@ -1,5 +1,6 @@
 //! Verification for every command that reads an export, and the files that it trusts.
 
+pub(crate) mod months;
 pub(crate) mod shortcut;
 pub(crate) mod stocks;
 
@@ -18,7 +19,7 @@ use wattle_region::archive::Files;
 use wattle_verdict::verdict::{has_new_voters, status_text};
 use wattle_verify::claim::{Claim, Finding, Report, Status};
 use wattle_verify::resume::{self, Reading, Resumed};
-use wattle_verify::{Options, Verified, content, verify_with};
+use wattle_verify::{Options, Verified, content, verify_collected};
 use wattle_words::language::translated;
 
 use crate::client::failure::{Exit, Failure};
@@ -114,7 +115,7 @@ pub(crate) fn whole(
     resume: Option<&Path>,
 ) -> Result<Verified, Failure> {
     let resumed = resume.map(read).transpose()?.flatten();
-    let mut verified = starting_at(directory, policy, resumed, 0)?;
+    let mut verified = starting_at(directory, policy, (resumed, resume), 0)?;
     if let Some(path) = resume {
         keep(path, &mut verified)?;
     }
@@ -125,7 +126,7 @@ pub(crate) fn whole(
 pub(crate) fn starting_at(
     directory: &Files,
     policy: &Policy,
-    mut resumed: Option<Resumed>,
+    (mut resumed, path): (Option<Resumed>, Option<&Path>),
     first: u64,
 ) -> Result<Verified, Failure> {
     let is_whole = !is_cut(directory).unwrap_or(true);
@@ -136,12 +137,19 @@ pub(crate) fn starting_at(
         && resumed
             .as_ref()
             .is_some_and(|kept| kept.ledger.size() > first);
+    let months = months::read(path, resumed.as_ref());
     let options = Options {
         resumed,
         earlier: earlier.as_ref(),
         at: None,
     };
-    let verified = verify_with(directory, policy, options, &mut progress("verified"));
+    let verified = verify_collected(
+        directory,
+        policy,
+        (options, months),
+        None,
+        &mut progress("verified"),
+    );
     if !verified.report.is_ok() {
         return Err(verdict(&verified.report));
     }
@@ -189,9 +197,16 @@ pub(crate) fn read(path: &Path) -> Result<Option<Resumed>, Failure> {
     reading.finish().map(Some).map_err(useless)
 }
 
+/// Keeps where a verification ended, and the months that it has collected.
+pub(crate) fn keep(path: &Path, verified: &mut Verified) -> Result<(), Failure> {
+    keep_state(path, verified)?;
+    let (ledger, months) = (verified.ledger.as_ref(), &verified.report.summary.months);
+    ledger.map_or(Ok(()), |ledger| months::write(path, ledger, months))
+}
+
 /// Keeps where a verification ended, whole or not at all. The state is private, so the file is its
 /// owner's alone.
-pub(crate) fn keep(path: &Path, verified: &mut Verified) -> Result<(), Failure> {
+pub(crate) fn keep_state(path: &Path, verified: &mut Verified) -> Result<(), Failure> {
     let (Some(ledger), Some(note)) = (&mut verified.ledger, &verified.note) else {
         return Ok(());
     };

@@ -214,6 +214,28 @@ fn the_signed_report_states_its_stage_and_never_shows_adjustments_as_totals() {
 }
 
 #[test]
+fn resumed_runs_and_cuts_agree_with_the_full_export_about_overcharges() {
+    let desk = Desk::new();
+    desk.export("early", july_settled());
+    desk.export("july", july_closed());
+    let full = desk.verdict("full", 0);
+    assert_eq!(full["overcharge"]["first"], "2026-07");
+    desk.verdict("early --resume kept", 0);
+    // Every command that moves the resume point takes the months along.
+    desk.report("carbon report --export july --resume kept");
+    for _ in 0..2 {
+        let resumed = desk.verdict("full --resume kept", 0);
+        assert_eq!(resumed["overcharge"], full["overcharge"]);
+        assert_eq!(resumed["reconciliations"], full["reconciliations"]);
+    }
+    desk.run("log cut full --month 2026-08 --out august")
+        .succeeded();
+    let cut = desk.verdict("august --month 2026-08", 0);
+    let obstacles = &cut["overcharge"]["doubtful_months"]["2026-08"];
+    assert_eq!(obstacles.as_array().unwrap().last().unwrap(), "cut");
+}
+
+#[test]
 fn an_older_copy_or_a_gap_is_not_a_fork() {
     let desk = Desk::new();
     desk.export("first", seal_after(900));

@@ -24,7 +24,7 @@ fn named<'a>(month: &'a Reconciliation, summary: &'a Summary) -> ReconciliationR
 /// Appends what an inspector reads first: the answer, the tenants, and what happened outside the
 /// monthly bills.
 pub(crate) fn add_answer(document: &mut Document, summary: &Summary, verdict: &Verdict<'_>) {
-    if !verdict.holds() || verdict.withheld.is_some() {
+    if !verdict.has_answer() {
         return;
     }
     let names = |id| name(id, summary);
@@ -67,7 +67,7 @@ pub(crate) fn add_answer(document: &mut Document, summary: &Summary, verdict: &V
 
 /// Appends only what is wrong: overcharged tenants, failed checks and open disputes.
 pub(crate) fn add_problems(document: &mut Document, summary: &Summary, verdict: &Verdict<'_>) {
-    if !verdict.holds() || verdict.withheld.is_some() {
+    if !verdict.has_answer() {
         return;
     }
     if let Some(period) = verdict.overcharge() {

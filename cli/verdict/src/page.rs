@@ -37,7 +37,7 @@ pub fn write(
 /// Lays out the page.
 pub fn document((report, verdict): (&Report, &Verdict<'_>), made: Made<'_>) -> Document {
     let mut document = Document::new(message!("report.title"));
-    let has_answer = verdict.holds() && verdict.withheld.is_none();
+    let has_answer = verdict.has_answer();
     if has_answer {
         document.text(report.summary.park.clone());
         months::add_answer(&mut document, &report.summary, verdict);
@@ -118,8 +118,8 @@ pub fn add_results(document: &mut Document, (report, verdict): (&Report, &Verdic
         document.heading(message!("figures.heading"));
         document.push(Block::Fields(figures::rows(summary)));
         document.notes(figures::carbon(summary));
+        months::add_balances(document, summary, verdict);
     }
-    months::add_balances(document, summary, verdict);
     coverage::add_limits(document);
 }
 

@@ -182,6 +182,12 @@ impl<'a> Verdict<'a> {
         self.overcharge.as_ref()
     }
 
+    /// Whether it can say anything about overcharges. A resumed verification has its months even
+    /// without their other totals.
+    pub(crate) fn has_answer(&self) -> bool {
+        self.holds() && (self.withheld.is_none() || !self.reconciliations.is_empty())
+    }
+
     /// Whether everything holds that was asked for.
     pub fn holds(&self) -> bool {
         self.status == Status::Ok

@@ -178,6 +178,9 @@ impl Coverage {
     /// Adds what the verified closing state shows. `is_over` is false if a requested period extends
     /// beyond the last settlement.
     pub fn conclude(&mut self, state: &State, is_over: bool) {
+        // A note can lower the consumption without saying whether that was estimated.
+        self.estimated_used = self.estimated_used.min(self.used);
+        self.confirmed_used = self.confirmed_used.min(self.estimated_used);
         let intervals = self
             .settled
             .into_iter()

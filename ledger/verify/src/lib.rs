@@ -19,6 +19,7 @@ mod authors;
 mod balance;
 mod certificates;
 pub mod claim;
+pub mod collector;
 pub mod content;
 pub mod corrections;
 pub mod coverage;
@@ -43,6 +44,7 @@ pub mod witnessed;
 
 use crate::reason::{Reason, reason};
 use claim::{Claim, Findings, Report};
+use collector::MonthCollector;
 use resume::Resumed;
 use start::Known;
 use voters::VoterReport;
@@ -102,6 +104,17 @@ pub fn verify_month(
     month: Option<LocalMonth>,
     progress: &mut dyn FnMut(Progress),
 ) -> Verified {
+    verify_collected(source, policy, (options, None), month, progress)
+}
+
+/// The same, with the months that were collected up to [`Options::resumed`].
+pub fn verify_collected(
+    source: &dyn Source,
+    policy: &Policy,
+    (options, collected): (Options<'_>, Option<MonthCollector>),
+    month: Option<LocalMonth>,
+    progress: &mut dyn FnMut(Progress),
+) -> Verified {
     let mut findings = Findings::default();
     let (mut ledger, mut checked, mut discarded) = (None, None, None);
     let mut report = match read_checkpoint(source, &mut findings) {
@@ -114,8 +127,9 @@ pub fn verify_month(
                 earlier: options.earlier,
                 resumed: options.resumed.filter(|_| discarded.is_none()),
             };
+            let collected = collected.zip(known.resumed.as_ref().map(|it| it.ledger.size()));
             let start = start::find(source, &checkpoint, known, &mut findings);
-            let begin = (start, options.at, month);
+            let begin = (start, options.at, month, collected);
             let walked = walk::walk(source, &checkpoint, begin, progress, &mut findings);
             if findings.newer.is_none() {
                 judge_unknown_lines(&verdict, &walked.own_policies, &mut findings);
@@ -146,6 +160,7 @@ pub fn verify_month(
             Report::default()
         }
     };
+    report.summary.is_cut = is_cut(source).unwrap_or(true);
     report.not_covered = std::mem::take(&mut findings.not_covered);
     report.difference = findings.difference.take().map(|difference| *difference);
     (report.from, report.unchecked) = (findings.from, findings.unchecked);

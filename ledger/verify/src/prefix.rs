@@ -33,7 +33,13 @@ pub fn verify_prefix(
         },
         &mut findings,
     );
-    let walked = walk::walk(source, end, (start, None, None), progress, &mut findings);
+    let walked = walk::walk(
+        source,
+        end,
+        (start, None, None, None),
+        progress,
+        &mut findings,
+    );
     let open = findings
         .into_claims()
         .into_iter()

@@ -6,6 +6,7 @@
 mod months;
 mod period;
 
+use crate::collector::MonthCollector;
 use crate::coverage::{CompleteFrom, Coverage};
 use crate::replay::Leaf;
 use serde::Serialize;
@@ -13,8 +14,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use wattle_formats::batch::SignedHeader;
 use wattle_formats::bill::LineKind;
 use wattle_formats::books::{
-    Booking, Books, Cause, ChargeKind, Energy, ReconciliationInputs, View, Withheld, movements,
-    narrow, withheld_by,
+    Booking, Cause, ChargeKind, Energy, View, Withheld, movements, narrow, withheld_by,
 };
 use wattle_formats::derived::{BillingFact, BundleState, Fact};
 use wattle_formats::entry::Entry;
@@ -99,10 +99,10 @@ pub struct Summary {
     pub view: View,
     /// The closed months, whose true-ups and notes restate the totals.
     #[serde(skip)]
-    books: Books,
-    /// What the replayed state adds to them.
+    pub months: MonthCollector,
+    /// Whether the export is a cut, and so may end before a month's notes.
     #[serde(skip)]
-    inputs: ReconciliationInputs,
+    pub(crate) is_cut: bool,
     #[serde(skip)]
     identifiers: IdentifierHistory,
     /// Energy sold ahead, by delivery interval.
@@ -313,7 +313,7 @@ impl Summary {
             self.utc_offset_minutes,
             (self.complete_from.settlements, DeliveryInterval(u64::MAX)),
         );
-        for change in self.books.restatements(period, offset) {
+        for change in self.months.books.restatements(period, offset) {
             if self
                 .month
                 .is_some_and(|month| month != LocalMonth::of(change.first, offset))
@@ -360,7 +360,7 @@ impl Summary {
                 {
                     let (action, now) =
                         (&event.body().action, DeliveryInterval::containing(self.now));
-                    self.books.read_action(event.body().author, action);
+                    self.months.books.read_action(event.body().author, action);
                     self.identifiers.read((leaf.index, now), action);
                 }
             }
@@ -375,10 +375,13 @@ impl Summary {
                 if self.is_correction_of_period(fact) {
                     self.coverage
                         .first_entries
-                        .extend(self.books.first_entry(fact));
+                        .extend(self.months.books.first_entry(fact));
                     self.coverage.note_correction(fact);
                 }
-                self.books.read(*participant, fact);
+                if matches!(fact, Fact::MonthClosed { .. }) {
+                    self.months.closed_at = Some(self.now);
+                }
+                self.months.books.read(*participant, fact);
                 self.convictions.extend(conviction(leaf.index, fact));
             }
             Entry::Genesis(_) | Entry::Seal { .. } | Entry::Voters { .. } | Entry::Recovery(_) => {}

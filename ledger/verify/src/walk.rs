@@ -4,6 +4,7 @@ use crate::authors::Authors;
 use crate::balance;
 use crate::certificates::Books;
 use crate::claim::{Claim, Findings};
+use crate::collector::MonthCollector;
 use crate::content::builder_at;
 use crate::matching::Matching;
 use crate::months::MonthBooks;
@@ -44,6 +45,15 @@ pub(crate) struct Walked {
 /// found.
 pub(crate) type Stop<'a> = (u64, &'a mut dyn FnMut(&mut Ledger));
 
+/// Where a pass starts and stops, the month of its sums, and the months that were collected from so
+/// many entries.
+pub(crate) type Beginning<'a> = (
+    Start,
+    Option<Stop<'a>>,
+    Option<LocalMonth>,
+    Option<(MonthCollector, u64)>,
+);
+
 /// The readers of a log that has begun with a genesis.
 struct Readers {
     authors: Authors,
@@ -65,7 +75,7 @@ struct Readers {
 pub(crate) fn walk(
     source: &dyn Source,
     checkpoint: &Checkpoint,
-    (start, stop, month): (Start, Option<Stop<'_>>, Option<LocalMonth>),
+    (start, stop, month, collected): Beginning<'_>,
     progress: &mut dyn FnMut(Progress),
     findings: &mut Findings,
 ) -> Walked {
@@ -79,10 +89,15 @@ pub(crate) fn walk(
             ledger: None,
         };
     };
-    let begun = Begun {
+    let mut begun = Begun {
         readers: begun.readers.map(|readers| readers.of_month(month)),
         ..begun
     };
+    if let Some((readers, (months, size))) = begun.readers.as_mut().zip(collected)
+        && readers.completed == size
+    {
+        readers.summary.months = months;
+    }
     let (readers, first_bad) = parallel::with_checker(|checker| {
         let mut pass = Pass {
             source,
@@ -107,7 +122,7 @@ pub(crate) fn walk(
             readers.report(findings);
             let ledger = readers.replay.finish().into_ledger();
             readers.summary.restate();
-            readers.summary.observe(ledger.state());
+            readers.summary.months.observe(ledger.state());
             readers.summary.name(readers.authors.holders());
             readers.summary.list_recovery(readers.authors.recovery());
             let present = policy(ledger.genesis(), &ledger.members().voters());
@@ -457,7 +472,9 @@ impl Readers {
             )
         };
         if batch.iter().any(is_close) {
-            self.summary.observe(self.replay.wait().ledger().state());
+            self.summary
+                .months
+                .observe(self.replay.wait().ledger().state());
         }
     }
 }

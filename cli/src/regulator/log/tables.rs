@@ -108,7 +108,7 @@ fn from_export(
         Some(policy) => Some(verified::starting_at(
             &source,
             &read_policy(policy)?,
-            kept,
+            (kept, resume),
             from,
         )?),
         None => {

@@ -18,7 +18,7 @@ use wattle_verify::claim::{Report, Status};
 use wattle_verify::view::is_view;
 use wattle_verify::voters::VoterReport;
 use wattle_verify::witnessed::{self, Seen, compare};
-use wattle_verify::{Options, recovery, verify_month};
+use wattle_verify::{Options, recovery, verify_collected};
 use wattle_words::shown;
 use wattle_words::terminal::{line, paragraph};
 use wattle_words::text::printable;
@@ -61,6 +61,7 @@ pub(crate) fn run(args: &VerifyArgs, output: &mut Output<'_>) -> Result<(), Fail
         .map(|it| it.checkpoint(&policy, &source))
         .transpose()?;
     let resumed = verified::resume(&mut source, args.resume.as_deref())?;
+    let months = verified::months::read(args.resume.as_deref(), resumed.as_ref());
     let options = Options {
         earlier: earlier.as_ref(),
         resumed,
@@ -71,7 +72,7 @@ pub(crate) fn run(args: &VerifyArgs, output: &mut Output<'_>) -> Result<(), Fail
         None => None,
     };
     let mut progress = progress("verified");
-    let mut verified = verify_month(&source, &policy, options, month, &mut progress);
+    let mut verified = verify_collected(&source, &policy, (options, months), month, &mut progress);
     let report = &mut verified.report;
     if let Some(discarded) = discarded {
         report.discard(discarded);

@@ -1,40 +1,48 @@
 //! The reconciliations and retracted identifiers of the summed period.
 
 use super::Summary;
+use crate::collector::MonthCollector;
 use crate::coverage::CompleteFrom;
-use wattle_formats::books::{Books, OfficeReadings, Reconciliation, TableMonth};
+use wattle_formats::books::{OfficeReadings, OverchargeObstacle, Reconciliation, TableMonth};
 use wattle_formats::identifier::Retraction;
 use wattle_market::interval::LocalMonth;
 use wattle_state::State;
+
+/// The checkpoint with which a monthly cut ends follows the close within this time.
+const CHECKPOINT_DELAY_MS: u64 = 60_000;
 
 impl Summary {
     /// Starts the sums after the entries that led to `state`.
     pub(crate) fn continue_from(&mut self, state: &State) {
         self.complete_from = CompleteFrom::after(state);
-        self.books = Books::continued(state.invoiced_debts());
+        self.months = MonthCollector::after(state);
+        self.now = state.clock().time;
     }
 
-    /// Keeps what the state holds about the closed months, before it forgets their readings.
-    pub(crate) fn observe(&mut self, state: &State) {
-        state.observe(&mut self.inputs, &self.books, &[]);
-    }
-
-    /// Reconciles the closed months of the period that were read from their start.
+    /// Reconciles the closed months of the period that were read from their start, in this
+    /// verification or in those that it resumes.
     pub fn reconcile(&self, table_month: TableMonth<'_>) -> Vec<Reconciliation> {
-        let whole = self
-            .books
-            .closes()
-            .filter(|it| it.period.0 >= self.complete_from.settlements);
-        let first = whole.map(|it| it.month).next();
-        self.books.reconcile(&self.inputs, table_month, |month| {
-            first.is_some_and(|first| first <= month) && self.month.is_none_or(|it| it == month)
-        })
+        let mut months = self.months.reconcile(table_month, self.month);
+        // The cut of a park's first month starts at the genesis, so only its end shows what it is.
+        let ends_at_close = self
+            .months
+            .closed_at
+            .is_some_and(|at| self.now < at.plus_millis(CHECKPOINT_DELAY_MS));
+        let latest = self.months.books.closes().next_back().map(|it| it.month);
+        let is_cut = |month| self.is_cut || ends_at_close && Some(month) == latest;
+        for month in months.iter_mut().filter(|it| is_cut(it.month)) {
+            month
+                .overcharge
+                .iter_mut()
+                .for_each(|it| it.add_obstacle(OverchargeObstacle::Cut));
+        }
+        months
     }
 
     /// The values of the period that the office entered for meters which sign their own.
     pub fn office_readings(&self) -> Vec<OfficeReadings> {
         let month_of = |at| LocalMonth::of(at, self.utc_offset_minutes);
-        let mut all = self.books.office_readings(&self.inputs);
+        let mut all = self.months.books.office_readings(&self.months.inputs);
         all.retain(|it| {
             self.month
                 .is_none_or(|month| (month_of(it.first)..=month_of(it.last)).contains(&month))

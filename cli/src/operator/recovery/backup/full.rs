@@ -158,7 +158,7 @@ fn verify_increment(path: &Path, genesis: &Genesis, state: &Path) -> Result<Ledg
     });
     let (next, policy) = kept.unwrap_or_else(|| (0, own_policy(&directory, genesis)));
     let known = resumed.as_ref().map_or(0, |resumed| resumed.ledger.size());
-    let mut checked = verified::starting_at(&directory, &policy, resumed, known)?;
+    let mut checked = verified::starting_at(&directory, &policy, (resumed, None), known)?;
     let next = if next < known { next } else { 0 };
     if let Some(ledger) = checked.ledger.as_ref().filter(|_| known > 0) {
         content::check_part(
@@ -175,7 +175,7 @@ fn verify_increment(path: &Path, genesis: &Genesis, state: &Path) -> Result<Ledg
             )
         })?;
     }
-    verified::keep(state, &mut checked)?;
+    verified::keep_state(state, &mut checked)?;
     let text = format!("{}\n{policy}", next + SCRUBBED_ENTRIES);
     durable::replace(&progress, text.as_bytes())
         .map_err(|error| Failure::file("write", &progress, &error))?;

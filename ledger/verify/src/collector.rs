@@ -1,0 +1,53 @@
+//! The closed months of a log. A resumed verification and a regional monitor both carry them from
+//! one run to the next, so that they give the answers of a full verification.
+
+use bincode::{Decode, Encode};
+use wattle_formats::books::{Books, Reconciliation, ReconciliationInputs, TableMonth};
+use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
+use wattle_state::State;
+
+use crate::coverage::CompleteFrom;
+
+/// The books, with what the state held about each month before it pruned that.
+#[derive(Debug, Clone, Default, Encode, Decode)]
+pub struct MonthCollector {
+    /// The books, which must read every entry.
+    pub books: Books,
+    pub(crate) inputs: ReconciliationInputs,
+    /// The first interval whose settlements were all read.
+    whole_from: DeliveryInterval,
+    /// When the latest month closed, if a verification has read that.
+    pub(crate) closed_at: Option<Timestamp>,
+}
+
+impl MonthCollector {
+    /// Starts after the entries that led to `state`, without their months.
+    pub(crate) fn after(state: &State) -> MonthCollector {
+        MonthCollector {
+            books: Books::continued(state.invoiced_debts()),
+            inputs: ReconciliationInputs::default(),
+            whole_from: CompleteFrom::after(state).settlements,
+            closed_at: None,
+        }
+    }
+
+    /// Takes note of the state after the last entry that the books have read.
+    pub fn observe(&mut self, state: &State) {
+        state.observe(&mut self.inputs, &self.books, &[]);
+    }
+
+    /// Reconciles one or all of the closed months that were read from their start.
+    pub fn reconcile(
+        &self,
+        table_month: TableMonth<'_>,
+        only: Option<LocalMonth>,
+    ) -> Vec<Reconciliation> {
+        let whole = self
+            .books
+            .closes()
+            .find(|it| it.period.0 >= self.whole_from);
+        self.books.reconcile(&self.inputs, table_month, |month| {
+            whole.is_some_and(|first| first.month <= month) && only.is_none_or(|it| it == month)
+        })
+    }
+}
