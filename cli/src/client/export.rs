@@ -134,11 +134,24 @@ impl Export {
 
     /// What a report on this period is based on.
     pub(crate) fn basis(&self, period: Range) -> Result<Basis, Failure> {
-        let verified = self
-            .verified
+        Ok(Basis::read(&self.directory, period, self.verification())?)
+    }
+
+    /// The export with the draft of any open months in a period, the part of the period that has
+    /// readings, and the basis of a report on that.
+    pub(crate) fn drafted(&self, period: Range) -> Result<(Opening<'_>, Range, Basis), Failure> {
+        let mut opening = Opening::read(&self.directory)?;
+        let period = self
+            .ledger()
+            .map_or(period, |it| opening.add_draft(it.state(), period));
+        let basis = Basis::of(&opening, period, self.verification())?;
+        Ok((opening, period, basis))
+    }
+
+    fn verification(&self) -> Option<(Hash, &Verified)> {
+        self.verified
             .as_ref()
-            .map(|(policy, result)| (*policy, result));
-        Ok(Basis::read(&self.directory, period, verified)?)
+            .map(|(policy, result)| (*policy, result))
     }
 
     /// The start of a report that needs the data which is `complete` from some interval on.

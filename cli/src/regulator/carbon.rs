@@ -36,8 +36,9 @@ pub(crate) fn run(
     let set = factors(args.factors.as_deref())?;
     let export = Export::open(&args.export)?;
     let (from, to) = export.settled_period(args.year, args.month)?;
-    let uses = GreenUse::read(&export.directory, from, to)?;
+    let (opening, period, basis) = export.drafted((from, to))?;
+    let uses = GreenUse::of(&opening, None, period)?;
     let intervals = (args.year.is_some() || args.month.is_some()).then(|| to.0 - from.0 + 1);
-    let report = Carbon::new(export.basis((from, to))?, &uses, intervals, set);
+    let report = Carbon::new(basis, &uses, intervals, set);
     output.report(&report.ok_or_else(nothing_settled)?, args.format)
 }

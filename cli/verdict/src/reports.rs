@@ -5,13 +5,14 @@ pub mod deliveries;
 pub mod factors;
 pub mod green;
 pub mod matched;
+mod observed;
 pub mod surveillance;
 mod usage;
 
 use serde::Serialize;
 use tr::tr;
 use wattle_analysis::opening::Opening;
-use wattle_formats::export::{Entries, EntriesError, Source};
+use wattle_formats::export::{EntriesError, Source};
 use wattle_formats::hash::Hash;
 use wattle_market::interval::DeliveryInterval;
 use wattle_verify::Verified;
@@ -70,15 +71,30 @@ impl Basis {
     /// If the export cannot be read.
     pub fn read(
         source: &dyn Source,
+        period: (DeliveryInterval, DeliveryInterval),
+        verified: Option<(Hash, &Verified)>,
+    ) -> Result<Basis, EntriesError> {
+        Basis::of(&Opening::read(source)?, period, verified)
+    }
+
+    /// The same for an export that is open, with any draft that it has.
+    ///
+    /// # Errors
+    /// If the export cannot be read.
+    pub fn of(
+        opening: &Opening<'_>,
         (from, to): (DeliveryInterval, DeliveryInterval),
         verified: Option<(Hash, &Verified)>,
     ) -> Result<Basis, EntriesError> {
-        let checkpoint = Entries::open_partial(source)?.checkpoint().clone();
-        let opening = Opening::read(source)?;
+        let checkpoint = opening.checkpoint()?;
         let mut coverage = opening.coverage((from, to))?;
         let (policy, result) = verified.unzip();
         if let Some(state) = result.and_then(|result| Some(result.ledger.as_ref()?.state())) {
-            coverage.conclude(state, to == OPEN_END || to < state.clock().next_settlement);
+            let is_over = to == OPEN_END || to < state.clock().next_settlement;
+            coverage.conclude(
+                state,
+                is_over && opening.missing_readings().is_none_or(|it| it.from <= to),
+            );
         }
         let park = opening.ledger.genesis().body();
         let about = About {

@@ -14,6 +14,8 @@ const start = /** @type {HTMLButtonElement} */ (part("start"));
 const exportInput = /** @type {HTMLInputElement} */ (part("export"));
 const zipInput = /** @type {HTMLInputElement} */ (part("zip"));
 const policyInput = /** @type {HTMLInputElement} */ (part("policy"));
+const markupInput = /** @type {HTMLInputElement} */ (part("markup"));
+const weightedInput = /** @type {HTMLInputElement} */ (part("weighted"));
 
 /** @typedef {{name: string, files: Map<string, File>, zip?: File}} Export */
 /**
@@ -119,6 +121,7 @@ exportInput.addEventListener("change", () => {
   select({ copy: all.length > 0 ? { name, files } : undefined });
 });
 policyInput.addEventListener("change", () => select({ policy: policyInput.files?.[0] }));
+for (const input of [markupInput, weightedInput]) input.addEventListener("input", reset);
 // Choosing the same path again fires no event, although its content may have changed.
 for (const input of [zipInput, exportInput, policyInput]) {
   input.addEventListener("click", () => {
@@ -197,6 +200,11 @@ function receive(reply, since) {
 async function verify() {
   const { copy, policy } = selection;
   if (!copy || !policy) return;
+  if (!markupInput.validity.valid) {
+    markupInput.closest("details")?.setAttribute("open", "");
+    markupInput.reportValidity();
+    return;
+  }
   reset();
   working(true);
   const since = performance.now();
@@ -214,6 +222,10 @@ async function verify() {
       now: `${new Date().toISOString().slice(0, 16).replace("T", " ")} UTC`,
       names: [copy.name, policy.name],
       zip: copy.zip?.size,
+      limit: {
+        markup_bp: Math.round(100 * markupInput.valueAsNumber),
+        is_weighted: weightedInput.checked,
+      },
     });
     const given = await new Blob([settings, "\n", policy]).arrayBuffer();
     own.postMessage({ program: await program(), files: copy.files, zip: copy.zip, given });

@@ -10,6 +10,7 @@ use std::collections::BTreeMap;
 use std::io::{self, Read, Seek, SeekFrom};
 
 use wattle_archive::Archive;
+use wattle_formats::books::ResaleLimit;
 use wattle_formats::export::{Progress, Source};
 use wattle_words::language::{Language, install};
 
@@ -130,6 +131,8 @@ struct Settings {
     names: [String; 2],
     /// The size of the ZIP file, unless a directory was chosen.
     zip: Option<u64>,
+    #[serde(default)]
+    limit: ResaleLimit,
 }
 
 /// Verifies the files and returns the verdict page. The input is one line of [`Settings`] as JSON,
@@ -158,7 +161,9 @@ pub(crate) extern "C" fn verify() -> usize {
             return 0;
         }
     };
-    let inspection = Inspection::of(source, policy, &settings.now, &mut show).named(settings.names);
+    let inspection = Inspection::of(source, policy, &settings.now, &mut show)
+        .named(settings.names)
+        .under(settings.limit);
     let page = inspection.page("");
     INSPECTION.set(Some(inspection));
     answer(page)

@@ -72,6 +72,16 @@ fn selection() -> Markup {
                 label for="policy" { "2. " (tr!("Your policy file")) }
                 input id="policy" type="file";
                 p.soft { (tr!("Use your own copy, never one that came with the export.")) }
+                details {
+                    summary { (tr!("Change the limit on resale prices")) }
+                    label for="markup" { (tr!("Markup on the utility's average price, %")) }
+                    input id="markup" type="number" min="0" max="100" step="0.01"
+                        value="10" required;
+                    label {
+                        input id="weighted" type="checkbox" checked;
+                        " " (tr!("Allow for each tenant's time of use and demand"))
+                    }
+                }
             }
         }
         div.actions {

@@ -9,6 +9,7 @@ use std::rc::Rc;
 
 use maud::{Markup, html};
 use wattle_archive::increment::first_entry;
+use wattle_formats::books::ResaleLimit;
 use wattle_formats::entry::Entry;
 use wattle_formats::export::{Progress, Source, tile_bytes};
 use wattle_formats::log::policy::Policy;
@@ -46,6 +47,7 @@ pub struct Inspection {
     now: String,
     /// The names of the export and the policy.
     names: [String; 2],
+    limit: ResaleLimit,
     /// Or why there is no verdict.
     verified: Result<Verified, String>,
     /// The monthly reports made so far, or why one is unavailable.
@@ -85,6 +87,7 @@ impl Inspection {
             policy: policy.to_vec(),
             now: now.to_owned(),
             names: ["EXPORT", "POLICY"].map(str::to_owned),
+            limit: ResaleLimit::default(),
             verified,
             documents: RefCell::default(),
             view,
@@ -98,6 +101,12 @@ impl Inspection {
     #[must_use]
     pub fn named(self, names: [String; 2]) -> Inspection {
         Inspection { names, ..self }
+    }
+
+    /// Applies the regulator's own limit on resale prices.
+    #[must_use]
+    pub fn under(self, limit: ResaleLimit) -> Inspection {
+        Inspection { limit, ..self }
     }
 
     fn result(&self) -> Result<&Report, &String> {
@@ -121,7 +130,7 @@ impl Inspection {
 
     fn verdict<'a>(&'a self, report: &'a Report) -> Verdict<'a> {
         let told = told::told(report, &*self.source, &self.names[0]);
-        Verdict::of(report, &self.policy, told, VERSION)
+        Verdict::of(report, &self.policy, told, VERSION).under(self.limit)
     }
 
     /// The page of an address like `entry/17`, `participant/3` or `green/2027-01`. The empty
@@ -174,7 +183,13 @@ impl Inspection {
 
     fn signable(&self, report: &Report, month: Option<LocalMonth>) -> Document {
         let [export, policy] = self.names.each_ref().map(shown::argument);
-        let flag = month.map_or_else(String::new, |month| format!(" --month {month}"));
+        let mut flag = month.map_or_else(String::new, |month| format!(" --month {month}"));
+        if self.limit.markup_bp != ResaleLimit::default().markup_bp {
+            flag += &format!(" --markup-limit {}%", shown::fixed(self.limit.markup_bp, 2));
+        }
+        if !self.limit.is_weighted {
+            flag += " --unweighted";
+        }
         let made = page::Made {
             on: &self.now,
             command: &format!("wattle verify {export} --policy {policy}{flag}"),

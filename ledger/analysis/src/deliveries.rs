@@ -48,7 +48,8 @@ impl Deliveries {
         month: LocalMonth,
         (first, last): (DeliveryInterval, DeliveryInterval),
     ) -> Result<Deliveries, EntriesError> {
-        let opening = Opening::read(source)?.covering(first)?;
+        let opening = Opening::read(source)?;
+        opening.covering(first)?;
         let mut holders = opening.holders();
         let (mut rules, mut is_settled) = (RulesInForce::active_in(opening.ledger.state()), false);
         let mut found = Deliveries::default();

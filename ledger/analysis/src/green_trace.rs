@@ -7,7 +7,7 @@ use crate::rules_in_force::RulesInForce;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use wattle_formats::books::{
-    Booking, Books, Energy, PointRun, Restatement, Withheld, restate_park,
+    AwaitedReadings, Booking, Books, Energy, PointRun, Restatement, Withheld, restate_park,
 };
 use wattle_formats::derived::Fact;
 use wattle_formats::entry::Entry;
@@ -78,8 +78,12 @@ pub struct GreenTrace {
     /// The true-ups and notes of the period. `park` includes them and `points` does not, because a
     /// note names no point.
     pub restatements: Vec<Restatement>,
-    /// The park totals that notes have made unknown.
+    /// The park totals that an older node withholds after notes.
     pub withheld: Option<Withheld>,
+    /// The estimated point-intervals of the whole park, if `points` has only some of its points.
+    pub estimated_lines: u64,
+    /// The readings that the period awaits. If it ends before them, all of it has readings.
+    pub missing_readings: Option<AwaitedReadings>,
     /// Stocks at the end of each finally settled month, for use with later cuts.
     #[serde(skip)]
     pub stocks: OpeningStocks,
@@ -203,21 +207,33 @@ impl GreenTrace {
     /// If the export cannot be read, or starts after `from`.
     pub fn read_with(
         source: &dyn Source,
+        period: (DeliveryInterval, DeliveryInterval),
+        known: &OpeningStocks,
+    ) -> Result<GreenTrace, EntriesError> {
+        GreenTrace::of(&Opening::read(source)?, period, known)
+    }
+
+    /// The same for an export that is open, with any draft that it has.
+    ///
+    /// # Errors
+    /// If the export cannot be read, or starts after `from`.
+    pub fn of(
+        opening: &Opening<'_>,
         (from, to): (DeliveryInterval, DeliveryInterval),
         known: &OpeningStocks,
     ) -> Result<GreenTrace, EntriesError> {
-        let opening = Opening::read(source)?.covering(from)?;
+        opening.covering(from)?;
         let first = opening.complete_from().settlements;
         let (start, stocks) = match known.range(first..=from).next_back() {
             _ if first.0 == 0 => (first, Some(Points::new())),
             Some((start, stocks)) => (*start, Some(stocks.clone())),
             None => (from, None),
         };
-        let mut reader = Reader::new(&opening, start);
-        for entry in opening.entries()? {
-            reader.entry(&entry?.entry, to);
+        let mut reader = Reader::new(opening, start);
+        for entry in opening.entries_and_draft()? {
+            reader.entry(&entry?, to);
         }
-        GreenTrace::trace(&opening, reader, (from, to), stocks)
+        GreenTrace::trace(opening, reader, (from, to), stocks)
     }
 
     fn trace(
@@ -276,7 +292,8 @@ impl GreenTrace {
         day(&mut settled, DeliveryInterval(u64::MAX));
         (found.park, found.points) = (sums.park, sums.points);
         found.restatements = opening.restatements(&reader.books, (from, to));
-        found.withheld = restate_park(&mut found.park, &found.restatements);
+        restate_park(&mut found.park, &found.restatements);
+        found.missing_readings = opening.missing_readings().cloned();
         (found.intervals, found.range) = (sums.intervals, sums.range);
         let last = found.range.map_or(to, |(_, last)| last);
         let months = LocalMonth::of(from, offset)..=LocalMonth::of(last, offset);

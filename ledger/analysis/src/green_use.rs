@@ -8,8 +8,10 @@
 use crate::opening::Opening;
 use serde::Serialize;
 use std::collections::BTreeMap;
-use std::ops::AddAssign;
-use wattle_formats::books::{Booking, Books, Energy, Restatement, narrow};
+use std::ops::{Add, AddAssign};
+use wattle_formats::books::{
+    AwaitedReadings, Booking, Books, Energy, Observed, Restatement, narrow,
+};
 use wattle_formats::certificate::{CancelPurpose, CertificateFact};
 use wattle_formats::derived::Fact;
 use wattle_formats::entry::Entry;
@@ -18,6 +20,7 @@ use wattle_formats::registration::{CarbonFactor, ParticipantId};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::settlement::PointSettlement;
+use wattle_market::units::WattHours;
 use wattle_ordered::Map;
 
 /// Watt-hours of use and of what covered them.
@@ -129,6 +132,10 @@ pub struct GreenUse {
     only: Option<PointId>,
     factors: Map<DeliveryInterval, CarbonFactor>,
     restatements: Vec<Restatement>,
+    /// The park's import in each month, with the mean factor in mg/kWh.
+    imports: Vec<(Observed<WattHours>, i128)>,
+    /// The readings that the period awaits. If it ends before them, all of it has readings.
+    pub missing_readings: Option<AwaitedReadings>,
     /// Whose each point is.
     pub owners: BTreeMap<PointId, ParticipantId>,
     /// Participants' names.
@@ -172,19 +179,33 @@ impl GreenUse {
         from: DeliveryInterval,
         to: DeliveryInterval,
     ) -> Result<GreenUse, EntriesError> {
+        GreenUse::of(&Opening::read(source)?, point, (from, to))
+    }
+
+    /// The same for an export that is open, with any draft that it has.
+    ///
+    /// # Errors
+    /// Where the export cannot be read to its end.
+    pub fn of(
+        opening: &Opening<'_>,
+        point: Option<PointId>,
+        (from, to): (DeliveryInterval, DeliveryInterval),
+    ) -> Result<GreenUse, EntriesError> {
         let mut uses = GreenUse {
             only: point,
+            missing_readings: opening.missing_readings().cloned(),
             ..GreenUse::default()
         };
-        let opening = Opening::read(source)?.covering(from)?;
+        opening.covering(from)?;
         let (mut holders, mut books) = (opening.holders(), Books::default());
-        for entry in opening.entries()? {
-            match entry?.entry {
+        for entry in opening.entries_and_draft()? {
+            let entry = entry?;
+            books.read_entry(&entry);
+            match entry {
                 entry @ Entry::Event { .. } => holders.gather(&entry),
                 Entry::Derived {
                     participant, fact, ..
                 } => {
-                    books.read(participant, &fact);
                     let within = |interval: DeliveryInterval| (from..=to).contains(&interval);
                     uses.fact(participant.unwrap_or_default(), fact, within);
                 }
@@ -195,6 +216,11 @@ impl GreenUse {
         uses.owners = points.map(|(id, held)| (id, held.participant)).collect();
         uses.names = holders.names();
         uses.restatements = opening.restatements(&books, (from, to));
+        uses.add_imports(
+            &books,
+            (from, to),
+            opening.ledger.genesis().body().utc_offset_minutes,
+        );
         if let Some(point) = point {
             let at_points = uses
                 .restatements
@@ -204,6 +230,53 @@ impl GreenUse {
             uses.restatements = own.collect();
         }
         Ok(uses)
+    }
+
+    /// Finds the park's import in each month that has a settlement.
+    fn add_imports(
+        &mut self,
+        books: &Books,
+        (from, to): (DeliveryInterval, DeliveryInterval),
+        offset: i16,
+    ) {
+        let mut next = from;
+        while let Some((&settled, _)) = self.factors.range(next..).next() {
+            let last = settled.last_of_month(offset);
+            let previous = last
+                .minus(32 * DeliveryInterval::PER_DAY)
+                .last_of_month(offset);
+            let factors = self
+                .factors
+                .range(settled..=last)
+                .map(|it| i128::from(it.1.milligrams_per_kwh));
+            let (sum, count) = factors.fold((0, 0), |(sum, count), it| (sum + it, count + 1));
+            let import = match self.is_unread() {
+                true => Observed::Unknown,
+                false => books.grid_import((previous.next().max(from), last.min(to)), offset),
+            };
+            self.imports.push((import, sum / count));
+            next = last.next();
+        }
+    }
+
+    /// Whether the whole period awaits its readings.
+    pub fn is_unread(&self) -> bool {
+        let first = || self.cells.keys().map(|(_, at)| at).min();
+        self.missing_readings
+            .as_ref()
+            .is_some_and(|it| Some(&it.from) <= first())
+    }
+
+    /// The park's import in Wh, and its CO₂ in micrograms. Without a factor in mg/kWh, each month
+    /// has the mean of the ledger's.
+    pub fn grid_import(&self, factor: Option<u32>) -> [Observed<i128>; 2] {
+        let sum = |weight: &dyn Fn(i128) -> i128| {
+            let months = self.imports.iter();
+            let weighted =
+                months.map(|(import, own)| import.map(|it| i128::from(it.0) * weight(*own)));
+            weighted.reduce(Add::add).unwrap_or_default()
+        };
+        [sum(&|_| 1), sum(&|own| factor.map_or(own, i128::from))]
     }
 
     fn fact(&mut self, whom: ParticipantId, fact: Fact, within: impl Fn(DeliveryInterval) -> bool) {

@@ -1,11 +1,14 @@
 //! The state that an export starts from: its genesis, or the snapshot of a cut.
 
-use wattle_formats::books::{Booking, Books, Restatement};
+use wattle_formats::books::{AwaitedReadings, Booking, Books, Restatement};
 use wattle_formats::derived::Fact;
 use wattle_formats::entry::Entry;
 use wattle_formats::export::{self, Entries, EntriesError, IndexedEntry, Source};
+use wattle_formats::hash::Hash;
 use wattle_formats::holders::{HeldPoint, Holders};
+use wattle_formats::log::checkpoint::Checkpoint;
 use wattle_market::interval::DeliveryInterval;
+use wattle_state::State;
 use wattle_state::ledger::Ledger;
 use wattle_verify::coverage::{CompleteFrom, Coverage};
 use wattle_verify::start::read_state;
@@ -15,6 +18,23 @@ pub struct Opening<'a> {
     source: &'a dyn Source,
     /// The ledger before the first of [`Opening::entries`].
     pub ledger: Ledger,
+    /// What the draft of the open months would add to the log, as encoded entries.
+    drafted: Vec<Vec<u8>>,
+    missing_readings: Option<AwaitedReadings>,
+}
+
+type Period = (DeliveryInterval, DeliveryInterval);
+
+/// A draft closes no month, and its true-ups do not restate the closed ones yet.
+fn is_reported(fact: &Fact) -> bool {
+    matches!(
+        Booking::of(fact),
+        Booking::Point(_)
+            | Booking::Interval(_)
+            | Booking::Meter(_)
+            | Booking::Close(_)
+            | Booking::UtilityBill(..)
+    )
 }
 
 impl<'a> Opening<'a> {
@@ -32,7 +52,64 @@ impl<'a> Opening<'a> {
             }
             genesis => Ledger::found(&genesis?),
         };
-        Ok(Opening { source, ledger })
+        Ok(Opening {
+            source,
+            ledger,
+            drafted: Vec::new(),
+            missing_readings: None,
+        })
+    }
+
+    /// Lets the reports on a period use the open months' readings, which reach the log's
+    /// settlements only at the close. `state` is the verified state after the last entry. Returns
+    /// the period without any end that awaits its readings.
+    pub fn add_draft(&mut self, state: &State, period @ (first, last): Period) -> Period {
+        if state.billing.from().is_none() || last < state.billing.open() {
+            return period;
+        }
+        state.clone().into_draft_with(&mut |at, facts| {
+            for (participant, fact) in facts.iter().filter(|it| at <= last && is_reported(&it.1)) {
+                let (participant, fact) = (*participant, fact.clone());
+                let entry = Entry::Derived {
+                    participant,
+                    blind: Hash::ZERO,
+                    fact,
+                };
+                self.drafted.push(entry.encode());
+            }
+        });
+        self.missing_readings = state.missing_readings().filter(|it| it.from <= last);
+        // Nothing is settled before the first point.
+        let points = state.registry.points().iter().map(|(_, point)| point.from);
+        let start = first.max(points.min().unwrap_or(first));
+        (
+            first,
+            self.missing_readings
+                .as_ref()
+                .map_or(last, |it| it.end_of((start, last))),
+        )
+    }
+
+    /// The readings that the drafted period awaits.
+    pub fn missing_readings(&self) -> Option<&AwaitedReadings> {
+        self.missing_readings.as_ref()
+    }
+
+    /// The export's checkpoint.
+    ///
+    /// # Errors
+    /// [`EntriesError`].
+    pub fn checkpoint(&self) -> Result<Checkpoint, EntriesError> {
+        Ok(Entries::open_partial(self.source)?.checkpoint().clone())
+    }
+
+    /// The entries that follow the opening state, and then those of the draft.
+    pub(crate) fn entries_and_draft(
+        &self,
+    ) -> Result<impl Iterator<Item = Result<Entry, EntriesError>>, EntriesError> {
+        let decode = |bytes: &Vec<u8>| Ok(Entry::decode(bytes).expect("a derived entry decodes"));
+        let logged = self.entries()?.map(|it| Ok(it?.entry));
+        Ok(logged.chain(self.drafted.iter().map(decode)))
     }
 
     /// The first intervals that the export covers completely.
@@ -60,10 +137,10 @@ impl<'a> Opening<'a> {
         (from, to): (DeliveryInterval, DeliveryInterval),
     ) -> Result<Coverage, EntriesError> {
         let (mut coverage, mut books) = (Coverage::default(), Books::default());
-        for entry in self.entries()? {
+        for entry in self.entries_and_draft()? {
             if let Entry::Derived {
                 participant, fact, ..
-            } = entry?.entry
+            } = entry?
             {
                 books.read(participant, &fact);
                 let interval = match (&fact, Booking::of(&fact)) {
@@ -105,9 +182,9 @@ impl<'a> Opening<'a> {
     }
 
     /// Fails if some settlements from `from` onward precede the export.
-    pub(crate) fn covering(self, from: DeliveryInterval) -> Result<Opening<'a>, EntriesError> {
+    pub(crate) fn covering(&self, from: DeliveryInterval) -> Result<(), EntriesError> {
         match from >= self.complete_from().settlements {
-            true => Ok(self),
+            true => Ok(()),
             false => Err(EntriesError::Cut),
         }
     }

@@ -16,19 +16,19 @@ pub(super) fn run(args: &CarbonGreenArgs, output: &mut Output<'_>) -> Result<(),
     output.check_format(args.format != ReportFormat::Text)?;
     let factors = factors(args.factors.as_deref())?;
     let export = Export::open(&args.export)?;
-    let period = export.settled_period(args.year, args.month)?;
+    let (opening, period, basis) = export.drafted(export.settled_period(args.year, args.month)?)?;
     let resume = args.export.resume.as_deref();
     let log = export.genesis.origin();
     let mut known = resume
         .map(|path| stocks::read(path, &log))
         .transpose()?
         .unwrap_or_default();
-    let mut trace = GreenTrace::read_with(&export.directory, period, &known)?;
+    let mut trace = GreenTrace::of(&opening, period, &known)?;
     if let Some(path) = resume {
         known.append(&mut trace.stocks);
         stocks::write(path, &log, &known)?;
     }
-    let origin = Origin::Export(Box::new(export.basis(period)?));
+    let origin = Origin::Export(Box::new(basis));
     let report = Green::new(origin, export.genesis.body(), &trace, (args.year, factors));
     let mut report = report.ok_or_else(nothing_settled)?;
     report.reconcile(&export.directory, export.ledger())?;

@@ -27,10 +27,10 @@ pub(super) fn matched(args: &MatchArgs, output: &mut Output<'_>) -> Result<(), F
     }
     let set = factors(args.factors.as_deref())?;
     let export = Export::open(&args.export)?;
-    let (from, to) = export.settled_period(None, args.month)?;
+    let (opening, period, basis) = export.drafted(export.settled_period(None, args.month)?)?;
     let point = PointId(args.point);
-    let uses = GreenUse::read_of(&export.directory, Some(point), from, to)?;
-    let report = Matched::new(export.basis((from, to))?, (point, &uses), clean, set);
+    let uses = GreenUse::of(&opening, Some(point), period)?;
+    let report = Matched::new(basis, (point, &uses), clean, set);
     let report = report.ok_or_else(|| {
         let what = tr!(
             "{point} has no settled interval in this period",

@@ -2,21 +2,21 @@
 
 use std::io::{self, Write};
 use tr::tr;
-use wattle_formats::books::{View, Withheld};
+use wattle_formats::books::{AwaitedReadings, Observed, View, Withheld};
 use wattle_ordered::{Map, Set};
 
 use serde::Serialize;
 use wattle_analysis::green_use::{Elsewhere, GreenUse, Use};
 use wattle_formats::registration::{CarbonFactor, ParticipantId};
 use wattle_market::interval::DeliveryInterval;
-use wattle_words::document::{Document, Report};
+use wattle_words::document::{Block, Document, Report};
 use wattle_words::language::translated;
 use wattle_words::table::Table;
 use wattle_words::{csv, moment, shown, view};
 
-use super::Basis;
 use super::factors::{FactorSet, Weight};
 use super::usage::RestatedUse;
+use super::{Basis, observed};
 use crate::figures;
 
 /// What is counted, in every output.
@@ -51,7 +51,13 @@ pub struct Carbon<'a> {
     /// Published factors that were asked for.
     #[serde(skip_serializing_if = "Option::is_none")]
     factor_set: Option<FactorSet>,
+    /// The park's import in Wh, and its CO₂ in micrograms.
+    grid_import_wh: Observed<i128>,
+    grid_co2_ug: Observed<i128>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    awaited: Option<&'a AwaitedReadings>,
     participants: Vec<Row>,
+    /// The sum of the participants' purchases, including those within the park.
     park: RestatedUse,
     view: View,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -118,8 +124,12 @@ impl<'a> Carbon<'a> {
             elsewhere: uses.elsewhere.get(&id).copied().unwrap_or_default(),
         };
         let since = |(from, factor)| FactorSince { from, factor };
+        let [grid_import_wh, grid_co2_ug] = uses.grid_import(set.as_ref().map(|it| it.location_mg));
         Some(Carbon {
             basis,
+            grid_import_wh,
+            grid_co2_ug,
+            awaited: uses.missing_readings.as_ref(),
             first_interval: first,
             last_interval: last,
             settled_intervals: counted.len() as u64,
@@ -136,6 +146,39 @@ impl<'a> Carbon<'a> {
         })
     }
 
+    fn add_park(&self, document: &mut Document) {
+        let tonnes = |it| format!("{} t", shown::decimal(it, 1_000_000_000_000, 3));
+        let kwh = |it| format!("{} kWh", shown::short_kwh(it));
+        document.heading(tr!("The park's emissions"));
+        let totals = self.grid_co2_ug.value().zip(self.grid_import_wh.value());
+        let factor = totals.and_then(|(co2, import)| co2.checked_div(import));
+        let mut rows = vec![
+            (
+                tr!("CO₂ emissions"),
+                observed::text(self.grid_co2_ug, tonnes),
+            ),
+            (
+                tr!("Import from the grid"),
+                observed::text(self.grid_import_wh, kwh),
+            ),
+        ];
+        rows.extend(factor.map(|it| {
+            (
+                tr!("Emission factor"),
+                format!("{} kg/kWh", shown::fixed(it / 100, 4)),
+            )
+        }));
+        document.push(Block::Fields(rows));
+        document.notes(
+            self.awaited
+                .map(|it| observed::awaited_text(it, self.basis.offset)),
+        );
+        document.notes([tr!(
+            "The park's CO₂ is its import times the location-based factor. The participants' \
+             purchases add up to more if they include a neighbor's solar power."
+        )]);
+    }
+
     fn table<const N: usize>(
         &self,
         heads: [String; N],
@@ -147,7 +190,7 @@ impl<'a> Carbon<'a> {
             table.labeled(row.name.clone(), cells(&row.sums));
         }
         table.rule();
-        table.labeled(tr!("park"), cells(&self.park));
+        table.labeled(tr!("total"), cells(&self.park));
         table
     }
 }
@@ -176,6 +219,10 @@ fn energies(of: &RestatedUse) -> [Option<i128>; 6] {
 impl Report for Carbon<'_> {
     fn document(&self) -> Document {
         self.basis.document(tr!("Carbon report"), |document| {
+            self.add_park(document);
+            if self.grid_import_wh == Observed::Unknown && self.awaited.is_some() {
+                return;
+            }
             document.heading(tr!("Electricity, kWh"));
             let heads = [
                 tr!(">used"),
@@ -191,7 +238,7 @@ impl Report for Carbon<'_> {
             // This report prints no green share.
             let withheld = self.withheld.filter(|it| *it == Withheld::Consumption);
             document.notes([view::explanation(self.view, withheld)]);
-            document.heading(tr!("Emissions, kg CO2"));
+            document.heading(tr!("Emissions of each participant's purchases, kg CO2"));
             let heads = [tr!(">purchased"), tr!(">uncovered"), tr!(">est. intervals")];
             document.table(self.table(heads, |RestatedUse { sums: of, .. }| {
                 let [taken, rest] = [of.taken_ug, of.rest_ug].map(shown::kilograms);

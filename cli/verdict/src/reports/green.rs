@@ -6,7 +6,7 @@ pub mod indicator;
 use serde::{Serialize, Serializer};
 use tr::tr;
 use wattle_analysis::green_trace::{Declared, GreenTrace, ParkUse, PointUse};
-use wattle_formats::books::{CheckCode, Restatement, View, Withheld};
+use wattle_formats::books::{AwaitedReadings, CheckCode, Observed, Restatement, View, Withheld};
 use wattle_formats::genesis::GenesisBody;
 use wattle_formats::registration::ParticipantId;
 use wattle_formats::trace::TraceTerms;
@@ -17,8 +17,8 @@ use wattle_ordered::Map;
 use wattle_words::shown::{self, share};
 use wattle_words::view;
 
-use super::Basis;
 use super::factors::FactorSet;
+use super::{Basis, observed};
 use indicator::Figure;
 use wattle_analysis::opening::Opening;
 use wattle_checks::reconciliation;
@@ -176,6 +176,10 @@ pub struct Green {
     /// The green energy less outstanding over-issued certificates, if there are any.
     #[serde(skip_serializing_if = "Option::is_none")]
     green_after_notes: Option<Option<i128>>,
+    /// The green share of the park's consumption, in basis points.
+    green_share: Observed<i128>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    awaited: Option<AwaitedReadings>,
     view: View,
     figures: Vec<Figure>,
     /// What the registrar declared for the year.
@@ -207,7 +211,10 @@ impl Green {
     ) -> Option<Green> {
         let ((first, last), offset) = (trace.range?, park.utc_offset_minutes);
         let rule_year = LocalMonth::of(last, offset).0 / 12;
-        let (unknown, is_known) = (trace.withheld, is_green_known(trace));
+        let unknown = is_unread(trace)
+            .then_some(Withheld::Consumption)
+            .or(trace.withheld);
+        let is_known = is_green_known(trace);
         // What is declared for a year says nothing of a month.
         let of_year = |declared: &&Declared| Some(u32::from(declared.year)) == year;
         let said = |whose: Option<ParticipantId>| -> Vec<Declared> {
@@ -246,7 +253,18 @@ impl Green {
             }
         };
         let mut withheld = Vec::new();
-        withheld.extend(unknown.map(view::reason));
+        withheld.extend(
+            trace
+                .withheld
+                .filter(|_| !is_unread(trace))
+                .map(view::reason),
+        );
+        withheld.extend(
+            trace
+                .missing_readings
+                .as_ref()
+                .map(|it| observed::awaited_text(it, offset)),
+        );
         if trace.lacks_opening_stocks {
             withheld.push(tr!("Green energy figures are withheld because the opening battery stocks are unknown. Use the full export, or run this report on each finally settled month in order, with the same --resume file."));
         }
@@ -270,8 +288,14 @@ impl Green {
             ));
         }
         let point = |(id, of): (&PointId, &RestatedPoint)| (*id, Totals::of_point(of, is_known));
+        let is_measured = trace.restatements.is_empty()
+            && trace.estimated_lines == 0
+            && trace.points.values().all(|it| it.not_measured == 0);
+        let green_share = share(trace.park.green, trace.park.used).filter(|_| is_known);
         Some(Green {
             origin,
+            green_share: Observed::new(green_share, is_measured),
+            awaited: trace.missing_readings.clone(),
             park_name: park.name.clone(),
             offset,
             first_interval: first,
@@ -425,7 +449,13 @@ impl Green {
 }
 
 fn is_green_known(trace: &GreenTrace) -> bool {
-    !trace.lacks_opening_stocks && trace.withheld.is_none()
+    !trace.lacks_opening_stocks && trace.withheld.is_none() && !is_unread(trace)
+}
+
+/// Whether the whole period awaits its readings.
+fn is_unread(trace: &GreenTrace) -> bool {
+    let awaited = trace.missing_readings.as_ref().zip(trace.range);
+    awaited.is_some_and(|(awaited, (_, last))| awaited.from <= last)
 }
 
 /// The totals of each point and of each participant.
@@ -443,6 +473,9 @@ fn restated(
         let owner = trace.owners.get(point).copied().unwrap_or_default();
         points.entry(*point).or_default().sums = *of;
         participants.entry(owner).or_default().sums += *of;
+    }
+    for own in points.values_mut().chain(participants.values_mut()) {
+        own.withheld = is_unread(trace).then_some(Withheld::Consumption);
     }
     for change in &trace.restatements {
         participants
@@ -473,7 +506,12 @@ fn figures(trace: &GreenTrace, curtailed: Option<i128>, year: u32) -> Vec<Figure
         ratio("self_use_of_generation", park.green, available).upper_bound(curtailed.is_none()),
         ratio("self_use_of_use", park.green, park.used),
         ratio("export_of_generation", park.exported, available).upper_bound(curtailed.is_none()),
-        Figure::new("greatest_exchange", year, Some(park.exchange_w)).limited_to(trace.connected_w),
+        Figure::new(
+            "greatest_exchange",
+            year,
+            Some(park.exchange_w).filter(|_| !is_unread(trace)),
+        )
+        .limited_to(trace.connected_w),
     ]
 }
 

@@ -1,7 +1,7 @@
 //! The share of a point's consumption that certificates and own generation cover, hour by hour.
 
 use tr::tr;
-use wattle_formats::books::{View, Withheld};
+use wattle_formats::books::{AwaitedReadings, View, Withheld};
 use wattle_ordered::Map;
 
 use serde::Serialize;
@@ -14,9 +14,9 @@ use wattle_words::shown::{self, kilograms, percent, share};
 use wattle_words::table::Table;
 use wattle_words::{message, moment, view};
 
-use super::Basis;
 use super::factors::{FactorSet, Weight};
 use super::usage::RestatedUse;
+use super::{Basis, observed};
 
 /// What the figures are, in every output.
 pub const MEANING: &str = "\
@@ -38,6 +38,8 @@ pub struct Matched {
     view: View,
     #[serde(skip_serializing_if = "Option::is_none")]
     withheld: Option<Withheld>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    awaited: Option<AwaitedReadings>,
     /// Matched of used, in ten-thousandths; none without use.
     share_bp: Option<i128>,
     /// Hours with use, and those of them that are wholly matched.
@@ -91,7 +93,8 @@ impl Matched {
         uses.restatements()
             .for_each(|(change, added)| total.restate(change, added));
         total.cap_coverage();
-        let is_known = total.withheld.is_none();
+        let is_unread = uses.is_unread();
+        let is_known = total.withheld.is_none() && !is_unread;
         if hours.is_empty() {
             return None;
         }
@@ -109,6 +112,7 @@ impl Matched {
             total,
             view: View::Restated,
             withheld: total.withheld,
+            awaited: uses.missing_readings.clone(),
             share_bp: share(total.sums.matched, total.sums.used).filter(|_| is_known),
             hours_with_use: with_use.clone().count(),
             hours_wholly_matched: with_use.filter(|sums| sums.matched == sums.used).count(),
@@ -121,7 +125,7 @@ impl Matched {
                 .map(|(start, sums)| Hour {
                     start,
                     sums,
-                    share_bp: share(sums.matched, sums.used),
+                    share_bp: share(sums.matched, sums.used).filter(|_| !is_unread),
                 })
                 .collect(),
         })
@@ -143,6 +147,12 @@ fn hour(interval: DeliveryInterval, offset: i16) -> String {
 }
 
 fn add_content(document: &mut Document, matched: &Matched, hourly: bool) {
+    if let Some(awaited) = &matched.awaited {
+        document.text(observed::awaited_text(awaited, matched.basis.offset));
+        if matched.hours.iter().all(|it| it.share_bp.is_none()) {
+            return;
+        }
+    }
     let mut rows: Map<&str, Use> = Map::new();
     for hour in &matched.hours {
         let day = hour.start.split_once('T').map_or("", |(day, _)| day);

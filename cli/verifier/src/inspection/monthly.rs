@@ -7,6 +7,7 @@ use std::rc::Rc;
 use maud::{Markup, html};
 use wattle_analysis::green_trace::{GreenTrace, OpeningStocks};
 use wattle_analysis::green_use::GreenUse;
+use wattle_analysis::opening::Opening;
 use wattle_analysis::surveillance::surveillance;
 use wattle_analysis::what_if::Period;
 use wattle_formats::hash::sha256;
@@ -152,13 +153,11 @@ impl Inspection {
         let missing = || message!("viewer.no-month");
         let found = self.months().into_iter().find(|(known, _)| *known == month);
         let (_, (from, to)) = found.ok_or_else(missing)?;
-        let basis = || {
-            Basis::read(
-                source,
-                (from, to),
-                Some((sha256(&[&self.policy]), verified)),
-            )
-        };
+        let (mut opening, mut period) = (Opening::read(source)?, (from, to));
+        if matches!(kind, Kind::Green | Kind::Carbon) {
+            period = opening.add_draft(ledger.state(), period);
+        }
+        let basis = || Basis::of(&opening, period, Some((sha256(&[&self.policy]), verified)));
         Ok(match kind {
             Kind::Verification => {
                 let policy = Policy::parse(&String::from_utf8_lossy(&self.policy))?;
@@ -172,7 +171,7 @@ impl Inspection {
                 self.signable(&again.report, Some(month))
             }
             Kind::Green => {
-                let trace = GreenTrace::read_with(source, (from, to), &OpeningStocks::new())?;
+                let trace = GreenTrace::of(&opening, period, &OpeningStocks::new())?;
                 let origin = Origin::Export(Box::new(basis()?));
                 let report = Green::new(origin, ledger.genesis().body(), &trace, (None, None));
                 let mut report = report.ok_or_else(missing)?;
@@ -180,7 +179,7 @@ impl Inspection {
                 report.document()
             }
             Kind::Carbon => {
-                let uses = GreenUse::read(source, from, to)?;
+                let uses = GreenUse::of(&opening, None, period)?;
                 let report = Carbon::new(basis()?, &uses, Some(to.0 - from.0 + 1), None);
                 report.ok_or_else(missing)?.document()
             }

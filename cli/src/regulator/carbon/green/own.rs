@@ -51,6 +51,9 @@ pub(crate) fn run(
         let month = asked(|| Ok(client.green(participant, at)?))?;
         log = Some(month.log);
         add(&mut trace, &month);
+        if month.awaited.is_some() {
+            break;
+        }
         at = at.last_of_month(offset).next();
     }
     let nothing = || {
@@ -93,6 +96,12 @@ fn asked(ask: impl Fn() -> Result<GreenMonth, Failure>) -> Result<GreenMonth, Fa
 }
 
 fn add(trace: &mut GreenTrace, month: &GreenMonth) {
+    trace.missing_readings.clone_from(&month.awaited);
+    // A month without readings would make the earlier ones unknown too.
+    if month.awaited.is_some() && month.withheld.is_some() && trace.range.is_some() {
+        return;
+    }
+    trace.estimated_lines += month.estimated_lines;
     let GreenPark {
         generated,
         used,

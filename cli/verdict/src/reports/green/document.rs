@@ -11,6 +11,7 @@ use wattle_words::{csv, moment, shown, view};
 use super::indicator::{Figure, Unit};
 use super::{Basis, Declared, Green, Origin, Row, SettingsSince, YearlyInput};
 use crate::period::period_text;
+use crate::reports::observed;
 
 impl Row {
     fn figures(&self) -> impl Iterator<Item = &Figure> {
@@ -115,6 +116,8 @@ impl Green {
             document.push(Block::Banner(reason.clone(), false));
         }
         document.heading(tr!("Park indicators"));
+        let share = observed::text(self.green_share, shown::percent);
+        document.push(Block::Fields(vec![(tr!("Green share"), share)]));
         let mut table = Table::of([
             tr!("indicator"),
             tr!(">value"),
