@@ -124,6 +124,23 @@ async fn latest(api: &Api) -> Result<Option<Arc<Cached>>, Failure> {
 /// The intervals of the draft that pages use.
 pub(super) async fn park_intervals(api: &Api) -> Result<Option<Arc<Intervals>>, Failure> {
     request(api, None).await?;
+    latest_intervals(api).await
+}
+
+/// Updates the draft as a page needs it, and also if readings that it lacked have arrived. Returns
+/// whether it is still pending.
+pub(super) async fn request_readings(api: &Api) -> Result<bool, Failure> {
+    let awaited = api
+        .ask(|view| view.ledger().state().missing_readings())
+        .await?;
+    let is_outdated = latest(api)
+        .await?
+        .is_some_and(|it| it.intervals.awaited != awaited);
+    request(api, is_outdated.then_some(u64::MAX)).await
+}
+
+/// The intervals of the latest draft, without starting a new one.
+pub(super) async fn latest_intervals(api: &Api) -> Result<Option<Arc<Intervals>>, Failure> {
     Ok(latest(api).await?.map(|it| Arc::clone(&it.intervals)))
 }
 

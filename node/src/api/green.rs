@@ -8,11 +8,13 @@
 use super::Api;
 use super::access::Reader;
 use super::books::restatements_of;
+use super::draft::{self, Intervals};
 use super::extent::extent;
 use super::failure::Failure;
 use super::history::{ENTRIES_AT_ONCE, Log, indexed};
 use super::private::participant;
 use super::query::Parameters;
+use super::usage::Range;
 use crate::event_loop::View;
 use crate::index::Found;
 use axum::Json;
@@ -23,7 +25,10 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{Mutex, watch};
 use wattle_client::api::{Extent, GreenMonth, GreenPark, GreenPoint, GreenSettings};
-use wattle_formats::books::{Booking, Restatement, Withheld, narrow, restate_park};
+use wattle_formats::books::{
+    AwaitedReadings, Booking, Restatement, Withheld, narrow, restate_park,
+};
+use wattle_formats::hash::Hash;
 use wattle_formats::registration::ParticipantId;
 use wattle_formats::trace::TraceTerms;
 use wattle_market::green::{GreenSums, ParkUse, Settled};
@@ -48,17 +53,19 @@ pub struct GreenCache {
     year: Arc<Mutex<Year>>,
 }
 
-/// The annual ratios, valid until initial or final settlement advances.
+/// The annual ratios, valid until a settlement or a draft changes them.
 #[derive(Default)]
 struct Year {
-    version: (DeliveryInterval, DeliveryInterval),
+    version: (DeliveryInterval, DeliveryInterval, Option<Hash>),
     ratios: Option<[Ratio; 3]>,
 }
 
-/// A month that is traced up to `next`. It is valid until final settlement passes `revised`.
+/// A month that is traced up to `next`. It is valid until final settlement passes `revised`, or a
+/// draft has other energy.
 #[derive(Clone)]
 struct Progress {
     revised: Option<DeliveryInterval>,
+    drafted: Option<Hash>,
     next: DeliveryInterval,
     trace: GreenSums,
     stocks: Points<Stock>,
@@ -77,6 +84,12 @@ struct Known {
     changing: DeliveryInterval,
     /// The next interval of final settlement, in a park that has it.
     revised: Option<DeliveryInterval>,
+    /// The latest draft, which has the open months' readings, and the digest of its energy.
+    draft: Option<Arc<Intervals>>,
+    drafted: Option<Hash>,
+    awaited: Option<AwaitedReadings>,
+    /// The first interval of any point.
+    occupied: DeliveryInterval,
     log: Extent,
 }
 
@@ -100,10 +113,19 @@ pub(super) async fn green(
     let parameters = Parameters::parse(query.as_deref(), &["participant", "interval"])?;
     let participant = participant(&parameters, reader)?;
     let wanted: DeliveryInterval = DeliveryInterval(parameters.required("interval")?);
+    let is_open = api.ask(move |view| {
+        let billing = &view.ledger().state().billing;
+        billing.from().is_some() && billing.open() <= wanted
+    });
+    let is_pending = is_open.await? && draft::request_readings(&api).await?;
     let known = known(&api).await?;
     let name = |interval| LocalMonth::of(interval, known.offset);
     let mut answer = GreenMonth::new(participant, name(wanted), known.log);
     if wanted < known.first || wanted >= known.settled {
+        return Ok(Json(answer));
+    }
+    if is_pending {
+        answer.reached = LocalMonth(answer.month.0.saturating_sub(1));
         return Ok(Json(answer));
     }
     let (reached, progress) = watch::channel(known.month_before_first());
@@ -114,7 +136,9 @@ pub(super) async fn green(
         answer.reached = answer.month;
         fill(&mut answer, &known, month, range);
         answer.restatements = restatements_of(&api, None, range).await?;
-        answer.withheld = restate(&mut answer.park, &answer.restatements);
+        restate(&mut answer.park, &answer.restatements);
+        answer.awaited = known.awaited.clone().filter(|it| it.from <= range.1);
+        answer.withheld = known.is_unread(range).then_some(Withheld::GreenEnergy);
         answer
             .restatements
             .retain(|change| change.participant == participant);
@@ -129,14 +153,17 @@ pub(super) async fn green(
     }
 }
 
-/// The ratios for the year of the latest settlement, unless notes have made them unknown. A
+/// The ratios for the year of the latest settlement, as far as it has readings. A
 /// slow calculation finishes in the background.
 pub(super) async fn annual_ratios(api: &Api) -> Option<[Ratio; 3]> {
     let ratios = async {
         let (mut cached, api) = (Arc::clone(&api.green.year).lock_owned().await, api.clone());
         tokio::spawn(async move {
+            if draft::request_readings(&api).await.ok()? {
+                return cached.ratios;
+            }
             let known = known(&api).await.ok()?;
-            let version = (known.settled, known.changing);
+            let version = (known.settled, known.changing, known.drafted);
             if cached.version != version {
                 *cached = Year {
                     version,
@@ -163,24 +190,20 @@ async fn year_to_date(api: &Api, known: &Known) -> Result<Option<[Ratio; 3]>, Fa
             .iter()
             .filter_map(|change| change.within(range))
             .collect();
-        if restate(&mut month.park, &own).is_some() {
-            return Ok(None);
-        }
-        months.push(month.park);
+        restate(&mut month.park, &own);
+        months.extend((!known.is_unread(range)).then_some(month.park));
         at = range.0.minus(1);
     }
     Ok(Ratio::of_year(year, &months))
 }
 
-/// Restates a month's totals, and returns those that cannot be restated.
-fn restate(totals: &mut GreenPark, changes: &[Restatement]) -> Option<Withheld> {
+fn restate(totals: &mut GreenPark, changes: &[Restatement]) {
     let mut park = ParkUse::default();
     [park.generated, park.used, park.green, park.exported] =
         [totals.generated, totals.used, totals.green, totals.exported].map(|it| it.0.into());
-    let withheld = restate_park(&mut park, changes);
+    restate_park(&mut park, changes);
     [totals.generated, totals.used, totals.green, totals.exported] =
         [park.generated, park.used, park.green, park.exported].map(|it| WattHours(narrow(it)));
-    withheld
 }
 
 /// Traces newly settled intervals until the node stops.
@@ -196,6 +219,20 @@ pub(crate) async fn refresh_green(api: Api) {
 }
 
 impl Known {
+    /// The interval after the last one that a month's totals include.
+    fn end_of(&self, (first, last): Range) -> DeliveryInterval {
+        let awaited = self.awaited.as_ref();
+        let last = awaited.map_or(last, |it| it.end_of((first.max(self.occupied), last)));
+        last.next().min(self.settled)
+    }
+
+    /// Whether a whole month awaits its readings.
+    fn is_unread(&self, month: Range) -> bool {
+        self.awaited
+            .as_ref()
+            .is_some_and(|it| it.from < self.end_of(month))
+    }
+
     fn month_before_first(&self) -> LocalMonth {
         LocalMonth(LocalMonth::of(self.first, self.offset).0.saturating_sub(1))
     }
@@ -223,7 +260,10 @@ async fn month_of(
         let month = match cached {
             Some(month) => month,
             None => {
-                let progress = open.remove(&first).filter(|it| it.revised == known.revised);
+                let progress = open.remove(&first).filter(|it| {
+                    (it.revised, it.drafted) == (known.revised, known.drafted)
+                        && it.next <= known.end_of((first, last))
+                });
                 let (month, progress) =
                     worked_out(api, known, (first, last), &before, progress).await?;
                 match is_final {
@@ -252,6 +292,7 @@ fn fill(
     let end = month.settled.map_or(first, |(_, last)| last.next());
     answer.provisional = end.0.saturating_sub(known.changing.max(first).0);
     answer.park = month.park;
+    answer.estimated_lines = month.points.iter().map(|it| it.not_measured).sum();
     let is_own = |of: &GreenPoint| known.points.get(&of.point) == Some(&answer.participant);
     answer.points = month.points.into_iter().filter(is_own).collect();
     let before = known.settings.range(..=first).next_back();
@@ -266,6 +307,8 @@ fn fill(
 
 async fn known(api: &Api) -> Result<Known, Failure> {
     let first = api.genesis.body().first_interval;
+    let draft = draft::latest_intervals(api).await?;
+    let drafted = draft.as_ref().map(|it| it.energy_digest());
     api.ask(move |view| {
         let state = view.ledger().state();
         let registry = &state.registry;
@@ -286,6 +329,15 @@ async fn known(api: &Api) -> Result<Known, Failure> {
             settled,
             changing,
             revised: course.map(|course| course.next),
+            draft,
+            drafted,
+            awaited: state.missing_readings(),
+            occupied: registry
+                .points()
+                .iter()
+                .map(|(_, it)| it.from)
+                .min()
+                .unwrap_or(first),
             log: extent(view),
         }
     })
@@ -307,6 +359,7 @@ async fn worked_out(
     };
     let mut progress = progress.unwrap_or_else(|| Progress {
         revised: known.revised,
+        drafted: known.drafted,
         next: first,
         trace: GreenSums::default(),
         stocks: stocks.map(stock).collect(),
@@ -317,18 +370,31 @@ async fn worked_out(
         begun.map_or(&unsigned, |(_, terms)| terms).rule()
     };
     let mut whole_days = None;
-    while progress.next <= last && progress.next < known.settled {
+    let end = known.end_of((first, last));
+    while progress.next < end {
         let day = progress.next;
         let quarter = LocalQuarter::of(day, known.offset).quarter_of_day;
         let next = day.plus(DeliveryInterval::PER_DAY - u64::from(quarter));
         // Hourly matching needs whole hours, so an incomplete day is traced again next time.
-        whole_days = (next > known.settled).then(|| progress.clone());
+        whole_days = (next > end).then(|| progress.clone());
+        let next = next.min(end);
         let participants = known.participants.clone();
         let find = move |view: &View| {
             let of = |id: &ParticipantId| view.index.settled(*id, day, next.minus(1));
             participants.iter().map(of).collect()
         };
-        let settled = api.read(find, settled).await?;
+        let draft = known.draft.clone();
+        let read = move |found, log: &Log| {
+            let mut settled = settled(found, log)?;
+            let drafted = draft
+                .map(|it| it.energy((day, next.minus(1))))
+                .transpose()?;
+            for (interval, point, energy) in drafted.into_iter().flatten() {
+                settled.insert(interval, point, energy);
+            }
+            Ok(settled)
+        };
+        let settled = api.read(find, read).await?;
         progress
             .trace
             .go_on(&settled, &mut progress.stocks, (&rule, known.offset), first);

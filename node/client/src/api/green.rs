@@ -2,7 +2,7 @@
 
 use super::Extent;
 use serde::{Deserialize, Serialize};
-use wattle_formats::books::{Restatement, View, Withheld};
+use wattle_formats::books::{AwaitedReadings, Restatement, View, Withheld};
 use wattle_formats::registration::ParticipantId;
 use wattle_formats::trace::TraceTerms;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
@@ -37,7 +37,13 @@ pub struct GreenMonth {
     /// The participant's true-ups and notes for the month.
     #[serde(default)]
     pub restatements: Vec<Restatement>,
-    /// The park totals that notes have made unknown.
+    /// The number of estimated point-intervals in the whole park.
+    #[serde(default)]
+    pub estimated_lines: u64,
+    /// The readings that the month awaits. The totals end before them, unless the whole month does.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub awaited: Option<AwaitedReadings>,
+    /// The park totals that are unknown, because the whole month awaits its readings.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub withheld: Option<Withheld>,
     /// Grid connection capacity in watts, if configured.
@@ -110,6 +116,8 @@ impl GreenMonth {
             points: Vec::new(),
             view: View::Restated,
             restatements: Vec::new(),
+            estimated_lines: 0,
+            awaited: None,
             withheld: None,
             connected_w: None,
             settings: Vec::new(),

@@ -5,10 +5,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use bincode::Decode;
+use wattle_formats::books::{AwaitedReadings, Booking};
 use wattle_formats::codec;
 use wattle_formats::derived::{BillingFact, Fact};
+use wattle_formats::hash::{Hash, sha256};
 use wattle_formats::registration::ParticipantId;
+use wattle_market::green::Cell;
 use wattle_market::interval::DeliveryInterval;
+use wattle_market::point::PointId;
 use wattle_reports::usage::{Period, Span};
 use wattle_state::State;
 use wattle_state::billing::Draft;
@@ -27,7 +32,14 @@ type Owner = Option<ParticipantId>;
 pub(in crate::api) struct Intervals {
     participants: BTreeSet<ParticipantId>,
     days: BTreeMap<(Owner, DeliveryInterval), Box<[u8]>>,
+    /// The energy that the draft changes, of every point, by day.
+    energy: BTreeMap<DeliveryInterval, Box<[u8]>>,
+    /// The readings that the draft lacked.
+    pub(in crate::api) awaited: Option<AwaitedReadings>,
 }
+
+/// A point's energy in one interval.
+type PointEnergy = (DeliveryInterval, PointId, Cell);
 
 /// One owner's facts of the current day. Encoding them at once keeps a day's small allocations
 /// from fragmenting the heap.
@@ -61,18 +73,24 @@ impl Intervals {
         let mut all = Intervals {
             participants: ids.copied().take(PARTICIPANTS_MAX).collect(),
             days: BTreeMap::new(),
+            energy: BTreeMap::new(),
+            awaited: state.missing_readings(),
         };
         let day_of = |at| Period::of(Span::Day, at, state.registry.utc_offset_minutes());
         let (mut day, mut open) = (
             day_of(state.clock().next_settlement),
             BTreeMap::<Owner, EncodedFacts>::new(),
         );
+        let mut changed = Vec::new();
         let draft = state.clone().into_draft_with(&mut |at, facts| {
             if !day.contains(at) {
-                all.pack(day.first, &mut open);
+                all.pack(day.first, &mut open, &mut changed);
                 day = day_of(at);
             }
             for (owner, fact) in facts {
+                if let Booking::Point(run) = Booking::of(fact) {
+                    changed.push((run.interval, run.point, Cell::of(run.line)));
+                }
                 if owner.is_none_or(|id| all.participants.contains(&id))
                     && let Some(fact) = needed(fact)
                 {
@@ -80,12 +98,24 @@ impl Intervals {
                 }
             }
         });
-        all.pack(day.first, &mut open);
+        all.pack(day.first, &mut open, &mut changed);
         (draft, all)
     }
 
-    fn pack(&mut self, day: DeliveryInterval, open: &mut BTreeMap<Owner, EncodedFacts>) {
+    fn pack(
+        &mut self,
+        day: DeliveryInterval,
+        open: &mut BTreeMap<Owner, EncodedFacts>,
+        changed: &mut Vec<PointEnergy>,
+    ) {
         let mut compressor = zstd::bulk::Compressor::new(1).expect("1 is a compression level");
+        if !changed.is_empty() {
+            let packed = compressor.compress(&codec::encode(&std::mem::take(changed)));
+            self.energy.insert(
+                day,
+                packed.expect("compression in memory cannot fail")[..].into(),
+            );
+        }
         for (&owner, facts) in open.iter_mut().filter(|(_, facts)| facts.count > 0) {
             let packed = compressor.compress(&facts.take());
             self.days.insert(
@@ -127,12 +157,32 @@ impl Intervals {
         Ok(all)
     }
 
-    pub(in crate::api) fn unpack(packed: &[u8]) -> Result<Vec<Fact>, Failure> {
-        let bytes = zstd::decode_all(packed)
-            .map_err(|error| Failure::internal("unpack a draft", &error))?;
-        codec::decode_within::<_, DAY_BYTES_MAX>(&bytes)
-            .map_err(|error| Failure::internal("decode a draft", &error))
+    /// Identifies the energy that the draft changes.
+    pub(in crate::api) fn energy_digest(&self) -> Hash {
+        sha256(&Vec::from_iter(self.energy.values().map(|it| &**it)))
     }
+
+    /// The energy that the draft changes in a range within one day.
+    pub(in crate::api) fn energy(
+        &self,
+        (first, last): (DeliveryInterval, DeliveryInterval),
+    ) -> Result<Vec<PointEnergy>, Failure> {
+        let day = self.energy.range(..=first).next_back();
+        let mut all: Vec<PointEnergy> = day.map_or(Ok(Vec::new()), |it| decode(it.1))?;
+        all.retain(|it| (first..=last).contains(&it.0));
+        Ok(all)
+    }
+
+    pub(in crate::api) fn unpack(packed: &[u8]) -> Result<Vec<Fact>, Failure> {
+        decode(packed)
+    }
+}
+
+fn decode<T: Decode<()>>(packed: &[u8]) -> Result<T, Failure> {
+    let bytes =
+        zstd::decode_all(packed).map_err(|error| Failure::internal("unpack a draft", &error))?;
+    codec::decode_within::<_, DAY_BYTES_MAX>(&bytes)
+        .map_err(|error| Failure::internal("decode a draft", &error))
 }
 
 fn needed(fact: &Fact) -> Option<Fact> {
