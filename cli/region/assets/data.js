@@ -2,9 +2,10 @@
 
 /**
  * @typedef {number | null | undefined} Value
- * @typedef {[generatedWh: number, greenBp: Value, co2Grams: number, corrections: number,
- *   estimatedBp: number, exportedWh: Value, consumedWh: number, uncoveredGrams: number,
- *   notes: number, reversedWh: number, withheldWh: number] | null} Amounts
+ * @typedef {[generatedWh: number, greenBp: Value, co2Grams: Value, corrections: number,
+ *   estimatedBp: number, exportedWh: Value, consumedWh: number, importedWh: Value,
+ *   notes: number, reversedWh: number, withheldWh: number,
+ *   isImportMeasured: number] | null} Amounts
  * @typedef {[carbonPerEnergy: Value, cleanShare: Value] | null} Ratios
  * @typedef {[all: Ratios, electricity: Ratios, outcomes: string[], sources: number[]]} Indicators
  * @typedef {{ code: string, label: string, tone: string, meaning: string }} Status

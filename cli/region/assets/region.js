@@ -54,12 +54,14 @@ function coverage(counted, of, estimated, changes = {}) {
 
 /** @param {Amounts} amounts @param {() => Node | null} footer */
 function headline(amounts, footer) {
-  const [exported, consumed, uncovered, notes, reversed, withheld] =
+  const [exported, consumed, imported, notes, reversed, withheld, isMeasured] =
     amounts?.slice(HEADS.length) ?? [];
   const details = [
     fill(text.exported, format.energy(exported)),
     fill(text.consumed, format.energy(consumed)),
-    fill(text.uncovered, format.mass(uncovered)),
+    imported === null
+      ? text.unknown
+      : fill(isMeasured ? text.imported : text.importEstimated, format.energy(imported)),
     fill(text.notes, format.count(notes)),
   ];
   const cards = details.map((detail, at) =>

@@ -17,9 +17,9 @@ use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 use wattle_analysis::green_use::Use;
 use wattle_analysis::over_issued::OverIssued;
-use wattle_checks::reconciliation;
+use wattle_defaults::published::table_month;
 use wattle_formats::batch::SignedHeader;
-use wattle_formats::books::{Booking, Books, Reconciliation, Restatement, Withheld, restate_park};
+use wattle_formats::books::{Booking, Reconciliation};
 use wattle_formats::certificate::{CancelPurpose, CertificateFact};
 use wattle_formats::derived::{BillingFact, Fact};
 use wattle_formats::entry::Entry;
@@ -36,12 +36,14 @@ use wattle_market::points::Points;
 use wattle_market::trace::Stock;
 use wattle_state::State;
 use wattle_state::ledger::Ledger;
+use wattle_verify::collector::MonthCollector;
+use wattle_words::moment;
 
 use assets::Assets;
 use checks::{
     CHECKS, EXCESS, LATEST_MONTH, LatestMonth, MonthChecks, ParkChecks, ParkExcess, READ_MONTHS,
 };
-use figures::{Head, Month, SUMMARY, Summary, Sums, WITHHELD, WithheldMonths, pack, unpack};
+use figures::{Head, IMPORTS, Imports, Month, SUMMARY, Summary, Sums, pack, unpack};
 use month::{Line, OpenMonth, Rules};
 use readings::Punctuality;
 
@@ -67,7 +69,7 @@ pub struct Collector {
     /// The last day of the last closed month.
     last_day: OpenMonth,
     parts: Vec<(String, Vec<u8>)>,
-    books: Books,
+    months: MonthCollector,
     identifiers: IdentifierHistory,
     punctuality: Punctuality,
     /// The interval of the latest batch.
@@ -137,8 +139,12 @@ impl Collector {
             } => {
                 self.over_issued.gather(*participant, fact);
                 // A first entry is marked as counted, so that it is no correction.
-                self.last_correction = self.books.first_entry(fact).unwrap_or(self.last_correction);
-                self.books.read(*participant, fact);
+                self.last_correction = self
+                    .months
+                    .books
+                    .first_entry(fact)
+                    .unwrap_or(self.last_correction);
+                self.months.books.read(*participant, fact);
                 self.assets.fact(fact, self.rules.offset);
                 self.settlement(participant.unwrap_or_default(), fact);
                 self.amendment(fact);
@@ -169,8 +175,9 @@ impl Collector {
             months.push(month);
         }
         months.retain(|month| month.sums.lines > 0);
-        let (mut changes, mut withheld) = (BTreeMap::<_, Vec<_>>::new(), WithheldMonths::new());
+        let (mut changes, mut imports) = (BTreeMap::<_, Vec<_>>::new(), Imports::new());
         for change in self
+            .months
             .books
             .restatements((DeliveryInterval(0), self.settled_until), self.rules.offset)
         {
@@ -179,13 +186,17 @@ impl Collector {
                 .or_default()
                 .push(change);
         }
-        let reconciled = reconciliation::closed(&self.books, state, |_| true);
+        self.months.observe(state);
+        let reconciled = self.months.reconcile(&table_month, None);
         for Month { name, sums, .. } in &mut months {
             *sums += self.amendments.get(name).copied().unwrap_or_default();
             sums.reversed_wh = self.over_issued.within(*name..=*name);
-            if let Some(unknown) = changes.get(name).and_then(|own| self.restate(sums, own)) {
-                withheld.insert(*name, unknown);
-            }
+            sums.restate(changes.get(name).map_or(&[], Vec::as_slice));
+            let period = moment::of_month(*name, self.rules.offset).unwrap_or_default();
+            imports.insert(
+                *name,
+                self.months.books.grid_import(period, self.rules.offset),
+            );
             let own = reconciled.iter().find(|it| it.month == *name);
             if let Some(exported) = own.and_then(|it| it.energy.exported) {
                 let mut park = sums.park_use();
@@ -193,7 +204,7 @@ impl Collector {
                 (sums.green_wh, sums.exported_wh) = (park.green, park.exported);
             }
         }
-        parts.push((WITHHELD.to_owned(), pack(&withheld)));
+        parts.push((IMPORTS.to_owned(), pack(&imports)));
         parts.extend(self.reconciled_parts(reconciled, state));
         let (assets, inventory) = assets.list(state, self.identifiers.retractions());
         let summary = Summary {
@@ -212,19 +223,6 @@ impl Collector {
             parts,
             recent: self.recent(state),
         })
-    }
-
-    /// Adds a month's true-ups and notes, and returns the figures that cannot be restated.
-    fn restate(&self, sums: &mut Sums, changes: &[Restatement]) -> Option<Withheld> {
-        let mut park = sums.park_use();
-        let withheld = restate_park(&mut park, changes);
-        (sums.generated_wh, sums.consumed_wh) = (park.generated, park.used);
-        (sums.green_wh, sums.exported_wh) = (park.green, park.exported);
-        for change in changes {
-            *sums += Use::restated(change, 0).into();
-        }
-        sums.uncovered_wh = sums.uncovered_wh.max(0);
-        withheld
     }
 
     fn head(&self) -> Head {
@@ -286,7 +284,7 @@ impl Collector {
     }
 
     fn action(&mut self, author: PublicKey, action: &Action) {
-        self.books.read_action(author, action);
+        self.months.books.read_action(author, action);
         self.identifiers.read((self.last_event, self.now), action);
         match action {
             Action::ActivateRules {

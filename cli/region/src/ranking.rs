@@ -6,7 +6,7 @@ use std::io::{self, Write};
 
 use serde::Serialize;
 use tr::tr;
-use wattle_formats::books::ResaleLimit;
+use wattle_formats::books::{OverchargeAnswer, ResaleLimit};
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::LocalMonth;
 use wattle_reports::overcharge::{PeriodExcess, limit_text};
@@ -18,7 +18,7 @@ use crate::collect::checks::{EXCESS, ParkExcess};
 use crate::manifest::Manifest;
 use crate::roster::Park;
 use crate::store::Store;
-use crate::survey::read_part;
+use crate::survey::{concurrently, read_part};
 
 /// Without a first month, a park is ranked by this many of its latest closed months.
 const USUAL_MONTHS: usize = 12;
@@ -156,10 +156,7 @@ impl Ranking {
         period: (Option<LocalMonth>, Option<LocalMonth>),
         limit: ResaleLimit,
     ) -> Result<Ranking, Error> {
-        let mut parks: Vec<_> = parks
-            .iter()
-            .map(|it| RankedPark::read(it, store, period, limit))
-            .collect::<Result<_, _>>()?;
+        let mut parks = concurrently(parks, |_, it| RankedPark::read(it, store, period, limit))?;
         parks.sort_by_cached_key(RankedPark::rank);
         Ok(Ranking { limit, parks })
     }
@@ -183,19 +180,31 @@ impl Ranking {
         }
     }
 
-    /// Writes the table, and with `has_details` each park's tenants. It writes nothing as long as
-    /// no park has closed a month.
-    pub(crate) fn write(&self, writer: &mut dyn Write, has_details: bool) -> io::Result<()> {
+    /// The number of parks with an answer.
+    pub(crate) fn count(&self, answer: OverchargeAnswer) -> usize {
+        let periods = self.parks.iter().flat_map(|it| &it.overcharge);
+        periods.filter(|it| it.answer == answer).count()
+    }
+
+    /// Writes the first `rows` of the table, and with `has_details` each park's tenants. It writes
+    /// nothing as long as no park has closed a month.
+    pub(crate) fn write(
+        &self,
+        writer: &mut dyn Write,
+        rows: usize,
+        has_details: bool,
+    ) -> io::Result<()> {
         if self.parks.iter().all(|it| it.overcharge.is_none()) {
             return Ok(());
         }
         let (mut document, mut sheet) = (Document::new(String::new()), self.sheet());
         document.heading(sheet.title.clone());
-        // The table above has the names.
+        sheet.rows.truncate(rows);
+        // The names would not fit a terminal.
         sheet.header.remove(1);
         sheet.rows.iter_mut().for_each(|row| _ = row.remove(1));
         document.table(sheet.table());
-        if !has_details {
+        if !has_details && self.parks.len() <= rows {
             document.notes([
                 limit_text(self.limit),
                 tr!(

@@ -1,18 +1,22 @@
 //! Reads every park's manifest and summary from the store, and joins their assets.
 
+use std::collections::BTreeMap;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use bincode::Decode;
 use tr::tr;
-use wattle_market::interval::Timestamp;
+use wattle_formats::books::Observed;
+use wattle_market::interval::{LocalMonth, Timestamp};
 use wattle_ordered::Set;
 use wattle_verdict::reports::factors::FactorSet;
 
 use crate::Error;
 use crate::claims::{Asset, Finding, Inventory, join};
 use crate::collect::checks::{CHECKS, ParkChecks, READ_MONTHS};
-use crate::collect::figures::{Head, SUMMARY, Summary, WITHHELD, WithheldMonths, unpack};
+use crate::collect::figures::{
+    Head, IMPORTS, Imports, SUMMARY, Summary, WITHHELD, WithheldMonths, unpack,
+};
 use crate::limits::TRANSFERS_MAX;
 use crate::manifest::{Manifest, Object};
 use crate::roster::{self, Roster};
@@ -40,10 +44,12 @@ pub(crate) struct Park {
     pub(crate) summary: Option<Summary>,
     summary_part: Option<Object>,
     pub(crate) withheld: WithheldMonths,
+    /// Each month's import in Wh, and its CO₂ in micrograms.
+    pub(crate) imports: BTreeMap<LocalMonth, [Observed<i128>; 2]>,
     /// Missing until a store of version 0.2 is synced again.
     pub(crate) checks: Option<ParkChecks>,
     /// The months whose energy is given by registers at their ends.
-    pub(crate) read_months: Vec<wattle_market::interval::LocalMonth>,
+    pub(crate) read_months: Vec<LocalMonth>,
     /// The intervals of each month of the summary.
     pub(crate) month_parts: Vec<Object>,
     /// Whether another roster entry represents the same ledger.
@@ -172,7 +178,15 @@ impl Park {
             .collect::<Option<_>>()
             .filter(|_| Some(summary.head) == self.head);
         self.month_parts = months.ok_or_else(|| Error::Damaged(part.key.clone()))?;
-        if let Some(withheld) = manifest.parts.get(WITHHELD) {
+        if let Some(imports) = manifest.parts.get(IMPORTS) {
+            for (month, import) in read_part::<Imports>(imports, store)? {
+                let weights = [1, i128::from(factors.location_mg)];
+                self.imports.insert(
+                    month,
+                    weights.map(|by| import.map(|it| i128::from(it.0) * by)),
+                );
+            }
+        } else if let Some(withheld) = manifest.parts.get(WITHHELD) {
             self.withheld = read_part(withheld, store)?;
         }
         if let Some(read) = manifest.parts.get(READ_MONTHS) {

@@ -85,15 +85,7 @@ pub(super) fn open(
 
 fn status(args: &StatusArgs, settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
     let (roster, store) = select(&args.selection, settings)?;
-    let stored = roster
-        .parks
-        .iter()
-        .map(|park| ParkReport::stored(&store, park));
-    let reports = stored.map(|report| match args.selection.parks.is_empty() {
-        true => Ok(report),
-        false => report.reconciled(&store),
-    });
-    let summary = Summary::new(reports.collect::<Result<_, _>>()?);
+    let summary = Summary::stored(&roster.parks, &store, !args.selection.parks.is_empty())?;
     let limit = args.limit.over(roster.resale_limit());
     let ranking = Ranking::read(&roster.parks, &store, (args.from, args.through), limit)?;
     if let Some(path) = &args.sheet {
@@ -193,7 +185,11 @@ fn read_seed(settings: &Settings) -> Result<Zeroizing<[u8; 32]>, Failure> {
 
 /// Prints the results, and exits according to the most serious one.
 fn conclude(summary: &Summary, output: &mut Output<'_>) -> Result<(), Failure> {
-    output.print(summary, |writer| summary.write(writer))?;
+    let is_verbose = output.is_verbose();
+    output.print(summary, |writer| match is_verbose {
+        true => summary.write(writer),
+        false => summary.write_brief(writer),
+    })?;
     let failed = summary.count(|park| park.status == Status::Failed);
     let unknown = summary.count(|park| park.status.is_unknown());
     let (exit, what) = match (failed, summary.count(ParkReport::needs_attention), unknown) {

@@ -7,12 +7,13 @@ use std::ops::AddAssign;
 use bincode::{Decode, Encode};
 use serde::Serialize;
 use wattle_analysis::green_use::Use;
-use wattle_formats::books::Withheld;
+use wattle_formats::books::{Observed, Restatement, Withheld, restate_park};
 use wattle_formats::codec;
 use wattle_formats::hash::Hash;
 use wattle_formats::yearly::YearlyInput;
 use wattle_market::green::ParkUse;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_market::units::WattHours;
 use wattle_verdict::reports::factors::FactorSet;
 
 use crate::claims::{Asset, Inventory};
@@ -20,11 +21,18 @@ use crate::claims::{Asset, Inventory};
 /// The name of the part that holds a [`Summary`]. Each month's [`Interval`]s are another part.
 pub(crate) const SUMMARY: &str = "summary";
 
-/// The name of the part that holds [`WithheldMonths`]. Version 0.2 wrote none.
+/// The name of the part that holds [`WithheldMonths`]. Only versions 0.3 and 0.4 wrote one. It is
+/// read until the park's next sync.
 pub(crate) const WITHHELD: &str = "withheld";
 
 /// The months with figures that notes have made unknown.
 pub(crate) type WithheldMonths = BTreeMap<LocalMonth, Withheld>;
+
+/// The name of the part that holds [`Imports`]. Version 0.4 wrote none.
+pub(crate) const IMPORTS: &str = "imports";
+
+/// The park's import from the grid in each month.
+pub(crate) type Imports = BTreeMap<LocalMonth, Observed<WattHours>>;
 
 /// Change the version with any stored part. A store whose collector is older lacks a newer part, by
 /// which a sync knows to collect its archives again.
@@ -113,6 +121,18 @@ impl Sums {
         (park.generated, park.used) = (self.generated_wh, self.consumed_wh);
         (park.green, park.exported) = (self.green_wh, self.exported_wh);
         park
+    }
+
+    /// Adds a month's true-ups and notes.
+    pub(super) fn restate(&mut self, changes: &[Restatement]) {
+        let mut park = self.park_use();
+        restate_park(&mut park, changes);
+        (self.generated_wh, self.consumed_wh) = (park.generated, park.used);
+        (self.green_wh, self.exported_wh) = (park.green, park.exported);
+        for change in changes {
+            *self += Use::restated(change, 0).into();
+        }
+        self.uncovered_wh = self.uncovered_wh.max(0);
     }
 
     /// Sets the emissions from the regulator's factors. A park's own factor is never published.

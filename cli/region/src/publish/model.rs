@@ -369,6 +369,12 @@ impl<'a> Park<'a> {
             let own = PublishedSums {
                 all: month.sums,
                 green: unknown.is_none().then_some(month.sums),
+                grid: self
+                    .stored
+                    .imports
+                    .get(&month.name)
+                    .copied()
+                    .unwrap_or_default(),
             };
             withheld =
                 withheld.max(unknown.filter(|_| exclusion != Some(Exclusion::FewParticipants)));

@@ -216,10 +216,13 @@ fn plain_totals(region: &Region<'_>) -> Markup {
             [
                 format!("{} MWh", shown::decimal(sums.generated_wh, 1_000_000, 3)),
                 shown::percent(published.green_share()),
-                format!(
-                    "{} t",
-                    shown::decimal(sums.purchased_co2_ug, 1_000_000_000_000, 3)
-                ),
+                published.grid[1].value().map_or("–".to_owned(), |co2| {
+                    let tonnes = format!("{} t", shown::decimal(co2, 1_000_000_000_000, 3));
+                    match published.grid[1].is_measured() {
+                        true => tonnes,
+                        false => tr!("{} (estimated)", tonnes),
+                    }
+                }),
                 shown::percent(shown::share(sums.estimated_lines, sums.lines)),
             ]
         });
@@ -305,20 +308,22 @@ fn estimated_bp(estimated: i128, lines: i128) -> i128 {
     10_000 - shown::share(lines - estimated, lines).unwrap_or(0)
 }
 
-fn amounts(published: PublishedSums) -> [Option<i128>; 11] {
+fn amounts(published: PublishedSums) -> [Option<i128>; 12] {
+    let [import, co2] = published.grid;
     let (sums, green) = (published.all, published.green);
     [
         Some(sums.generated_wh),
         published.green_share(),
-        Some(sums.purchased_co2_ug / 1_000_000),
+        co2.value().map(|it| it / 1_000_000),
         Some(sums.corrections + sums.notes),
         Some(estimated_bp(sums.estimated_lines, sums.lines)),
         green.map(|sums| sums.exported_wh),
         Some(sums.consumed_wh),
-        Some(sums.uncovered_co2_ug / 1_000_000),
+        import.value(),
         Some(sums.notes),
         Some(sums.reversed_wh),
         Some(sums.consumed_wh - green.map_or(0, |sums| sums.consumed_wh)),
+        Some(import.is_measured().into()),
     ]
 }
 

@@ -12,7 +12,7 @@ use super::indicators::{INPUTS, Terms};
 use super::model::{Figures, Park, Period, Region, settlement};
 use super::output::File;
 use super::privacy;
-use super::totals::PublishedSums;
+use super::totals::{GRID_NAMES, PublishedSums};
 use crate::Error;
 use crate::claims::days;
 use crate::collect::figures::{Head, Interval};
@@ -256,7 +256,12 @@ fn months(region: &Region<'_>, month: Period) -> Vec<u8> {
                     "checks_not_possible",
                 ]
                 .map(label),
-            ),
+            )
+            .chain([
+                wide(GRID_NAMES[0], 0),
+                wide(GRID_NAMES[1], 0),
+                label(GRID_NAMES[2]),
+            ]),
     );
     for park in &region.parks {
         if let Some(figures) = park.figures(month) {
@@ -268,7 +273,16 @@ fn months(region: &Region<'_>, month: Period) -> Vec<u8> {
                 .as_ref()
                 .map(|it| [&it.passed, &it.failed, &it.not_checked]);
             let checks = [0, 1, 2].map(|at| checks.and_then(|it| words(it[at].join(" "))));
-            table.row(park, cells.chain([code(figures.withheld)]).chain(checks));
+            let grid = figures.sums.map(|it| it.grid).unwrap_or_default();
+            let [import, co2] = grid.map(|it| it.value().map(Value::Wide));
+            let grid = [import, co2, words(grid[0].basis())];
+            table.row(
+                park,
+                cells
+                    .chain([code(figures.withheld)])
+                    .chain(checks)
+                    .chain(grid),
+            );
         }
     }
     table.finish()

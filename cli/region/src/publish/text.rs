@@ -162,7 +162,8 @@ pub(super) fn labels() -> BTreeMap<&'static str, String> {
         ("checkpoint", tr!("Download the signed checkpoint")),
         ("exported", tr!("{0} exported to the grid")),
         ("consumed", tr!("of {0} consumed")),
-        ("uncovered", tr!("{0} after park certificates")),
+        ("imported", tr!("from a measured import of {0}")),
+        ("importEstimated", tr!("from an estimated import of {0}")),
         ("notes", tr!("Credit and debit notes: {0}")),
         (
             "reversed",
@@ -232,7 +233,10 @@ pub(super) fn method() -> [(String, String); 6] {
         (
             tr!("Green share and emissions"),
             tr!(
-                "Green energy is generated and consumed in the park, directly or through a battery. Emissions are purchased electricity multiplied by the regulator's factor, never by a park's own. The estimated share counts metering points and 15-minute intervals."
+                "Green energy is generated and consumed in the park, directly or through a battery. \
+                 Emissions are the park's import from the grid multiplied by the regulator's \
+                 factor, never by a park's own. The estimated share counts metering points and \
+                 15-minute intervals."
             ),
         ),
         (

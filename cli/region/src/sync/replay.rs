@@ -7,7 +7,7 @@ use super::step::Step;
 use super::tiles::Unavailable;
 use crate::Error;
 use crate::collect::Collector;
-use crate::collect::checks::EXCESS;
+use crate::collect::figures::IMPORTS;
 use crate::limits::STEP_BYTES_MAX;
 use crate::manifest::{Object, Segment};
 use crate::status::Condition;
@@ -36,10 +36,10 @@ impl Job<'_> {
     /// Follows the largest checkpoint whose files are available. Returns what blocked a larger one.
     pub(super) fn advance(&mut self) -> Result<Option<Condition>, Error> {
         self.transaction.manifest.retired.clear();
-        // A store of version 0.3 or earlier lacks the excess, so its archives are collected once
+        // A store of version 0.4 or earlier lacks the imports, so its archives are collected once
         // more.
         let is_outdated =
-            self.manifest().state.is_some() && !self.manifest().parts.contains_key(EXCESS);
+            self.manifest().state.is_some() && !self.manifest().parts.contains_key(IMPORTS);
         if self.options.rebuild || is_outdated {
             self.transaction.manifest.rewind();
         }

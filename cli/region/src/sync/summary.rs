@@ -7,11 +7,12 @@ use crate::ranking::Ranking;
 use crate::roster::Park;
 use crate::status::{Condition, SourceReport, Status};
 use crate::store::Store;
-use crate::survey::read_part;
+use crate::survey::{concurrently, read_part};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::io::{self, Write};
 use tr::tr;
+use wattle_formats::books::OverchargeAnswer;
 use wattle_formats::hash::Hash;
 use wattle_market::interval::Timestamp;
 use wattle_reports::reconciliation::ReconciliationReport;
@@ -21,6 +22,11 @@ use wattle_words::moment::minute_text;
 use wattle_words::table::Table;
 use wattle_words::terminal::paragraph;
 use wattle_words::text::printable;
+
+/// A roster of up to this many parks is shown whole.
+const FEW_PARKS: usize = 10;
+/// The rows of each table for a larger one.
+const BRIEF_ROWS: usize = 5;
 
 /// What one job did and cost.
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
@@ -189,6 +195,18 @@ impl ParkReport {
 }
 
 impl Summary {
+    /// Reads the results of the parks' last sync, and with `is_detailed` their latest months.
+    ///
+    /// # Errors
+    /// If the store is inaccessible or damaged.
+    pub fn stored(parks: &[Park], store: &Store, is_detailed: bool) -> Result<Summary, Error> {
+        let read = |_, park: &Park| match ParkReport::stored(store, park) {
+            report if is_detailed => report.reconciled(store),
+            report => Ok(report),
+        };
+        Ok(Summary::new(concurrently(parks, read)?))
+    }
+
     /// Counts the results.
     pub fn new(parks: Vec<ParkReport>) -> Summary {
         let mut counts = BTreeMap::new();
@@ -221,11 +239,64 @@ impl Summary {
         self.parks.iter().filter(|park| filter(park)).count()
     }
 
-    /// Writes a table, then the details with the most serious last, then the counts.
+    /// The parks, the most serious status first.
+    fn by_urgency(&self) -> Vec<&ParkReport> {
+        let mut parks = Vec::from_iter(&self.parks);
+        parks.sort_by_key(|park| (!park.needs_attention(), park.status));
+        parks
+    }
+
+    /// Writes what fits a screen: everything about a few parks, or else the counts and the parks
+    /// that need attention most.
     ///
     /// # Errors
     /// Those of the writer.
-    pub fn write(&self, writer: &mut dyn Write) -> io::Result<()> {
+    pub fn write_brief(&self, writer: &mut dyn Write) -> io::Result<()> {
+        let is_detailed = self.parks.iter().any(|it| it.reconciliation.is_some());
+        if self.parks.len() <= FEW_PARKS || is_detailed {
+            return self.write(writer);
+        }
+        let attention = self.count(ParkReport::needs_attention);
+        let counts = self
+            .counts
+            .iter()
+            .map(|(status, count)| format!("{} {count}", status.label()));
+        let counts = Vec::from_iter(counts).join(&tr!(", "));
+        let text = tr!(
+            "{0} of {1} parks need attention ({2}).",
+            attention,
+            self.parks.len(),
+            counts
+        );
+        paragraph(writer, &text)?;
+        let urgent = self.by_urgency().into_iter();
+        let urgent = urgent.filter(|it| it.needs_attention() || it.status != Status::Verified);
+        let urgent = Vec::from_iter(urgent.take(BRIEF_ROWS));
+        if !urgent.is_empty() {
+            Summary::write_table(writer, &urgent)?;
+        }
+        if let Some(ranking) = &self.ranking {
+            let [excess, unclear] = [OverchargeAnswer::Excess, OverchargeAnswer::CannotTell]
+                .map(|it| ranking.count(it));
+            if excess + unclear > 0 {
+                ranking.write(writer, BRIEF_ROWS.min(excess + unclear), false)?;
+                paragraph(
+                    writer,
+                    &tr!(
+                        "Parks with an excess: {0}. Cannot tell: {1}.",
+                        excess,
+                        unclear
+                    ),
+                )?;
+            }
+        }
+        paragraph(
+            writer,
+            &tr!("For one park, add --park ID. For all of them, add --verbose."),
+        )
+    }
+
+    fn write_table(writer: &mut dyn Write, parks: &[&ParkReport]) -> io::Result<()> {
         let mut table = Table::of([
             tr!("park"),
             tr!("name"),
@@ -235,7 +306,7 @@ impl Summary {
             tr!("data until"),
         ]);
         table.limit(1, 20);
-        for park in &self.parks {
+        for park in parks {
             let until = park
                 .data_until
                 .zip(park.utc_offset_minutes)
@@ -250,10 +321,19 @@ impl Summary {
                 until.unwrap_or("-".to_owned()),
             ]);
         }
-        table.write(writer, &tr!("This shard has no parks."))?;
+        table.write(writer, &tr!("This shard has no parks."))
+    }
+
+    /// Writes a table, then the details with the most serious last, then the counts.
+    ///
+    /// # Errors
+    /// Those of the writer.
+    pub fn write(&self, writer: &mut dyn Write) -> io::Result<()> {
+        Summary::write_table(writer, &self.by_urgency())?;
         if let Some(ranking) = &self.ranking {
             ranking.write(
                 writer,
+                usize::MAX,
                 self.parks.iter().any(|it| it.reconciliation.is_some()),
             )?;
         }

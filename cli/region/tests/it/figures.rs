@@ -18,6 +18,8 @@ use wattle_market::interval::LocalMonth;
 use wattle_market::point::PointId;
 use wattle_market::units::{Money, WattHours};
 use wattle_region::collect::Collector;
+use wattle_region::status::Condition;
+use wattle_region::sync::summary::Summary;
 use wattle_verify::directory::Directory;
 use wattle_words::moment;
 
@@ -168,10 +170,9 @@ fn assert_equals_carbon_reports(park: &Park, district: &District) {
             GreenTrace::read(&export, (first, last)).unwrap(),
             Use::default(),
         );
-        GreenUse::read(&export, first, last)
-            .unwrap()
-            .rows()
-            .for_each(|row| used += row.2);
+        let uses = GreenUse::read(&export, first, last).unwrap();
+        uses.rows().for_each(|row| used += row.2);
+        let [import, co2] = uses.grid_import(Some(LOCATION_MG as u32));
         let expected = json!({
             "generated_wh": trace.park.generated, "consumed_wh": trace.park.used,
             "green_wh": trace.park.green, "exported_wh": trace.park.exported,
@@ -179,6 +180,7 @@ fn assert_equals_carbon_reports(park: &Park, district: &District) {
             "purchased_wh": used.taken, "purchased_co2_ug": used.taken * LOCATION_MG,
             "uncovered_wh": used.rest, "uncovered_co2_ug": used.rest * MARKET_MG,
             "estimated_lines": used.substituted,
+            "grid_import_wh": import.value(), "grid_co2_ug": co2.value(),
         });
         assert_has(
             &district.rows(&format!("months/month={month}/"))[0],
@@ -207,19 +209,21 @@ fn a_split_at_every_seal_equals_a_full_replay_and_the_known_energy() {
         assert_eq!(stepped.summary(), full.summary());
         assert!(stepped.files() == full.files());
         // Three tenants and the battery purchase 5 kWh per interval, and the certificate covers
-        // 0.4 kWh. The park's own factors of 0.5 and 0.6 kg/kWh do not count.
+        // 0.4 kWh. The park's own factors of 0.5 and 0.6 kg/kWh do not count. The plant supplies
+        // all of that, so the park imports nothing.
         let july = json!({
             "settlement": "final", "generated_wh": 24_000, "consumed_wh": 16_000,
             "green_wh": 16_000, "exported_wh": 0, "purchased_wh": 20_000, "uncovered_wh": 19_600,
             "purchased_co2_ug": 11_474_000_000_i64, "uncovered_co2_ug": 11_948_160_000_i64,
             "lines": 16, "corrections": 1, "notes": i32::from(is_billing),
+            "grid_import_wh": 0, "grid_co2_ug": 0, "grid_import_basis": "estimated",
             "reversed_wh": 0, "root": park.driver.ledger.root(),
         });
         let months = full.rows("months/");
         assert_has(&months[0], july);
         assert_has(
             &months[1],
-            json!({"settlement": "final", "green_wh": 8_000}),
+            json!({"settlement": "final", "green_wh": 8_000, "grid_co2_ug": 8_000 * LOCATION_MG}),
         );
         assert_equals_carbon_reports(&park, &full);
         let closed = &full.rows("intervals/")[0];
@@ -237,7 +241,7 @@ fn a_split_at_every_seal_equals_a_full_replay_and_the_known_energy() {
 
 /// The note does not say whether its owner generated less or consumed more.
 #[test]
-fn a_month_that_a_note_leaves_unknown_is_excluded_with_the_reason() {
+fn a_note_changes_the_green_energy_by_at_most_its_own() {
     let park = corrected(true, -1_000);
     let (full, mut stepped) = (District::of(&[&park]), District::of(&[]));
     let id = stepped.list();
@@ -248,11 +252,34 @@ fn a_month_that_a_note_leaves_unknown_is_excluded_with_the_reason() {
     assert!(stepped.files() == full.files());
     let months = full.rows("months/");
     let july = json!({
-        "counted": false, "excluded": "not_restatable", "withheld": "consumption",
-        "consumed_wh": null, "generated_wh": null, "green_wh": null,
+        "counted": true, "excluded": null, "withheld": null,
+        "consumed_wh": 16_000, "generated_wh": 23_000, "green_wh": 15_000,
     });
     assert_has(&months[0], july);
     assert_has(&months[1], json!({"counted": true, "green_wh": 8_000}));
+}
+
+#[test]
+fn the_status_of_a_large_roster_fits_a_screen_and_opens_with_the_findings() {
+    let mut district = District::of(&[&Park::steady(1, &[1, 2, 3], 2_000)]);
+    let mut unsynced = district.roster.parks[0].clone();
+    district.edit(&unsynced.id, |it| it.conditions.push(Condition::NewVoters));
+    for number in 1..15_000 {
+        unsynced.id = format!("q{number}");
+        district.roster.parks.insert(0, unsynced.clone());
+    }
+    let mut text = Vec::new();
+    let summary = Summary::stored(&district.roster.parks, &district.store, false).unwrap();
+    summary.write_brief(&mut text).unwrap();
+    let text = String::from_utf8(text).unwrap();
+    assert!(
+        text.starts_with("1 of 15000 parks need attention"),
+        "{text}"
+    );
+    assert!(
+        text.lines().count() <= 24 && text.find("p0") < text.find("q1"),
+        "{text}"
+    );
 }
 
 #[test]
