@@ -10,6 +10,7 @@ pub mod contract;
 pub mod correction;
 pub mod credit;
 pub mod demand;
+pub mod demand_line;
 pub mod derive;
 pub mod dispute;
 pub mod documents;

@@ -9,7 +9,7 @@ use wattle_checks::billing::{describe, remedy, stage};
 use wattle_checks::node::Problem;
 use wattle_client::api::{Draft, DraftMonth, Extent, Flag, FlagKind, MonthState, Position};
 use wattle_formats::bill::Bill;
-use wattle_formats::books::{CheckCode, Reconciliation};
+use wattle_formats::books::{CheckCode, OverchargeObstacle, Reconciliation};
 use wattle_formats::registration::{Participant, ParticipantId};
 use wattle_market::interval::Timestamp;
 use wattle_words::document::{Block, Document, Report};
@@ -143,14 +143,20 @@ impl<'a> DraftReport<'a> {
         if let Some(month) = self.reconciliation {
             let report = ReconciliationReport::new(month, self.names.clone());
             document.text(report.verdict());
+            document.notes(report.bill_remarks());
             let problems = report.problems(false);
             if !problems.is_empty() {
                 document.push(Block::Fields(problems));
             }
             let excess = PeriodExcess::of(std::slice::from_ref(month));
-            if let Some(excess) = excess.filter(|it| !it.tenants.is_empty()) {
+            let mut obstacles = month.overcharge.iter().flat_map(|it| &it.obstacles);
+            let needs_line = obstacles.any(|it| *it == OverchargeObstacle::DemandLine);
+            if let Some(excess) = excess.filter(|it| needs_line || !it.tenants.is_empty()) {
                 document.text(excess.sentence());
-                document.table(excess.table(&|id| self.name(id)));
+                if !excess.tenants.is_empty() {
+                    document.table(excess.table(&|id| self.name(id)));
+                }
+                document.notes(excess.doubts().into_iter().filter(|_| needs_line));
             }
         }
         self.checks(&mut document, false);

@@ -285,6 +285,11 @@ fn obstacle_text(obstacle: OverchargeObstacle) -> String {
             "The utility bill was replaced after the close, and the earlier one shows a higher \
              excess. Ask for the paper bill."
         ),
+        DemandLine => tr!(
+            "The result depends on the park's maximum demand, which is estimated. The office can \
+             record it from the utility bill: wattle treasurer bill demand"
+        ),
+        Cut => tr!("A cut lacks later notes and refunds, so verify the full export."),
         _ => tr!("An input is missing."),
     }
 }
@@ -426,6 +431,28 @@ pub fn changes(months: &[Reconciliation], names: Names<'_>) -> Option<Table> {
                     ),
                     None,
                 )
+            }
+            ListedChange::DemandLine { watts, price, .. } => {
+                let (demand, price) = (shown::short_kwh((*watts).into()), shown::price(*price));
+                (
+                    tr!(
+                        "Demand line recorded after the close: {0} kW at {1} CNY/kW",
+                        demand,
+                        price
+                    ),
+                    None,
+                )
+            }
+            ListedChange::MainMeter { old, new, .. } => {
+                let [before, after] = [*old, Some(*new)].map(|totals| match totals {
+                    Some((imported, exported)) => tr!(
+                        "{0} imported and {1} exported",
+                        shown::energy(imported),
+                        shown::energy(exported)
+                    ),
+                    None => tr!("not recorded"),
+                });
+                (tr!("Main meter corrected: {0} → {1}", before, after), None)
             }
             _ => continue,
         };

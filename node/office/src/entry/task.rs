@@ -11,19 +11,19 @@ mod tenancy;
 
 use tr::tr;
 use wattle_formats::event::Action;
-use wattle_formats::record::Request;
+use wattle_formats::record::{DemandLine, Request};
 use wattle_formats::registration::{MeterId, ParticipantId, Point, Role, TariffId};
 use wattle_market::interval::DeliveryInterval;
-use wattle_words::moment;
+use wattle_words::{amount, moment};
 
 use super::checked::Submission;
 #[allow(deprecated)]
 pub use super::compat::{delegate, reopen, task_form as form};
-use super::{CheckedForm, Form, Input, InputKind, tariff, text};
+use super::{CheckedForm, Form, Input, InputKind, kw, tariff, text};
 use crate::checklist::Month;
 use crate::plan::correction::Correction;
 use crate::plan::tenants::{COLUMNS, dated};
-use crate::plan::{Plan, Refusal};
+use crate::plan::{Plan, Refusal, demand_line};
 use crate::{Fields, Park, Records, directory};
 pub use list::list_fields;
 pub(crate) use sheet::sheet_request;
@@ -54,6 +54,7 @@ pub fn check(fields: &Fields, park: Park<'_>, records: &mut dyn Records) -> Opti
         "list" => Ok(list::list(task)),
         "sheet" => Ok(sheet::sheet(task)),
         "utility-bill" => return utility_bill(task),
+        "demand-line" => demand_line(task),
         "move-out" => tenancy::move_out(task),
         "lease" => tenancy::lease(task),
         "prices" => Ok(prices(task)?),
@@ -92,7 +93,16 @@ pub fn check_request(request: &Request, park: Park<'_>, records: &mut dyn Record
 
 /// Whether a waiting form changes what is billed for an interval, or for an earlier one.
 pub(crate) fn starts_by(request: &Request, last: DeliveryInterval, park: Park<'_>) -> bool {
-    if ["details", "credit", "payout", "note", "utility-bill"].contains(&request.form.as_str()) {
+    if [
+        "details",
+        "credit",
+        "payout",
+        "note",
+        "utility-bill",
+        "demand-line",
+    ]
+    .contains(&request.form.as_str())
+    {
         return false;
     }
     let column = COLUMNS.iter().position(|it| it.name == "from");
@@ -132,6 +142,40 @@ fn utility_bill(task: Task<'_>) -> Option<CheckedForm> {
         task.park,
         task.records,
     ))
+}
+
+/// The demand line of a month's utility bill. Its band totals need the command.
+fn demand_line(task: Task<'_>) -> Built {
+    let status = task.records.billing().unwrap_or_default();
+    let closed = task.records.closed_months();
+    let closed = closed
+        .iter()
+        .filter(|it| it.bill.is_some())
+        .map(|it| it.month);
+    let open = status.months.iter().filter(|it| it.utility_bill.is_some());
+    let months = closed.chain(open.map(|it| it.month));
+    let title = tr!("Demand line of the utility bill");
+    let all = months.map(|it| (it.0, it.to_string(), it));
+    let (form, month) = task.about(title, ("billed", tr!("Month")), all)?;
+    let inputs = [
+        Input::new("demand", InputKind::Number, tr!("Maximum demand, kW")),
+        Input::new(
+            "price",
+            InputKind::Number,
+            tr!("The utility's demand price, CNY/kW"),
+        )
+        .hint(Some(tr!("Enter 0 if the bill has no demand charge."))),
+    ];
+    task.finish(form, inputs, |form, task| {
+        let line = DemandLine::new(
+            month,
+            form.required("demand", kw)?,
+            form.required("price", amount::price)?,
+        );
+        Ok(demand_line::plan(&line, &status, task.park, task.records)
+            .map_err(what)?
+            .into())
+    })
 }
 
 /// Next month's prices, or those of the month in the field `month`.

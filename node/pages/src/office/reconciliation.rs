@@ -2,13 +2,13 @@
 
 use maud::{Markup, html};
 use tr::tr;
-use wattle_formats::books::{BillCheck, Overcharge, Reconciliation};
+use wattle_formats::books::{BillCheck, Overcharge, OverchargeObstacle, Reconciliation};
 use wattle_office::Park;
 use wattle_reports::overcharge::{self, PeriodExcess};
 use wattle_reports::reconciliation::{Picture, ReconciliationReport, Share, bill_remedy, remedy};
 use wattle_words::document::Document;
 
-use super::{folded, message, name};
+use super::{TASK, folded, message, name};
 use crate::ui::{self, Icon, Tone};
 
 /// The result, failures, disputes, picture and key figures. The balances are folded.
@@ -51,6 +51,8 @@ pub(super) fn card(month: &Reconciliation, park: Park<'_>) -> Markup {
         .chain(disputes)
         .collect();
     let period = PeriodExcess::of(std::slice::from_ref(month));
+    let mut obstacles = month.overcharge.iter().flat_map(|it| &it.obstacles);
+    let needs_line = obstacles.any(|it| *it == OverchargeObstacle::DemandLine);
     let names = |id| park.name(id).unwrap_or_default().to_owned();
     let listed = overcharge::changes(std::slice::from_ref(month), &names);
     let changes = report.browser_changes();
@@ -72,6 +74,11 @@ pub(super) fn card(month: &Reconciliation, park: Park<'_>) -> Markup {
         @if let Some(period) = &period { p.soft data-overcharge {
             (period.sentence())
             @for text in period.doubts().into_iter().chain(period.statement()) { " " (text) }
+        } }
+        @if needs_line { p.no-print {
+            a href={ (TASK) "?form=demand-line&billed=" (month.month.0) } {
+                (tr!("Enter the demand line of the utility bill"))
+            }
         } }
         @if let Some(table) = listed { details data-listed {
             summary { (tr!("Notes and other changes outside the bills")) }

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use wattle_client::api::ClosedMonth;
 use wattle_formats::bill::Note;
+use wattle_formats::event::Action;
 use wattle_formats::hash::{Hash, sha256};
 use wattle_formats::record::Record;
 use wattle_formats::registration::Role;
@@ -88,13 +89,12 @@ pub fn calculate(
                 .iter()
                 .any(|it| it.evidence == hash);
         let after = earlier.evidence.iter().rfind(|it| **it != hash).copied();
-        let marker = Some(Record::of_uncited_correction(hash, after)).filter(|it| {
-            changed.is_some()
-                && !is_cited
-                && Rehearsal::new(ledger.clone())
-                    .apply(Role::Registrar, it.clone())
-                    .is_ok()
-        });
+        let is_accepted = |record: &Action| {
+            let mut rehearsal = Rehearsal::new(ledger.clone());
+            rehearsal.apply(Role::Registrar, record.clone()).is_ok()
+        };
+        let marker = Some(Record::of_uncited_correction(hash, after))
+            .filter(|it| changed.is_some() && !is_cited && is_accepted(it));
         plan.notes.append(&mut pricing.warnings);
         let open = request.finish((&ledger, reason), (plan, &earlier.corrections), park)?;
         let mut whole = CorrectionPlan {
@@ -103,6 +103,11 @@ pub fn calculate(
             marker,
             ..open
         };
+        if whole.needs_evidence() {
+            let totals = pricing.main_meters.iter();
+            let records = totals.map(|(month, totals)| Record::of_main_meter(*month, *totals));
+            whole.plan.actions.extend(records.filter(is_accepted));
+        }
         whole.plan.append(note::submit(&whole.notes)?);
         Ok(whole)
     }))

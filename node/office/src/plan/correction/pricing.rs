@@ -3,6 +3,7 @@
 use tr::tr;
 use wattle_client::api::ClosedMonth;
 use wattle_formats::bill::{LineKind, Note, NoteLine, Section};
+use wattle_formats::books::{Booking, MainMeterTotals};
 use wattle_formats::derived::Fact;
 use wattle_formats::event::Action;
 use wattle_formats::hash::Hash;
@@ -39,6 +40,8 @@ pub struct Pricing {
     /// The months that were recalculated.
     recalculated: Set<LocalMonth>,
     differences: Map<(LocalMonth, ParticipantId), Difference>,
+    /// The import and export of each month whose main meters may have been corrected.
+    pub(super) main_meters: Vec<(LocalMonth, MainMeterTotals)>,
     pub(super) warnings: Vec<String>,
 }
 
@@ -104,6 +107,7 @@ impl Pricing {
             months,
             bill_lines,
             differences: Map::new(),
+            main_meters: Vec::new(),
             warnings: Vec::new(),
         }
     }
@@ -176,6 +180,11 @@ impl Pricing {
                     !subjects.is_empty() && !subjects.contains(&participant);
                 difference.lines.add(sign, [line]);
             }
+        }
+        // A correction that concerns no tenant may take back an earlier one of a main meter.
+        let [new, old] = [&corrected, &billed].map(|it| main_meter(it, month));
+        if new != old || subjects.is_empty() && !self.corrections.is_empty() {
+            self.main_meters.extend(new.map(|it| (month, it)));
         }
         self.warnings
             .extend(true_up_warning(month, [&billed, &corrected]));
@@ -382,6 +391,19 @@ impl Pricing {
             });
         notes.filter(|note| !note.lines.is_empty()).collect()
     }
+}
+
+fn main_meter(draft: &Draft, month: LocalMonth) -> Option<MainMeterTotals> {
+    let mut facts = draft
+        .months
+        .iter()
+        .find(|it| it.month == month)?
+        .facts
+        .iter();
+    facts.find_map(|(_, fact)| match Booking::of(fact) {
+        Booking::Close(close) => close.main_meter,
+        _ => None,
+    })
 }
 
 /// The ledger keeps the original price for a true-up, whose energy may not be known yet.
