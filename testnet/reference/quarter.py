@@ -54,12 +54,11 @@ def quarter(home: Path) -> None:
         office.advance(period.stop + DAY)
         imported, exported, charges, _ = park.utility_bill(month)
         bill = {"imported": imported / 1000, "exported": exported / 1000}
-        bill |= {"purchases": yuan(charges)}
         read = {"at": stamp(period.stop), "register": kiosk_register(start, period.stop)}
         paper = {
             "files": office.reading_files(period.stop),
             "read": read,
-            "utility_bill": bill | {"reference": f"SGCC-{month}"},
+            "utility_bill": bill | {"purchases": yuan(charges), "reference": f"SGCC-{month}"},
             "replacement": {"at": stamp(REPLACED), "last": kiosk_register(start, REPLACED)},
             "key": key,
         }

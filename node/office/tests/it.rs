@@ -9,6 +9,7 @@ mod it {
     mod effect;
     mod mistakes;
     mod office;
+    mod oversight;
     mod physical;
     mod questions;
     mod remarks;

@@ -6,7 +6,7 @@
 use std::cell::OnceCell;
 use std::sync::{LazyLock, Mutex};
 
-use wattle_checks::draft;
+use wattle_checks::{draft, reconciliation};
 use wattle_client::api::{ClosedMonth, Draft, Extent, Registry, WaitingRequest};
 use wattle_defaults::park::{Offices, TARIFF, UTC_OFFSET_MINUTES, founding_rules, genesis_body};
 use wattle_formats::bill::Note;
@@ -39,6 +39,7 @@ use wattle_office::{Fields, Park, Records};
 use wattle_reports::account::Customer;
 use wattle_reports::invoice::Bill;
 use wattle_reports::offline::LoggedAccounts;
+use wattle_state::State;
 use wattle_state::billing::{MonthDraft, Rehearsal};
 use wattle_state::ledger::Ledger;
 use wattle_testkit::{Driver, Node};
@@ -269,6 +270,17 @@ impl Office {
             .iter()
             .filter(|it| it.audience == Audience::Everyone);
         registry_of(&self.driver.ledger, public, Extent::default())
+    }
+
+    pub(crate) fn state(&self) -> &State {
+        self.driver.ledger.state()
+    }
+
+    pub(crate) fn entries(&self) -> impl Iterator<Item = Entry> {
+        self.driver
+            .leaves
+            .iter()
+            .map(|it| Entry::decode(it).unwrap())
     }
 
     /// The oldest open month, and its reconciliation.
@@ -506,6 +518,12 @@ impl Desk<'_> {
         let mut pricing = Pricing::new(earlier.corrections, self.closed.clone(), lines).of_all();
         let ledger = self.recalculate(&mut pricing).unwrap().unwrap();
         pricing.notes(ledger.state(), &standing, ("", Hash::ZERO))
+    }
+
+    /// A closed month's reconciliation.
+    pub(crate) fn reconciled(&self, name: &str) -> Reconciliation {
+        let state = self.office.driver.ledger.state();
+        reconciliation::closed(&self.books, state, |it| it == month(name)).remove(0)
     }
 
     pub(crate) fn id(&self, name: &str) -> ParticipantId {

@@ -8,11 +8,16 @@ mod truth;
 use std::collections::BTreeSet;
 use std::ops::Range;
 
+use wattle_defaults::park::UTC_OFFSET_MINUTES;
 use wattle_formats::bill::{Bill, LineKind, Section};
-use wattle_formats::books::{BillException, CheckOutcome, Reconciliation};
+use wattle_formats::books::{BillException, Booking, CheckOutcome, Reconciliation};
 use wattle_formats::derived::Fact;
 use wattle_formats::edition::{EDITIONS, REGISTER_RULES};
+use wattle_formats::entry::Entry;
 use wattle_formats::event::Action;
+use wattle_formats::trace::TraceTerms;
+use wattle_market::green::{GreenSums, Settled};
+use wattle_market::points::Points;
 use wattle_state::billing::MonthDraft;
 
 use super::bills::seeds;
@@ -25,6 +30,9 @@ const USUAL_SEEDS: Range<u64> = 0..6;
 /// In CNY and in kWh. Lines are rounded, and so is each register.
 const TOLERANCE: f64 = 0.50;
 
+/// Hand-read meters leave open when energy flowed, and so how much of it was solar.
+const SHARE_TOLERANCE: f64 = 0.10;
+
 /// What a bill gets wrong.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Fault {
@@ -35,6 +43,9 @@ enum Fault {
     Demand,
     /// The draft's own check disagrees with the truth.
     Check,
+    /// The import behind the park's CO₂.
+    Import,
+    GreenShare,
     /// The office is asked about a correct input.
     Question,
 }
@@ -100,6 +111,18 @@ fn faults(park: &Park, edition: u32) -> Vec<(Fault, String)> {
                     .map(|it| (it.0, format!("{name}, {month}: {}", it.1))),
             );
         }
+        let imported = reconciled.grid_import.map(|it| it.0 as f64 / 1e3);
+        let truth = park.main[0].kwh(park, month);
+        if !imported.is_measured() || (imported.value().unwrap() - truth).abs() > TOLERANCE {
+            faults.push((Fault::Import, format!("{month}: {imported:?}, not {truth}")));
+        }
+        if let Some(truth) = park.green_share().filter(|_| month == 0) {
+            let found = green_share(&clerk, &draft, &reconciled);
+            let text = format!("{found:.3}, not {truth:.3}");
+            faults.extend(
+                ((found - truth).abs() > SHARE_TOLERANCE).then_some((Fault::GreenShare, text)),
+            );
+        }
         if month + 1 < MONTHS {
             clerk
                 .office
@@ -108,6 +131,35 @@ fn faults(park: &Park, edition: u32) -> Vec<(Fault, String)> {
     }
     faults.extend(clerk.questions.into_iter().map(|it| (Fault::Question, it)));
     faults
+}
+
+/// The green share of the first month's draft, as `wattle carbon green` traces it.
+fn green_share(clerk: &Clerk<'_>, draft: &MonthDraft, reconciled: &Reconciliation) -> f64 {
+    let (mut settled, mut sums) = (Settled::default(), GreenSums::default());
+    let mut take = |fact: &Fact| match Booking::of(fact) {
+        Booking::Point(run) if run.interval <= draft.last => {
+            settled.take(run.interval, run.point, run.line)
+        }
+        _ => {}
+    };
+    for entry in clerk.office.entries() {
+        if let Entry::Derived { fact, .. } = entry {
+            take(&fact);
+        }
+    }
+    let state = clerk.office.state().clone();
+    state.into_draft_with(&mut |_, facts| facts.iter().for_each(|it| take(&it.1)));
+    let terms = TraceTerms::default();
+    let rule = (&|_| terms.rule()) as &dyn Fn(_) -> _;
+    sums.go_on(
+        &settled,
+        &mut Points::new(),
+        (rule, UTC_OFFSET_MINUTES),
+        draft.first,
+    );
+    sums.park
+        .limit_to_export(reconciled.energy.exported.unwrap().0.into());
+    sums.park.green as f64 / sums.park.used as f64
 }
 
 fn compare(

@@ -63,11 +63,7 @@ fn a_seller_is_paid_its_issued_bills_whatever_the_open_month_holds() {
         .iter()
         .find(|it| it.name == "amount")
         .unwrap();
-    assert!(
-        offered
-            .hint
-            .contains(&wattle_words::shown::amount(owed))
-    );
+    assert!(offered.hint.contains(&wattle_words::shown::amount(owed)));
     assert_eq!(
         office.rehearse(&withdrawal(ROOF, Money(owed.0 + Money::FEN.0))),
         refused

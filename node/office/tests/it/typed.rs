@@ -1,18 +1,23 @@
 //! Typed values that are entered again, and correct ones that must raise no question.
 
+use wattle_client::api::Registry;
 use wattle_defaults::days;
 use wattle_defaults::park::{MONTH_TERMS, TARIFF};
 use wattle_formats::edition::{EDITIONS, REGISTER_RULES};
 use wattle_formats::event::Action;
+use wattle_formats::metering::{Amendment, IntervalEnergy, MeterValues};
 use wattle_formats::record::Record;
+use wattle_formats::registration::MeterId;
 use wattle_market::point::PointId;
+use wattle_market::units::WattHours;
+use wattle_office::Park;
 use wattle_office::plan::prices::{Prices, name_bands};
-use wattle_office::plan::{DoubtCode, demand};
-use wattle_office::review::Reviewed;
+use wattle_office::plan::{DoubtCode, Plan, demand};
+use wattle_office::review::{Reviewed, review};
 use wattle_office::values::band_name;
 use wattle_words::document::Report as _;
 
-use super::office::{MILL, Office, SHOP, at, month, uploaded};
+use super::office::{MILL, Office, SHOP, at, month, uniform, uploaded};
 
 const THREE_BANDS: &str = r#"[[days]]
 prices = { "00:00" = "0.38", "08:00" = "0.68", "16:00" = "1.08", "22:00" = "0.68" }"#;
@@ -110,7 +115,8 @@ fn a_closed_months_demand_can_be_entered_again() {
 fn a_tenant_with_its_own_price_can_move_in_earlier() {
     let list = |day: &str| {
         format!(
-            "participant,building,connection,meter,asset,from,fixed price\nnew,2,100kW,load,SHOP,{day},0.85\n"
+            "participant,building,connection,meter,asset,from,fixed price\n\
+             new,2,100kW,load,SHOP,{day},0.85\n"
         )
     };
     let sheet = |day: &str, register: u32| {
@@ -257,4 +263,80 @@ fn a_utility_bill_is_entered_with_its_purchases_and_its_export_payment() {
         "{:?}",
         reviewed.notes()
     );
+}
+
+#[test]
+fn a_sub_meters_estimate_moves_no_energy_between_its_parents_bands() {
+    let from = at("2026-11-01");
+    let mut office = Office::empty(from, EDITIONS.newest());
+    office.submit(Prices::CalendarTariff(TARIFF, days::parse(THREE_BANDS).unwrap()).action(from));
+    let cafe = "cafe,2,100kW,load,CAFE,0,periodic,day-shift,MILL,tariff,0,0,0\n";
+    office.import_list(
+        &format!(
+            "{}{cafe}",
+            LIST.replace("periodic,flat", "interval,")
+                .replace("tariff,0,0,0", ",,,")
+        ),
+        "from=2026-11-01",
+    );
+    office.advance("2026-12-02");
+    // The mill's meter counts 10 kWh in every second interval, and the cafe's profile is smooth.
+    let value = |offset: u64| IntervalEnergy {
+        interval: from.plus(offset),
+        energy: WattHours(10_000 * (offset % 2) as i64),
+    };
+    for day in Vec::from_iter((0..30 * 96).map(value)).chunks(96) {
+        let (meter, values) = (MeterId(1), MeterValues::Energy(day.to_vec()));
+        office.submit(Action::EnterReadings { meter, values });
+    }
+    read(
+        &mut office,
+        &bands("2026-12-01", [1_800, 600, 100, 0]).replace("MILL", "CAFE"),
+    );
+    // (3,600 − 1,800) × 1.08 + (6,000 − 600) × 0.68 + (4,800 − 100) × 0.38
+    assert_eq!(office.desk().billed(MILL, "2026-11"), "7,402.00");
+}
+
+#[test]
+fn no_meter_is_amended_from_a_registry_that_hides_its_asset_number() {
+    park(EDITIONS.newest(), "").at_counter(|park, records| {
+        let mut hidden = park.registry.clone();
+        hidden.hide_names();
+        let is_accepted = |registry: &Registry| {
+            let meter = &registry.billing.as_ref().unwrap().meters[0];
+            let amendment = Amendment {
+                meter: meter.meter,
+                from: park.now,
+                ratio: meter.ratio(park.now),
+                rated_w: meter.rated_w,
+                setup: meter.setup(park.now),
+                reason: "hours".to_owned(),
+            };
+            let plan = Plan::of([Action::AmendMeter(Box::new(amendment))]);
+            review(plan, Park { registry, ..park }, records).is_ok()
+        };
+        assert_eq!([park.registry, &hidden].map(is_accepted), [true, false]);
+    });
+}
+
+#[test]
+fn a_two_way_meters_estimates_stay_before_its_latest_registers() {
+    let rows = "participant,building,connection,generation,metering,meter,asset,register (kWh),\
+        mode,profile
+mill,1,500kW,200kW,connection,import,IN,0,periodic,flat
+mill,1,500kW,200kW,connection,export,OUT,0,periodic,daylight
+";
+    let from = at("2026-11-01");
+    let mut office = Office::empty(from, EDITIONS.newest());
+    office.submit(uniform("0.80").action(from));
+    office.import_list(rows, "from=2026-11-01");
+    office.advance("2026-11-09T09:00");
+    read(
+        &mut office,
+        "资产编号,抄表时间,总示数(kWh)\nIN,2026-11-06 00:00,1500\nOUT,2026-11-06 00:00,600\n",
+    );
+    let draft = office.oldest_draft().0;
+    let before = &draft.net_import[..5 * 96];
+    let sum = |sign: i64| before.iter().map(|it| (sign * it.0).max(0)).sum::<i64>();
+    assert_eq!([sum(1), sum(-1)], [1_500_000, 600_000]);
 }

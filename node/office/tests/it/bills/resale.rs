@@ -6,11 +6,14 @@ use wattle_formats::books::{Overcharge, OverchargeAnswer, OverchargeObstacle, Re
 use wattle_formats::edition::EDITIONS;
 use wattle_formats::event::Action;
 use wattle_formats::metering::{IntervalEnergy, MeterValues};
+use wattle_formats::record::DemandLine;
 use wattle_formats::registration::MeterId;
 use wattle_market::point::PointId;
 use wattle_market::tariff::{Band, BandPrice, BandRange, Tariff};
 use wattle_market::units::{Money, WattHours};
+use wattle_office::plan::demand_line;
 use wattle_office::plan::prices::Prices;
+use wattle_office::{Records as _, values};
 
 use super::super::office::{Office, at, month, price, uploaded, yuan};
 use super::model::Random;
@@ -66,8 +69,8 @@ fn main_meter(tenants: &[Tenant], losses: f64) -> Vec<f64> {
     Vec::from_iter((0..INTERVALS).map(|at| sum(at) * (1.0 + losses)))
 }
 
-/// The utility's prices, times a factor.
-fn tariff(factor: f64) -> [Prices; 2] {
+/// The utility's energy and demand prices, each times a factor.
+fn tariff([factor, demand_factor]: [f64; 2]) -> [Prices; 2] {
     let mut tariff = Tariff::uniform(price("1"));
     let ranges = [
         (0, 32, Band::Valley),
@@ -90,15 +93,19 @@ fn tariff(factor: f64) -> [Prices; 2] {
         .to_vec();
     season.prices.sort_by_key(|it| it.band);
     let mut monthly = MONTH_TERMS;
-    monthly.prices.demand = (DEMAND_PRICE * factor * 1e6) as i64;
+    monthly.prices.demand = (DEMAND_PRICE * demand_factor * 1e6) as i64;
     [Prices::Tariff(TARIFF, tariff), Prices::Monthly(monthly)]
 }
 
 /// The park after November, with its readings but without its utility bill.
 fn metered(tenants: &[Tenant], factor: f64) -> Office {
+    metered_at(tenants, [factor; 2])
+}
+
+fn metered_at(tenants: &[Tenant], factors: [f64; 2]) -> Office {
     let first = at("2026-11-01");
     let mut office = Office::empty(first, EDITIONS.newest());
-    for prices in tariff(factor) {
+    for prices in tariff(factors) {
         office.submit(prices.action(first));
     }
     let mut list = "participant,building,connection,meter,asset,mode,profile,fixed price,\
@@ -164,6 +171,26 @@ fn with_utility_bill(mut office: Office, import: &[f64]) -> Office {
     );
     office.enter_utility_bill("2026-11", &bill);
     office
+}
+
+/// Records the bill's demand line and band totals, as `wattle treasurer bill demand` does.
+fn enter_demand_line(office: &mut Office, import: &[f64]) {
+    let (watts, price) = (
+        (peak_kw(import) * 1e3) as u32,
+        price(&DEMAND_PRICE.to_string()),
+    );
+    let mut line = DemandLine::new(month("2026-11"), watts, price);
+    let total = |own| WattHours((energy(import, |at| is_peak(at) == own) * 1e3) as i64);
+    line.bands = values::all_bands(&[(1, total(true)), (3, total(false))]);
+    let hours = ["peak=08:00-20:00", "valley=00:00-24:00"];
+    line.windows = hours.map(|it| values::window(it).unwrap()).to_vec();
+    let plan = office.at_counter(|park, records| {
+        demand_line::plan(&line, &records.billing().unwrap(), park, records).unwrap()
+    });
+    assert_eq!(plan.doubts, []);
+    plan.actions
+        .into_iter()
+        .for_each(|it| _ = office.submit(it));
 }
 
 fn overcharge(office: &mut Office) -> Overcharge {
@@ -302,6 +329,35 @@ fn random_resellers_have_only_the_excess_that_was_planted() {
     }
 }
 
+#[test]
+fn a_doubled_demand_price_excuses_no_more_than_the_utilitys() {
+    for seed in seeds(0..3) {
+        let (mut tenants, losses) = random(seed);
+        tenants
+            .iter_mut()
+            .for_each(|it| it.metering = Metering::Bands);
+        let import = main_meter(&tenants, losses);
+        let average = cost(&import) / energy(&import, |_| true);
+        let planted = tenants.iter().map(|it| {
+            let allowed = 1.1 * cost(&it.load).max(energy(&it.load, |_| true) * average);
+            let excess = cost(&it.load) + peak_kw(&it.load) * DEMAND_PRICE - allowed;
+            excess * f64::from(excess > allowed / 100.0)
+        });
+        let planted: f64 = planted.sum();
+        let mut office = with_utility_bill(metered_at(&tenants, [1.0, 2.0]), &import);
+        let without = overcharge(&mut office).answer;
+        assert_ne!(without, OverchargeAnswer::NoneFound, "seed {seed}");
+        enter_demand_line(&mut office, &import);
+        let month = overcharge(&mut office);
+        let found = month.excess.unwrap().0 as f64 / 1e9;
+        assert_eq!(month.obstacles, [], "seed {seed}");
+        assert!(
+            (found / planted - 1.0).abs() < 0.02,
+            "seed {seed}: {found}, not {planted}"
+        );
+    }
+}
+
 /// Prints the rates in docs/reference/benchmarks.md.
 #[test]
 fn other_honest_resellers_have_at_most_a_small_excess() {
@@ -310,7 +366,8 @@ fn other_honest_resellers_have_at_most_a_small_excess() {
         ("totals and profiles", Metering::Total, false),
         ("mixed leases and meters", Metering::Bands, true),
     ];
-    let mut accused = [(0, 0, 0.0_f64); 3];
+    // By kind, without and with the demand line: months, accused, unclear, and the worst share.
+    let mut rates = [[(0, 0, 0, 0.0_f64); 2]; 3];
     for seed in seeds(super::USUAL_SEEDS) {
         let ((mut tenants, losses), kind) = (random(seed), (seed % 3) as usize);
         let (_, metering, is_mixed) = kinds[kind];
@@ -322,16 +379,49 @@ fn other_honest_resellers_have_at_most_a_small_excess() {
             }
         }
         let import = main_meter(&tenants, losses);
-        let month = overcharge(&mut with_utility_bill(metered(&tenants, 1.0), &import));
-        let share = month.excess.unwrap().0 as f64 / 1e9 / cost(&import);
-        assert!(share < 0.10, "seed {seed}: {month:?}");
-        let (count, all, worst) = &mut accused[kind];
-        (*count, *all, *worst) = (*count + u32::from(share > 0.0), *all + 1, worst.max(share));
+        let mut office = with_utility_bill(metered(&tenants, 1.0), &import);
+        for (has_line, (all, accused, unclear, worst)) in
+            [false, true].into_iter().zip(&mut rates[kind])
+        {
+            if has_line {
+                enter_demand_line(&mut office, &import);
+            }
+            let month = overcharge(&mut office);
+            let lacks_line = !has_line && month.obstacles == [OverchargeObstacle::DemandLine];
+            let excess = month.excess.or(lacks_line.then_some(Money::ZERO));
+            let share = excess.unwrap().0 as f64 / 1e9 / cost(&import);
+            assert!(share < 0.10, "seed {seed}: {month:?}");
+            *all += 1;
+            *accused += u32::from(share > 0.0);
+            *unclear += u32::from(month.excess.is_none());
+            *worst = worst.max(share);
+        }
     }
-    for ((name, ..), (count, all, worst)) in kinds.into_iter().zip(accused) {
-        println!(
-            "{name}: {count} of {all} months, at worst {:.1}% of the bill",
-            100.0 * worst
-        );
+    for ((name, ..), rates) in kinds.into_iter().zip(rates) {
+        for (line, (all, accused, unclear, worst)) in ["without", "with"].into_iter().zip(rates) {
+            println!(
+                "{name}, {line} the demand line: {accused} of {all} months, at worst {:.1}% of the \
+                 bill; cannot tell: {unclear}",
+                100.0 * worst
+            );
+        }
     }
+}
+
+#[test]
+fn a_demand_line_that_is_replaced_after_the_close_clears_no_month() {
+    let tenants = example().map(|it| Tenant {
+        lease: ",,".to_owned(),
+        ..it
+    });
+    let import = main_meter(&tenants, 0.0);
+    let mut office = with_utility_bill(metered_at(&tenants, [1.0, 1.3]), &import);
+    let line = |kw: u32, text| DemandLine::new(month("2026-11"), 1_000 * kw, price(text)).action();
+    office.submit(line(250, "10"));
+    assert_eq!(overcharge(&mut office).answer, OverchargeAnswer::Excess);
+    office.close("2026-11");
+    office.submit(line(140, "52"));
+    let month = office.desk().reconciled("2026-11").overcharge.unwrap();
+    assert_eq!(month.answer, OverchargeAnswer::CannotTell);
+    assert_eq!(month.obstacles, [OverchargeObstacle::ReplacedUtilityBill]);
 }

@@ -1,4 +1,4 @@
-//! Enters a physical park through a tenant list, reading sheets and forms, and counts the questions.
+//! Enters a physical park through a tenant list, reading sheets and forms, and counts questions.
 
 use std::fmt::Write as _;
 
@@ -114,9 +114,10 @@ impl<'a> Clerk<'a> {
                     ""
                 },
             );
-            let parent = is_child
-                .then(|| format!("M{}0", index - 1))
-                .unwrap_or_default();
+            let parent = match is_child {
+                true => format!("M{}0", index - 1),
+                false => String::new(),
+            };
             points.extend(vec![(point, parent); site.meters.len()]);
         }
         points.extend(vec![("park-operator,,3MW,,".to_owned(), String::new()); 2]);
@@ -207,7 +208,11 @@ impl<'a> Clerk<'a> {
                 }
             }
             let cell = |is_shown: bool, value: f64| {
-                is_shown.then(|| value.to_string()).unwrap_or_default()
+                if is_shown {
+                    value.to_string()
+                } else {
+                    String::new()
+                }
             };
             let bands = registers
                 .map(|it| cell(meter.has_registers && park.has_bands, kwh(it)))
@@ -224,8 +229,8 @@ impl<'a> Clerk<'a> {
         let (purchases, [imported, exported]) = park.utility_bill(month);
         let (name, exports) = (NAMES[month], exported * 0.4155);
         let fields = submitted(&format!(
-            "form=utility-bill&month={name}&reference={name}&imported={imported}&exported={exported}\
-             &purchases={purchases:.2}&exports={exports:.2}"
+            "form=utility-bill&month={name}&reference={name}&imported={imported}\
+             &exported={exported}&purchases={purchases:.2}&exports={exports:.2}"
         ));
         let reviewed = self
             .office

@@ -137,7 +137,8 @@ fn load(random: &mut Random, kw: f64) -> Vec<i64> {
         random.between(10, 60) / 100.0,
     );
     curve(|at| {
-        let is_working = (start..start + 9).contains(&(at % DAY / 4)) && at / DAY % 7 != 0;
+        let is_working =
+            (start..start + 9).contains(&(at % DAY / 4)) && !(at / DAY).is_multiple_of(7);
         kw * random.between(850, 1_000) * if is_working { 1.0 } else { night }
     })
 }
@@ -282,7 +283,7 @@ impl Park {
         Park {
             main: main.map(|(kind, curve)| Meter::new(kind, curve, true, &mut random)),
             has_bands: seed % 4 != 3,
-            has_reading_day: seed % 5 % 2 == 0,
+            has_reading_day: (seed % 5).is_multiple_of(2),
             sites,
         }
     }
@@ -315,6 +316,27 @@ impl Park {
             self.cost(&self.main[0].curve, period, month) + demand,
             energy,
         )
+    }
+
+    /// The share of November's consumption that the roofs supplied. `None` if the park has a
+    /// battery or a roof without a meter, or bills other days than November's.
+    pub(super) fn green_share(&self) -> Option<f64> {
+        let mut layouts = self.sites.iter().map(|it| it.layout);
+        if self.has_reading_day
+            || layouts.any(|it| matches!(it, TwoWayWithBattery | TwoWayWithoutRoofMeter))
+        {
+            return None;
+        }
+        let meters = self.sites.iter().flat_map(|it| &it.meters);
+        let roofs = meters.filter(|it| it.kind == "generation");
+        let generated = sum(&Vec::from_iter(roofs.map(|it| (1, &it.curve[..]))));
+        let used = sum(&[
+            (1, &generated),
+            (1, &self.main[0].curve),
+            (-1, &self.main[1].curve),
+        ]);
+        let green = (0..ENDS[1]).map(|at| used[at].min(generated[at]));
+        Some(green.sum::<i64>() as f64 / used[..ENDS[1]].iter().sum::<i64>() as f64)
     }
 
     pub(super) fn truth(&self, index: usize, month: usize) -> Truth {
