@@ -59,6 +59,10 @@ class RegisterPark(LeasePark):
         self.say("treasurer", f.DEPOSIT, (SELLER, 10**7 * FEN, "advance"))
         self.advance(self.ledger.next_settlement + 20)
         self.pay_out()
+        # A later batch ends the log with a seal.
+        self.time += QUARTER
+        self.register(f.LIFT_FREEZE, bytes(32))
+        self.batch()
 
 
 def main() -> None:
