@@ -94,7 +94,7 @@ impl MeterChange {
         })
     }
 
-    /// The old device's reading, and the new one's 15 minutes later.
+    /// The old meter's final reading, and the new meter's opening reading 15 minutes later.
     fn reads(&self, park: Park<'_>) -> [BillingRead; 2] {
         // A new meter that shows zero shows it in every band.
         let is_unused = self.start.0 == WattHours::ZERO && self.interval < park.now;
