@@ -115,7 +115,7 @@ pub(crate) fn whole(
     resume: Option<&Path>,
 ) -> Result<Verified, Failure> {
     let resumed = resume.map(read).transpose()?.flatten();
-    let mut verified = starting_at(directory, policy, (resumed, resume), 0)?;
+    let mut verified = starting_at(directory, policy, resumed, resume, 0)?;
     if let Some(path) = resume {
         keep(path, &mut verified)?;
     }
@@ -126,7 +126,8 @@ pub(crate) fn whole(
 pub(crate) fn starting_at(
     directory: &Files,
     policy: &Policy,
-    (mut resumed, path): (Option<Resumed>, Option<&Path>),
+    mut resumed: Option<Resumed>,
+    path: Option<&Path>,
     first: u64,
 ) -> Result<Verified, Failure> {
     let is_whole = !is_cut(directory).unwrap_or(true);

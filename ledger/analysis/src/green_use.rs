@@ -179,7 +179,7 @@ impl GreenUse {
         from: DeliveryInterval,
         to: DeliveryInterval,
     ) -> Result<GreenUse, EntriesError> {
-        GreenUse::of(&Opening::read(source)?, point, (from, to))
+        GreenUse::of(&Opening::read(source)?, point, from, to)
     }
 
     /// The same for an export that is open, with any draft that it has.
@@ -189,7 +189,8 @@ impl GreenUse {
     pub fn of(
         opening: &Opening<'_>,
         point: Option<PointId>,
-        (from, to): (DeliveryInterval, DeliveryInterval),
+        from: DeliveryInterval,
+        to: DeliveryInterval,
     ) -> Result<GreenUse, EntriesError> {
         let mut uses = GreenUse {
             only: point,
@@ -218,7 +219,8 @@ impl GreenUse {
         uses.restatements = opening.restatements(&books, (from, to));
         uses.add_imports(
             &books,
-            (from, to),
+            from,
+            to,
             opening.ledger.genesis().body().utc_offset_minutes,
         );
         if let Some(point) = point {
@@ -236,7 +238,8 @@ impl GreenUse {
     fn add_imports(
         &mut self,
         books: &Books,
-        (from, to): (DeliveryInterval, DeliveryInterval),
+        from: DeliveryInterval,
+        to: DeliveryInterval,
         offset: i16,
     ) {
         let mut next = from;

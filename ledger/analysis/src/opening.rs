@@ -86,7 +86,7 @@ impl<'a> Opening<'a> {
             first,
             self.missing_readings
                 .as_ref()
-                .map_or(last, |it| it.end_of((start, last))),
+                .map_or(last, |it| it.end_of(start, last)),
         )
     }
 

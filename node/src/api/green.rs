@@ -222,7 +222,7 @@ impl Known {
     /// The interval after the last one that a month's totals include.
     fn end_of(&self, (first, last): Range) -> DeliveryInterval {
         let awaited = self.awaited.as_ref();
-        let last = awaited.map_or(last, |it| it.end_of((first.max(self.occupied), last)));
+        let last = awaited.map_or(last, |it| it.end_of(first.max(self.occupied), last));
         last.next().min(self.settled)
     }
 

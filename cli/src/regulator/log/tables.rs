@@ -108,7 +108,8 @@ fn from_export(
         Some(policy) => Some(verified::starting_at(
             &source,
             &read_policy(policy)?,
-            (kept, resume),
+            kept,
+            resume,
             from,
         )?),
         None => {

@@ -29,7 +29,7 @@ pub(super) fn matched(args: &MatchArgs, output: &mut Output<'_>) -> Result<(), F
     let export = Export::open(&args.export)?;
     let (opening, period, basis) = export.drafted(export.settled_period(None, args.month)?)?;
     let point = PointId(args.point);
-    let uses = GreenUse::of(&opening, Some(point), period)?;
+    let uses = GreenUse::of(&opening, Some(point), period.0, period.1)?;
     let report = Matched::new(basis, (point, &uses), clean, set);
     let report = report.ok_or_else(|| {
         let what = tr!(

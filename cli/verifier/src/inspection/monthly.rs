@@ -179,7 +179,7 @@ impl Inspection {
                 report.document()
             }
             Kind::Carbon => {
-                let uses = GreenUse::of(&opening, None, period)?;
+                let uses = GreenUse::of(&opening, None, period.0, period.1)?;
                 let report = Carbon::new(basis()?, &uses, Some(to.0 - from.0 + 1), None);
                 report.ok_or_else(missing)?.document()
             }

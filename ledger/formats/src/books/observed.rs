@@ -93,7 +93,7 @@ impl AwaitedReadings {
     }
 
     /// The last interval to report of a period. One that has no readings at all stays whole.
-    pub fn end_of(&self, (first, last): (DeliveryInterval, DeliveryInterval)) -> DeliveryInterval {
+    pub fn end_of(&self, first: DeliveryInterval, last: DeliveryInterval) -> DeliveryInterval {
         match first < self.from {
             true => last.min(self.from.minus(1)),
             false => last,

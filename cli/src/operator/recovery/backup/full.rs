@@ -158,7 +158,7 @@ fn verify_increment(path: &Path, genesis: &Genesis, state: &Path) -> Result<Ledg
     });
     let (next, policy) = kept.unwrap_or_else(|| (0, own_policy(&directory, genesis)));
     let known = resumed.as_ref().map_or(0, |resumed| resumed.ledger.size());
-    let mut checked = verified::starting_at(&directory, &policy, (resumed, None), known)?;
+    let mut checked = verified::starting_at(&directory, &policy, resumed, None, known)?;
     let next = if next < known { next } else { 0 };
     if let Some(ledger) = checked.ledger.as_ref().filter(|_| known > 0) {
         content::check_part(
