@@ -12,6 +12,7 @@ mod it {
     mod browser_deposits;
     mod browser_keys;
     mod browser_limits;
+    mod browser_notes;
     mod browser_tenancies;
     mod capacity;
     pub(crate) mod certificates;

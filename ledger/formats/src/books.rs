@@ -26,7 +26,7 @@ pub use booking::{Booking, IntervalRun, MonthClose, PointRun, TrueUp};
 pub use energy::Energy;
 pub use grid_purchases::{GridPurchases, average_price};
 pub use legacy::EarlierMarket;
-pub use months::Books;
+pub use months::{Books, net_use_by_point};
 pub use movements::{ChargeKind, movements};
 pub use observed::{AwaitedReadings, Observed};
 pub use reconciliation::bill_check::{BillCheck, BillException, MovedBand};

@@ -92,7 +92,7 @@ impl Permission {
         }
     }
 
-    /// The allow-list. No browser key can sign an action that is not named here.
+    /// The allow-list of every grant. A key can sign nothing else without a note limit.
     pub fn covers(self, action: &Action) -> bool {
         match action {
             Action::PlaceOrders(_)
@@ -149,6 +149,40 @@ impl Permission {
             _ => false,
         }
     }
+
+    /// What the allow-list gains if the key has a note limit, which is a positive amount in a grant
+    /// that the registrar made under edition 8.
+    pub fn covers_with_note_limit(self, action: &Action) -> bool {
+        let needed = match action {
+            Action::IssueNote(_) | Action::CancelNote { .. } => Self::Approval,
+            Action::CountersignNotes(_) => Self::Tenancies,
+            Action::SetBillingTerms { .. } => Self::Tariffs,
+            Action::Backdate { .. } => match action.backdated() {
+                Some(Action::SetLease { .. }) => Self::Tenancies,
+                Some(
+                    Action::SetTariff { .. }
+                    | Action::SetCalendarTariff { .. }
+                    | Action::SetBillingTerms { .. },
+                ) => Self::Tariffs,
+                _ => return false,
+            },
+            Action::Record(record) => match record.kind {
+                Record::AVERAGE_PRICE | Record::SHARING_RULE | Record::SHARED_ENERGY => {
+                    Self::Tariffs
+                }
+                Record::CORRECTION
+                | Record::DERIVED_ENTRIES
+                | Record::LEASE_REASON
+                | Record::UNCITED_CORRECTION
+                | Record::REPLACED_LEASE
+                | Record::CONTACT => Self::Tenancies,
+                Record::DEMAND_LINE => Self::UtilityBills,
+                _ => return false,
+            },
+            _ => return false,
+        };
+        self == needed
+    }
 }
 
 /// What a browser key may sign.
@@ -157,7 +191,8 @@ impl Permission {
 pub struct BrowserLimits {
     /// The allow-list, in ascending order. Without permissions the key can only read.
     pub permissions: Vec<Permission>,
-    /// The maximum value of one event's orders, or of one deposit.
+    /// The maximum value of one event's orders, or of one deposit. In the registrar's grant to the
+    /// office, it is the note limit.
     pub event_amount: Money,
     /// The maximum per local day, counted over all of the holder's browsers.
     pub day_amount: Money,
@@ -310,17 +345,18 @@ impl BrowserKey {
     }
 }
 
-/// A deposit that was entered in a browser and awaits the treasurer's own key.
+/// A deposit or a credit note that was signed in a browser and awaits the treasurer's own key.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
 pub struct UnconfirmedDeposit {
-    /// The index of the payment's entry, which follows that of the event.
+    /// The index of the payment's entry, which follows that of the event. A note has that of the
+    /// event that issued it.
     pub entry: u64,
     /// The credited participant.
     pub participant: ParticipantId,
     /// The amount.
     pub amount: Money,
-    /// The bank's reference.
+    /// The bank's reference, or the note's reason.
     pub reference: String,
     /// The browser key that entered it.
     pub key: PublicKey,

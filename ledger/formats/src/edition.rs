@@ -75,6 +75,10 @@ pub const INCLUSIVE_LEASES: u32 = 7;
 /// seller be paid its issued bills (docs/reference/rules/registers.md).
 pub const REGISTER_RULES: u32 = 8;
 
+/// The edition after whose recording a grant with a note limit lets an office browser sign notes,
+/// new prices and leases in open months (docs/reference/rules/browser-keys.md).
+pub const NOTE_LIMITS: u32 = 8;
+
 /// The first edition that knows [`Action::SetEdition`] and stops at a ledger too new for it.
 pub const FIRST_RECORDED: u32 = 5;
 

@@ -118,6 +118,10 @@ pub const BROWSER_NOTICE_DAYS_MAX: u16 = 92;
 pub const BROWSER_REGISTRATIONS_MAX: usize = REGISTRATIONS_MAX / 2;
 /// How many days ahead a tariff or tenancy set in a browser may start; a later one is rejected.
 pub const BROWSER_TARIFF_DAYS_MAX: u16 = 62;
+/// The highest demand price that a browser with a note limit may set, in micro-yuan per kW.
+pub const BROWSER_DEMAND_PRICE_MAX: i64 = 100_000_000;
+/// The highest loss uplift that a browser with a note limit may set, in basis points.
+pub const BROWSER_LOSS_BP_MAX: u32 = 2_000;
 /// Deposits that await confirmation; the next one from a browser is rejected.
 pub const UNCONFIRMED_DEPOSITS_MAX: usize = 10_000;
 /// Periods in the history of a meter's identifier; a longer one is rejected.

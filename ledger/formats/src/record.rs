@@ -5,16 +5,20 @@
 //! they cannot decode, so that an interpretation can be repaired without changing any log.
 
 mod billing;
+mod contact;
 mod correction;
 mod grid;
 mod prices;
 mod request;
+mod shared_energy;
 
 pub use billing::{DerivedEntry, LeaseReason, READING_DAYS};
+pub use contact::Contact;
 pub use correction::{CORRECTION_BYTES_MAX, UncitedCorrection};
 pub use grid::DemandLine;
 pub use prices::{AverageInputs, AveragePrice, BandNames};
 pub use request::{Decision, Request};
+pub use shared_energy::{SharedEnergy, SharingRule};
 
 use crate::codec;
 use crate::event::Action;

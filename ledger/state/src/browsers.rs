@@ -1,11 +1,13 @@
 //! Browser keys (docs/reference/rules/browser-keys.md).
 //!
 //! A browser key signs ordinary actions on behalf of a role. `limits` decides whether it may,
-//! `grants` adds and ends keys, and `deposits` holds back money that only a browser vouches for.
+//! `note_limit` adds what edition 8 allows, `grants` adds and ends keys, and `deposits` holds back
+//! money that only a browser vouches for.
 
 mod deposits;
 mod grants;
 mod limits;
+mod note_limit;
 
 use crate::registry::Registry;
 use crate::rows::table::Table;
@@ -19,19 +21,27 @@ use wattle_formats::registration::{ParticipantId, Role};
 use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_market::units::Money;
 
-/// Browser keys, their daily totals, and the deposits that they have entered.
+/// Browser keys, their daily totals, and the deposits and credit notes that they have signed.
 #[derive(Debug, Clone)]
 pub struct Browsers {
     keys: Table<PublicKey, BrowserKey>,
     /// By tenant, or `None` for the office, so that more devices give no higher limit.
     totals: Table<Option<ParticipantId>, DayTotal>,
     deposits: Table<(ParticipantId, u64), UnconfirmedDeposit>,
+    notes: Table<(ParticipantId, u64), UnconfirmedDeposit>,
+    /// The last day on which browsers countersigned notes, and the total of that day.
+    note_total: Table<(), (DeliveryInterval, Money)>,
+    /// When edition 8 was recorded, if the office had a browser then.
+    note_limits_from: Table<(), Timestamp>,
 }
 
 parts!(Browsers {
     keys,
     totals,
-    deposits
+    deposits,
+    notes,
+    note_total,
+    note_limits_from
 });
 
 /// A holder's totals on the last day that had any.
@@ -49,6 +59,9 @@ impl Default for Browsers {
             keys: Table::new(table_number::BROWSER_KEYS),
             totals: Table::new(table_number::BROWSER_TOTALS),
             deposits: Table::new(table_number::UNCONFIRMED_DEPOSITS),
+            notes: Table::new(table_number::UNCONFIRMED_NOTES),
+            note_total: Table::new(table_number::BROWSER_NOTE_TOTAL),
+            note_limits_from: Table::new(table_number::NOTE_LIMITS_FROM),
         }
     }
 }
@@ -111,11 +124,15 @@ impl State {
                 .is_none_or(|row| row.expires() <= now)
     }
 
-    fn browser_total(&self, holder: Option<ParticipantId>) -> DayTotal {
-        let day = day_of(
+    fn local_day(&self) -> DeliveryInterval {
+        day_of(
             DeliveryInterval::containing(self.clock().time),
             self.registry.utc_offset_minutes(),
-        );
+        )
+    }
+
+    fn browser_total(&self, holder: Option<ParticipantId>) -> DayTotal {
+        let day = self.local_day();
         let total = self
             .browsers
             .totals

@@ -210,6 +210,9 @@ pub mod table_number {
     pub const BROWSER_TOTALS: u8 = 134;
     pub const UNCONFIRMED_DEPOSITS: u8 = 135;
     pub const IDENTIFIERS: u8 = 136;
+    pub const UNCONFIRMED_NOTES: u8 = 137;
+    pub const BROWSER_NOTE_TOTAL: u8 = 138;
+    pub const NOTE_LIMITS_FROM: u8 = 139;
 }
 
 /// The replicated state of a park.

@@ -18,7 +18,7 @@ use wattle_market::tariff::Tariff;
 use wattle_market::units::{Money, Price, WattHours};
 
 impl Park {
-    fn leased() -> Park {
+    pub(crate) fn leased() -> Park {
         let mut park = Park::billed();
         park.accept(
             REGISTRAR,

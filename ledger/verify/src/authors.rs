@@ -268,6 +268,7 @@ impl Authors {
                 self.browsers
                     .grant(signer, self.holders.role(&signer), grant)
             }
+            Action::SetEdition(edition) => self.browsers.edition = *edition,
             Action::RevokeDelegate { key } => self.end(index, &[*key]),
             Action::ReplaceMeter { meter, .. } => {
                 let of_meter = self.holders.keys_of(Role::Meter(*meter));

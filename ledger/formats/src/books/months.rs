@@ -10,13 +10,15 @@ mod reconcile;
 #[cfg(test)]
 mod tests;
 
+pub use account::net_use_by_point;
+
 use super::{Booking, Cause, Change, MonthClose, Restatement, TrueUp};
 use crate::billing::{OPENING_BALANCE, UtilityBill};
 use crate::derived::{Dispute, Fact};
 use crate::entry::Entry;
 use crate::event::{Action, SignedEvent};
 use crate::keys::PublicKey;
-use crate::record::Override;
+use crate::record::{Override, SharedEnergy};
 use crate::registration::{MeterKind, ParticipantId};
 use account::AccountMonth;
 use bincode::{Decode, Encode};
@@ -116,12 +118,23 @@ impl Books {
                 }
                 self.read_derived(&record.derived_entries());
                 self.read_grid_record(record);
+                self.read_shared_energy(record.shared_energy());
                 if let Some((tenant, answer)) = record.answer() {
                     self.open_disputes
                         .retain(|(_, it)| (it.participant, it.event) != (tenant, answer.dispute));
                 }
             }
             _ => {}
+        }
+    }
+
+    /// Reads calculations of shared energy, for a caller who does not pass the log's events. One
+    /// that follows its month's close changed no bill, and is ignored.
+    pub fn read_shared_energy(&mut self, all: impl IntoIterator<Item = SharedEnergy>) {
+        for shared in all {
+            if !self.closes.contains_key(&shared.month) {
+                self.history.shared_energy.insert(shared.month, shared);
+            }
         }
     }
 

@@ -12,7 +12,7 @@ pub(super) mod overcharge;
 use crate::billing::UtilityBill;
 use crate::books::Observed;
 use crate::derived::Dispute;
-use crate::record::Override;
+use crate::record::{Override, SharedEnergy};
 use crate::registration::ParticipantId;
 use bill_check::BillCheck;
 use change::Change;
@@ -43,6 +43,9 @@ pub struct Reconciliation {
     /// The import on which the park's CO₂ rests.
     #[serde(default)]
     pub grid_import: Observed<WattHours>,
+    /// The common areas and losses that the tenants shared, as the office calculated them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub shared_energy: Option<SharedEnergy>,
     /// The bills against the utility bill.
     pub money: MoneyBalance,
     /// The prices of grid energy.
@@ -251,6 +254,14 @@ impl Reconciliation {
     /// The failure of a check that has no subject.
     pub fn failure(&self, code: CheckCode) -> Option<&Check> {
         self.failures().find(|it| it.code == code)
+    }
+
+    /// The losses, unless the grid's energy is prorated or covers another period than the bills.
+    pub fn measured_losses(&self) -> Option<WattHours> {
+        let check = self.checks.iter().find(|it| it.code == CheckCode::Losses)?;
+        let is_measured = check.outcome != CheckOutcome::NotChecked
+            && self.energy.source != Some(GridSource::MainMeterProrated);
+        self.energy.losses.filter(|_| is_measured)
     }
 
     /// Whether the month has generation, and the grid connection contradicts the meters on which

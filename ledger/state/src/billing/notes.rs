@@ -1,6 +1,6 @@
 //! Debit and credit notes, and disputes.
 
-use super::{LATEST, ensure};
+use super::{Billing, LATEST, ensure};
 use crate::journal::{AccountId, JournalEntry};
 use crate::{Facts, State};
 use wattle_formats::bill::{LineKind, Note, NoteLine};
@@ -11,6 +11,13 @@ use wattle_formats::registration::ParticipantId;
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::units::{Money, WattHours};
+
+impl Billing {
+    /// The note that an event issued, until it is countersigned or cancelled.
+    pub(crate) fn pending_note(&self, event: u64) -> Option<&Note> {
+        self.notes.get(&event)
+    }
+}
 
 impl State {
     pub(crate) fn submit_note(&mut self, note: &Note, leaf: u64) -> Result<(), Rejection> {

@@ -1,13 +1,19 @@
-//! Deposits that await the treasurer's own key, and the payouts that they hold up.
+//! Deposits and credit notes that await the treasurer's own key, and the payouts that they hold up.
 
 use super::Browsers;
-use crate::State;
 use crate::journal::AccountId;
+use crate::rows::table::Table;
+use crate::{Facts, State};
+use wattle_formats::bill::Note;
 use wattle_formats::browser::{DepositId, UnconfirmedDeposit, reversed_entry};
+use wattle_formats::derived::{BillingFact, Fact};
 use wattle_formats::event::{Action, EventBody};
+use wattle_formats::keys::PublicKey;
 use wattle_formats::registration::{ParticipantId, Role};
 use wattle_formats::rejection::Rejection;
 use wattle_market::units::Money;
+
+type Key = (ParticipantId, u64);
 
 impl Browsers {
     /// Unconfirmed deposits, by participant and then by entry.
@@ -15,16 +21,22 @@ impl Browsers {
         self.deposits.iter().map(|(_, deposit)| deposit)
     }
 
+    /// The credit notes that a browser issued or countersigned, until the treasurer confirms them.
+    pub fn notes(&self) -> impl Iterator<Item = &UnconfirmedDeposit> {
+        self.notes.iter().map(|(_, note)| note)
+    }
+
     /// The sum of a participant's unconfirmed deposits.
     pub fn unconfirmed(&self, participant: ParticipantId) -> Money {
         sum(self.deposits_of(participant))
     }
 
-    /// What a payout must leave in an account: its own unconfirmed deposits, and all that trades
+    /// What a payout must leave in an account: its own unconfirmed credits, and all that trades
     /// could have moved there.
     pub fn withheld(&self, participant: ParticipantId) -> Money {
         sum(self
             .deposits()
+            .chain(self.notes())
             .filter(|it| it.traded || it.participant == participant))
     }
 
@@ -57,17 +69,43 @@ impl Browsers {
         })
     }
 
+    /// The table that has a row. A note and a payment never share an entry.
+    fn table_of(&mut self, id: DepositId) -> Option<&mut Table<Key, UnconfirmedDeposit>> {
+        let key = (id.participant, id.entry);
+        [&mut self.deposits, &mut self.notes]
+            .into_iter()
+            .find(|table| table.get(&key).is_some_and(|it| it.amount == id.amount))
+    }
+
     pub(crate) fn confirm(&mut self, id: DepositId) -> Result<(), Rejection> {
-        self.deposit(id).ok_or(Rejection::UnknownDeposit)?;
-        self.deposits.remove(&(id.participant, id.entry));
+        let table = self.table_of(id).ok_or(Rejection::UnknownDeposit)?;
+        table.remove(&(id.participant, id.entry));
         Ok(())
     }
 }
 
 impl State {
-    /// Updates the unconfirmed deposits after an accepted action of any key.
-    pub(crate) fn track_deposits(&mut self, role: Role, body: &EventBody, leaf: u64) {
+    /// Updates the unconfirmed credits after an accepted action of any key, given its facts.
+    pub(crate) fn track_credits(&mut self, role: Role, body: &EventBody, leaf: u64, facts: &Facts) {
         match body.action {
+            Action::IssueNote(ref note) if role == Role::Clerk => {
+                self.withhold_note(leaf, note, body.author);
+            }
+            Action::CountersignNotes(_) if role == Role::Clerk => {
+                for (_, fact) in facts {
+                    if let Fact::Billing(BillingFact::NoteIssued(issued)) = fact
+                        && let Some(event) = issued.event
+                    {
+                        self.withhold_note(event, &issued.note, body.author);
+                    }
+                }
+            }
+            Action::CancelNote { event } => {
+                let row = self.browsers.notes().find(|it| it.entry == event);
+                if let Some(participant) = row.map(|it| it.participant) {
+                    self.browsers.notes.remove(&(participant, event));
+                }
+            }
             Action::Deposit {
                 participant,
                 amount,
@@ -104,15 +142,35 @@ impl State {
         }
     }
 
-    /// Marks the oldest deposits, until the tenant's collateral is covered without the others.
+    /// Holds back a note that credits its participant, unless it is held back already.
+    fn withhold_note(&mut self, entry: u64, note: &Note, author: PublicKey) {
+        let (amount, key) = (Money(-note.total().0), (note.participant, entry));
+        if amount > Money::ZERO && !self.browsers.notes.contains(&key) {
+            let row = UnconfirmedDeposit {
+                entry,
+                participant: note.participant,
+                amount,
+                reference: note.reason.clone(),
+                key: author,
+                time: self.clock().time,
+                traded: false,
+            };
+            self.browsers.notes.insert(key, row);
+        }
+    }
+
+    /// Marks the oldest credits, until the tenant's collateral is covered without the others.
     /// Only orders need this: the pool and contracts do not depend on the balance.
     fn mark_traded(&mut self, tenant: ParticipantId) {
-        let unmarked: Vec<DepositId> = self
+        let notes = self.browsers.notes.range((tenant, 0)..=(tenant, u64::MAX));
+        let mut unmarked: Vec<DepositId> = self
             .browsers
             .deposits_of(tenant)
+            .chain(notes.map(|(_, note)| note))
             .filter(|it| !it.traded)
             .map(UnconfirmedDeposit::id)
             .collect();
+        unmarked.sort_by_key(|it| it.entry);
         let mut spare = self
             .accounts
             .get(AccountId::Participant(tenant))
@@ -120,9 +178,10 @@ impl State {
         for id in unmarked.iter().rev() {
             spare -= i128::from(id.amount.0);
             if spare < 0
-                && let Some(deposit) = self.browsers.deposits.get_mut(&(tenant, id.entry))
+                && let Some(table) = self.browsers.table_of(*id)
+                && let Some(credit) = table.get_mut(&(tenant, id.entry))
             {
-                deposit.traded = true;
+                credit.traded = true;
             }
         }
     }

@@ -27,6 +27,8 @@ pub(crate) struct Permit {
     holder: Option<ParticipantId>,
     /// What each item adds to the daily total, in nano-yuan.
     values: Vec<i128>,
+    /// What each item adds to the daily total of notes.
+    note_values: Vec<i128>,
 }
 
 impl State {
@@ -38,14 +40,13 @@ impl State {
     ) -> Result<Permit, Rejection> {
         let revokes_itself =
             matches!(action, Action::RevokeDelegate { key } if *key == browser.key);
-        let covers = |it: &&Authority| {
+        let note_limits = self.note_limits(browser);
+        let covers = |grant: &&Authority| {
+            let is_extended = note_limits.is_some() && self.knows_note_limits(grant);
+            let mut permissions = grant.terms.limits.permissions.iter();
             revokes_itself
-                || it
-                    .terms
-                    .limits
-                    .permissions
-                    .iter()
-                    .any(|it| it.covers(action))
+                || permissions
+                    .any(|it| it.covers(action) || is_extended && it.covers_with_note_limit(action))
         };
         let authority = browser
             .current(self.clock().time)
@@ -56,8 +57,13 @@ impl State {
             state: self,
             limits,
             holder,
+            has_note_limit: note_limits.is_some(),
         };
         check.conditions(action)?;
+        let note_values = match note_limits {
+            Some(limits) => self.check_note_limit(limits, action)?,
+            None => Vec::new(),
+        };
         let values = check.values(action)?;
         let value: i128 = values.iter().sum();
         ensure(
@@ -73,6 +79,7 @@ impl State {
             role: authority.role,
             holder,
             values,
+            note_values,
         })
     }
 
@@ -81,18 +88,21 @@ impl State {
         self.permit(browser, action).is_ok()
     }
 
-    /// Adds the accepted items to the daily total.
+    /// Adds the accepted items to the daily totals.
     pub(crate) fn count_permit(&mut self, permit: &Permit, codes: &[u16]) {
-        let accepted = permit
-            .values
-            .iter()
-            .zip(codes)
-            .filter(|(_, code)| **code == 0);
-        let value: i128 = accepted.map(|(value, _)| value).sum();
-        if value > 0 {
+        let accepted = |values: &[i128]| {
+            let items = values.iter().zip(codes).filter(|(_, code)| **code == 0);
+            let sum: i128 = items.map(|(value, _)| value).sum();
+            Money(i64::try_from(sum).expect("the value is within the limit"))
+        };
+        let (value, notes) = (accepted(&permit.values), accepted(&permit.note_values));
+        if value > Money::ZERO {
             let mut total = self.browser_total(permit.holder);
-            total.amount.0 += i64::try_from(value).expect("the value is within the limit");
+            total.amount.0 += value.0;
             self.browsers.totals.insert(permit.holder, total);
+        }
+        if notes > Money::ZERO {
+            self.count_notes(notes);
         }
     }
 }
@@ -101,6 +111,7 @@ struct Check<'a> {
     state: &'a State,
     limits: &'a BrowserLimits,
     holder: Option<ParticipantId>,
+    has_note_limit: bool,
 }
 
 impl Check<'_> {
@@ -169,7 +180,7 @@ impl Check<'_> {
             Action::SetGridLines { month, lines, .. } => {
                 self.utility_bill(*month, &[lines.power_factor, lines.overrun, lines.exports])
             }
-            Action::Backdate { .. } => action.backdated().map_or(Ok(()), |it| self.tenancy(&it)),
+            Action::Backdate { .. } => action.backdated().map_or(Ok(()), |it| self.conditions(&it)),
             _ => self.tenancy(action),
         }
     }
@@ -338,10 +349,15 @@ impl Check<'_> {
     ) -> Result<(), Rejection> {
         let latest = self.horizon();
         ensure(from <= latest, Rejection::BrowserTermLimit)?;
-        self.state
-            .registry
-            .retail_at(tariff, latest)
-            .ok_or(Rejection::UnknownTariff)?;
+        let registry = &self.state.registry;
+        if registry.retail_at(tariff, latest).is_none() {
+            ensure(self.has_note_limit, Rejection::UnknownTariff)?;
+            let versions = registry.tariffs().len() + registry.calendars().tariffs().len();
+            ensure(
+                versions < BROWSER_REGISTRATIONS_MAX,
+                Rejection::BrowserTermLimit,
+            )?;
+        }
         let allowed = self.limits.min_price..=self.limits.max_price;
         ensure(
             extremes

@@ -38,7 +38,7 @@ impl Ledger {
             }
         };
         if codes.contains(&0) {
-            self.state.track_deposits(role, body, leaf);
+            self.state.track_credits(role, body, leaf, facts);
         }
         Ok(codes)
     }

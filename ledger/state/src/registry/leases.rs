@@ -4,7 +4,7 @@ use super::Registry;
 use crate::rows::table::Table;
 use crate::rows::{RowError, parts, require};
 use crate::{State, ensure, table_number};
-use wattle_formats::edition::{INCLUSIVE_LEASES, REGISTER_RULES};
+use wattle_formats::edition::{INCLUSIVE_LEASES, NOTE_LIMITS, REGISTER_RULES};
 use wattle_formats::lease::Lease;
 use wattle_formats::registration::{MeterKind, Point};
 use wattle_formats::rejection::Rejection;
@@ -144,7 +144,11 @@ impl State {
 
     /// Records an edition. Its amendments leave closed and locked months as they are.
     pub(crate) fn set_edition(&mut self, edition: u32) -> Result<(), Rejection> {
+        let previous = self.registry.members().edition();
         self.registry.members_mut().set_edition(edition)?;
+        if previous < NOTE_LIMITS && edition >= NOTE_LIMITS {
+            self.start_note_limits();
+        }
         let first = self.billing.from().map(|_| self.billing.first_unlocked());
         let leases = &mut self.registry.leases;
         for (amending, start) in [

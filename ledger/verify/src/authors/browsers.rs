@@ -3,6 +3,7 @@
 
 use crate::reason::{Reason, reason};
 use wattle_formats::browser::{BrowserGrant, BrowserTerms, Permission};
+use wattle_formats::edition::NOTE_LIMITS;
 use wattle_formats::event::{Action, EventBody};
 use wattle_formats::keys::PublicKey;
 use wattle_formats::record::Record;
@@ -16,17 +17,24 @@ struct Grant {
     is_treasurers: bool,
     by: PublicKey,
     terms: BrowserTerms,
+    /// Whether it was made under edition 8.
+    knows_note_limits: bool,
 }
 
 #[derive(Debug, Default)]
-pub(super) struct Browsers(Map<PublicKey, Vec<Grant>>);
+pub(super) struct Browsers {
+    grants: Map<PublicKey, Vec<Grant>>,
+    /// The last edition that was recorded.
+    pub(super) edition: u32,
+}
 
 impl Browsers {
     pub(super) fn continued(state: &State) -> Browsers {
         let (mut browsers, now) = (Browsers::default(), state.clock().time);
+        browsers.edition = state.registry.members().edition();
         for (key, record) in state.registry.keys().iter() {
             if record.revoked.is_none() && state.has_expired(key, record.role, now) {
-                browsers.0.insert(*key, Vec::new());
+                browsers.grants.insert(*key, Vec::new());
             }
         }
         for row in state.browsers.active(now) {
@@ -34,39 +42,41 @@ impl Browsers {
                 is_treasurers: it.role == Role::Treasurer,
                 by: it.by,
                 terms: it.terms.clone(),
+                knows_note_limits: state.knows_note_limits(it),
             });
-            browsers.0.insert(row.key, grants.collect());
+            browsers.grants.insert(row.key, grants.collect());
         }
         browsers
     }
 
     pub(super) fn grant(&mut self, signer: PublicKey, role: Option<Role>, grant: &BrowserGrant) {
         let inherited = self
-            .0
+            .grants
             .get(&signer)
             .into_iter()
             .flatten()
             .find(|it| !it.is_treasurers);
         let by = inherited.map_or(signer, |it| it.by);
         let is_treasurers = role == Some(Role::Treasurer);
-        let grants = self.0.entry(grant.key).or_default();
+        let grants = self.grants.entry(grant.key).or_default();
         grants.retain(|it| it.is_treasurers != is_treasurers);
         grants.push(Grant {
             is_treasurers,
             by,
             terms: grant.terms.clone(),
+            knows_note_limits: self.edition >= NOTE_LIMITS,
         });
     }
 
     pub(super) fn rotate(&mut self, old: PublicKey, new: PublicKey) {
-        for grant in self.0.values_mut().flatten().filter(|it| it.by == old) {
+        for grant in self.grants.values_mut().flatten().filter(|it| it.by == old) {
             grant.by = new;
         }
     }
 
     pub(super) fn granted_by(&self, keys: &[PublicKey]) -> Vec<PublicKey> {
         let granted = self
-            .0
+            .grants
             .iter()
             .filter(|(_, grants)| grants.iter().any(|it| keys.contains(&it.by)));
         granted.map(|(key, _)| *key).collect()
@@ -80,7 +90,7 @@ impl Browsers {
         now: Timestamp,
     ) -> Option<Reason> {
         let mut current = self
-            .0
+            .grants
             .get(&body.author)?
             .iter()
             .filter(|it| now < it.terms.expires)
@@ -89,6 +99,12 @@ impl Browsers {
             return Some(reason!("browser key {0} had expired", body.author));
         }
         let name = body.action.name();
+        let recent = current.clone().filter(|it| it.knows_note_limits);
+        let has_note_limit = |it: &Grant| !it.is_treasurers && it.terms.limits.event_amount.0 > 0;
+        let is_within_note_limit = recent.clone().any(has_note_limit)
+            && recent
+                .flat_map(|it| &it.terms.limits.permissions)
+                .any(|it| needs_note_limit(*it, &body.action));
         let is_allowed = current.any(|own| match &body.action {
             Action::RevokeDelegate { key } if *key == body.author => true,
             Action::GrantBrowserKey(new) => own.terms.ceiling.as_ref().is_some_and(|ceiling| {
@@ -118,7 +134,7 @@ impl Browsers {
                 .iter()
                 .any(|it| actions(*it).contains(&name)),
         });
-        (outcome.contains(&0) && !is_allowed).then(|| {
+        (outcome.contains(&0) && !is_allowed && !is_within_note_limit).then(|| {
             reason!(
                 "browser key {0} was not allowed to sign {1}",
                 body.author,
@@ -170,5 +186,29 @@ fn actions(permission: Permission) -> &'static [&'static str] {
             "amend_meter",
             "set_lease",
         ],
+    }
+}
+
+/// Whether a permission allows an action to a key that has a note limit.
+fn needs_note_limit(permission: Permission, action: &Action) -> bool {
+    let (names, backdated, kinds): (&[&str], &[&str], &[u16]) = match permission {
+        Permission::Tariffs => (
+            &["set_billing_terms"],
+            &["set_tariff", "set_calendar_tariff", "set_billing_terms"],
+            &[2, 17, 18],
+        ),
+        Permission::UtilityBills => (&[], &[], &[14]),
+        Permission::Approval => (&["issue_note", "cancel_note"], &[], &[]),
+        Permission::Tenancies => (
+            &["countersign_notes"],
+            &["set_lease"],
+            &[3, 8, 9, 11, 12, 16],
+        ),
+        _ => return false,
+    };
+    match (action, action.backdated()) {
+        (Action::Record(record), _) => kinds.contains(&record.kind),
+        (_, Some(inner)) => backdated.contains(&inner.name()),
+        _ => names.contains(&action.name()),
     }
 }

@@ -3,10 +3,10 @@
 use super::notes::NotedEnergy;
 use super::{Period, span};
 use crate::bill::{Bill, BilledMeter, LineKind, Note, Section};
-use crate::books::GridPurchases;
+use crate::books::{GridPurchases, narrow};
 use crate::registration::{MeterId, MeterKind, Ratio};
 use bincode::{Decode, Encode};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use wattle_market::point::PointId;
 use wattle_market::units::{Money, WattHours};
 
@@ -176,4 +176,16 @@ impl AccountMonth {
         self.net_use() + self.metered(MeterKind::Generation) + self.metered(MeterKind::Discharge)
             - self.metered(MeterKind::Charge)
     }
+}
+
+/// What each metering point of one bill took, less what it supplied and what its sub-meters took.
+pub fn net_use_by_point(meters: &[BilledMeter]) -> BTreeMap<PointId, WattHours> {
+    let (mut account, mut sums) = (AccountMonth::default(), BTreeMap::<_, i128>::new());
+    meters.iter().for_each(|it| account.add_meter(it));
+    for (point, energy) in account.signed_meters() {
+        *sums.entry(point).or_default() += energy;
+    }
+    let sums = sums.into_iter();
+    sums.map(|(point, sum)| (point, WattHours(narrow(sum))))
+        .collect()
 }

@@ -8,7 +8,7 @@ use crate::derived::{BillingFact, Fact};
 use crate::event::Action;
 use crate::keys::PublicKey;
 use crate::metering::{MeterValues, MeteringChange};
-use crate::record::{DemandLine, DerivedEntry, Override};
+use crate::record::{DemandLine, DerivedEntry, Override, SharedEnergy};
 use crate::registration::{MeterId, ParticipantId};
 use bincode::{Decode, Encode};
 use std::collections::{BTreeMap, BTreeSet};
@@ -36,6 +36,8 @@ pub(super) struct History {
     pub(super) demand_lines: BTreeMap<LocalMonth, DemandLine>,
     /// The first line of each month that was replaced after the close.
     pub(super) replaced_lines: BTreeMap<LocalMonth, DemandLine>,
+    /// The latest calculation of each month that was recorded before its close.
+    pub(super) shared_energy: BTreeMap<LocalMonth, SharedEnergy>,
     pub(super) closing_times: BTreeMap<LocalMonth, Timestamp>,
     /// The value date of each participant's latest payment of a debt.
     pub(super) debts_paid: BTreeMap<ParticipantId, Timestamp>,

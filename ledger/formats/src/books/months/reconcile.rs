@@ -16,7 +16,7 @@ use crate::books::{
     Restatement, TableMonth, Withheld,
 };
 use crate::derived::Fact;
-use crate::record::Override;
+use crate::record::{Override, SharedEnergy};
 use crate::registration::ParticipantId;
 use std::collections::BTreeMap;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
@@ -238,6 +238,7 @@ impl<'a> Reconciler<'a> {
                 .books
                 .grid_import(own.close.sums.period, self.inputs.utc_offset_minutes),
             energy,
+            shared_energy: own.shared_energy(),
             money,
             prices: own.prices(),
             receivables: own.receivables(),
@@ -287,6 +288,11 @@ impl ClosedMonth<'_> {
             .iter()
             .map(|(id, _)| self.all.restated(*id, self.month));
         own.map(|it| of(&it)).sum()
+    }
+
+    fn shared_energy(&self) -> Option<SharedEnergy> {
+        let shared = self.all.books.history.shared_energy.get(&self.month);
+        shared.copied().filter(|it| !it.is_withdrawal())
     }
 
     /// The month `months` before this one, if it is closed.

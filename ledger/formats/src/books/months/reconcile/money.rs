@@ -125,6 +125,18 @@ impl ClosedMonth<'_> {
         )
     }
 
+    /// Common areas are on the landlord's own bill, and again in the tenants' shares. The office
+    /// states those shares, so they excuse no more than that bill.
+    fn shared_common_use(&self, money: &MoneyBalance) -> Option<i128> {
+        let shared = self.shared_energy()?;
+        let (charged, total) = (i128::from(shared.charged.0), i128::from(shared.total().0));
+        let common = i128::from(shared.common_use.0).min(total);
+        let value = (charged * common)
+            .checked_div(total)?
+            .saturating_mul(self.utility_price()?);
+        Some(value.min(money.own_use.0.into()).max(0))
+    }
+
     fn margin_check(&self, money: &MoneyBalance, energy: &EnergyBalance) -> Check {
         let Some((margin, charges)) = money.margin.zip(self.utility_charges()) else {
             return Check::lacking(CheckCode::Margin, MissingInput::UtilityBill);
@@ -134,7 +146,9 @@ impl ClosedMonth<'_> {
         }
         let parts = [margin, money.cap_refunds, money.true_ups];
         let restated: i128 = parts.iter().map(|it| i128::from(it.0)).sum();
-        let markup = restated.saturating_sub(self.solar_gain(energy).unwrap_or(0));
+        let markup = restated
+            .saturating_sub(self.solar_gain(energy).unwrap_or(0))
+            .saturating_sub(self.shared_common_use(money).unwrap_or(0));
         let share = markup.saturating_mul(10_000) / charges.max(Money::YUAN.0.into());
         Check::compare(CheckCode::Margin, share, LIMITS.margin_bp)
     }
