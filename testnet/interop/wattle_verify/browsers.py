@@ -8,6 +8,7 @@ from . import formats as f
 from .billing import LedgerPart
 from .codec import Malformed, Option, decode
 from .ed25519 import key_accepted, signature_holds
+from .note_limits import needed_permission
 from .rules import (
     DAY,
     MAX_DELEGATES,
@@ -171,13 +172,21 @@ class Browsers(LedgerPart):
 
     def permit(self, event: Any) -> Any:
         """The role on whose behalf a browser signs, and the value of each item."""
-        grants = self.current_grants(event.author)
-        grants = [it for it in grants if covers(it.terms, event.author, event.action)]
+        note_limits, inner = self.note_limits(event.author), unwrapped(event.action)
+        needed = needed_permission(event.action, inner) if note_limits else None
+        grants = [
+            it
+            for it in self.current_grants(event.author)
+            if covers(it.terms, event.author, event.action)
+            or (needed in it.terms.limits.permissions and self.is_recent(it))
+        ]
         require(grants, 100)
         role, limits = grants[0].role, grants[0].terms.limits
         self.check_tenant_terms(limits, role[1], *event.action)
-        self.check_office_terms(limits, *event.action)
-        self.check_tenancy_terms(*unwrapped(event.action))
+        self.check_office_terms(limits, *inner, adds_tariffs=bool(note_limits))
+        self.check_tenancy_terms(*inner)
+        if note_limits:
+            self.check_note_limits(note_limits, *inner)
         values = list(self.item_values(limits, role[1], *event.action))
         total = sum(values)
         require(total <= limits.event_amount, 704)
@@ -239,12 +248,16 @@ class Browsers(LedgerPart):
             for feed_in, retail in self.grid_prices(point):
                 check_price(limits, side, max(feed_in, retail * price // 10_000))
 
-    def check_office_terms(self, limits: Any, number: int, fields: Any) -> None:
+    def check_office_terms(
+        self, limits: Any, number: int, fields: Any, *, adds_tariffs: bool
+    ) -> None:
         if number in (f.SET_TARIFF, f.SET_CALENDAR_TARIFF):
             (tariff, start, rates), latest = fields, self.interval_now() + 62 * DAY
             require(start <= latest, 706)
             tables = (f.T_TARIFFS, f.T_CALENDAR_TARIFFS)
-            require(any(self.state.in_force(table, tariff, latest) for table in tables), 110)
+            if not any(self.state.in_force(table, tariff, latest) for table in tables):
+                require(adds_tariffs, 110)
+                require(sum(len(self.state.rows[it]) for it in tables) < REGISTRY_LIMIT // 2, 706)
             lists = [it.prices for it in rates.seasons] if number == f.SET_TARIFF else rates.days
             for part in (part for parts in lists for part in parts):
                 require(limits.min_price <= part.price <= limits.max_price, 703)
@@ -271,6 +284,7 @@ class Browsers(LedgerPart):
             f.END_POINT: 1,
             f.ASSIGN_METER: 2,
             f.SET_LEASE: 1,
+            f.SET_BILLING_TERMS: 0,
         }
         if number in place_of_start:
             require(fields[place_of_start[number]] <= self.interval_now() + 62 * DAY, 706)
@@ -301,11 +315,18 @@ class Browsers(LedgerPart):
         return found and self.unconfirmed(int(found[1]), payment.participant, payment.amount)
 
     def confirm_deposit(self, entry: int, participant: int, amount: int) -> None:
-        require(self.unconfirmed(entry, participant, amount), 708)
-        self.state.drop(f.T_UNCONFIRMED, participant, entry)
+        rows = {it[:3]: table for table, it in self.credits()}
+        require((entry, participant, amount) in rows, 708)
+        self.state.drop(rows[entry, participant, amount], participant, entry)
+
+    def credits(self) -> list[tuple[int, Any]]:
+        """The unconfirmed deposits and credit notes with their tables, oldest first."""
+        tables = (f.T_UNCONFIRMED, f.T_UNCONFIRMED_NOTES)
+        rows = [(table, it) for table in tables for it in self.state.rows[table].values()]
+        return sorted(rows, key=lambda it: it[1].entry)
 
     def withheld(self, participant: int) -> Any:
-        rows = self.state.rows[f.T_UNCONFIRMED].values()
+        rows = [it for _, it in self.credits()]
         return sum(it.amount for it in rows if it.traded or it.participant == participant)
 
     def follow_browsers(self, event: Any, role: Any, index: int, value: int) -> None:
@@ -322,11 +343,10 @@ class Browsers(LedgerPart):
         elif number in PLACING:
             account = self.state.get(f.T_ACCOUNTS, (f.A_PARTICIPANT, holder))
             available = account.balance + account.credit - account.reserved
-            rows = self.state.rows[f.T_UNCONFIRMED].values()
-            rows = sorted(it for it in rows if it.participant == holder and not it.traded)
-            while rows and sum(it.amount for it in rows) > available:
-                row = rows.pop(0)
-                self.state.put(f.T_UNCONFIRMED, (holder, row.entry), row._replace(traded=True))
+            rows = [it for it in self.credits() if it[1].participant == holder and not it[1].traded]
+            while rows and sum(it.amount for _, it in rows) > available:
+                table, row = rows.pop(0)
+                self.state.put(table, (holder, row.entry), row._replace(traded=True))
         elif number == f.ROTATE_KEY:
             successor = {event.author: fields[0]}
             for row in self.browsers():

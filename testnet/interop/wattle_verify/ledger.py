@@ -26,6 +26,7 @@ from .leases import Leases
 from .members import Members
 from .metering import Contradiction, Metering
 from .months import Months
+from .note_limits import NoteLimits
 from .notes import Notes
 from .offices import Offices
 from .recovery import Recovery
@@ -182,6 +183,7 @@ class Ledger(
     Repricing,
     Bills,
     Notes,
+    NoteLimits,
     Supply,
     SupplyRevisions,
     Leases,
@@ -420,7 +422,7 @@ class Ledger(
         roles, method = ACTIONS[number]
         if number == f.REVOKE_DELEGATE and self.state.get(f.T_BROWSERS, fields):
             roles, method = GRANTABLE, "revoke_browser_key"
-        facts, values = [], []
+        facts, values, pending = [], [], self.pending_notes(event.action)
         try:
             if self.state.get(f.T_BROWSERS, event.author):
                 role, values = self.permit(event)
@@ -445,6 +447,7 @@ class Ledger(
         if 0 in outcome:
             value = sum(value for value, code in zip(values, outcome) if code == 0)
             self.follow_browsers(event, record.role, index, value)
+            self.follow_notes(event, index, pending)
         row = f.OUTCOME(sha256(signed).digest(), index, tuple(outcome))
         self.state.put(f.T_OUTCOMES, (event.author, event.sequence), row)
         if event.sequence >= KEPT_OUTCOMES + OUTCOMES_TOGETHER:

@@ -74,6 +74,8 @@ class Recovery:
 
     def set_edition(self: Any, event: Any, record: Any, index: int, edition: int) -> None:
         require(edition > (self.state.get(f.T_EDITION) or 4), 607)
+        if edition >= 8 > (self.state.get(f.T_EDITION) or 4):
+            self.start_note_limits()
         self.state.put(f.T_EDITION, (), edition)
         self.amend_leases(edition)
 
