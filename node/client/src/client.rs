@@ -364,6 +364,11 @@ impl Client {
         self.private("/v1/unconfirmed-deposits")
     }
 
+    /// The credit notes that a browser signed and that await confirmation.
+    pub fn unconfirmed_notes(&self) -> Result<UnconfirmedDeposits, ClientError> {
+        self.private("/v1/unconfirmed-notes")
+    }
+
     /// The externally issued identifiers of meters and plants.
     pub fn identifiers(&self) -> Result<RegisteredIdentifiers, ClientError> {
         self.private("/v1/identifiers")

@@ -20,15 +20,25 @@ pub fn tenant(prices: PriceRange, now: Timestamp) -> BrowserTerms {
     }
 }
 
-/// The registrar's grant to an office browser: 90 days, and invitations on the [`tenant`] terms.
+/// The registrar's grant to an office browser: 90 days, notes of 5,000 CNY per submission and
+/// 20,000 CNY per day, and invitations on the [`tenant`] terms.
 pub fn registrar(prices: PriceRange, now: Timestamp) -> BrowserTerms {
     BrowserTerms {
         expires: days_after(now, OFFICE_DAYS),
-        limits: limits(Permission::REGISTRAR, (0, 0), prices),
+        limits: limits(Permission::REGISTRAR, (5_000, 20_000), prices),
         ceiling: Some(Ceiling {
             limits: tenant(prices, now).limits,
             days: TENANT_DAYS,
         }),
+    }
+}
+
+/// The registrar's grant to a meter reader's phone: 90 days, and only readings.
+pub fn reader(prices: PriceRange, now: Timestamp) -> BrowserTerms {
+    BrowserTerms {
+        expires: days_after(now, OFFICE_DAYS),
+        limits: limits(&[Permission::Readings], (0, 0), prices),
+        ceiling: None,
     }
 }
 

@@ -9,7 +9,7 @@ use wattle_client::api::Registry;
 use wattle_formats::derived::Backdated;
 use wattle_formats::entry::Entry;
 use wattle_formats::event::{Action, SignedEvent};
-use wattle_formats::record::LeaseReason;
+use wattle_formats::record::{Contact, LeaseReason};
 use wattle_formats::registration::{ParticipantId, Point, TariffId};
 use wattle_market::interval::DeliveryInterval;
 
@@ -23,6 +23,8 @@ pub struct ChangeDetails {
     tariffs: BTreeMap<u64, TariffId>,
     /// The reasons for leases, by entry.
     reasons: BTreeMap<u64, (ParticipantId, LeaseReason)>,
+    /// The contact details that were recorded without a bank account, by participant and entry.
+    contacts: BTreeMap<(ParticipantId, u64), Contact>,
 }
 
 /// Whether a change sets a tariff's prices.
@@ -31,7 +33,8 @@ pub fn is_tariff(change: &Backdated) -> bool {
 }
 
 impl ChangeDetails {
-    /// Reads an entry of the log. Only accepted backdated tariffs and lease reasons matter.
+    /// Reads an entry of the log. Only accepted backdated tariffs, lease reasons and contact
+    /// details matter.
     pub fn read(&mut self, index: u64, entry: &Entry) {
         if let Entry::Event { signed, outcome } = entry
             && outcome[..] == [0]
@@ -46,6 +49,8 @@ impl ChangeDetails {
             (Action::Record(record), _) => {
                 self.reasons
                     .extend(record.lease_reason().map(|it| (index, it)));
+                self.contacts
+                    .extend(record.contact().map(|(id, it)| ((id, index), it)));
             }
             (
                 _,
@@ -55,6 +60,12 @@ impl ChangeDetails {
             }
             _ => {}
         }
+    }
+
+    /// A participant's contact records, each with its entry.
+    pub fn contacts(&self, id: ParticipantId) -> impl Iterator<Item = (u64, &Contact)> {
+        let own = self.contacts.range((id, 0)..=(id, u64::MAX));
+        own.map(|((_, entry), contact)| (*entry, contact))
     }
 
     /// Whether a change of the park's concerns a participant. Another tenant's price does not, and

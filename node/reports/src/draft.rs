@@ -144,6 +144,9 @@ impl<'a> DraftReport<'a> {
             let report = ReconciliationReport::new(month, self.names.clone());
             document.text(report.verdict());
             document.notes(report.bill_remarks());
+            if let Some(shared) = &month.shared_energy {
+                document.table(crate::shared_energy::table(shared));
+            }
             let problems = report.problems(false);
             if !problems.is_empty() {
                 document.push(Block::Fields(problems));

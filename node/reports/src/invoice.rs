@@ -312,6 +312,16 @@ impl Bill {
             log: all.log,
             form,
         };
+        let share = bill
+            .share(registry)
+            .map(|(shared, grid)| shared.share_of(grid));
+        for item in bill
+            .items
+            .iter_mut()
+            .filter(|it| it.kind == LineKind::Losses)
+        {
+            item.shared_energy = share;
+        }
         bill.calculations = bill.calculations(registry);
         Some(bill)
     }

@@ -47,21 +47,22 @@ pub fn average_formula(applied: &AveragePrice) -> Option<String> {
     ))
 }
 
+/// A tariff by its price or formula. Only one with several prices goes by its number.
+pub fn tariff_name(tariff: TariffId, registry: &Registry, at: DeliveryInterval) -> String {
+    let formula = registry.leases().and_then(|it| it.average(tariff));
+    formula
+        .map(|it| average(it.uplift_bp))
+        .or_else(|| fixed_price(tariff, registry, at).map(shown::unit_price))
+        .unwrap_or_else(|| tr!("tariff {}", tariff))
+}
+
 /// A lease's own terms. `price` describes a tariff that is not registered yet.
 pub fn describe(
     lease: &Lease,
     price: Option<String>,
     (registry, at): (&Registry, DeliveryInterval),
 ) -> String {
-    let formula = registry.leases().and_then(|it| it.average(lease.tariff));
-    let price = price.unwrap_or_else(|| {
-        let tariff = tr!("tariff {}", lease.tariff);
-        let fixed = || fixed_price(lease.tariff, registry, at).map(shown::unit_price);
-        match formula.map(|it| average(it.uplift_bp)).or_else(fixed) {
-            Some(price) => format!("{price} ({tariff})"),
-            None => tariff,
-        }
-    });
+    let price = price.unwrap_or_else(|| tariff_name(lease.tariff, registry, at));
     let terms = [
         Some(price),
         Some(format!("{} kW", shown::kwh(lease.connection_w.into()))),

@@ -35,6 +35,7 @@ pub mod receivables;
 pub mod reconciliation;
 pub mod savings;
 pub mod schedule;
+pub mod shared_energy;
 pub mod sheet;
 pub mod statement;
 pub mod trading;

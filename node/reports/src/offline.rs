@@ -260,6 +260,7 @@ impl LoggedAccounts {
             .filter(|_| is_complete)
             .map_or(&self.sellers, |it| &it.documents);
         history.add_documents(&documents, landlord);
+        history.add_contacts(self.changes.contacts(id));
         let sealed = |leaf: u64| {
             self.seals
                 .range(leaf..)

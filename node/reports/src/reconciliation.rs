@@ -1,6 +1,7 @@
 //! A month's reconciliation as the office and the regulator read it.
 
 mod balances;
+mod notice;
 mod picture;
 mod sentences;
 
@@ -18,6 +19,7 @@ use wattle_words::{moment, shown};
 
 use crate::bands;
 use crate::overcharge::{self, PeriodExcess};
+pub use notice::notice;
 pub use picture::{Picture, Share};
 pub use sentences::{bill_remedy, remedy, title};
 
@@ -423,6 +425,9 @@ impl<'a> ReconciliationReport<'a> {
     /// Appends the three balances and each tenant's use.
     pub fn add_balances(&self, document: &mut Document) {
         document.table(balances::energy(&self.month.energy));
+        if let Some(shared) = &self.month.shared_energy {
+            document.table(crate::shared_energy::table(shared));
+        }
         document.table(balances::money(self.month));
         document.table(balances::receivables(self));
         let tenants = balances::tenants(self);

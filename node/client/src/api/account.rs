@@ -9,6 +9,7 @@ use wattle_formats::bill::{Bill, BilledMeter};
 use wattle_formats::billing::Party;
 use wattle_formats::derived::Fact;
 use wattle_formats::derived::{BillingFact, IssuedNote};
+use wattle_formats::record::Contact;
 use wattle_formats::registration::{MeterId, ParticipantId};
 use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
 use wattle_market::point::PointId;
@@ -67,6 +68,17 @@ impl AccountHistory {
                 }
                 _ => {}
             }
+        }
+    }
+
+    /// Adds the participant's contact records to its `details`, each with its ledger entry index.
+    /// They keep the bank account of the version before them.
+    pub fn add_contacts<'a>(&mut self, contacts: impl IntoIterator<Item = (u64, &'a Contact)>) {
+        for (leaf, contact) in contacts {
+            let place = self.details.partition_point(|(earlier, _)| *earlier < leaf);
+            let earlier = self.details[..place].last().map(|(_, it)| it.clone());
+            let party = contact.applied_to(&earlier.unwrap_or_default());
+            self.details.insert(place, (leaf, party));
         }
     }
 }

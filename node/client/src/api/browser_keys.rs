@@ -15,7 +15,8 @@ pub struct BrowserKeys {
     pub log: Extent,
 }
 
-/// `GET /v1/unconfirmed-deposits`: the deposits that await the treasurer's own key.
+/// `GET /v1/unconfirmed-deposits` and `GET /v1/unconfirmed-notes`: the deposits, or the credit
+/// notes, that await the treasurer's own key.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UnconfirmedDeposits {

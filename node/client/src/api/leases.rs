@@ -5,9 +5,11 @@ use wattle_formats::billing::Party;
 use wattle_formats::codec;
 use wattle_formats::hash::{Hash, sha256};
 use wattle_formats::lease::Lease;
-use wattle_formats::record::{AveragePrice, BandNames, DerivedEntry, Record, UncitedCorrection};
+use wattle_formats::record::{
+    AveragePrice, BandNames, DerivedEntry, Record, SharedEnergy, SharingRule, UncitedCorrection,
+};
 use wattle_formats::registration::{Point, RuleSet, TariffId};
-use wattle_market::interval::DeliveryInterval;
+use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::invoice::MonthPrices;
 use wattle_market::point::PointId;
 
@@ -113,6 +115,23 @@ impl Registry {
             .map_or(&[], |it| &it.uncited_corrections)
     }
 
+    /// What the tenants share in a month, unless that is nothing.
+    pub fn sharing_rule(&self, month: LocalMonth) -> Option<&SharingRule> {
+        let mut rules = self.capacity.as_ref()?.sharing_rules.iter();
+        rules.rfind(|it| it.from <= month).filter(|it| it.is_on())
+    }
+
+    /// The latest calculation of each month's shared energy.
+    pub fn shared_energy(&self) -> &[SharedEnergy] {
+        self.capacity.as_ref().map_or(&[], |it| &it.shared_energy)
+    }
+
+    /// The latest calculation of one month's shared energy.
+    pub fn shared_energy_of(&self, month: LocalMonth) -> Option<SharedEnergy> {
+        let mut all = self.shared_energy().iter().copied();
+        all.find(|it| it.month == month)
+    }
+
     /// Whether these details are the seller's latest published ones.
     pub fn has_published(&self, seller: &Party) -> bool {
         self.capacity.as_ref().and_then(|it| it.seller) == Some(digest(seller))
@@ -124,6 +143,8 @@ impl Registry {
         let own = self.capacity.get_or_insert_default();
         own.band_names.clone_from(&other.band_names);
         own.derived_entries.clone_from(&other.derived_entries);
+        own.sharing_rules.clone_from(&other.sharing_rules);
+        own.shared_energy.clone_from(&other.shared_energy);
         (own.reading_day, own.seller) = (other.reading_day, other.seller);
         if let Some((own, other)) = own.leases.as_mut().zip(other.leases.as_ref()) {
             own.average_prices.clone_from(&other.average_prices);
@@ -161,6 +182,16 @@ impl Registry {
                 .get_or_insert_default()
                 .uncited_corrections
                 .push(correction);
+        }
+        if let Some(rule) = record.sharing_rule() {
+            let all = &mut self.capacity.get_or_insert_default().sharing_rules;
+            all.retain(|it| it.from < rule.from);
+            all.push(rule);
+        }
+        if let Some(shared) = record.shared_energy() {
+            let all = &mut self.capacity.get_or_insert_default().shared_energy;
+            all.retain(|it| it.month != shared.month);
+            all.extend(Some(shared).filter(|it| !it.is_withdrawal()));
         }
         if let Some(names) = record.band_names() {
             self.capacity.get_or_insert_default().band_names.push(names);

@@ -188,6 +188,12 @@ pub struct RegisteredCapacity {
     /// The corrections that no note of their last month cites, oldest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub uncited_corrections: Vec<wattle_formats::record::UncitedCorrection>,
+    /// The rules for sharing common areas and losses, oldest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub sharing_rules: Vec<wattle_formats::record::SharingRule>,
+    /// The latest calculation of each month's shared energy.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub shared_energy: Vec<wattle_formats::record::SharedEnergy>,
     /// The SHA-256 of the seller's latest published details.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub seller: Option<Hash>,

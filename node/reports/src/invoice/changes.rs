@@ -94,8 +94,12 @@ pub(super) fn replaces_terms(
             is_repeated || has_earlier(registry.grid.iter().map(|it| it.from).collect())
         }
         "set_billing_terms" => {
+            // Shared energy sets its month's loss uplift, and restores that of the next month.
+            let mut shared = registry.shared_energy().iter();
+            let is_derived =
+                shared.any(|it| it.month <= invoice.month && invoice.month.0 <= it.month.0 + 1);
             let versions = registry.billing.iter().flat_map(|it| &it.terms);
-            is_repeated || has_earlier(versions.map(|it| it.0).collect())
+            !is_derived && (is_repeated || has_earlier(versions.map(|it| it.0).collect()))
         }
         // Only trades and sales have the feed-in, export and wheeling prices.
         "set_terms" => has(invoice, |it| {

@@ -374,7 +374,8 @@ pub(crate) fn charges(items: &[Item], total: String) -> Table {
             .push(item);
     }
     for item in sections.values().flatten() {
-        let quantity = match (item.demand_w, item.energy) {
+        let energy = item.shared_energy.map_or(item.energy, |it| it.0.into());
+        let quantity = match (item.demand_w, energy) {
             (Some(watts), _) => format!("{} kW", shown::kwh(watts)),
             (None, 0) => String::new(),
             (None, energy) => format!("{} kWh", shown::kwh(energy)),
@@ -383,13 +384,9 @@ pub(crate) fn charges(items: &[Item], total: String) -> Table {
             -item.amount
         } else {
             item.amount
-        } * item.energy.signum();
-        let average = (item.energy != 0).then(|| {
-            format!(
-                "≈{}",
-                shown::decimal(paid, item.energy.abs() * 1_000_000, 4)
-            )
-        });
+        } * energy.signum();
+        let average = (energy != 0)
+            .then(|| format!("≈{}", shown::decimal(paid, energy.abs() * 1_000_000, 4)));
         let price = item.price.map(shown::price).or(average).unwrap_or_default();
         let share = item
             .prorated

@@ -6,10 +6,13 @@ use tr::tr;
 use wattle_client::api::Registry;
 use wattle_formats::bill::LineKind;
 use wattle_formats::books::GridPurchases;
+use wattle_formats::record::SharedEnergy;
+use wattle_market::units::WattHours;
 use wattle_words::shown;
 
 use super::Bill;
 use crate::leases::{average_formula, fixed_price};
+use crate::shared_energy;
 
 impl Bill {
     /// One sentence for each average price, each share of a charge, the loss uplift and the cap
@@ -17,6 +20,15 @@ impl Bill {
     pub(super) fn calculations(&self, registry: &Registry) -> Vec<String> {
         let mut all = self.average_prices(registry);
         all.extend(self.demand_deductions(registry));
+        if let Some((shared, grid)) = self.share(registry) {
+            all.push(shared_energy::rate_formula(&shared));
+            all.push(tr!(
+                "Your share: {0} from the grid × {1} = {2}, at the prices of your grid energy.",
+                shown::energy(grid),
+                shown::percent(i128::from(shared.rate_bp())),
+                shown::energy(shared.share_of(grid))
+            ));
+        }
         for line in self.lines(registry) {
             let (formula, legend) = match line.item.kind {
                 LineKind::Losses
@@ -36,6 +48,17 @@ impl Bill {
             all.extend(legend);
         }
         all
+    }
+
+    /// The month's shared energy and the grid energy that bears a part of it, if the bill's loss
+    /// uplift was derived from it.
+    pub(super) fn share(&self, registry: &Registry) -> Option<(SharedEnergy, WattHours)> {
+        let shared = registry.shared_energy_of(self.month())?;
+        let (details, terms) = (self.invoice.billing.as_ref()?, registry.billing.as_ref()?);
+        let last = self.period.1.last_of_month(self.utc_offset_minutes);
+        let grid = shared_energy::grid_energy(&details.bill, &details.meters, registry, last);
+        let is_derived = terms.terms_at(last).loss_bp == shared.rate_bp();
+        (is_derived && shared.share_of(grid) != WattHours::ZERO).then_some((shared, grid))
     }
 
     fn average_prices(&self, registry: &Registry) -> Vec<String> {

@@ -11,7 +11,7 @@ use wattle_market::calendar::DayKind;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::invoice::vat_in_fen;
 use wattle_market::point::PointId;
-use wattle_market::units::{Money, Price};
+use wattle_market::units::{Money, Price, WattHours};
 
 use crate::account::fen;
 use crate::bands::{self, Bands};
@@ -34,6 +34,9 @@ pub struct Item {
     pub dates: Option<(Date, Date)>,
     /// Watt-hours.
     pub energy: i128,
+    /// The tenant's part of the common areas and losses, if the line charges for that.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub shared_energy: Option<WattHours>,
     /// The billed demand in watts.
     pub demand_w: Option<i128>,
     /// The occupied and total intervals of the month, if the charge is prorated.
@@ -70,6 +73,7 @@ impl Item {
             band: None,
             dates: None,
             energy,
+            shared_energy: None,
             demand_w: None,
             prorated: None,
             price: None,
@@ -105,7 +109,10 @@ impl Item {
 
     /// The description in the current language.
     pub fn label(&self) -> String {
-        let name = line_name(self.kind);
+        let name = match self.shared_energy {
+            Some(_) => tr!("Shared energy"),
+            None => line_name(self.kind),
+        };
         let label = match (self.band, self.point) {
             (Some(band), _) => tr!("{name}, {0}", bands::name(band), name),
             (_, Some(point)) => tr!("{name}, point {0}", point.0, name),
