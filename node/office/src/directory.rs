@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use tr::tr;
 use wattle_client::api::RegisteredPoint;
+use wattle_formats::billing::Party;
 use wattle_formats::event::Reading;
 use wattle_formats::registration::{MeterId, MeterKind, ParticipantId, Point};
 use wattle_market::interval::DeliveryInterval;
@@ -184,4 +185,11 @@ pub(crate) fn kind_name(kind: MeterKind) -> String {
         MeterKind::Import => tr!("Import register"),
         MeterKind::Export => tr!("Export register"),
     }
+}
+
+/// A participant's latest legal details, which are empty if it has none. `None` if the account is
+/// not available.
+pub(crate) fn recorded_details(id: ParticipantId, records: &dyn Records) -> Option<Party> {
+    let latest = records.customer(id)?.invoices.account?.details.pop();
+    Some(latest.map(|(_, it)| it).unwrap_or_default())
 }

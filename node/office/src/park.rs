@@ -3,6 +3,7 @@
 use wattle_client::api::{
     BillingStatus, ClosedMonth, DraftMonth, InstalledMeter, MeterRegisters, OpenOrder, Registry,
 };
+use wattle_formats::browser::UnconfirmedDeposit;
 use wattle_formats::event::{Action, Reading};
 use wattle_formats::genesis::Genesis;
 use wattle_formats::keys::PublicKey;
@@ -140,6 +141,14 @@ pub trait Records {
     /// A participant's credit limit, if it is available.
     fn credit_limit(&self, _id: ParticipantId) -> Option<Money> {
         None
+    }
+    /// The deposits that a browser entered and the treasurer has not confirmed.
+    fn unconfirmed_deposits(&self) -> Vec<UnconfirmedDeposit> {
+        Vec::new()
+    }
+    /// The credit notes that a browser signed and the treasurer has not confirmed.
+    fn unconfirmed_notes(&self) -> Vec<UnconfirmedDeposit> {
+        Vec::new()
     }
     /// The open orders of the tenant who signs.
     fn open_orders(&self) -> Vec<OpenOrder> {

@@ -26,6 +26,7 @@ pub mod pool;
 pub mod prices;
 pub mod reading;
 pub mod replacement;
+pub mod shared_energy;
 pub mod tenancy;
 pub mod tenants;
 pub mod utility_bill;

@@ -16,6 +16,7 @@ pub use trial::trial;
 use std::sync::Mutex;
 
 use wattle_client::api::{BillingStatus, ClosedMonth, DraftMonth, Extent, MeterRegisters};
+use wattle_formats::browser::UnconfirmedDeposit;
 use wattle_formats::event::{Action, Reading};
 use wattle_formats::keys::PublicKey;
 use wattle_formats::registration::{MeterId, ParticipantId, Role};
@@ -50,6 +51,8 @@ pub struct LedgerRecords<'a> {
     pub drafts: &'a [DraftMonth],
     /// The log, if the effect of plans on the bills is to be calculated. That takes seconds.
     pub archive: Option<&'a dyn Archive>,
+    /// Whether the archive serves only corrections, because the effect was already shown.
+    pub omits_effect: bool,
 }
 
 impl<'a> LedgerRecords<'a> {
@@ -63,6 +66,7 @@ impl<'a> LedgerRecords<'a> {
             customers: &[],
             drafts: &[],
             archive: None,
+            omits_effect: false,
         }
     }
 }
@@ -110,6 +114,14 @@ impl Records for LedgerRecords<'_> {
         Some(accounts.get(AccountId::Participant(id)).credit_limit)
     }
 
+    fn unconfirmed_deposits(&self) -> Vec<UnconfirmedDeposit> {
+        self.ledger.state().browsers.deposits().cloned().collect()
+    }
+
+    fn unconfirmed_notes(&self) -> Vec<UnconfirmedDeposit> {
+        self.ledger.state().browsers.notes().cloned().collect()
+    }
+
     fn correction(
         &self,
         new: &Correction,
@@ -123,7 +135,8 @@ impl Records for LedgerRecords<'_> {
     }
 
     fn trial(&self, steps: &[(Role, &Action)], impact: Impact) -> Option<Trial> {
-        let impact = self.archive.map_or(Impact::Routine, |_| impact);
+        let archive = self.archive.filter(|_| !self.omits_effect);
+        let impact = archive.map_or(Impact::Routine, |_| impact);
         let _turn = (impact > Impact::Routine).then(|| TURN.lock());
         Some(trial(
             (self.ledger, self.park),

@@ -159,10 +159,10 @@ impl Reviewed {
         &self.effect
     }
 
-    /// Keeps the first `count` actions, and replaces the others by their request for a signature.
-    pub(crate) fn defer(&mut self, count: usize, request: Action) {
+    /// Keeps the first `count` actions, and ends with a record for the waiting list.
+    pub(crate) fn defer(&mut self, count: usize, record: Action) {
         self.plan.actions.truncate(count);
-        self.plan.actions.push(request);
+        self.plan.actions.push(record);
     }
 
     /// Makes a remark of the obstacle, for work that is signed later and reviewed again then.
@@ -241,6 +241,7 @@ impl Examiner<'_> {
             Statement::Setup(amendment) => self.setup(amendment),
             Statement::Demand(point, month, watts) => self.demand(*point, *month, *watts),
             Statement::Payment(payment) => self.payment(payment)?,
+            Statement::Payout(payee) => self.payout(*payee),
             Statement::CreditLimit(id, limit) => self.credit_limit(*id, *limit),
             Statement::UtilityBill(month, bill) => self.utility_bill(*month, bill),
             Statement::UtilityItems(month, lines) => self.utility_items(*month, lines),
@@ -249,6 +250,7 @@ impl Examiner<'_> {
             Statement::Uplift(basis_points) => self.uplift(*basis_points),
             Statement::Lease(point, from, lease) => self.lease(*point, *from, *lease),
             Statement::Details(id, party) => self.details(*id, party),
+            Statement::Contact(id, contact) => self.contact(*id, contact),
             Statement::MoveOut(point, from) => self.move_out(*point, *from),
             Statement::Handover(meter, point, from) => self.handover(*meter, *point, *from),
             Statement::NewMeter(from, setup) => self.new_meter(*from, setup),

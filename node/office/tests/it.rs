@@ -14,6 +14,7 @@ mod it {
     mod questions;
     mod remarks;
     mod sellers;
+    mod shared_energy;
     mod typed;
     mod waiting;
 }

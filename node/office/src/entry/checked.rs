@@ -21,6 +21,8 @@ pub struct CheckedForm {
     rejection: Option<Rejection>,
     /// The inputs that still have the recorded values with which they were prefilled.
     unchanged: Vec<String>,
+    /// Whether the reviewed actions do all that the review's command would.
+    is_whole: bool,
 }
 
 /// What a form's values ask for.
@@ -28,6 +30,8 @@ pub(super) struct Submission {
     pub(super) plan: Plan,
     /// The arguments of the `wattle` command that signs the plan, unless a page can sign it.
     pub(super) command: Vec<String>,
+    /// Whether the plan does all that `command` would, so that a browser may sign it instead.
+    pub(super) is_whole: bool,
     /// Whether the inputs were prefilled with recorded values, which empty ones keep.
     pub(super) is_edit: bool,
 }
@@ -37,6 +41,7 @@ impl From<Plan> for Submission {
         Submission {
             plan,
             command: Vec::new(),
+            is_whole: false,
             is_edit: false,
         }
     }
@@ -49,6 +54,7 @@ impl From<Form> for CheckedForm {
             reviewed: None,
             rejection: None,
             unchanged: Vec::new(),
+            is_whole: false,
         }
     }
 }
@@ -104,6 +110,12 @@ impl CheckedForm {
     /// Replaces what a browser may not sign by the action that puts the form on the waiting list.
     /// The request holds only what was changed, so that it undoes nothing that is signed before it.
     pub fn delegate(&mut self, permits: &dyn Fn(&Action) -> bool) {
+        if let (Some(Ok(review)), Some(reviewed)) = (&mut self.form.review, &self.reviewed)
+            && self.is_whole
+            && reviewed.actions().iter().all(permits)
+        {
+            (review.actions, review.command) = (reviewed.actions().to_vec(), Vec::new());
+        }
         let deferred = defer(&mut self.form, permits, &self.unchanged);
         match (&self.form.review, &mut self.reviewed) {
             (Some(Ok(_)), Some(reviewed)) => {
@@ -115,15 +127,40 @@ impl CheckedForm {
         }
     }
 
+    /// Makes a form that came from the waiting list take its item off that list, or else refuses it
+    /// because it would only wait again.
+    pub fn conclude(&mut self, item: u64) {
+        let (Some(Ok(review)), Some(reviewed)) = (&mut self.form.review, &mut self.reviewed) else {
+            return;
+        };
+        if review.is_waiting {
+            self.form.review = Some(Err(tr!(
+                "This browser cannot sign this item. It needs the registrar's or the treasurer's \
+                 own key."
+            )));
+            self.reviewed = None;
+            return;
+        }
+        let decision = Record::of_decision(item, true);
+        review.actions.push(decision.clone());
+        reviewed.defer(reviewed.actions().len(), decision);
+    }
+
     fn review(
         &mut self,
         submission: Submission,
         park: Park<'_>,
         records: &mut dyn Records,
     ) -> Result<Review, String> {
-        let Submission { plan, command, .. } = submission;
+        let Submission {
+            plan,
+            command,
+            is_whole,
+            ..
+        } = submission;
         let mut reviewed = review::review(plan, park, records).map_err(|it| it.what)?;
         if !command.is_empty() {
+            self.is_whole = is_whole && reviewed.is_tried() && reviewed.obstacle().is_none();
             reviewed.postpone_obstacle(|it| explained(&it));
         } else if let Some(obstacle) = reviewed.obstacle() {
             self.rejection = obstacle.rule;

@@ -11,9 +11,9 @@ use wattle_words::shown;
 
 use super::{CheckedForm, Form, Input, InputKind, kw, kwh, rejected, text, typed};
 use crate::directory::{self, Listed};
-use crate::plan::Plan;
 use crate::plan::history::{HISTORY, History};
 use crate::plan::reading::{self, ReadingRequest};
+use crate::plan::{Plan, demand};
 use crate::{Fields, Park, Records};
 
 /// A meter with its recent readings.
@@ -59,7 +59,11 @@ impl<'a> MeterRead<'a> {
             self.history.recorded(self.meter.latest.interval),
             None,
         );
-        inputs.retain(|it| it.kind == InputKind::Number);
+        // A round at the start of a month closes the month before.
+        let times = [self.meter.latest.interval.next(), self.park.now];
+        let is_billed = |at: &DeliveryInterval| demand::is_billed(self.meter.id, *at, self.park);
+        let needs_demand = times.iter().any(is_billed);
+        inputs.retain(|it| it.kind == InputKind::Number && (it.name != "demand" || needs_demand));
         inputs
     }
 

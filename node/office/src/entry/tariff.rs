@@ -1,6 +1,6 @@
 //! A month's retail prices, for the hours that the tariff already has.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::checked::Submission;
 use crate::plan::Plan;
@@ -11,8 +11,10 @@ use wattle_formats::record::BandNames;
 use wattle_formats::registration::TariffId;
 use wattle_market::calendar::DayKind;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_market::point::PointId;
 use wattle_market::units::Price;
 use wattle_reports::bands::{self, Bands};
+use wattle_reports::leases::fixed_price;
 use wattle_words::{amount, shown};
 
 use super::{CheckedForm, Form, Input, InputKind};
@@ -21,10 +23,10 @@ use crate::{Fields, Park, Records};
 #[allow(deprecated)]
 pub use super::compat::tariff_form as form;
 
-/// The start of next month, and the version of each tariff that would apply then.
+/// The start of next month, and the version of each of the park's tariffs that would apply then.
 pub fn upcoming(park: Park<'_>) -> (DeliveryInterval, BTreeMap<TariffId, &RegisteredTariff>) {
     let from = park.now.last_of_month(park.offset()).next();
-    (from, in_force(from, park))
+    (from, of_park(from, park))
 }
 
 /// The version of each tariff that applies in an interval.
@@ -37,6 +39,34 @@ pub fn in_force(from: DeliveryInterval, park: Park<'_>) -> BTreeMap<TariffId, &R
         .collect();
     all.sort_by_key(|it| it.from);
     all.into_iter().map(|it| (it.id, it)).collect()
+}
+
+/// The same without the tariffs that hold one lease's fixed price, or an average price.
+pub(crate) fn of_park(
+    at: DeliveryInterval,
+    park: Park<'_>,
+) -> BTreeMap<TariffId, &RegisteredTariff> {
+    let (registry, mut all) = (park.registry, in_force(at, park));
+    let points = || registry.points.iter().map(|it| &it.point);
+    let leases = registry.leases().map_or(&[][..], |it| &it.versions);
+    let mut holders = BTreeMap::<TariffId, BTreeSet<PointId>>::new();
+    for (point, _, lease) in leases {
+        if let Some(lease) = lease {
+            holders.entry(lease.tariff).or_default().insert(*point);
+        }
+    }
+    let replaced = registry.leases().map_or(&[][..], |it| &it.replaced);
+    for (point, lease) in replaced {
+        holders.entry(lease.tariff).or_default().insert(*point);
+    }
+    all.retain(|id, _| {
+        let is_average = registry.leases().and_then(|it| it.average(*id)).is_some();
+        let is_own = holders.get(id).is_some_and(|it| it.len() == 1)
+            && fixed_price(*id, registry, at).is_some()
+            && points().all(|it| it.tariff != *id);
+        !is_average && !is_own
+    });
+    all
 }
 
 /// A band, if it is known, and its price.

@@ -4,8 +4,10 @@
 //! form, and `wattle sign` reviews it again through the same function.
 
 mod account;
+mod closing;
 mod list;
 mod meter;
+mod sharing;
 mod sheet;
 mod tenancy;
 
@@ -21,7 +23,7 @@ use super::checked::Submission;
 pub use super::compat::{delegate, reopen, task_form as form};
 use super::{CheckedForm, Form, Input, InputKind, kw, tariff, text};
 use crate::checklist::Month;
-use crate::plan::correction::Correction;
+use crate::plan::correction::{Correction, CorrectionPlan};
 use crate::plan::tenants::{COLUMNS, dated};
 use crate::plan::{Plan, Refusal, demand_line};
 use crate::{Fields, Park, Records, directory};
@@ -66,6 +68,7 @@ pub fn check(fields: &Fields, park: Park<'_>, records: &mut dyn Records) -> Opti
         "credit" => account::credit(task),
         "payout" => account::payout(task),
         "note" => account::note(task),
+        "sharing" => sharing::rule(task),
         _ => return None,
     };
     let mut checked = built.unwrap_or_else(|question| (*question).into());
@@ -73,14 +76,18 @@ pub fn check(fields: &Fields, park: Park<'_>, records: &mut dyn Records) -> Opti
     Some(checked)
 }
 
-/// Reviews a form from the waiting list against the current ledger.
-pub fn check_request(request: &Request, park: Park<'_>, records: &mut dyn Records) -> CheckedForm {
+/// The fields with which a form from the waiting list is reviewed again.
+pub fn request_fields(request: &Request) -> Fields {
     let fields = request.fields.iter();
     let fields = fields.fold(Fields::default(), |all, (name, value)| {
         all.with(name, value)
     });
-    let fields = fields.with("form", &request.form).with("step", "review");
-    let mut checked = check(&fields, park, records).unwrap_or_else(|| {
+    fields.with("form", &request.form).with("step", "review")
+}
+
+/// Reviews a form from the waiting list against the current ledger.
+pub fn check_request(request: &Request, park: Park<'_>, records: &mut dyn Records) -> CheckedForm {
+    let mut checked = check(&request_fields(request), park, records).unwrap_or_else(|| {
         CheckedForm::from(Form {
             title: request.form.clone(),
             ..Form::default()
@@ -199,7 +206,7 @@ fn prices(task: Task<'_>) -> Option<CheckedForm> {
     let id = fields
         .parse("tariff")
         .map(TariffId)
-        .or(all.keys().next().copied())?;
+        .or_else(|| tariff::of_park(from, park).into_keys().next())?;
     Some(tariff::check(all.get(&id)?, from, fields, park, records))
 }
 
@@ -306,15 +313,18 @@ impl<'a> Task<'a> {
         Ok(plan.into())
     }
 
-    /// A correction that a command signs. `preview` describes it, and `flags` state it.
+    /// A correction. `preview` describes it, and `flags` state it for the command that signs it if
+    /// the browser may not.
     fn correction(
         &self,
         (mut preview, correction): (Plan, Correction),
         (what, flags): (&str, &[(&str, String)]),
         reason: String,
     ) -> Result<Submission, String> {
-        let calculated = match self.records.correction(&correction, &reason) {
-            Some(calculated) => calculated.map(|it| it.plan),
+        let calculated = self.records.correction(&correction, &reason);
+        let is_calculated = calculated.is_some();
+        let plan = match calculated {
+            Some(calculated) => calculated.map(CorrectionPlan::into_plan),
             None => correction.stated(&reason, self.park).map(|mut plan| {
                 plan.notes.push(tr!(
                     "The bills are recalculated when this is signed. Closed months get debit and \
@@ -323,10 +333,13 @@ impl<'a> Task<'a> {
                 plan
             }),
         };
-        preview.append(calculated.map_err(|it| it.what)?);
+        preview.append(plan.map_err(|it| it.what)?);
         preview.show(tr!("Reason"), &reason);
         let flags = [flags, &[("reason", reason)]].concat();
-        Ok(command(preview, what, &flags))
+        Ok(Submission {
+            is_whole: is_calculated && !preview.actions.is_empty(),
+            ..command(preview, what, &flags)
+        })
     }
 
     fn time_argument(&self, at: DeliveryInterval) -> String {

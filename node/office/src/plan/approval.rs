@@ -6,7 +6,7 @@ pub use problems::{Unsigned, problems};
 
 use tr::tr;
 use wattle_client::api::DraftMonth;
-use wattle_formats::books::Reconciliation;
+use wattle_formats::books::{Overcharge, Reconciliation};
 use wattle_formats::event::Action;
 use wattle_formats::limits::TEXT_BYTES_MAX;
 use wattle_formats::record::{Override, RECORD_EDITION, Record};
@@ -46,6 +46,11 @@ pub struct Warning {
 }
 
 impl Warning {
+    /// Whether a reason makes any difference. None excuses an overcharge.
+    pub fn takes_reason(&self) -> bool {
+        self.code != Overcharge::CODE
+    }
+
     /// Whether it is an unsigned change or a price, which no flag or check of the draft reports.
     pub fn is_about_inputs(&self) -> bool {
         !matches!(
@@ -79,7 +84,10 @@ fn doubts(problems: &[Warning]) -> Vec<Doubt> {
         let worst = own.iter().find(|it| it.stops).or(own.first())?;
         let text = match code {
             DraftWarnings => tr!("unresolved warnings in the draft: {}", own.len()),
-            FailedChecks => tr!("failures in the reconciliation: {}", own.len()),
+            FailedChecks => tr!(
+                "failures in the reconciliation: {}",
+                own.iter().map(|it| it.overrides.len()).sum::<usize>()
+            ),
             _ => worst.text.clone(),
         };
         Some(match worst.stops {
@@ -125,7 +133,10 @@ pub fn approve(
         // Before the edition is recorded, a record needs every node online and ends the rollback.
         if !reason.is_empty() || review.edition >= RECORD_EDITION {
             overrides.extend(warning.overrides.iter().cloned().map(|mut one| {
-                reason.clone_into(&mut one.reason);
+                // Without a new reason, the members of a group keep their different ones.
+                if !reason.is_empty() || warning.overrides.len() == 1 {
+                    reason.clone_into(&mut one.reason);
+                }
                 one
             }));
         }

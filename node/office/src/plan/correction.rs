@@ -38,7 +38,7 @@ use tr::tr;
 use wattle_formats::bill::{LineKind, Note};
 use wattle_formats::event::Action;
 use wattle_formats::hash::Hash;
-use wattle_formats::record::UncitedCorrection;
+use wattle_formats::record::{Record, UncitedCorrection};
 use wattle_market::interval::DeliveryInterval;
 
 use super::{Doubt, DoubtCode, Plan};
@@ -117,5 +117,18 @@ impl CorrectionPlan {
     /// Whether the evidence must be recorded.
     pub fn needs_evidence(&self) -> bool {
         !self.notes.is_empty() || self.marker.is_some()
+    }
+
+    /// The evidence, the notes and the open months as one plan. The notes come before the open
+    /// months, because planning it again finds them only while those still differ.
+    pub(crate) fn into_plan(self) -> Plan {
+        let (needs_evidence, mut plan) = (self.needs_evidence(), self.plan);
+        plan.actions
+            .sort_by_key(|it| !matches!(it, Action::IssueNote(_)));
+        if needs_evidence {
+            let records = Record::of_correction(&self.evidence).into_iter();
+            plan.actions.splice(..0, records.chain(self.marker));
+        }
+        plan
     }
 }

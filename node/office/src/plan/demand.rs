@@ -12,7 +12,7 @@ use wattle_words::shown;
 use super::Plan;
 use super::correction::{Correction, Input};
 use crate::readings::demand::{Demand, by_month};
-use crate::{Park, Records};
+use crate::{Park, Records, directory};
 
 /// Plans a point's maximum demand, with the ratio applied.
 pub fn plan(point: PointId, month: LocalMonth, watts: u32, reason: &str, park: Park<'_>) -> Plan {
@@ -38,6 +38,27 @@ pub fn plan(point: PointId, month: LocalMonth, watts: u32, reason: &str, park: P
     );
     plan.actions.push(action(point, month, watts, reason));
     plan
+}
+
+/// Whether the bill of a meter's tenant depends on its maximum demand, in the month of `at`.
+pub(crate) fn is_billed(meter: MeterId, at: DeliveryInterval, park: Park<'_>) -> bool {
+    let (registry, last) = (park.registry, at.last_of_month(park.offset()));
+    let Some(row) = directory::point_at(meter, at, park) else {
+        return false;
+    };
+    let own = registry.lease(&row.point, last).demand_price;
+    let shares_capacity = registry
+        .capacity
+        .as_ref()
+        .and_then(|it| it.at(at))
+        .is_some();
+    match shares_capacity {
+        // The peaks divide the utility's excess demand charge.
+        true => own != Some(0) || !registry.allows_inclusive(last),
+        false => registry
+            .month_prices(row.point.id, (at, last))
+            .is_some_and(|it| it.demand > 0),
+    }
 }
 
 /// The correction that a demand is, if its month is closed.

@@ -56,7 +56,7 @@ pub fn missing(park: Park<'_>, records: &dyn Records, before: Option<&Registry>)
 /// The plan that signs some derived actions.
 pub fn plan(derived: &[Derived]) -> Plan {
     let mut plan = Plan::of(derived.iter().flat_map(|it| it.actions.clone()));
-    // Their values were questioned when they were entered.
+    // Their values were questioned when they were entered, and the approval shows any overcharge.
     plan.answered = vec![
         DoubtCode::UseJump,
         DoubtCode::UseDrop,
@@ -65,6 +65,7 @@ pub fn plan(derived: &[Derived]) -> Plan {
         DoubtCode::BandDecrease,
         DoubtCode::MoveOutUnread,
         DoubtCode::ImplausiblePrice,
+        DoubtCode::UpliftAboveLimit,
     ];
     plan
 }

@@ -2,7 +2,6 @@
 
 use tr::tr;
 use wattle_formats::event::Action;
-use wattle_formats::record::Record;
 
 use super::correction::{Correction, CorrectionPlan};
 use super::{Doubt, DoubtCode, Plan, Refusal};
@@ -121,24 +120,9 @@ pub fn calculate<'a>(
 }
 
 impl Replacement {
-    /// The whole of it as one plan, for a page or `wattle sign`. The notes come before the open
-    /// months, because planning it again finds them only while those still differ.
+    /// The whole of it as one plan, for a page or `wattle sign`.
     pub fn into_plan(self) -> Plan {
-        let needs_evidence = self.correction.needs_evidence();
-        let CorrectionPlan {
-            mut plan,
-            evidence,
-            marker,
-            ..
-        } = self.correction;
-        plan.actions
-            .sort_by_key(|it| !matches!(it, Action::IssueNote(_)));
-        if needs_evidence {
-            plan.actions.splice(
-                ..0,
-                Record::of_correction(&evidence).into_iter().chain(marker),
-            );
-        }
+        let mut plan = self.correction.into_plan();
         if !self.overwritten.is_empty() {
             let text = tr!(
                 "Recorded values that the file replaces: {}",

@@ -153,10 +153,12 @@ pub(crate) fn hand_over(
 
 fn reading_note(meter: MeterId, at: DeliveryInterval, park: Park<'_>) -> Option<String> {
     let is_hand_read = park.installed(meter)?.setup(at).periodic;
-    is_hand_read.then(|| {
-        tr!(
-            "Enter each hand-read meter's reading of {} under Meters.",
-            park.time(at)
-        )
-    })
+    is_hand_read.then(|| reading_reminder(at, park))
+}
+
+pub(crate) fn reading_reminder(at: DeliveryInterval, park: Park<'_>) -> String {
+    tr!(
+        "Enter each hand-read meter's reading of {} under Meters.",
+        park.time(at)
+    )
 }

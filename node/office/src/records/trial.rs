@@ -86,6 +86,7 @@ fn drafts((state, registry): (&State, &Registry)) -> (Vec<MonthDraft>, Vec<Recon
     let months = state.clone().into_draft().months;
     let mut books = Books::default();
     books.read_derived(registry.derived_entries());
+    books.read_shared_energy(registry.shared_energy().iter().copied());
     let reconciled = reconciliation::drafted(&books, state, &months);
     (months, reconciled)
 }

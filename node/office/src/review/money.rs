@@ -79,6 +79,38 @@ impl Examiner<'_> {
         }
     }
 
+    /// Lists what only a browser vouches for, and what the payout must therefore leave.
+    pub(super) fn payout(&mut self, payee: ParticipantId) {
+        let lists = [
+            (
+                tr!("Unconfirmed payment"),
+                self.records.unconfirmed_deposits(),
+            ),
+            (
+                tr!("Unconfirmed credit note"),
+                self.records.unconfirmed_notes(),
+            ),
+        ];
+        let mut entries = Vec::new();
+        for (label, all) in lists {
+            for it in all.iter().filter(|it| it.traded || it.participant == payee) {
+                let name = self.park.name(it.participant).unwrap_or_default();
+                let (amount, text) = (shown::amount(it.amount), payment::split(&it.reference).0);
+                self.show(
+                    format!("{label} {}", it.entry),
+                    format!("{name} · {amount} · {text}"),
+                );
+                entries.push(it.entry.to_string());
+            }
+        }
+        if !entries.is_empty() {
+            self.note(tr!(
+                "These amounts cannot be paid out until the treasurer has confirmed them ({}).",
+                format!("wattle treasurer deposits confirm {}", entries.join(" "))
+            ));
+        }
+    }
+
     pub(super) fn credit_limit(&mut self, id: ParticipantId, limit: Money) {
         if let Some(old) = self.records.credit_limit(id) {
             let label = tr!("Credit limit of {}", self.park.name(id).unwrap_or_default());

@@ -6,6 +6,7 @@ use wattle_formats::billing::{Party, UtilityBill};
 use wattle_formats::event::{Action, OrderChange, OrderItem, Reading, ScheduleEntry};
 use wattle_formats::lease::Lease;
 use wattle_formats::metering::{Amendment, MeterSetup, MeterValues};
+use wattle_formats::record::Contact;
 use wattle_formats::registration::{MeterId, ParticipantId, Ratio, Role};
 use wattle_market::grid_bill::GridLines;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
@@ -28,6 +29,8 @@ pub(super) enum Statement {
     /// A month's maximum demand, in watts.
     Demand(PointId, LocalMonth, u32),
     Payment(Transfer),
+    /// The payee of a payout, which is also a payment.
+    Payout(ParticipantId),
     CreditLimit(ParticipantId, Money),
     Note(Note),
     /// The entry of a pending note.
@@ -41,6 +44,7 @@ pub(super) enum Statement {
     Uplift(u32),
     Lease(PointId, DeliveryInterval, Option<Lease>),
     Details(ParticipantId, Box<Party>),
+    Contact(ParticipantId, Box<Contact>),
     MoveOut(PointId, DeliveryInterval),
     Handover(MeterId, PointId, DeliveryInterval),
     /// Something else that bills depend on, from an interval. It has nothing to be compared with.
@@ -127,8 +131,11 @@ pub(super) fn statements(action: &Action) -> Vec<Statement> {
         SetDemand { point, month, watts, .. } => Statement::Demand(point, month, watts),
 
         Deposit { participant, amount, reference } => transfer(participant, amount.0, reference),
-        Withdraw { participant, amount, reference }
-        | ReversePayment { participant, amount, reference } => {
+        Withdraw { participant, amount, reference } => {
+            let payment = transfer(participant, amount.0.saturating_neg(), reference);
+            return vec![payment, Statement::Payout(participant)];
+        }
+        ReversePayment { participant, amount, reference } => {
             transfer(participant, amount.0.saturating_neg(), reference)
         }
         SetCreditLimit { participant, limit } => Statement::CreditLimit(participant, limit),
@@ -141,6 +148,10 @@ pub(super) fn statements(action: &Action) -> Vec<Statement> {
         SetTariff { .. } | SetCalendarTariff { .. } | SetTerms { .. } | SetSpotTerms { .. }
         | SetMonthClose { .. } | SetCapacity { .. } | SetGridTerms { .. }
         | SetBillingTerms { .. } => Statement::Prices(Box::new(action.clone())),
+        Record(record) if record.contact().is_some() => {
+            let all = record.contact().into_iter();
+            return all.map(|(id, it)| Statement::Contact(id, Box::new(it))).collect();
+        }
         Record(record) => match record.average_price() {
             // A record with inputs only applies the uplift of an earlier one to a month.
             Some(it) if it.inputs.is_none() => Statement::Uplift(it.uplift_bp),

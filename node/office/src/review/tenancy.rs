@@ -3,12 +3,13 @@
 use tr::tr;
 use wattle_formats::billing::Party;
 use wattle_formats::lease::NO_END;
+use wattle_formats::record::Contact;
 use wattle_formats::registration::{MeterId, ParticipantId};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 
 use super::{ABSENT, Examiner, Impact};
-use crate::directory;
+use crate::directory::{self, recorded_details};
 use crate::plan::{Doubt, DoubtCode};
 
 impl Examiner<'_> {
@@ -36,6 +37,11 @@ impl Examiner<'_> {
             );
             self.raise([Doubt::probable(DoubtCode::EarlierBankAccount, text)]);
         }
+    }
+
+    pub(super) fn contact(&mut self, id: ParticipantId, new: &Contact) {
+        let old = recorded_details(id, self.records).unwrap_or_default();
+        self.details(id, &new.applied_to(&old));
     }
 
     pub(super) fn move_out(&mut self, point: PointId, from: DeliveryInterval) {

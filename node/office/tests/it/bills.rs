@@ -14,7 +14,7 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use wattle_formats::bill::{Bill, LineKind, Section};
+use wattle_formats::bill::{Bill, BillLine, LineKind, Section};
 use wattle_formats::books::{CheckCode, CheckOutcome};
 use wattle_formats::event::Action;
 use wattle_formats::registration::ParticipantId;
@@ -42,17 +42,18 @@ pub(crate) fn seeds(usual: Range<u64>) -> Range<u64> {
 
 #[test]
 fn random_parks_are_billed_as_their_leases_say() {
-    for_each_park(|park, _| run(park));
+    for_each_park(Park::with_sharing, |park, _| run(park));
 }
 
 #[test]
 fn the_true_files_correct_a_park_that_made_mistakes() {
-    for_each_park(twin::run);
+    // After the close, a correction only credits the neighbors' shares of shared energy.
+    for_each_park(Park::random, twin::run);
 }
 
-fn for_each_park(run: impl Fn(&Park, u64)) {
+fn for_each_park(draw: fn(u64) -> Park, run: impl Fn(&Park, u64)) {
     let failed = seeds(USUAL_SEEDS).filter(|seed| {
-        let park = Park::random(*seed);
+        let park = draw(*seed);
         let has_failed = catch_unwind(AssertUnwindSafe(|| run(&park, *seed))).is_err();
         if has_failed {
             println!("WATTLE_BILL_SEEDS={seed}..{}\n{park}", seed + 1);
@@ -64,9 +65,13 @@ fn for_each_park(run: impl Fn(&Park, u64)) {
 
 #[test]
 fn the_usual_parks_combine_every_pair_of_terms() {
-    let all = || PARK_TERMS.into_iter().chain(TENANT_TERMS);
+    let all = || {
+        [&PARK_TERMS[..], &[Term::SharedEnergy], &TENANT_TERMS]
+            .concat()
+            .into_iter()
+    };
     let covered: BTreeSet<_> = USUAL_SEEDS
-        .flat_map(|seed| Park::random(seed).pairs())
+        .flat_map(|seed| Park::with_sharing(seed).pairs())
         .collect();
     let pairs = all().flat_map(|a| all().filter(move |b| a < *b).map(move |b| (a, b)));
     let never: Vec<(Term, Term)> = pairs.filter(|it| !covered.contains(it)).collect();
@@ -131,10 +136,21 @@ fn run(park: &Park) {
             .get(&ParticipantId(0))
             .into_iter()
             .flat_map(|it| &it.lines);
-        let charged = Vec::from_iter(landlord.filter(|it| it.kind.section() != Section::Sales));
+        let is_common_area = |it: &BillLine| match it.kind {
+            LineKind::GridEnergy => it.energy.0 as f64 == 1e3 * park.common(index),
+            kind => kind == LineKind::CapRefund && park.shares(index),
+        };
+        let charged = landlord.filter(|it| it.kind.section() != Section::Sales);
+        let charged = Vec::from_iter(charged.filter(|it| !is_common_area(it)));
         assert!(
             charged.is_empty(),
-            "{name}: the roof is charged {charged:?}"
+            "{name}: the landlord is charged {charged:?}"
+        );
+        let shared = reconciled.shared_energy;
+        assert_eq!(shared.is_some(), park.shares(index), "{name}");
+        assert!(
+            shared.is_none_or(|it| it.charged <= it.total()),
+            "{shared:?}"
         );
         // The model's utility bill and use are random, so these hints can be justified.
         let is_hint = |code| {

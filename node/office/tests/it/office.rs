@@ -31,7 +31,7 @@ use wattle_office::checklist::Month;
 use wattle_office::entry::{self, CheckedForm, task};
 use wattle_office::plan::correction::{Archive, Correction, Earlier, Pricing, in_force};
 use wattle_office::plan::prices::Prices;
-use wattle_office::plan::{Plan, Refusal, approval, derive, note, tenants};
+use wattle_office::plan::{Plan, Refusal, approval, derive, note, shared_energy, tenants};
 use wattle_office::records::{LedgerRecords, reconcile_drafts, registry_of, status_of};
 use wattle_office::review::{Reviewed, review};
 use wattle_office::upload::{Kind, Parsed, readings};
@@ -295,6 +295,22 @@ impl Office {
         let mut reconciled = self
             .at_counter(|park, _| reconcile_drafts(&self.books.0, (ledger.state(), park), &drafts));
         (drafts.remove(0), reconciled.remove(0))
+    }
+
+    /// Signs the shared energy of the oldest open month, as its approval does. Returns the remarks
+    /// on what could not be measured.
+    pub(crate) fn share(&mut self) -> Vec<String> {
+        let (month, reconciled) = self.oldest_draft();
+        let drafted = Rehearsal::new(self.driver.ledger.clone()).draft_through(month.month);
+        let draft = &draft::review(self.state(), &drafted, Extent::default()).months[0];
+        let (reviewed, measured) = self.at_counter(|park, records| {
+            let derived = Vec::from_iter(shared_energy::outdated(draft, &reconciled, park));
+            let reviewed = review(derive::plan(&derived), park, records).unwrap();
+            (reviewed, shared_energy::measure(draft, &reconciled, park))
+        });
+        assert_eq!(reviewed.doubts(), []);
+        self.sign_alone(&reviewed);
+        measured.map(|it| it.1).unwrap_or_default()
     }
 
     /// Signs a plan, and countersigns its notes.

@@ -1,4 +1,4 @@
-//! Credit limits, payouts and notes, none of which a browser can sign.
+//! Credit limits and payouts, which no browser can sign, and notes.
 
 use tr::tr;
 use wattle_formats::bill::LineKind;
@@ -10,6 +10,7 @@ use wattle_reports::payment::Date;
 use wattle_words::{moment, shown};
 
 use super::{Built, Task, command, what};
+use crate::entry::checked::Submission;
 use crate::entry::{Input, InputKind, rejected, text, typed, yuan};
 use crate::plan::credit::cycle_limit;
 use crate::plan::note::{self, NoteRequest};
@@ -176,6 +177,9 @@ pub(super) fn note(task: Task<'_>) -> Built {
             ),
             ("reason", request.reason),
         ];
-        Ok(command(plan, "billing note issue", &flags))
+        Ok(Submission {
+            is_whole: true,
+            ..command(plan, "billing note issue", &flags)
+        })
     })
 }

@@ -3,17 +3,20 @@
 use tr::tr;
 use wattle_client::api::MeterRegisters;
 use wattle_files::ListRow;
+use wattle_formats::billing::Party;
 use wattle_formats::browser::is_unowned_key;
 use wattle_formats::event::Action;
 use wattle_formats::keys::PublicKey;
+use wattle_formats::record::Contact;
 use wattle_formats::registration::{MeterId, ParticipantId, Role};
 use wattle_market::interval::DeliveryInterval;
 use wattle_reports::account::Customer;
 
 use super::meter::key_input;
+use super::tenancy::tariff_input;
 use super::{Built, Task, reason, reason_input, what};
 use crate::entry::checked::Submission;
-use crate::entry::{CheckedForm, Form, Input, InputKind, kw, kwh, text};
+use crate::entry::{CheckedForm, Form, Input, InputKind, kw, kwh, tariff, text};
 use crate::plan::replacement::{self, Replace, Replacement};
 use crate::plan::tenants::{self, COLUMNS, ListPlan, Sources, Start};
 use crate::plan::{Plan, reading, tenancy};
@@ -113,8 +116,22 @@ pub(super) fn tenant(task: Task<'_>) -> Built {
         )
         .optional(),
         key_input(),
-        reason_input(),
     ];
+    let has_tariffs = tariff::of_park(park.now, park).len() > 1;
+    let tariff = has_tariffs.then(|| tariff_input(park.now, park));
+    let price_hint = tr!("Leave it empty for the park's tariff.");
+    let terms = [
+        number("fixed price", tr!("Fixed price, CNY/kWh")).hint(Some(price_hint)),
+        number("fee", tr!("Monthly fee, CNY")),
+        number("demand price", tr!("Demand price, CNY/kW")),
+        number("payment days", tr!("Days to pay")).hint(Some(tr!("0 marks a prepaid account."))),
+        Input::new("legal name", InputKind::Text, tr!("Legal name")),
+        Input::new("tax id", InputKind::Text, tr!("Tax ID")),
+        Input::new("address", InputKind::Text, tr!("Address and phone")),
+    ];
+    // These inputs are named after their columns.
+    let terms = Vec::from_iter(tariff.into_iter().chain(terms).map(Input::optional));
+    let inputs = [&inputs[..], &terms, &[reason_input()]].concat();
     task.finish(form, inputs, |form, task| {
         let (name, from) = (
             form.required("name", text)?,
@@ -148,6 +165,9 @@ pub(super) fn tenant(task: Task<'_>) -> Built {
             ]);
         }
         cells.push(("from", Some(park.time(from))));
+        for input in &terms {
+            cells.push((&input.name, typed(&input.name)?));
+        }
         let mut plan = task.plan_row(cells, from, form)?;
         let point = plan.actions.iter().find_map(|action| {
             match action.backdated().unwrap_or(action.clone()) {
@@ -217,6 +237,24 @@ pub(super) fn details(task: Task<'_>) -> Built {
 }
 
 impl Task<'_> {
+    /// A tenant's details as a record that a browser may sign, if they keep the bank account.
+    fn as_contact(&self, action: &Action) -> Option<Action> {
+        let Action::RecordParty { participant, party } = action else {
+            return None;
+        };
+        let registry = self.park.registry;
+        registry.leases()?.registers_from?;
+        // The landlord's details are published from its own entries.
+        if registry.month_terms.last()?.terms.residue_owner == *participant {
+            return None;
+        }
+        let old = match self.park.name(*participant) {
+            Some(_) => directory::recorded_details(*participant, self.records)?,
+            None => Party::default(),
+        };
+        Some(Contact::of_change(&old, party)?.action(*participant))
+    }
+
     /// Plans one row, whose messages name no line.
     fn plan_row(
         &mut self,
@@ -307,13 +345,19 @@ impl Task<'_> {
                     self.park.time(it)
                 )
             }));
-        // No browser can sign details, so they come after everything that one may sign.
-        let (details, first): (Vec<_>, Vec<_>) = planned.into_iter().partition(|it| {
+        // Not every browser may sign details, and none a bank account or a key, so they come last.
+        let (mut details, first): (Vec<_>, Vec<_>) = planned.into_iter().partition(|it| {
             matches!(
                 it.action,
                 Action::RecordParty { .. } | Action::AddKey { .. }
             )
         });
+        for item in &mut details {
+            if let Some(contact) = self.as_contact(&item.action) {
+                item.action = contact;
+            }
+        }
+        details.sort_by_key(|it| !matches!(it.action, Action::Record(_)));
         let add = |plan: &mut Plan, items: Vec<tenants::Planned>| {
             for item in items {
                 let line = tr!("line {}", item.line);

@@ -311,7 +311,11 @@ fn ratio_of(meter: MeterId, park: Park<'_>) -> Ratio {
 }
 
 /// One input for each time-of-use register that a hand-read meter has.
-fn band_inputs(prefix: &str, meter: MeterId, park: Park<'_>) -> impl Iterator<Item = Input> {
+pub(super) fn band_inputs(
+    prefix: &str,
+    meter: MeterId,
+    park: Park<'_>,
+) -> impl Iterator<Item = Input> {
     let setup = park
         .installed(meter)
         .map(|it| it.setup(park.now))
@@ -332,7 +336,7 @@ fn band_inputs(prefix: &str, meter: MeterId, park: Park<'_>) -> impl Iterator<It
     })
 }
 
-fn typed_bands(prefix: &str, form: &Form) -> Result<Vec<(usize, WattHours)>, String> {
+pub(super) fn typed_bands(prefix: &str, form: &Form) -> Result<Vec<(usize, WattHours)>, String> {
     let one = |band| {
         Some(
             form.optional(&format!("{prefix}{band}"), kwh)

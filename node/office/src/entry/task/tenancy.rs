@@ -2,17 +2,18 @@
 
 use tr::tr;
 use wattle_formats::registration::{ParticipantId, TariffId};
-use wattle_market::interval::LocalMonth;
-use wattle_reports::leases::describe;
+use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_reports::leases::{describe, tariff_name};
 use wattle_words::{amount, moment};
 
+use super::closing;
 use super::{Built, Task, reason, reason_input, what};
 use crate::entry::{Input, InputKind, kw, tariff, text, yuan};
 use crate::plan::correction::{self, Correction};
 use crate::plan::lease::{LeaseChange, LeasePlanner, LeasePricing, keep_reasons_private};
 use crate::plan::replacement::{self, Difference};
 use crate::plan::{Plan, tenancy};
-use crate::values;
+use crate::{Park, directory, values};
 
 /// How many past months a lease can be corrected for.
 const MONTHS_BACK: u32 = 24;
@@ -37,12 +38,15 @@ pub(super) fn move_out(task: Task<'_>) -> Built {
         .extend(row.until.map(|it| (tr!("Billed until"), park.time(it))));
     let end = Input::new("from", InputKind::Date, tr!("First day after the tenancy"));
     let cancel = Input::new("cancel", InputKind::Check, tr!("Cancel the move-out")).optional();
-    let inputs = [
-        if row.until.is_some() {
-            end.optional()
-        } else {
-            end
-        },
+    let end = if row.until.is_some() {
+        end.optional()
+    } else {
+        end
+    };
+    let mut meters = directory::meters_of(point.id, park.now, park);
+    meters.retain(|id| row.until.is_none() && closing::is_hand_read(*id, park));
+    let readings = meters.iter().flat_map(|id| closing::inputs(*id, park));
+    let others = [
         Input::new(
             "successor",
             InputKind::Choice(others),
@@ -51,7 +55,8 @@ pub(super) fn move_out(task: Task<'_>) -> Built {
         .optional(),
         reason_input(),
     ];
-    let inputs = inputs.into_iter().chain(row.until.map(|_| cancel));
+    let inputs = [end].into_iter().chain(readings).chain(others);
+    let inputs = inputs.chain(row.until.map(|_| cancel));
     task.finish(form, inputs, |form, task| {
         let from = match form.optional("cancel", text)? {
             Some(_) => None,
@@ -80,6 +85,7 @@ pub(super) fn move_out(task: Task<'_>) -> Built {
             .unwrap_or_default();
         let successor = form.optional("successor", |it| it.parse().map_err(|_| tr!("Choose…")))?;
         let mut plan = tenancy::move_out(point, (from, open), successor.map(ParticipantId), park);
+        closing::add(&meters, from, form, task, &mut plan)?;
         if !task.is_closed(from) {
             return task.dated(plan, form);
         }
@@ -103,6 +109,18 @@ pub(super) fn move_out(task: Task<'_>) -> Built {
     })
 }
 
+/// A choice of the park's tariffs, each by its name.
+pub(super) fn tariff_input(at: DeliveryInterval, park: Park<'_>) -> Input {
+    let ids = tariff::of_park(at, park).into_keys();
+    let choices = ids.map(|id| (id.to_string(), tariff_name(id, park.registry, at)));
+    Input::new(
+        "tariff",
+        InputKind::Choice(choices.collect()),
+        tr!("Tariff"),
+    )
+    .optional()
+}
+
 pub(super) fn lease(task: Task<'_>) -> Built {
     let ((mut form, point), park) = (task.about_point(tr!("Lease"))?, task.park);
     let (now, first) = (
@@ -112,7 +130,6 @@ pub(super) fn lease(task: Task<'_>) -> Built {
     let months = first.0.max(now.0 - MONTHS_BACK)..=first.0.max(now.0 + 2);
     let months = months.rev().map(|it| LocalMonth(it).to_string());
     let at = park.now.max(point.from);
-    let tariffs = tariff::in_force(at, park).into_keys();
     let current = describe(&park.registry.lease(point, at), None, (park.registry, at));
     form.facts.push((tr!("Current terms"), current));
     form.note = Some(tr!("Empty fields keep their values."));
@@ -128,16 +145,7 @@ pub(super) fn lease(task: Task<'_>) -> Built {
         } else {
             LocalMonth(now.0 + 1)
         })),
-        Input::new(
-            "tariff",
-            InputKind::Choice(
-                tariffs
-                    .map(|id| (id.to_string(), tr!("Tariff {}", id)))
-                    .collect(),
-            ),
-            tr!("Tariff"),
-        )
-        .optional(),
+        tariff_input(at, park),
         number("fixed-price", tr!("Fixed price, CNY/kWh")),
         number("average-uplift", tr!("Uplift on the average price, %")),
         number("demand", tr!("Demand price, CNY/kW")),

@@ -17,7 +17,7 @@ use super::{Review, Warning};
 use crate::Park;
 use crate::entry::task;
 use crate::plan::derive::{Derived, tariff_at};
-use crate::plan::{DoubtCode, lease};
+use crate::plan::{DoubtCode, lease, shared_energy};
 
 /// A loss of this many times the margin check's limit is more likely a mistake than a policy.
 const LOSS_FACTOR: i64 = 3;
@@ -30,16 +30,52 @@ const VANISHED_FACTOR: i64 = 20;
 pub struct Unsigned<'a> {
     requests: &'a [WaitingRequest],
     derived: &'a [Derived],
+    /// Whether the approving browser may sign the derived actions itself.
+    is_signable: bool,
 }
 
 impl<'a> Unsigned<'a> {
     /// The forms on the waiting list, and the actions that follow from signed inputs.
     pub fn new(requests: &'a [WaitingRequest], derived: &'a [Derived]) -> Self {
-        Unsigned { requests, derived }
+        Unsigned {
+            requests,
+            derived,
+            is_signable: false,
+        }
+    }
+
+    /// States that the approving browser may sign all of [`Unsigned::derived_for`].
+    #[must_use]
+    pub fn signable(self, is_signable: bool) -> Self {
+        Unsigned {
+            is_signable,
+            ..self
+        }
+    }
+
+    /// Whether [`Unsigned::signable`] has stated that.
+    pub fn is_signable(self) -> bool {
+        self.is_signable
+    }
+
+    /// The derived actions on which a draft's bills depend. Shared energy is measured from the
+    /// draft, so it follows only when the others are signed.
+    pub fn derived_for(
+        self,
+        draft: &DraftMonth,
+        review: Review<'_>,
+        park: Park<'_>,
+    ) -> Vec<Derived> {
+        let is_due = |it: &&Derived| it.month.is_some_and(|own| own <= draft.status.month);
+        let mut all = Vec::from_iter(self.derived.iter().filter(is_due).cloned());
+        if let Some(month) = review.reconciliation.filter(|_| all.is_empty()) {
+            all.extend(shared_energy::outdated(draft, month, park));
+        }
+        all
     }
 
     /// One sentence for each item that would change a month's bills.
-    fn concerning(self, draft: &DraftMonth, park: Park<'_>) -> Vec<String> {
+    fn concerning(self, draft: &DraftMonth, review: Review<'_>, park: Park<'_>) -> Vec<String> {
         let (month, last) = (draft.status.month, draft.status.last);
         let requests = self
             .requests
@@ -52,11 +88,11 @@ impl<'a> Unsigned<'a> {
                 month
             )
         });
-        let derived = self
-            .derived
-            .iter()
-            .filter(|it| it.month.is_some_and(|own| own <= month));
-        let derived = derived.map(|it| tr!("this still waits for wattle sign: {}", it.text));
+        let derived = self.derived_for(draft, review, park).into_iter();
+        let derived = derived.map(|it| match self.is_signable {
+            true => tr!("this is not in the drafts yet: {}", it.text),
+            false => tr!("this still waits for wattle sign: {}", it.text),
+        });
         requests.chain(derived).collect()
     }
 }
@@ -104,7 +140,7 @@ pub fn problems(
             severity,
         );
     }
-    let waiting = unsigned.concerning(draft, park);
+    let waiting = unsigned.concerning(draft, review, park);
     if !waiting.is_empty() {
         let text = waiting.join(&tr!("; "));
         add(
@@ -154,7 +190,7 @@ fn warning(one: Override, text: String, (doubt, stops): (DoubtCode, bool)) -> Wa
             one.value.unwrap_or(0)
         ),
         text,
-        reason: String::new(),
+        reason: one.reason.clone(),
         stops,
         doubt,
         overrides: vec![one],
@@ -179,14 +215,9 @@ fn failures(own: &Reconciliation, draft: &DraftMonth, park: Park<'_>) -> Vec<War
             DoubtCode::FailedChecks,
             is_flagged || is_probably_misbilled(check),
         );
-        Warning {
-            reason: check.reason.clone().unwrap_or_default(),
-            ..warning(
-                check.to_override(own.month),
-                report.failure(check),
-                severity,
-            )
-        }
+        let mut one = check.to_override(own.month);
+        one.reason = check.reason.clone().unwrap_or_default();
+        warning(one, report.failure(check), severity)
     });
     let excesses = report.excesses().into_iter().map(|(tenant, excess, text)| {
         let one = Override::new(
@@ -197,7 +228,21 @@ fn failures(own: &Reconciliation, draft: &DraftMonth, park: Park<'_>) -> Vec<War
         );
         warning(one, text, (DoubtCode::FailedChecks, false))
     });
-    bills.chain(checks).chain(excesses).collect()
+    let mut kinds: Vec<Warning> = Vec::new();
+    for new in bills.chain(checks).chain(excesses) {
+        let Some(same) = kinds.iter_mut().find(|it| it.code == new.code) else {
+            kinds.push(new);
+            continue;
+        };
+        if new.stops && !same.stops {
+            (same.text, same.stops) = (new.text, true);
+        }
+        if new.reason != same.reason {
+            same.reason.clear();
+        }
+        same.overrides.extend(new.overrides);
+    }
+    kinds
 }
 
 /// An honest park fails a few checks each month, so most failures stop no script.

@@ -104,6 +104,7 @@ impl Request {
         }
         self.describe(&copy.plan.actions, &before)?;
         copy.derive(&before.registry)?;
+        copy.share_again()?;
         let mut plan = std::mem::take(&mut copy.plan);
         liable.extend(plan.actions.iter().flat_map(|it| billed_by(it, copy, last)));
         // The ledger refunds under a cap from the bills as issued, so a refund can be too high.

@@ -4,13 +4,16 @@
 use std::collections::BTreeMap;
 
 use tr::tr;
+use wattle_checks::{draft, reconciliation};
 use wattle_client::api::{Extent, Registry};
+use wattle_formats::books::Books;
 use wattle_formats::event::{Action, Reading};
 use wattle_formats::metering::{BillingRead, MeterSetup};
 use wattle_formats::registration::{Meter, MeterId, Participant, Point, Ratio, Role};
 use wattle_market::grid_bill::GridLines;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::point::PointId;
+use wattle_market::resale::BillingTerms;
 use wattle_state::State;
 use wattle_state::billing::Rehearsal;
 use wattle_state::ledger::Ledger;
@@ -18,7 +21,7 @@ use wattle_state::ledger::Ledger;
 use super::actions::{amendments, dated, rejected, revision};
 use super::input::{Correction, Input, LateBill, SetupChange, Tenancy};
 use crate::plan::lease::{self, LeasePlanner, LeasePricing};
-use crate::plan::{Plan, Refusal, demand, derive, reading};
+use crate::plan::{Plan, Refusal, demand, derive, reading, shared_energy};
 use crate::readings::Converted;
 use crate::readings::demand::Status;
 use crate::records::{LedgerRecords, registry_of};
@@ -420,6 +423,35 @@ impl WorkingCopy {
             ));
         }
         Ok(())
+    }
+
+    /// Derives a closed month's shared energy again, if its bills had any.
+    pub(super) fn share_again(&mut self) -> Result<(), Refusal> {
+        if self.registry.shared_energy_of(self.month).is_none() {
+            return Ok(());
+        }
+        let drafted = self.rehearsal.clone().draft_through(self.month);
+        let mut books = Books::default();
+        books.read_derived(self.registry.derived_entries());
+        let reconciled = reconciliation::drafted(&books, self.state(), &drafted.months).pop();
+        let draft = draft::review(self.state(), &drafted, Extent::default())
+            .months
+            .pop();
+        let Some((draft, reconciled)) = draft.zip(reconciled) else {
+            return Ok(());
+        };
+        let Some((shared, _)) = shared_energy::measure(&draft, &reconciled, self.park()) else {
+            return Ok(());
+        };
+        let (from, old) = (
+            draft.status.first,
+            self.state().registry.billing_terms_at(draft.status.first),
+        );
+        let terms = BillingTerms {
+            loss_bp: shared.rate_bp(),
+            ..old
+        };
+        self.perform((terms != old).then_some(Action::SetBillingTerms { from, terms }))
     }
 
     /// Refuses a change of tenant inside a closed month that no reading divides.

@@ -113,6 +113,7 @@ impl<'a> Clerk<'a> {
         clerk.import(&clerk.list(), 0);
         if !park.has(Upgrade) {
             clerk.add_roof(0);
+            clerk.add_common_area(0);
         }
         clerk
     }
@@ -278,6 +279,22 @@ impl<'a> Clerk<'a> {
         }
     }
 
+    fn add_common_area(&mut self, first_month: usize) {
+        if self.park.has(SharedEnergy) {
+            let row = "park-operator,8,100kW,,load,COMMON,0,1,periodic,flat,";
+            let list = format!("{COLUMNS}\n{row},{}\n", model::COMMON_PRICE);
+            self.import(&list, first_month);
+            let point = self.office.at_counter(|park, _| {
+                let points = park.registry.points.iter();
+                points.map(|it| it.point.id.0).max().unwrap()
+            });
+            let month = NAMES[first_month];
+            self.form(&format!(
+                "form=sharing&month={month}&common{point}=on&losses=on"
+            ));
+        }
+    }
+
     fn form(&mut self, query: &str) {
         let fields = submitted(query).with("reason", "agreed");
         let reviewed = self
@@ -342,6 +359,11 @@ impl<'a> Clerk<'a> {
             });
         }
         self.enter_utility_bill(index);
+        if self.park.shares(index) {
+            let remarks = self.office.share();
+            let is_whole = self.park.has_one_period(index);
+            assert_eq!(remarks.is_empty(), is_whole, "month {index}: {remarks:?}");
+        }
     }
 
     pub(super) fn reading_day(&self, index: usize) -> String {
@@ -357,6 +379,7 @@ impl<'a> Clerk<'a> {
         if park.has(Upgrade) {
             self.sign(|_, _| Plan::of([Action::SetEdition(EDITIONS.newest())]));
             self.add_roof(1);
+            self.add_common_area(1);
         }
         if park.has(NewHours) {
             self.sign(|_, _| {
@@ -412,6 +435,7 @@ impl<'a> Clerk<'a> {
                 "MAIN",
                 months.clone().map(|it| park.imported(it)).sum::<f64>(),
             ),
+            ("COMMON", months.clone().map(|it| park.common(it)).sum()),
             ("PV", months.map(|it| park.generated(it)).sum()),
         ];
         for (asset, total) in totals

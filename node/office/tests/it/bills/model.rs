@@ -15,6 +15,8 @@ pub(super) const CAPACITY_PRICE: f64 = 25.6;
 pub(super) const CONNECTED_KW: f64 = 4_000.0;
 pub(super) const PARK_LOSS: f64 = 0.03;
 pub(super) const CAP: f64 = 0.10;
+/// The landlord bills its common area at this all-in price.
+pub(super) const COMMON_PRICE: f64 = 0.75;
 /// A tenant who moves out is billed for this many days of December.
 pub(super) const LAST_DAYS: f64 = 15.0;
 
@@ -34,6 +36,8 @@ pub(super) enum Term {
     MoveIn,
     /// Edition 7 is recorded after the first month is approved.
     Upgrade,
+    /// The tenants share the losses and a common area, from the first month under edition 8.
+    SharedEnergy,
     FixedPrice,
     AveragePrice,
     OwnDemand,
@@ -241,6 +245,13 @@ impl Park {
         }
     }
 
+    /// The same park, which shares energy for two seeds in three.
+    pub(super) fn with_sharing(seed: u64) -> Park {
+        let mut park = Park::random(seed);
+        park.terms.extend((seed % 3 != 1).then_some(SharedEnergy));
+        park
+    }
+
     pub(super) fn has(&self, term: Term) -> bool {
         self.terms.contains(&term)
     }
@@ -273,6 +284,30 @@ impl Park {
         self.tenants.iter().flat_map(|it| it.used(month)).sum()
     }
 
+    /// The common area uses 4% as much as the tenants.
+    pub(super) fn common(&self, month: usize) -> f64 {
+        f64::from(self.shares(month)) * (0.04 * self.consumed(month)).round()
+    }
+
+    pub(super) fn shares(&self, month: usize) -> bool {
+        self.has(SharedEnergy) && self.is_upgraded(month)
+    }
+
+    /// The common area and the losses, as a share of the tenants' use in whole basis points.
+    fn sharing_rate(&self, month: usize) -> f64 {
+        let shared = match self.has_one_period(month) {
+            true => self.imported(month) + self.generated(month) - self.consumed(month),
+            false => self.common(month),
+        };
+        (1e4 * shared / self.consumed(month)).floor() / 1e4
+    }
+
+    /// Whether all meters count the same days. In December, one that starts or ends does not.
+    pub(super) fn has_one_period(&self, month: usize) -> bool {
+        let changes = self.has(Upgrade) || self.tenants.iter().any(|it| it.has(MoveOut));
+        !(self.has(ReadingDay) && month == 1 && changes)
+    }
+
     /// The landlord's roof covers a tenth of the tenants' use. Before edition 7, it is not built.
     pub(super) fn generated(&self, month: usize) -> f64 {
         f64::from(self.has(Roof) && self.is_upgraded(month)) * (self.consumed(month) / 10.0).round()
@@ -280,7 +315,7 @@ impl Park {
 
     /// The main meter's kWh, with losses of 2%.
     pub(super) fn imported(&self, month: usize) -> f64 {
-        (1.02 * self.consumed(month)).round() - self.generated(month)
+        (1.02 * self.consumed(month)).round() + self.common(month) - self.generated(month)
     }
 
     /// The utility bills calendar months, which differ from the periods between reading days.
@@ -308,6 +343,12 @@ impl Park {
 
     pub(super) fn bills(&self, month: usize) -> Vec<Bill> {
         let mut bills = Vec::from_iter(self.tenants.iter().map(|it| self.bill(it, month)));
+        // The cap counts the landlord's own bill like any other.
+        bills.push(Bill {
+            kwh: self.common(month),
+            energy: self.common(month) * COMMON_PRICE,
+            ..Bill::default()
+        });
         let utility = self.utility_bill(month);
         let allowed_price = (1.0 + CAP) * utility.amount / utility.kwh;
         let above = |bill: &Bill| bill.total() - bill.fee - bill.kwh * allowed_price;
@@ -318,6 +359,7 @@ impl Park {
                 bill.refund = excess * above(bill).max(0.0) / weights;
             }
         }
+        bills.pop();
         bills
     }
 
@@ -359,6 +401,7 @@ impl Park {
         };
         let loss = match () {
             () if tenant.has(OwnLoss) => tenant.loss,
+            () if self.shares(month) && !has_own_price => self.sharing_rate(month),
             () if self.has(ParkLoss) && !has_own_price => PARK_LOSS,
             () => 0.0,
         };
@@ -375,7 +418,7 @@ impl Park {
             losses: energy * loss,
             demand: demand * occupancy,
             power_factor: f64::from(shares_items) * utility.power_factor * kwh
-                / self.consumed(month),
+                / (self.consumed(month) + self.common(month)),
             fee: f64::from(tenant.has(Fee)) * tenant.fee * occupancy,
             refund: 0.0,
         }

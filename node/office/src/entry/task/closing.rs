@@ -1,0 +1,69 @@
+//! The final readings that a move-out form takes.
+
+use tr::tr;
+use wattle_formats::registration::MeterId;
+use wattle_market::interval::DeliveryInterval;
+
+use super::meter::{band_inputs, typed_bands};
+use super::{Task, what};
+use crate::entry::{Form, Input, InputKind, kw, kwh};
+use crate::plan::reading::{self, ReadingRequest};
+use crate::plan::{Plan, demand, tenancy};
+use crate::{Park, directory};
+
+pub(super) fn is_hand_read(meter: MeterId, park: Park<'_>) -> bool {
+    park.installed(meter)
+        .is_some_and(|it| it.setup(park.now).periodic)
+}
+
+/// The inputs for one meter's registers.
+pub(super) fn inputs(meter: MeterId, park: Park<'_>) -> Vec<Input> {
+    let label = tr!(
+        "Final reading of {}, kWh",
+        directory::details(meter, park.now, park)
+    );
+    let total = Input::new(&format!("register{meter}"), InputKind::Number, label)
+        .optional()
+        .hint(Some(tr!(
+            "As displayed, without the ratio. Leave it empty for a future day."
+        )));
+    let peak = demand::is_billed(meter, park.now, park).then(|| {
+        let name = format!("demand{meter}");
+        Input::new(&name, InputKind::Number, tr!("Maximum demand, kW")).optional()
+    });
+    let bands = band_inputs(&format!("band{meter}-"), meter, park).collect();
+    [vec![total], bands, Vec::from_iter(peak)].concat()
+}
+
+/// Puts the typed readings before a move-out's actions.
+pub(super) fn add(
+    meters: &[MeterId],
+    at: DeliveryInterval,
+    form: &Form,
+    task: &Task<'_>,
+    plan: &mut Plan,
+) -> Result<(), String> {
+    let (mut readings, mut count) = (Plan::default(), 0);
+    for meter in meters {
+        let Some(register) = form.optional(&format!("register{meter}"), kwh)? else {
+            continue;
+        };
+        if at > task.park.now {
+            return Err(tr!("{} is in the future", task.park.time(at)));
+        }
+        let mut request = ReadingRequest::new(*meter, at, Some(register));
+        for (band, register) in typed_bands(&format!("band{meter}-"), form)? {
+            request.bands[band] = Some(register);
+        }
+        request.demand_w = form.optional(&format!("demand{meter}"), kw)?;
+        readings.append(reading::enter(&request, task.park, task.records).map_err(what)?);
+        count += 1;
+    }
+    if count == meters.len() && count > 0 {
+        let reminder = tenancy::reading_reminder(at, task.park);
+        plan.notes.retain(|it| *it != reminder);
+    }
+    plan.actions.splice(..0, readings.actions.drain(..));
+    plan.append(readings);
+    Ok(())
+}

@@ -1,0 +1,290 @@
+//! The sharing of common areas and losses (docs/reference/shared-energy.md).
+//!
+//! The ledger knows only a loss uplift. A month's approval sets that uplift to the rate at which
+//! the tenants' energy bears the measured total.
+
+use tr::tr;
+use wattle_client::api::{BillingStatus, DraftMonth, MonthState};
+use wattle_formats::bill::{BilledMeter, LineKind};
+use wattle_formats::books::{Reconciliation, narrow, net_use_by_point};
+use wattle_formats::event::Action;
+use wattle_formats::record::{SharedEnergy, SharingRule};
+use wattle_formats::registration::Point;
+use wattle_formats::rejection::Rejection;
+use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_market::resale::BillingTerms;
+use wattle_market::units::WattHours;
+use wattle_reports::labels::point_name;
+use wattle_reports::shared_energy::grid_energy;
+use wattle_words::{moment, shown};
+
+use super::derive::Derived;
+use super::lease::{LeaseChange, LeasePlanner};
+use super::tenants::dated;
+use super::{Plan, Refusal};
+use crate::{Park, directory};
+
+/// The lines of energy that a participant bought, from any source.
+const PURCHASES: [LineKind; 6] = [
+    LineKind::GridEnergy,
+    LineKind::SupplyBought,
+    LineKind::ForwardBought,
+    LineKind::PoolBought,
+    LineKind::Shortfall,
+    LineKind::TrueUp,
+];
+
+/// The landlord's metering points that have not ended by a month. They can be common areas.
+pub fn candidates(month: LocalMonth, park: Park<'_>) -> Vec<&Point> {
+    let landlord = park.registry.month_terms.last();
+    let landlord = landlord.map(|it| it.terms.residue_owner);
+    let first = moment::of_month(month, park.offset()).unwrap_or_default().0;
+    let rows = park.registry.points.iter().filter(|it| {
+        Some(it.point.participant) == landlord && it.until.is_none_or(|end| end > first)
+    });
+    rows.map(|it| &it.point).collect()
+}
+
+/// The first month whose rule can still be changed.
+pub fn first_unlocked(status: &BillingStatus, park: Park<'_>) -> LocalMonth {
+    let unlocked = status.months.iter();
+    let mut unlocked = unlocked.filter(|it| it.state != MonthState::Locked);
+    let start = park.registry.billing.as_ref().map(|it| it.from);
+    let now = LocalMonth::of(park.now.max(start.unwrap_or_default()), park.offset());
+    unlocked.next().map_or(now, |it| it.month)
+}
+
+/// A rule in words.
+pub fn describe(rule: Option<&SharingRule>, park: Park<'_>) -> String {
+    let Some(rule) = rule.filter(|it| it.is_on()) else {
+        return tr!("nothing");
+    };
+    let points = park.registry.points.iter().map(|it| &it.point);
+    let common = points.filter(|it| rule.common_points.contains(&it.id));
+    let parts = common.map(|it| directory::point_label(it, park));
+    let losses = rule.shares_losses.then(|| tr!("Losses"));
+    Vec::from_iter(parts.chain(losses)).join(&tr!("; "))
+}
+
+/// Plans a rule. The common areas get a loss uplift of zero, because they bear no share.
+///
+/// # Errors
+/// If the park or the month cannot have the rule, or if a point is not the landlord's.
+pub fn set_rule(
+    rule: &SharingRule,
+    status: &BillingStatus,
+    park: Park<'_>,
+) -> Result<Plan, Refusal> {
+    let (registry, mut leases) = (park.registry, LeasePlanner::new(park)?);
+    let start = registry.leases().filter(|it| it.registers_from.is_some());
+    let start = start.map(|it| it.from).ok_or_else(|| {
+        Refusal::new(
+            tr!("shared energy needs edition 8"),
+            "wattle registrar start".to_owned(),
+        )
+    })?;
+    let period = moment::of_month(rule.from, park.offset());
+    let (first, last) = period
+        .filter(|it| rule.from >= first_unlocked(status, park) && it.1 >= start)
+        .ok_or(Rejection::MonthLocked)?;
+    if rule.is_on() && terms_at(last, park).average.is_some() {
+        return Err(tr!(
+            "the park resells at the utility's average price, which allows no loss uplift"
+        )
+        .into());
+    }
+    let (mut plan, candidates) = (Plan::default(), candidates(rule.from, park));
+    for id in &rule.common_points {
+        let point = candidates.iter().find(|it| it.id == *id).ok_or_else(|| {
+            Refusal::new(
+                tr!(
+                    "{} is not a metering point of the landlord",
+                    point_name(*id)
+                ),
+                "wattle billing share".to_owned(),
+            )
+        })?;
+        let change = LeaseChange {
+            loss_bp: Some(0),
+            ..LeaseChange::default()
+        };
+        let from = first.max(start).max(point.from);
+        leases.add((point, from), Some(&change), &mut plan)?;
+    }
+    let reason = tr!("a common area bears no shared energy");
+    let actions = plan.actions.into_iter();
+    plan.actions = Vec::from_iter(actions.map(|it| dated(it, &reason, park.next_open())));
+    plan.actions.push(rule.action());
+    plan.preview.clear();
+    plan.show(tr!("First month"), rule.from);
+    let [old, new] = [registry.sharing_rule(rule.from), Some(rule)].map(|it| describe(it, park));
+    plan.show(tr!("Shared among the tenants"), format!("{old} → {new}"));
+    if rule.is_on() {
+        plan.notes.extend(consequences(last, park));
+    }
+    Ok(plan)
+}
+
+/// What the office should know before it shares energy in the month that ends with `last`.
+fn consequences(last: DeliveryInterval, park: Park<'_>) -> Vec<String> {
+    let registry = park.registry;
+    let mut notes = vec![tr!(
+        "Some regions forbid sharing. The shares count toward the overcharge figure."
+    )];
+    let grid = registry.grid.iter().rfind(|it| it.from <= last);
+    if let Some(cap) = grid.and_then(|it| it.terms.as_ref()?.resale_cap_bp) {
+        notes.push(tr!(
+            "The resale cap of {} refunds whatever the shares add above it.",
+            shown::percent(i128::from(cap))
+        ));
+    }
+    let own = candidates(LocalMonth::of(last, park.offset()), park);
+    let exempt = registry.points.iter().filter(|it| {
+        !own.contains(&&it.point)
+            && it.until.is_none_or(|end| end > last)
+            && registry.lease(&it.point, last).loss_bp.is_some()
+    });
+    match exempt.count() {
+        0 => {}
+        count => notes.push(tr!(
+            "Leases with a fixed price, an average price or a loss uplift of their own: {}. The \
+             landlord bears their part.",
+            count
+        )),
+    }
+    notes
+}
+
+/// Measures a month's shared energy, with a remark on whatever had to be left out. `None` if the
+/// month shares nothing, or has not ended.
+pub fn measure(
+    draft: &DraftMonth,
+    reconciliation: &Reconciliation,
+    park: Park<'_>,
+) -> Option<(SharedEnergy, Vec<String>)> {
+    let (month, last) = (draft.status.month, draft.status.last);
+    let (rule, terms) = (park.registry.sharing_rule(month)?, terms_at(last, park));
+    if draft.status.state == MonthState::Running || terms.average.is_some() {
+        return None;
+    }
+    let applied = applied(month, terms, park);
+    let fixed_bp = applied.map_or(terms.loss_bp, |it| it.replaced_bp);
+    let (mut shared, mut remarks) = (SharedEnergy::new(month, fixed_bp), Vec::new());
+    let meters = || draft.bills.iter().flat_map(|it| &it.meters);
+    let (mut common_use, mut basis) = (0, 0);
+    for own in &draft.bills {
+        let lines = own.bill.lines.iter();
+        let lines = lines.filter(|it| PURCHASES.contains(&it.kind));
+        let mut bought: i128 = lines.map(|it| i128::from(it.energy.0)).sum();
+        for (point, used) in net_use_by_point(&own.meters) {
+            if !rule.common_points.contains(&point) {
+                continue;
+            }
+            bought -= i128::from(used.0.max(0));
+            // A sub-meter's readings are on its own bill.
+            let rows = own.meters.iter().filter(|it| it.point == point);
+            let ids = Vec::from_iter(rows.map(|it| it.meter));
+            let mut rows = meters().filter(|it| ids.contains(&it.meter));
+            match rows.all(|it| is_read_within(it, u64::MAX)) {
+                true => common_use += i128::from(used.0.max(0)),
+                false => remarks.push(tr!(
+                    "The common area at {} has no closing reading, so its use is not shared.",
+                    point_name(point)
+                )),
+            }
+        }
+        basis += bought.max(0);
+    }
+    (shared.common_use, shared.basis) = (WattHours(narrow(common_use)), WattHours(narrow(basis)));
+    if rule.shares_losses {
+        let mut lines = draft.bills.iter().flat_map(|it| &it.bill.lines);
+        // A true-up shows that the month began with an estimate.
+        let is_read = meters().all(|it| is_read_within(it, DeliveryInterval::PER_DAY))
+            && !lines.any(|it| matches!(it.kind, LineKind::TrueUp | LineKind::SalesTrueUp));
+        shared.losses = reconciliation.measured_losses().filter(|_| is_read);
+        remarks.extend(shared.losses.is_none().then(|| {
+            tr!(
+                "The losses are not shared, because the main meter and the other meters were not \
+                 all read at both ends of the month."
+            )
+        }));
+    }
+    let landlord = park.registry.month_terms.last()?.terms.residue_owner;
+    let tenants = draft.bills.iter();
+    let shares = tenants
+        .filter(|it| it.bill.participant != landlord)
+        .map(|it| shared.share_of(grid_energy(&it.bill, &it.meters, park.registry, last)));
+    shared.charged = WattHours(narrow(shares.map(|it| i128::from(it.0)).sum()));
+    (!shared.is_withdrawal()).then_some((shared, remarks))
+}
+
+/// The actions that bring a month's loss uplift up to date with its shared energy, if any do.
+pub fn outdated(
+    draft: &DraftMonth,
+    reconciliation: &Reconciliation,
+    park: Park<'_>,
+) -> Option<Derived> {
+    let (month, first, last) = (draft.status.month, draft.status.first, draft.status.last);
+    if draft.status.state != MonthState::Open {
+        return None;
+    }
+    let (terms, recorded) = (terms_at(last, park), park.registry.shared_energy_of(month));
+    let applied = applied(month, terms, park);
+    let (loss_bp, record, text) = match measure(draft, reconciliation, park) {
+        Some((shared, _)) if applied == Some(shared) => return None,
+        Some((shared, _)) => {
+            let text = tr!(
+                "the shared energy of {0} is {1}, or {2} of the tenants' energy, and {3} of it \
+                 stays with the landlord",
+                month,
+                shown::energy(shared.total()),
+                shown::percent(i128::from(shared.rate_bp())),
+                shown::energy(shared.retained())
+            );
+            (shared.rate_bp(), shared.action(), text)
+        }
+        None => (
+            applied.map_or(terms.loss_bp, |it| it.replaced_bp),
+            SharedEnergy::withdrawal(recorded?.month),
+            tr!("{} no longer has shared energy", month),
+        ),
+    };
+    let set = |from, terms| {
+        let action = Action::SetBillingTerms { from, terms };
+        action.backdate(&tr!("shared energy of {}", month))
+    };
+    let mut actions = Vec::new();
+    if loss_bp != terms.loss_bp {
+        // The next month gets its own terms first, so that an interruption cannot change it.
+        let mut versions = park.registry.billing.iter().flat_map(|it| &it.terms);
+        if versions.all(|(from, _)| *from != last.next()) {
+            actions.push(set(last.next(), terms));
+        }
+        actions.push(set(first, BillingTerms { loss_bp, ..terms }));
+    }
+    actions.push(record);
+    Some(Derived {
+        month: Some(month),
+        text,
+        actions,
+    })
+}
+
+/// The month's recorded calculation, unless its loss uplift was changed afterwards.
+fn applied(month: LocalMonth, terms: BillingTerms, park: Park<'_>) -> Option<SharedEnergy> {
+    let recorded = park.registry.shared_energy_of(month);
+    recorded.filter(|it| it.rate_bp() == terms.loss_bp)
+}
+
+fn terms_at(at: DeliveryInterval, park: Park<'_>) -> BillingTerms {
+    let billing = park.registry.billing.as_ref();
+    billing.map(|it| it.terms_at(at)).unwrap_or_default()
+}
+
+/// Whether a meter's energy ends with a measurement, at most some intervals after its period.
+fn is_read_within(meter: &BilledMeter, intervals: u64) -> bool {
+    let delay = meter
+        .closing
+        .and_then(|it| it.interval.0.checked_sub(meter.last.0));
+    meter.is_deducted || meter.estimated == 0 || delay.is_some_and(|it| it < intervals)
+}
