@@ -78,6 +78,8 @@ const REQUEST_RECORD: u32 = 4;
 const LEASE_REASON_RECORD: u32 = 5;
 /// The changes that a reconciliation may list share the rows of records.
 const CHANGE: u32 = 5;
+/// The contact details that browsers recorded, by participant.
+const CONTACT_RECORD: u32 = 6;
 
 /// Why the index cannot go on; the node stops.
 #[derive(Debug, thiserror::Error)]
@@ -299,6 +301,12 @@ impl Index {
         self.find(Span::new(Kind::Record, LEASE_REASON_RECORD, id, id))
     }
 
+    /// The records of a participant's contact details.
+    pub(crate) fn contacts(&self, participant: ParticipantId) -> Found {
+        let id = participant.0.into();
+        self.find(Span::new(Kind::Record, CONTACT_RECORD, id, id))
+    }
+
     /// The events with records that no other lookup finds, and with answers.
     pub(crate) fn records(&self) -> Found {
         self.find(Span::new(Kind::Record, OTHER_RECORD, 0, 0))
@@ -479,6 +487,9 @@ impl Index {
         }
         if let Some((tenant, _)) = record.lease_reason() {
             self.put(Kind::Record, LEASE_REASON_RECORD, tenant.0.into(), place);
+        }
+        if let Some((tenant, _)) = record.contact() {
+            self.put(Kind::Record, CONTACT_RECORD, tenant.0.into(), place);
         }
         if let Some(evidence) = record.correction_evidence() {
             self.put(

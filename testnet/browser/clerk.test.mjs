@@ -41,6 +41,7 @@ test("70 readings take three page loads, despite a reload and a lost connection"
   page.on("load", () => loads++);
   await submit(page, "[data-next] a");
   assert.equal(await page.inputValue("[name=at]"), "2026-12-01T00:00");
+  assert.equal(await page.locator("[name$=demand]").count(), 2);
   for (const meter of numbers(70)) await page.fill(register(meter), `${1000 + 10 * meter}`);
   await page.fill(register(5), "105");
   await page.fill('[name="6.demand"]', "900");
@@ -68,7 +69,9 @@ test("70 readings take three page loads, despite a reload and a lost connection"
   ignoreStatus(page);
   assert.equal(await page.textContent("[data-unsaved]"), "Not saved yet: 0");
   const bills = json("treasurer", "billing", "draft").bills;
-  const totals = new Map(bills.map((it) => [it.participant, it.total / 1e9]));
+  const demand = (bill) =>
+    [3, 6].includes(bill.participant) ? bill.lines.find((it) => it.kind === "demand").amount : 0;
+  const totals = new Map(bills.map((it) => [it.participant, (it.total - demand(it)) / 1e9]));
   for (const id of numbers(70)) assert.equal(totals.get(id), 8 * id, `tenant ${id}`);
 });
 

@@ -59,7 +59,7 @@ test("the checklist starts with the missing readings", async () => {
   await visit("");
   await page.waitForSelector("#warnings");
   assert.deepEqual(await attributes(".checklist :is(.done, .current)", "id"), ["readings"]);
-  assert.equal(await count("#warnings li"), draft().flags.length);
+  assert.equal(await count("#warnings li.flag"), draft().flags.length);
   await check(page, "office");
   await visit("/meters/offline");
   assert.equal(await count("[data-meter='1']"), 1);
@@ -191,8 +191,8 @@ test("the bills equal the independent calculation, and the files equal the CLI's
     totals,
   );
   const links = await attributes("a[href*=download]", "href");
-  assert.equal(links.length, 9);
-  for (const link of links.filter((it) => !it.endsWith("html"))) {
+  assert.equal(links.length, 10);
+  for (const link of links.filter((it) => !it.includes(".html"))) {
     assert.deepEqual(
       await (await page.request.get(url + link)).body(),
       file(`2026-12/${link.split("file=")[1]}`),

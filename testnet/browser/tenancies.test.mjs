@@ -1,5 +1,5 @@
 // The office handles a quarter with a move-out, a move-in, a replaced meter and a wrong ratio. It
-// uses the terminal only for `wattle sign`. The tests run in order.
+// has no note limit, and uses the terminal only for `wattle sign`. The tests run in order.
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
@@ -90,7 +90,8 @@ async function closeMonth() {
 
 test("the node hides names and asset numbers only from anonymous visitors", async () => {
   paper = await ended();
-  page = await enroll("office");
+  // Without a note limit, a browser signs only what it could before edition 8.
+  page = await enroll("office", {}, "--note-limit", 0);
   page.on("dialog", (dialog) => dialog.accept());
   const { paths } = await (await fetch(`${url}/openapi.json`)).json();
   const routes = Object.keys(paths).filter((it) => paths[it].get && !it.includes("{"));

@@ -1,7 +1,8 @@
 """A park of 100 tenants, 70 of them read by hand, at the end of its first month.
 
 Tenant N has the meter DB-N in building 1 + N % 7, which started at 1000 kWh, and pays 0.80 CNY/kWh.
-Every fourth tenant moved in with a debt of 100 * N + 0.73 CNY.
+Tenants 3 and 6 also pay for their demand. Every fourth tenant moved in with a debt of
+100 * N + 0.73 CNY.
 """
 
 import sys
@@ -21,7 +22,8 @@ def tenant(number: int) -> str:
     who = f"unit-{number},上海{number}号实业有限公司,宝山路{number}号 021-5550{number:04}"
     mode = "periodic,flat" if number <= 70 else ","
     debt = f"{100 * number}.73" if number % 4 == 0 else ""
-    return f"{who},{1 + number % 7},100kW,load,DB-{number},1000,{mode},0.80,{debt},1"
+    demand = "30" if number in (3, 6) else ""
+    return f"{who},{1 + number % 7},100kW,load,DB-{number},1000,{mode},0.80,{debt},1,{demand}"
 
 
 def large_office(home: Path) -> None:
@@ -29,7 +31,8 @@ def large_office(home: Path) -> None:
     park = Node(home, FIRST)
     park.start(park.now)
     park.run("registrar start")
-    rows = [f"{HEADER},fixed price,opening debt,payment days", *map(tenant, range(1, 101))]
+    header = f"{HEADER},fixed price,opening debt,payment days,demand price"
+    rows = [header, *map(tenant, range(1, 101))]
     park.run(f"registrar import {park.write('list.csv', rows)} --from {stamp(FIRST)} --yes")
     park.advance(END + 40)
     park.release_clock()

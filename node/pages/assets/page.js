@@ -195,9 +195,10 @@ async function signedFetch(target, body) {
  * @property {number} done how many actions were accepted
  * @property {number} time when it last changed
  * @property {string} [event] the signed event whose result is unknown
+ * @property {Record<number, number>} [entries] the ledger entry of each accepted action
  * @property {Item[]} [partial] the results of a partly accepted action, which is never repeated
  */
-/** @typedef {{ name: string, code: number }} Item */
+/** @typedef {{ name: string, code: number, leaf?: number }} Item */
 
 /** How long a reloaded page continues an unfinished submission of the same actions. */
 const RESUME_MS = 3_600_000;
@@ -224,11 +225,11 @@ async function deliver(event) {
     await new Promise((resolve) => setTimeout(resolve, attempt * 500));
     try {
       const request = { method: "POST", body: bytes(event), signal: abortAfter(20_000) };
-      const { items } = await fetchJson("/v1/events?wait_ms=8000", request);
+      const { items, leaf } = await fetchJson("/v1/events?wait_ms=8000", request);
       if (!items) continue;
       const { slot, sequence } = position(event);
       if (!(await isRecorded(event))) await stored((store) => store.put(sequence, slot));
-      return items;
+      return items.map((/** @type {Item} */ item) => ({ ...item, leaf }));
     } catch (error) {
       if (error instanceof Problem && !UNDECIDED.includes(error.name)) {
         return [{ name: error.name, code: error.code }];
@@ -265,6 +266,18 @@ function submitActions(key, actions, report) {
   return inTurn("signing", () => runJob(key, actions, report));
 }
 
+/**
+ * Puts the entry of the job's third action in the place of `{2}`, and so on.
+ * @param {string} action @param {Job} job
+ */
+function withEntries(action, { entries = {} }) {
+  return action.replace(/\{(\d+)\}/g, (_, index) => {
+    const entry = new DataView(new ArrayBuffer(8));
+    entry.setBigUint64(0, BigInt(entries[index]), true);
+    return hex(entry.buffer);
+  });
+}
+
 /** @type {typeof submitActions} */
 async function runJob(key, actions, report) {
   const began = Date.now();
@@ -278,7 +291,7 @@ async function runJob(key, actions, report) {
       if (!header) throw new Problem({ name: "key_ended" });
       // A node that is behind offers a sequence number that is already used.
       if (await isRecorded(header)) throw new Problem({ name: "no_leader" });
-      const body = header + actions[job.done];
+      const body = header + withEntries(actions[job.done], job);
       const signed = body + (await sign(key, event + body));
       // A tab that slept through its lease must not replace what another tab has signed since.
       const last = await stored((store) => store.get("job"));
@@ -291,6 +304,7 @@ async function runJob(key, actions, report) {
     const items = await deliver(job.event);
     if (items.some(isAccepted)) await journal(job.event, job.done);
     job.event = undefined;
+    job.entries = { ...job.entries, [job.done]: items[0]?.leaf ?? 0 };
     if (items.every(isAccepted)) job.done++;
     else if (items.some(isAccepted)) job.partial = items;
     await save();
@@ -327,9 +341,9 @@ function isAccepted(item) {
 
 /** Signs what `source` holds, and reports in `form`. @param {HTMLFormElement} form */
 async function signForm(form, source = form) {
-  const { sign = "", then = "/", names = "", question } = source.dataset;
+  const { sign = "", countersign = "", then = "/", names = "", question } = source.dataset;
   if (question && !confirm(question)) return;
-  const actions = sign.split(" ").filter(Boolean);
+  const actions = [...sign.split(" "), countersign].filter(Boolean);
   const count = (/** @type {number} */ part, /** @type {number} */ all, text = "") =>
     part ? `${text.replace("{0}", `${part}`).replace("{1}", `${all}`)} ` : "";
   let done = 0;

@@ -58,15 +58,37 @@ fn page(title: String, body: Markup) -> Content {
 
 /// Confirms the submission that led to this page.
 fn saved(fields: &Fields) -> Markup {
-    html! { @if fields.get("saved").is_some() {
-        div data-saved role="status" {
-            (ui::notice(Tone::Good, html! { (tr!("Saved to the ledger.")) }))
-        }
-    } }
+    let Some(outcome) = fields.get("saved") else {
+        return html! {};
+    };
+    let (tone, text) = match outcome {
+        waiting::SENT => (
+            Tone::Warn,
+            tr!("Sent for signature. What waits under “To sign” is not in effect yet."),
+        ),
+        _ => (Tone::Good, tr!("Saved to the ledger.")),
+    };
+    html! { div data-saved=(outcome) role="status" { (ui::notice(tone, html! { (text) })) } }
 }
 
+/// A text that may begin with a participant's name. The landlord's default name is translated.
 fn name(text: &str) -> Markup {
-    html! { bdi { (one_line(text)) } }
+    let text = match text.strip_prefix("park-operator") {
+        Some(rest) if rest.is_empty() || rest.starts_with(" · ") => tr!("park-operator") + rest,
+        _ => text.to_owned(),
+    };
+    html! { bdi { (one_line(&text)) } }
+}
+
+/// The first item of a kind, with the others of that kind folded beneath it.
+fn grouped(items: &[Markup]) -> Markup {
+    html! { @if let [first, rest @ ..] = items {
+        (first)
+        @if !rest.is_empty() { li.more { details {
+            summary { (tr!("Show {} more of this kind", rest.len())) }
+            ul.rows { @for item in rest { (item) } }
+        } } }
+    } }
 }
 
 /// Adapts a message that the commands share. It gets a capital letter, and loses its hints for the

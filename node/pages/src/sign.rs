@@ -18,6 +18,8 @@ use crate::ui::{Tone, notice};
 #[must_use]
 pub struct Sign {
     actions: Vec<String>,
+    /// The countersignature of the notes among the actions, as [`countersignature`] describes it.
+    countersignature: Option<String>,
     label: String,
     then: String,
     class: Option<String>,
@@ -51,6 +53,7 @@ impl Sign {
         let encoded = |action| hex::encode(&codec::encode(action));
         Sign {
             actions: actions.iter().map(encoded).collect(),
+            countersignature: countersignature(actions),
             label,
             then: then.to_owned(),
             ..Sign::default()
@@ -118,7 +121,8 @@ impl Sign {
         let partial = tr!("Only {0} of {1} items were accepted.", "{0}", "{1}");
         html! {
             form data-sign=(self.actions.join(" ")) data-then=(self.then) data-names=[self.names]
-                data-question=[question] data-ready[is_ready]
+                data-countersign=[self.countersignature] data-question=[question]
+                data-ready[is_ready]
                 data-progress=(progress) data-partial=(partial) {
                 button class=[self.class] role=[self.is_on.map(|_| "switch")]
                     aria-checked=[self.is_on] { (self.label) }
@@ -130,6 +134,18 @@ impl Sign {
             }
         }
     }
+}
+
+/// A countersignature names the entries of its notes, which exist only once those are recorded.
+/// This gives its encoding with the position of each note in braces, where the browser puts
+/// the entry.
+fn countersignature(actions: &[Action]) -> Option<String> {
+    let is_note = |index: &usize| matches!(actions[*index], Action::IssueNote(_));
+    let notes = Vec::from_iter((0..actions.len()).filter(is_note));
+    let encoded = codec::encode(&Action::CountersignNotes(vec![0; notes.len()]));
+    let start = hex::encode(&encoded[..encoded.len() - size_of::<u64>() * notes.len()]);
+    let entries = notes.iter().map(|index| format!("{{{index}}}"));
+    (!notes.is_empty()).then(|| start + &String::from_iter(entries))
 }
 
 /// The place where a form reports a failure.

@@ -1,4 +1,4 @@
-//! Browser keys and unconfirmed deposits. The office sees all, and a tenant their own.
+//! Browser keys and unconfirmed credits. The office sees all, and a tenant their own.
 
 use super::Api;
 use super::access::{Reader, expiry_time};
@@ -7,7 +7,9 @@ use super::failure::Failure;
 use axum::Json;
 use axum::extract::State;
 use wattle_client::api::{BrowserKeys, UnconfirmedDeposits};
+use wattle_formats::browser::UnconfirmedDeposit;
 use wattle_formats::registration::ParticipantId;
+use wattle_state::browsers::Browsers;
 
 /// `GET /v1/browser-keys`.
 pub(super) async fn keys(
@@ -35,13 +37,26 @@ pub(super) async fn deposits(
     State(api): State<Api>,
     reader: Reader,
 ) -> Result<Json<UnconfirmedDeposits>, Failure> {
+    unconfirmed(&api, reader, |it| it.deposits().cloned().collect()).await
+}
+
+/// `GET /v1/unconfirmed-notes`.
+pub(super) async fn notes(
+    State(api): State<Api>,
+    reader: Reader,
+) -> Result<Json<UnconfirmedDeposits>, Failure> {
+    unconfirmed(&api, reader, |it| it.notes().cloned().collect()).await
+}
+
+async fn unconfirmed(
+    api: &Api,
+    reader: Reader,
+    select: fn(&Browsers) -> Vec<UnconfirmedDeposit>,
+) -> Result<Json<UnconfirmedDeposits>, Failure> {
     reader.check_member()?;
     let found = api.ask(move |view| {
-        let all = view.ledger().state().browsers.deposits();
-        let mut deposits: Vec<_> = all
-            .filter(|it| sees(reader, Some(it.participant)))
-            .cloned()
-            .collect();
+        let mut deposits = select(&view.ledger().state().browsers);
+        deposits.retain(|it| sees(reader, Some(it.participant)));
         deposits.sort_by_key(|deposit| deposit.entry);
         UnconfirmedDeposits {
             deposits,

@@ -48,7 +48,8 @@ pub(super) async fn accounts(api: &Api, ids: Vec<ParticipantId>) -> Result<Vec<I
     let shared = api.clone();
     let find = move |view: &View| {
         let index = &view.index;
-        let reasons: Vec<_> = ids.iter().map(|id| index.lease_reasons(*id)).collect();
+        let records = |id: &ParticipantId| [index.lease_reasons(*id), index.contacts(*id)];
+        let reasons: Vec<_> = ids.iter().flat_map(records).collect();
         let ever = |id| index.months_of(id, DeliveryInterval(0), DeliveryInterval(u64::MAX));
         let own = |id| {
             (
@@ -108,6 +109,7 @@ pub(super) async fn accounts(api: &Api, ids: Vec<ParticipantId>) -> Result<Vec<I
                     .collect();
                 account.payments.sort_by_key(|it| it.leaf);
                 account.add_documents(&own, &landlord);
+                account.add_contacts(changes.contacts(id));
                 let mut all = Invoices {
                     account: Some(account),
                     log: registry.log,

@@ -53,7 +53,9 @@ fn allowed(path: &str) -> Option<&'static [Class]> {
         "/mine" | "/v1/months" => &[Office, Owner, Neighbor],
         "/v1/efficiency/inputs" => &[Owner],
         "/v1/efficiency/temperatures" => &[Office],
-        "/v1/browser-keys" | "/v1/unconfirmed-deposits" => &[Office, Owner, Neighbor],
+        "/v1/browser-keys" | "/v1/unconfirmed-deposits" | "/v1/unconfirmed-notes" => {
+            &[Office, Owner, Neighbor]
+        }
         "/office/invitations" => &[Office],
         _ if path.starts_with("/v1/invitations") => &[Office, Owner, Neighbor],
         "/v1/readings" => &[Office, Owner, Meter],

@@ -84,6 +84,7 @@ const TABLE: &[(&str, Told)] = &[
     ("/v1/references/{hash}", Log("")),
     ("/v1/browser-keys", Log("")),
     ("/v1/unconfirmed-deposits", Log("")),
+    ("/v1/unconfirmed-notes", Log("")),
     ("/v1/identifiers", Log("")),
     ("/v1/book", Log("?interval=2000000")),
     ("/v1/prices", Log("?from=2000000&to=2000010")),

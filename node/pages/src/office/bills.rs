@@ -23,6 +23,12 @@ pub fn list(
 ) -> Content {
     let title = list.map_or_else(|| tr!("Bills"), |it| tr!("Bills for {}", it.month));
     let months = html! {
+        @if let Some(list) = list {
+            @let notice = "/office/bills/download?file=notice.html&month=";
+            a.button.secondary href={ (notice) (list.month) } {
+                (ui::icon(Icon::Print)) (tr!("Notice for tenants"))
+            }
+        }
         a.button.secondary href="/office/corrections" { (tr!("Corrections")) }
         @for month in drafts {
             a.button.plain href={ "/office/draft?month=" (month) } { (tr!("Draft {}", month)) }

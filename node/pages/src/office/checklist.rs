@@ -19,7 +19,7 @@ use wattle_reports::payment::Date;
 use wattle_words::shown;
 
 use super::draft::{Drafted, calculating};
-use super::{reconciliation, saved, sentence, warnings};
+use super::{TASK, reconciliation, saved, sentence, warnings};
 use crate::frame::Content;
 use crate::ui::{self, Icon, Tone};
 
@@ -32,7 +32,8 @@ pub struct Checklist<'a> {
     pub draft: &'a Drafted,
     /// Low balances and offline meters.
     pub alerts: &'a [Alert],
-    /// The number of deposits that the treasurer has not confirmed.
+    /// The number of deposits that the treasurer has not confirmed. They are no task of the month,
+    /// so the page does not show it.
     pub unconfirmed: usize,
     /// The number of prepared forms and notes that wait for a signature.
     pub waiting: usize,
@@ -109,11 +110,12 @@ impl Checklist<'_> {
                 } } }
                 div {
                     @if let Some(draft) = self.draft() {
-                        @let all = approval::problems(draft, review, Unsigned::default(), park);
+                        @let unsigned = Unsigned::default().signable(true);
+                        @let all = approval::problems(draft, review, unsigned, park);
                         (warnings::card(draft, (reconciled, &all), park))
                     }
                     (calculating(self.draft, fields))
-                    (self.follow_up())
+                    (self.follow_up(reconciled))
                     (fault_card(faults))
                     (self.backup())
                     (self.renewal())
@@ -301,13 +303,19 @@ impl Checklist<'_> {
         }
     }
 
-    fn follow_up(&self) -> Markup {
+    fn follow_up(&self, reconciled: Option<&Reconciliation>) -> Markup {
         let offline = self
             .alerts
             .iter()
             .filter(|it| it.kind() == Kind::MeterOffline)
             .count();
         let rows = [
+            (
+                super::disputes::HERE,
+                Icon::Info,
+                tr!("Open disputes"),
+                reconciled.map_or(0, |it| it.open_disputes.len()),
+            ),
             (
                 "/office/waiting",
                 Icon::Shield,
@@ -324,12 +332,6 @@ impl Checklist<'_> {
                     .count(),
             ),
             (
-                "/office/payments",
-                Icon::Clock,
-                tr!("Awaiting the treasurer's confirmation"),
-                self.unconfirmed,
-            ),
-            (
                 "/office/meters/offline",
                 Icon::Meter,
                 tr!("Offline meters"),
@@ -341,7 +343,7 @@ impl Checklist<'_> {
                     ul.rows { @for row in &rows { (super::counter(row)) } }
             div.actions {
                 a.button.secondary.small href="/office/corrections" { (tr!("Corrections")) }
-                a.button.secondary.small href=(super::disputes::HERE) { (tr!("Disputes")) }
+                a.button.secondary.small href={ (TASK) "?form=sharing" } { (tr!("Shared energy")) }
             }
         } }
     }

@@ -1,7 +1,11 @@
 //! The office's superseded pages, for programs written against earlier releases.
 
 use maud::html;
+use wattle_client::api::WaitingRequest;
+use wattle_formats::browser::UnconfirmedDeposit;
+use wattle_formats::record::Request;
 use wattle_market::interval::LocalMonth;
+use wattle_office::entry::Form;
 use wattle_office::plan::approval::Review;
 use wattle_office::{Fields, Park};
 use wattle_reports::account::Customer;
@@ -57,4 +61,30 @@ pub fn tenant_page(fields: &Fields, park: Park<'_>) -> Content {
 pub fn arrears(all: &Receivables, alerts: &[Alert], fields: &Fields) -> Content {
     let rows = all.accounts.iter().map(TenantRow::of_account).collect();
     tenants::render(rows, all, alerts, &fields.clone().with("show", "unpaid"))
+}
+
+/// The payments that the treasurer has not confirmed.
+#[deprecated(
+    since = "0.5.0",
+    note = "use `payments::list`, which lists all payments"
+)]
+pub fn payments_page(deposits: &[UnconfirmedDeposit], fields: &Fields, park: Park<'_>) -> Content {
+    super::payments::list(&[], deposits, fields, park)
+}
+
+/// The requests, given the numbers of unconfirmed deposits and of pending notes.
+#[deprecated(
+    since = "0.5.0",
+    note = "use `waiting::list`, which can countersign notes"
+)]
+pub fn waiting_page(
+    all: &[WaitingRequest],
+    reopen: &dyn Fn(&Request) -> Form,
+    counts: (usize, usize),
+    fields: &Fields,
+) -> Content {
+    let label = tr::tr!("Notes awaiting the registrar's countersignature");
+    let row = super::counter(&("/office/bills", crate::ui::Icon::Bill, label, counts.1));
+    let notes = maud::html! { section { ul.rows { (row) } } };
+    super::waiting::layout(all, reopen, (counts.1 > 0).then_some(notes), fields)
 }

@@ -67,8 +67,7 @@ pub fn corrections(open: Option<LocalMonth>) -> Content {
             tr!("Something else, with a debit or credit note"),
         ),
     ];
-    let subtitle =
-        tr!("Open months change directly. Closed months get notes, which wait for a signature.");
+    let subtitle = tr!("Open months change directly. Closed months get debit and credit notes.");
     let body = html! { div.narrow {
         (ui::heading(&tr!("What was wrong?"), &subtitle, html! {}))
         section { ul.rows { @for (address, symbol, label) in rows {

@@ -4,13 +4,16 @@ use maud::{Markup, html};
 use tr::tr;
 use wattle_checks::billing::stage;
 use wattle_client::api::{Draft, DraftMonth, MonthState};
+use wattle_formats::books::Reconciliation;
 use wattle_market::interval::LocalMonth;
 use wattle_office::FetchedRecords;
 use wattle_office::bills::{BillList, fingerprint};
 use wattle_office::plan::approval::{self, Review, Unsigned, Warning};
-use wattle_office::plan::{Doubt, DoubtCode};
+use wattle_office::plan::derive::{self, Derived};
+use wattle_office::plan::{Doubt, DoubtCode, shared_energy};
 use wattle_office::{Fields, Park};
 use wattle_reports::account::Customer;
+use wattle_reports::shared_energy::{rate_formula, table};
 use wattle_words::shown;
 
 use super::{bills, facts, hidden, message, reconciliation, saved, sentence, warnings};
@@ -80,6 +83,7 @@ pub fn render_with(
         return super::page(title, body);
     };
     let problems = approval::problems(draft, review, unsigned, park);
+    let derived = unsigned.derived_for(draft, review, park);
     let list = BillList::of(month, customers, Some(draft));
     let resale = draft.average_price.map(shown::unit_price);
     let resale = Vec::from_iter(resale.map(|price| (tr!("Average resale price"), price)));
@@ -91,10 +95,15 @@ pub fn render_with(
             @if let Some(month) = review.reconciliation { (reconciliation::card(month, park)) }
             div {
                 (warnings::card(draft, (review.reconciliation, &problems), park))
+                @if let Some(month) = review.reconciliation { (sharing(draft, month, park)) }
                 section #approval {
                     h2 { (tr!("Review and approve")) }
                     (facts(&resale))
-                    (decision(draft, (review, problems), fields, park))
+                    @if unsigned.is_signable() && !derived.is_empty() {
+                        (update(&derived, month, park))
+                    } @else {
+                        (decision(draft, (review, problems), fields, park))
+                    }
                 }
             }
         }
@@ -112,6 +121,30 @@ pub(super) fn calculating(drafted: &Drafted, fields: &Fields) -> Markup {
         (ui::empty(Icon::Clock, &tr!("Calculating the draft…")))
         a data-refresh href=(fields.clone().with("entries", entries).address("")) {
             (tr!("Reload"))
+        }
+    } }
+}
+
+/// The month's shared energy, and the part of it that stays with the landlord.
+fn sharing(draft: &DraftMonth, month: &Reconciliation, park: Park<'_>) -> Markup {
+    html! { @if let Some((shared, remarks)) = shared_energy::measure(draft, month, park) {
+        section #shared-energy {
+            (table(&shared).html())
+            p.soft { (rate_formula(&shared)) }
+            @for text in remarks { (message(Tone::Warn, &text)) }
+        }
+    } }
+}
+
+/// Signs what follows from the month's inputs, so that the drafts show what would be approved.
+fn update(derived: &[Derived], month: LocalMonth, park: Park<'_>) -> Markup {
+    let plan = derive::plan(derived);
+    let then = format!("/office/draft?month={month}&saved=1");
+    html! { div data-derived {
+        p.soft { (tr!("Update the drafts first. You can approve them afterwards.")) }
+        @match wattle_office::review::review(plan, park, &FetchedRecords::default()) {
+            Ok(reviewed) => (Sign::of(&reviewed, tr!("Update the drafts"), &then).form()),
+            Err(refusal) => (sign::problem(&sentence(&refusal.what))),
         }
     } }
 }
@@ -193,14 +226,16 @@ fn is_answered(doubt: &Doubt, warnings: usize, fields: &Fields) -> bool {
     }
 }
 
-/// A reason for each warning, and a confirmation of each doubt.
+/// A reason for each kind of warning that takes one, and a confirmation of each doubt.
 fn questions(overridden: &[Warning], doubts: &[Doubt], count: usize) -> Markup {
     let hint = tr!("Your reason, which the regulator sees");
     html! {
-        @for warning in overridden { label data-reason=(warning.code) {
-            bdi { (sentence(&warning.text)) }
-            input name=(warning.key) value=(warning.reason) placeholder=(hint) maxlength="256";
-        } }
+        @for warning in overridden.iter().filter(|it| it.takes_reason()) {
+            label data-reason=(warning.code) {
+                bdi { (sentence(&warning.text)) }
+                input name=(warning.key) value=(warning.reason) placeholder=(hint) maxlength="256";
+            }
+        }
         @for doubt in doubts { label.check data-doubt=(doubt.code.name()) {
             @if doubt.code == DoubtCode::FailedChecks {
                 input type="checkbox" name="failures" value="1" required;

@@ -8,6 +8,7 @@ use wattle_market::interval::LocalMonth;
 use wattle_office::entry::tariff::upcoming;
 use wattle_office::entry::{CheckedForm, Form, Input, InputKind, Review};
 use wattle_office::{Fields, Park};
+use wattle_reports::leases::tariff_name;
 
 use super::{facts, hidden, message, sentence};
 use crate::frame::Content;
@@ -67,7 +68,9 @@ pub fn other_prices(
             a.button.secondary.small href=(to("month", month.to_string())) { (month) }
         }
         @for id in all.keys().filter(|_| all.len() > 1) {
-            a.button.secondary.small href=(to("tariff", id.to_string())) { (tr!("Tariff {}", id)) }
+            a.button.secondary.small href=(to("tariff", id.to_string())) {
+                (sentence(&tariff_name(*id, park.registry, from)))
+            }
         }
     } }
 }
@@ -106,7 +109,8 @@ fn input(input: &Input) -> Markup {
     html! { @match &input.kind {
         InputKind::Hidden => { input type="hidden" name=(name) value=(value); }
         InputKind::Check => {
-            label.check { input type="checkbox" name=(name) checked[!value.is_empty()]; (label) }
+            label.check { input type="checkbox" name=(name) checked[!value.is_empty()];
+                (super::name(&input.label)) }
         }
         InputKind::Choice(choices) => { label { (label) select name=(name) required[*is_required] {
             option value="" { (tr!("Choose…")) }
@@ -128,11 +132,11 @@ fn review(
 ) -> Markup {
     let is_confirmed = review.doubts.is_empty() || fields.get("checked").is_some();
     let step = |name| fields.clone().with("checked", "").with("step", name);
-    let (label, back) = match review.is_waiting {
-        true => (tr!("Send for signature"), super::waiting::HERE),
-        false => (tr!("Confirm and save"), back),
+    let (label, then) = match review.is_waiting {
+        true => (tr!("Send for signature"), super::waiting::after_sending()),
+        false => (tr!("Confirm and save"), format!("{back}?saved=1")),
     };
-    let sign = sign(label.clone(), &format!("{back}?saved=1"));
+    let sign = sign(label.clone(), &then);
     let sign = sign.filter(|_| is_confirmed && fields.get("step") == Some("sign"));
     html! { section data-review {
         h2 { (tr!("Check before saving")) }

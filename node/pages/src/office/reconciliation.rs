@@ -2,19 +2,19 @@
 
 use maud::{Markup, html};
 use tr::tr;
-use wattle_formats::books::{BillCheck, Overcharge, OverchargeObstacle, Reconciliation};
+use wattle_formats::books::{BillCheck, Check, Overcharge, OverchargeObstacle, Reconciliation};
 use wattle_office::Park;
 use wattle_reports::overcharge::{self, PeriodExcess};
 use wattle_reports::reconciliation::{Picture, ReconciliationReport, Share, bill_remedy, remedy};
 use wattle_words::document::Document;
 
-use super::{TASK, folded, message, name};
+use super::{TASK, folded, grouped, message, name};
 use crate::ui::{self, Icon, Tone};
 
-/// The result, failures, disputes, picture and key figures. The balances are folded.
+/// The result, disputes, failures by kind, picture and key figures. The balances are folded.
 pub(super) fn card(month: &Reconciliation, park: Park<'_>) -> Markup {
     let report = ReconciliationReport::among(month, &park.registry.participants);
-    let failures = month.failures().map(|check| {
+    let failure = |check: &&Check| {
         html! { li.flag data-check=(check.code.name()) {
             span.text-warn { (ui::icon(Icon::Alert)) }
             div {
@@ -23,7 +23,11 @@ pub(super) fn card(month: &Reconciliation, park: Park<'_>) -> Markup {
                     @else { (name(&report.explanation(check))) } }
             }
         } }
-    });
+    };
+    let mut failures = Vec::from_iter(month.failures());
+    failures.sort_by_key(|it| it.code);
+    let failures = failures.chunk_by(|a, b| a.code == b.code);
+    let failures = failures.map(|kind| Vec::from_iter(kind.iter().map(failure)));
     let disputes = report.disputes().into_iter().map(|text| {
         html! { li.flag data-dispute {
             span { (ui::icon(Icon::Info)) }
@@ -45,11 +49,11 @@ pub(super) fn card(month: &Reconciliation, park: Park<'_>) -> Markup {
             div { p { (name(&text)) } p.soft { (overcharge::remedy(month.is_draft)) } }
         } }
     });
-    let items: Vec<Markup> = excesses
-        .chain(bills)
-        .chain(failures)
-        .chain(disputes)
-        .collect();
+    let kinds = [excesses.collect(), bills.collect()]
+        .into_iter()
+        .chain(failures);
+    let kinds = kinds.filter(|it| !it.is_empty()).map(|it| grouped(&it));
+    let items: Vec<Markup> = disputes.chain(kinds).collect();
     let period = PeriodExcess::of(std::slice::from_ref(month));
     let mut obstacles = month.overcharge.iter().flat_map(|it| &it.obstacles);
     let needs_line = obstacles.any(|it| *it == OverchargeObstacle::DemandLine);
@@ -66,7 +70,7 @@ pub(super) fn card(month: &Reconciliation, park: Park<'_>) -> Markup {
     html! { section #reconciliation {
         h2 { (tr!("Reconciliation of {}", month.month)) }
         (message(tone, &report.verdict()))
-        @if !items.is_empty() { (folded(&items, 5)) }
+        @if !items.is_empty() { (folded(&items, month.open_disputes.len() + 5)) }
         div.balances { @for balance in report.pictures() { (picture(&balance)) } }
         div.figures { @for (label, value) in report.key_figures() {
             div { b { (value) } span { (label) } }

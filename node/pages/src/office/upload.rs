@@ -7,6 +7,7 @@ mod readings;
 
 use maud::{Markup, html};
 use tr::tr;
+use wattle_formats::event::Action;
 use wattle_office::Fields;
 use wattle_office::entry::{CheckedForm, Review};
 use wattle_office::limits::UPLOAD_BYTES_MAX;
@@ -163,6 +164,8 @@ pub(super) fn picker(target: &str, label: &str) -> Markup {
 struct Signable {
     sign: Sign,
     count: usize,
+    /// Whether some of it only goes on the waiting list.
+    waits: bool,
     obstacle: Option<String>,
     /// The code and the text of each doubt that no row has asked about.
     doubts: Vec<(&'static str, String)>,
@@ -172,7 +175,9 @@ struct Signable {
 impl Signable {
     fn of(reviewed: &Reviewed) -> Signable {
         let doubts = reviewed.doubts().iter();
+        let is_request = |it: &Action| matches!(it, Action::Record(it) if it.request().is_some());
         Signable {
+            waits: reviewed.actions().iter().any(is_request),
             sign: Sign::of(reviewed, String::new(), "").answered(),
             count: reviewed.actions().len(),
             obstacle: reviewed.obstacle().map(|it| it.what.clone()),
@@ -219,14 +224,19 @@ impl Preview {
     }
 
     fn summary(&self, file: &Parsed) -> Markup {
-        let (label, then) = match self.kind {
-            Kind::Readings => (tr!("Import readings"), "/office/readings?saved=1"),
-            Kind::Bank => (tr!("Record payments"), "/office/payments?saved=1"),
-            Kind::Tenants => (tr!("Import the list"), "/office/tenants?saved=1"),
+        let (label, path) = match self.kind {
+            Kind::Readings => (tr!("Import readings"), "/office/readings"),
+            Kind::Bank => (tr!("Record payments"), "/office/payments"),
+            Kind::Tenants => (tr!("Import the list"), "/office/tenants"),
+        };
+        let then = match self.signable.waits {
+            true => super::waiting::after_sending(),
+            false => format!("{path}?saved=1"),
         };
         let Signable {
             sign,
             count,
+            waits: _,
             obstacle,
             doubts,
             effect,
@@ -264,7 +274,7 @@ impl Preview {
                     progress hidden max=(count) aria-label=(label) {}
                     (sign::status())
                 }
-                div hidden { (sign.clone().labeled(label, then).form()) }
+                div hidden { (sign.clone().labeled(label, &then).form()) }
             }
         } }
     }

@@ -1,5 +1,7 @@
 //! A draft's warnings, each with its remedy.
 
+use std::mem::discriminant;
+
 use maud::{Markup, html};
 use tr::tr;
 use wattle_checks::billing::describe;
@@ -10,7 +12,7 @@ use wattle_office::Park;
 use wattle_office::plan::approval::Warning;
 use wattle_reports::draft::is_reconciled;
 
-use super::{folded, meters, name, sentence};
+use super::{folded, grouped, meters, name, sentence};
 use crate::ui::{self, Icon, Tone};
 
 /// The number of flags that approval has to override.
@@ -18,7 +20,7 @@ pub(super) fn count(draft: &DraftMonth) -> usize {
     draft.flags.iter().filter(|it| it.is_warning()).count()
 }
 
-/// Warnings come before notes, and the park's before the tenants'.
+/// One row for each kind. Warnings come before notes, and the park's before the tenants'.
 pub(super) fn card(
     draft: &DraftMonth,
     (reconciled, problems): (Option<&Reconciliation>, &[Warning]),
@@ -27,6 +29,16 @@ pub(super) fn card(
     let mut flags = draft.flags.clone();
     flags.retain(|it| !is_reconciled(it, reconciled));
     flags.sort_by_key(|it| (!it.is_warning(), it.participant.is_some()));
+    let mut kinds: Vec<Vec<&Flag>> = Vec::new();
+    for flag in &flags {
+        let kind = |it: &Flag| (discriminant(&it.kind), it.is_warning());
+        match kinds.iter_mut().find(|it| kind(it[0]) == kind(flag)) {
+            Some(same) => same.push(flag),
+            None => kinds.push(vec![flag]),
+        }
+    }
+    let group =
+        |kind: &Vec<&Flag>| grouped(&Vec::from_iter(kind.iter().map(|it| item(it, draft, park))));
     let others = problems.iter().filter(|it| it.is_about_inputs());
     let remarks = others.clone().map(|it| {
         html! {
@@ -36,9 +48,7 @@ pub(super) fn card(
             }
         }
     });
-    let items: Vec<_> = remarks
-        .chain(flags.iter().map(|flag| item(flag, draft, park)))
-        .collect();
+    let items: Vec<_> = remarks.chain(kinds.iter().map(group)).collect();
     let count = others.count() + flags.iter().filter(|it| it.is_warning()).count();
     html! { section #warnings {
         div.card-head {

@@ -7,8 +7,9 @@ mod round;
 mod tenant_pages;
 mod uploads;
 
-use axum::response::Response;
+use axum::response::{IntoResponse as _, Redirect, Response};
 use axum::routing::{MethodRouter, get, post};
+use wattle_client::api::PendingNote;
 use wattle_office::bills::BillList;
 use wattle_office::entry::task;
 use wattle_pages::office::checklist::Checklist;
@@ -17,9 +18,10 @@ use wattle_pages::office::{bills, disputes, draft, meters, payments, tenants, up
 use crate::api::failure::Failure;
 use crate::api::{Api, alerts, backup, faults, requests};
 use desk::Desk;
+use wattle_formats::browser::{Authority, Permission};
 use wattle_formats::edition::EDITIONS;
 use wattle_office::plan::approval::{Review, Unsigned};
-use wattle_office::plan::derive;
+use wattle_office::plan::{Plan, derive, note};
 
 type Page = Result<Response, Failure>;
 
@@ -56,6 +58,13 @@ pub(super) fn routes() -> Vec<(&'static str, String, MethodRouter<Api>)> {
 }
 
 async fn checklist(desk: Desk) -> Page {
+    let is_reader = |it: &Authority| it.terms.limits.permissions == [Permission::Readings];
+    if desk
+        .browser()
+        .is_some_and(|it| it.authorities.iter().all(is_reader))
+    {
+        return Ok(Redirect::to("/office/meters").into_response());
+    }
     let (draft, alerts) = (desk.draft(2).await?, alerts::of_office(&desk.api).await?);
     let reconciliation = desk.reconciliation(&draft).await?;
     let requests = requests::waiting(&desk.api).await?.len();
@@ -96,9 +105,14 @@ async fn review(desk: Desk) -> Page {
             edition: desk.ledger.edition(EDITIONS),
         };
         let month = (desk.month().month, &drafted);
+        let unsigned = Unsigned::new(&requests, &derived);
+        let due = drafted.month(month.0);
+        let due = due.map_or_else(Vec::new, |it| unsigned.derived_for(it, review, desk.park()));
+        let mut actions = due.iter().flat_map(|it| &it.actions);
+        let is_signable = desk.browser().is_some() && actions.all(|it| desk.permits(it));
         Some(draft::render_with(
             month,
-            (review, Unsigned::new(&requests, &derived)),
+            (review, unsigned.signable(is_signable)),
             &customers,
             &desk.fields,
             desk.park(),
@@ -118,9 +132,15 @@ async fn offline(desk: Desk) -> Page {
 }
 
 async fn deposits(desk: Desk) -> Page {
-    desk.page(|desk| {
-        let all: Vec<_> = desk.ledger.state().browsers.deposits().cloned().collect();
-        Some(payments::page(&all, &desk.fields, desk.park()))
+    let customers = desk.customers().await?;
+    desk.page(move |desk| {
+        let unconfirmed = Vec::from_iter(desk.ledger.state().browsers.deposits().cloned());
+        Some(payments::list(
+            &customers,
+            &unconfirmed,
+            &desk.fields,
+            desk.park(),
+        ))
     })
     .await
 }
@@ -162,18 +182,33 @@ async fn corrections(desk: Desk) -> Page {
 
 async fn waiting_list(desk: Desk) -> Page {
     let all = requests::waiting(&desk.api).await?;
-    let desk = if all.is_empty() {
+    if let Some(item) = all.iter().find(|it| {
+        desk.fields.parse("item") == Some(it.entry) && desk.fields.get("step") != Some("edit")
+    }) {
+        return entries::waiting_item(desk, item.clone()).await;
+    }
+    let desk = if all.is_empty() && desk.status.pending_notes.is_empty() {
         desk
     } else {
         desk.with_accounts().await?
     };
     desk.page(move |desk| {
         let reopen = |it: &_| task::check_request(it, desk.park(), &mut desk.records()).form;
-        let others = (
-            desk.ledger.state().browsers.deposits().count(),
-            desk.status.pending_notes.len(),
-        );
-        Some(waiting::page(&all, &reopen, others, &desk.fields))
+        let countersign = |it: &PendingNote| {
+            let plan = Plan::of(note::countersignatures(&[it.event]));
+            let is_permitted = plan.actions.iter().all(|it| desk.permits(it));
+            let review = || wattle_office::review::review(plan, desk.park(), &desk.records());
+            is_permitted.then(review)?.ok()
+        };
+        let (notes, park) = (&desk.status.pending_notes, desk.park());
+        Some(waiting::list(
+            &all,
+            &reopen,
+            notes,
+            &countersign,
+            &desk.fields,
+            park,
+        ))
     })
     .await
 }

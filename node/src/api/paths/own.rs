@@ -328,6 +328,16 @@ pub(super) fn offices() -> Vec<Route> {
             .json::<UnconfirmedDeposits>(),
         ),
         route(
+            "/v1/unconfirmed-notes",
+            get(browser_keys::notes),
+            Operation::get(
+                "List unconfirmed credit notes",
+                "Credit notes signed in a browser. A tenant sees only their own.",
+            )
+            .signed("The key does not belong to a participant or an administrative role.")
+            .json::<UnconfirmedDeposits>(),
+        ),
+        route(
             "/v1/references/{hash}",
             get(references::references),
             Operation::get(

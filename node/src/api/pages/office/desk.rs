@@ -6,8 +6,11 @@ use tokio::runtime::Handle;
 use wattle_client::api::{BillingStatus, ClosedMonth, Registry};
 use wattle_formats::bill::Note;
 use wattle_formats::books::Reconciliation;
+use wattle_formats::browser::BrowserKey;
+use wattle_formats::event::Action;
 use wattle_formats::hash::Hash;
 use wattle_formats::keys::PublicKey;
+use wattle_formats::limits::ITEMS_MAX;
 use wattle_market::interval::DeliveryInterval;
 use wattle_office::checklist::Month;
 use wattle_office::entry::{CheckedForm, task};
@@ -91,9 +94,11 @@ impl Desk {
     pub(super) fn records(&self) -> LedgerRecords<'_> {
         let mut records = LedgerRecords::new(&self.ledger, self.park());
         (records.closed, records.customers) = (&self.closed, &self.accounts);
-        if self.fields.get("step") == Some("review") {
+        let step = self.fields.get("step");
+        if matches!(step, Some("review" | "sign")) {
             records.archive = Some(self);
         }
+        records.omits_effect = step == Some("sign");
         records
     }
 
@@ -101,6 +106,7 @@ impl Desk {
     pub(super) fn records_with_effect(&self) -> LedgerRecords<'_> {
         let mut records = self.records();
         records.archive = Some(self);
+        records.omits_effect = false;
         records
     }
 
@@ -129,10 +135,29 @@ impl Desk {
         mut records: LedgerRecords<'_>,
     ) -> Option<CheckedForm> {
         let mut form = task::check(fields, self.park(), &mut records)?;
+        let actions = form.reviewed().map_or(&[][..], |it| it.actions());
+        let notes = actions.iter().filter_map(|it| match it {
+            Action::IssueNote(note) => Some(note),
+            _ => None,
+        });
+        // A browser issues only the notes that it can also countersign, all in one event.
         let state = self.ledger.state();
-        let browser = state.browsers.get(&self.key);
-        form.delegate(&|action| browser.is_none_or(|it| state.permits(it, action)));
+        let may_post = notes.clone().count() <= ITEMS_MAX
+            && self
+                .browser()
+                .is_some_and(|it| state.permits_notes(it, notes));
+        form.delegate(&|it| self.permits(it) && (may_post || !matches!(it, Action::IssueNote(_))));
         Some(form)
+    }
+
+    /// The key's grants. A full key that has signed in has none.
+    pub(super) fn browser(&self) -> Option<&BrowserKey> {
+        self.ledger.state().browsers.get(&self.key)
+    }
+
+    pub(super) fn permits(&self, action: &Action) -> bool {
+        self.browser()
+            .is_none_or(|it| self.ledger.state().permits(it, action))
     }
 
     /// Each attempt waits for under a second. A page that reloads itself passes on `entries`,

@@ -12,6 +12,7 @@ use wattle_reports::account::Customer;
 use wattle_reports::invoice::{self, Bill};
 use wattle_reports::overcharge::markup_sheet;
 use wattle_reports::receivables::Receivables;
+use wattle_reports::reconciliation::notice;
 use wattle_reports::sheet::Sheet;
 use wattle_words::{html, moment};
 
@@ -32,7 +33,7 @@ pub(super) async fn download(desk: Desk) -> Page {
     let (name, format, month) = (file.0.to_owned(), file.1.to_owned(), desk.month().month);
     let (customers, has_bills) = (
         desk.customers().await?,
-        !matches!(&*name, "receivables" | "readings" | "tenants"),
+        !matches!(&*name, "receivables" | "readings" | "tenants" | "notice"),
     );
     let draft = if has_bills {
         desk.draft(20).await?
@@ -42,6 +43,10 @@ pub(super) async fn download(desk: Desk) -> Page {
     if matches!(draft, Drafted::Pending(_)) {
         return Ok(Redirect::to(&format!("/office/draft?month={month}")).into_response());
     }
+    let reconciled = match &*name {
+        "notice" => desk.reconciliation(&Drafted::Unavailable).await?,
+        _ => None,
+    };
     desk.work(move |desk| {
         let bills = bills(desk, if has_bills { &customers } else { &[] }, &draft)?;
         let mut bytes = Vec::new();
@@ -53,6 +58,16 @@ pub(super) async fn download(desk: Desk) -> Page {
                     .ok_or_else(not_found)?
                     .write_html(&mut bytes),
             ),
+            ("notice", "html") => {
+                let (month, park) = (reconciled.as_ref().ok_or_else(not_found)?, desk.park());
+                let name = park.registry.display_name.as_ref();
+                let notice = notice(month, name.unwrap_or(&park.genesis.body().name));
+                (
+                    "text/html; charset=utf-8",
+                    "inline",
+                    notice.write_html(&mut bytes),
+                )
+            }
             (_, "csv") => (
                 "text/csv; charset=utf-8",
                 "attachment",

@@ -1,5 +1,6 @@
 //! The office's forms.
 
+use wattle_client::api::WaitingRequest;
 use wattle_formats::registration::MeterId;
 use wattle_office::{directory, entry};
 use wattle_pages::Markup;
@@ -105,6 +106,26 @@ pub(super) async fn task(desk: Desk) -> Page {
             &desk.task(&fields, desk.records())?,
             &fields,
             "/office/tenants",
+            &Markup::default(),
+        ))
+    })
+    .await
+}
+
+/// An item of the waiting list, such as a sheet that corrects a closed month, for this browser to
+/// sign if its limits allow that.
+pub(super) async fn waiting_item(desk: Desk, item: WaitingRequest) -> Page {
+    let desk = desk.with_accounts().await?;
+    desk.page(move |desk| {
+        let fields = entry::task::request_fields(&item.request);
+        let mut form = desk.task(&fields, desk.records())?;
+        form.conclude(item.entry);
+        // The item's values cannot be edited.
+        form.form.inputs.clear();
+        Some(render(
+            &form,
+            &desk.fields,
+            "/office/waiting",
             &Markup::default(),
         ))
     })
