@@ -164,9 +164,18 @@ pub(crate) fn unconfirmed(client: &Client) -> Result<Vec<UnconfirmedDeposit>, Fa
     }
 }
 
-/// What a payout must leave in an account until the treasurer has checked the deposits.
+/// The same for the credit notes that a browser signed.
+pub(crate) fn unconfirmed_notes(client: &Client) -> Result<Vec<UnconfirmedDeposit>, Failure> {
+    match client.unconfirmed_notes() {
+        Err(ClientError::Problem(problem)) if problem.status == 404 => Ok(Vec::new()),
+        other => Ok(other?.deposits),
+    }
+}
+
+/// What a payout must leave in an account until the treasurer has checked the deposits and notes.
 pub(crate) fn withheld(client: &Client, payee: ParticipantId) -> Result<Money, Failure> {
-    Ok(payout::withheld(&unconfirmed(client)?, payee))
+    let all = [unconfirmed(client)?, unconfirmed_notes(client)?].concat();
+    Ok(payout::withheld(&all, payee))
 }
 
 /// Statements of a longer time, a day at a time.

@@ -10,6 +10,7 @@ use wattle_client::api::{
 };
 use wattle_client::{Client, ClientError};
 use wattle_formats::bill::Note;
+use wattle_formats::browser::UnconfirmedDeposit;
 use wattle_formats::event::{Action, Reading};
 use wattle_formats::hash::Hash;
 use wattle_formats::keys::{PublicKey, SigningKey};
@@ -270,6 +271,16 @@ impl Records for NodeRecords<'_> {
 
     fn credit_limit(&self, id: ParticipantId) -> Option<Money> {
         Some(self.fetch(|client| client.balance(id))?.credit_limit)
+    }
+
+    fn unconfirmed_deposits(&self) -> Vec<UnconfirmedDeposit> {
+        let all = self.fetch(Client::unconfirmed_deposits);
+        all.map(|it| it.deposits).unwrap_or_default()
+    }
+
+    fn unconfirmed_notes(&self) -> Vec<UnconfirmedDeposit> {
+        let all = self.fetch(Client::unconfirmed_notes);
+        all.map(|it| it.deposits).unwrap_or_default()
     }
 
     fn open_orders(&self) -> Vec<OpenOrder> {

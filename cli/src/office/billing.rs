@@ -7,6 +7,8 @@ pub(crate) mod correct;
 mod documents;
 mod draft;
 mod note;
+mod notice;
+mod sharing;
 mod terms;
 
 use tr::tr;
@@ -80,6 +82,10 @@ pub(crate) fn run(
                 .print(output)
         }),
         BillingCommand::Terms(args) => online(&mut |park| terms::run(args, park, output)),
+        BillingCommand::Share(args) => online(&mut |park| sharing::run(args, park, output)),
+        BillingCommand::Notice { month, format } => {
+            online(&mut |park| notice::run(*month, *format, park, output))
+        }
         BillingCommand::Contract(command) => run_contract(command, settings, output),
     }
 }

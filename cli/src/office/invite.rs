@@ -4,7 +4,8 @@ use tr::tr;
 use wattle_client::api::{Invitation, JoinRequest};
 use wattle_client::{Client, ClientError};
 use wattle_defaults::browser;
-use wattle_formats::browser::{BrowserGrant, BrowserTerms, days_after};
+use wattle_formats::browser::{BrowserGrant, BrowserLimits, BrowserTerms, days_after};
+use wattle_formats::edition::NOTE_LIMITS;
 use wattle_formats::event::Action;
 use wattle_formats::keys::SigningKey;
 use wattle_formats::registration::{ParticipantId, Role};
@@ -13,6 +14,7 @@ use wattle_market::units::{Money, Price};
 use wattle_reports::labels::role_name;
 use wattle_words::amount;
 use wattle_words::moment::minute_text;
+use wattle_words::shown::{self, fixed};
 use wattle_words::terminal::line;
 use wattle_words::text::printable;
 
@@ -31,6 +33,13 @@ pub(crate) struct InviteArgs {
     /// Invite an office browser, with the registrar's and treasurer's keys
     #[arg(long, conflicts_with = "participant")]
     pub(crate) office: bool,
+    /// Invite a meter reader's phone, which can sign only readings
+    #[arg(long, conflicts_with_all = ["participant", "office", "note_limit"])]
+    pub(crate) reader: bool,
+    /// The largest late fee or correction that an office browser may sign; 0 allows none, and no
+    /// new prices [default: 5000]
+    #[arg(long, requires = "office", value_name = "CNY", value_parser = amount::money)]
+    pub(crate) note_limit: Option<Money>,
     /// Hours until the invitation expires [default: 168, or 24 for the office]
     #[arg(long, conflicts_with = "code", value_parser = clap::value_parser!(u16).range(1..=720))]
     pub(crate) hours: Option<u16>,
@@ -63,9 +72,12 @@ pub(crate) fn run(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
-    let keys = signers(args.office, &park)?;
+    let keys = match args.reader {
+        true => vec![(Role::Registrar, park.key(REGISTRAR_KEY)?)],
+        false => signers(args.office, &park)?,
+    };
     let holder = match (&args.participant, keys[0].0) {
-        _ if args.office => None,
+        _ if args.office || args.reader => None,
         (Some(name), _) => Some(participant::find(&park.registry()?, name)?),
         (None, Role::Tenant(own)) => Some(own),
         (None, _) => {
@@ -96,7 +108,14 @@ pub(crate) fn run(
         }
     };
     let Some(request) = request else {
-        let who = holder.map_or("--office".to_owned(), |id| format!("'#{id}'"));
+        let who = match (holder, args.note_limit) {
+            (Some(id), _) => format!("'#{id}'"),
+            _ if args.reader => "--reader".to_owned(),
+            (None, Some(limit)) => {
+                format!("--office --note-limit {}", fixed(limit.0 / Money::FEN.0, 2))
+            }
+            (None, None) => "--office".to_owned(),
+        };
         eprintln!(
             "{}",
             tr!(
@@ -242,10 +261,16 @@ fn grant(
     for (role, key) in keys {
         let defaults = match (holder, role) {
             (Some(_), _) => browser::tenant,
+            _ if args.reader => browser::reader,
             (None, Role::Treasurer) => browser::treasurer,
             (None, _) => browser::registrar,
         };
-        let terms = adjusted(defaults(prices, now), args, now);
+        let mut terms = adjusted(defaults(prices, now), args, now);
+        if holder.is_none() && *role == Role::Registrar {
+            set_note_limit(&mut terms.limits, &defaults(prices, now).limits, args);
+        }
+        let note_limit =
+            Some(terms.limits.event_amount).filter(|_| args.office && *role == Role::Registrar);
         let until = minute_text(terms.expires, park.offset());
         let grant = BrowserGrant {
             key: request.key,
@@ -263,9 +288,10 @@ fn grant(
             until,
             recorded.staged_text()
         ));
+        lines.extend(note_limit.map(|it| note_limit_text(it, park)));
         events.push(recorded.outcome);
     }
-    if holder.is_none() && keys.len() == 1 {
+    if args.office && keys.len() == 1 {
         eprintln!(
             "{}",
             tr!(
@@ -294,6 +320,27 @@ fn adjusted(mut terms: BrowserTerms, args: &InviteArgs, now: Timestamp) -> Brows
     limits.min_price = args.min_price.unwrap_or(limits.min_price);
     limits.max_price = args.max_price.unwrap_or(limits.max_price);
     terms
+}
+
+/// The amounts of the registrar's grant limit notes, so the flags for deposits do not apply to it.
+/// The daily limit keeps its ratio to the limit per submission.
+fn set_note_limit(limits: &mut BrowserLimits, default: &BrowserLimits, args: &InviteArgs) {
+    let factor = default.day_amount.0.checked_div(default.event_amount.0);
+    limits.event_amount = args.note_limit.unwrap_or(default.event_amount);
+    limits.day_amount = Money(limits.event_amount.0.saturating_mul(factor.unwrap_or(1)));
+}
+
+fn note_limit_text(limit: Money, park: &Park<'_>) -> String {
+    match park.status.edition.map_or(0, |it| it.park) >= NOTE_LIMITS {
+        true => tr!(
+            "It signs late fees and corrections of up to {}.",
+            shown::amount(limit)
+        ),
+        false => tr!(
+            "Notes and new prices wait for wattle sign. To change that, record edition 8 and \
+             invite the browser again."
+        ),
+    }
 }
 
 fn no_match() -> String {

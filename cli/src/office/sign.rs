@@ -53,6 +53,8 @@ pub(crate) type Runner<'a> = &'a dyn Fn(&[String]) -> Result<(), Failure>;
 
 enum Waiting {
     Deposits(Vec<UnconfirmedDeposit>),
+    /// The posted credit notes that only a browser vouches for.
+    Credits(Vec<UnconfirmedDeposit>),
     Note(PendingNote),
     Request(WaitingRequest),
     /// Everything that follows from signed inputs.
@@ -63,7 +65,7 @@ enum Waiting {
 #[derive(Serialize)]
 struct Item {
     item: u64,
-    /// `deposits`, `countersignature`, `derived`, or the name of the form.
+    /// `deposits`, `credits`, `countersignature`, `derived`, or the name of the form.
     kind: String,
     title: String,
     facts: Vec<(String, String)>,
@@ -158,7 +160,9 @@ impl Waiting {
     /// Deposits have the number of the newest, so that a number never covers a later one.
     fn number(&self) -> u64 {
         match self {
-            Waiting::Deposits(all) => all.iter().map(|it| it.entry).max().unwrap_or(0),
+            Waiting::Deposits(all) | Waiting::Credits(all) => {
+                all.iter().map(|it| it.entry).max().unwrap_or(0)
+            }
             Waiting::Note(note) => note.event,
             Waiting::Request(request) => request.entry,
             // The genesis is entry 0, so no other item has this number.
@@ -172,17 +176,25 @@ impl Signer<'_> {
     fn waiting(&self) -> Result<Vec<Waiting>, Failure> {
         let deposits = Some(accounts::unconfirmed(&self.client)?).filter(|it| !it.is_empty());
         let notes = self.client.billing(None)?.unwrap_or_default().pending_notes;
+        let mut credits = accounts::unconfirmed_notes(&self.client)?;
+        credits.retain(|it| notes.iter().all(|pending| pending.event != it.entry));
+        let credits = Some(credits).filter(|it| !it.is_empty());
         let requests = self
             .client
             .requests()?
             .requests
             .into_iter()
             .map(Waiting::Request);
-        let derived = derived::missing((&self.park, &self.client.registry()?), &self.key, None)?;
+        let registry = self.client.registry()?;
+        let mut derived = derived::missing((&self.park, &registry), &self.key, None)?;
+        if derived.is_empty() {
+            derived = derived::shared_energy(&self.park, &registry, &self.key)?;
+        }
         let derived = Some(derived)
             .filter(|it| !it.is_empty())
             .map(Waiting::Derived);
-        let others = deposits.map(Waiting::Deposits).into_iter().chain(derived);
+        let others = deposits.map(Waiting::Deposits).into_iter();
+        let others = others.chain(credits.map(Waiting::Credits)).chain(derived);
         Ok(others
             .chain(notes.into_iter().map(Waiting::Note))
             .chain(requests)
@@ -206,7 +218,7 @@ impl Signer<'_> {
         let records = records.trying(Some(Impact::Routine));
         let (mut reviewed, mut rejection) = (None, None);
         let (kind, title, review) = match waiting {
-            Waiting::Deposits(all) => {
+            Waiting::Deposits(all) | Waiting::Credits(all) => {
                 let facts = all.iter().map(|it| {
                     (
                         whose(it.participant),
@@ -215,11 +227,14 @@ impl Signer<'_> {
                 });
                 let entries = all.iter().map(|it| it.entry).collect();
                 let review = by_command("treasurer deposits confirm", entries, facts.collect());
-                (
-                    "deposits",
-                    tr!("Deposits to compare with the bank statement"),
-                    review,
-                )
+                let (kind, title) = match waiting {
+                    Waiting::Credits(_) => ("credits", tr!("Credit notes that a browser signed")),
+                    _ => (
+                        "deposits",
+                        tr!("Deposits to compare with the bank statement"),
+                    ),
+                };
+                (kind, title, review)
             }
             Waiting::Derived(all) => {
                 let own =
@@ -364,6 +379,12 @@ impl Signer<'_> {
                 return Err(Failure::usage(
                     tr!("these changes follow from other inputs, and cannot be discarded"),
                     tr!("correct the tariff, utility bill or reading that they follow from"),
+                ));
+            }
+            Waiting::Credits(_) => {
+                return Err(Failure::usage(
+                    tr!("these notes are posted; reverse a wrong one, and then confirm them all"),
+                    "wattle billing note list",
                 ));
             }
             Waiting::Deposits(_) => {

@@ -73,6 +73,20 @@ pub(crate) enum BillingCommand {
     },
     /// Show or set the loss uplift, average-price resale and the VAT rate of fees
     Terms(TermsArgs),
+    /// Show or choose the common areas and losses that the tenants share
+    ///
+    /// Each month's approval then divides their measured energy among the tenants, in proportion to
+    /// their use. Some regions forbid this.
+    Share(ShareArgs),
+    /// Print a closed month's one-page notice, which names no tenant
+    Notice {
+        /// Billing month [default: the latest closed month]
+        #[arg(long, value_parser = wattle_words::moment::month)]
+        month: Option<LocalMonth>,
+        /// Output format
+        #[arg(long, value_enum, default_value_t = PageFormat::Text)]
+        format: PageFormat,
+    },
     /// Manage pay-as-produced solar contracts
     #[command(subcommand)]
     Contract(ContractCommand),
@@ -213,6 +227,25 @@ pub(crate) struct TermsArgs {
     pub(crate) from: Option<Moment>,
     #[command(flatten)]
     pub(crate) review: ReviewArgs,
+}
+
+#[derive(Debug, ClapArgs)]
+#[command(group(ArgGroup::new("rule").multiple(true)))]
+pub(crate) struct ShareArgs {
+    /// The landlord's metering point that supplies a common area; repeatable
+    #[arg(long = "point", value_name = "POINT", group = "rule")]
+    pub(crate) points: Vec<u32>,
+    /// Also share the losses between the main meter and all other meters
+    #[arg(long, group = "rule")]
+    pub(crate) losses: bool,
+    /// End the sharing
+    #[arg(long, group = "rule", conflicts_with_all = ["points", "losses"])]
+    pub(crate) off: bool,
+    /// First month [default: the oldest month that is not approved]
+    #[arg(long, value_parser = wattle_words::moment::month, requires = "rule")]
+    pub(crate) month: Option<LocalMonth>,
+    #[command(flatten)]
+    pub(crate) consent: Consent,
 }
 
 #[derive(Debug, Subcommand)]

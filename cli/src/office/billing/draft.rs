@@ -18,6 +18,7 @@ use wattle_formats::rejection::Rejection;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_office::plan::approval::{self, Review, Unsigned, Warning};
 use wattle_office::plan::derive::Derived;
+use wattle_office::plan::shared_energy;
 use wattle_office::records::{reconcile_drafts, registry_of};
 use wattle_reports::closing::Closing;
 use wattle_reports::draft::DraftReport;
@@ -72,6 +73,8 @@ pub(super) fn show(
         let all = problems(
             (month, reconciled.as_ref()),
             &derived,
+            // The approval adds the shared energy.
+            derived.is_empty(),
             &client,
             (park, registry),
         )?
@@ -81,10 +84,25 @@ pub(super) fn show(
                 .filter(Warning::is_about_inputs)
                 .map(|it| it.text),
         );
+        remarks.extend(sharing_remarks(
+            month,
+            reconciled.as_ref(),
+            park.office(registry),
+        ));
     }
     let report = DraftReport::new(&draft, month, &registry.participants, park.offset());
     let report = report.reconciled(reconciled.as_ref()).with_remarks(remarks);
     print(&report, args.format, output)
+}
+
+/// What could not be measured, and so is left out of a month's shared energy.
+fn sharing_remarks(
+    draft: &DraftMonth,
+    reconciled: Option<&Reconciliation>,
+    park: wattle_office::Park<'_>,
+) -> Vec<String> {
+    let measured = reconciled.and_then(|it| shared_energy::measure(draft, it, park));
+    measured.map(|(_, remarks)| remarks).unwrap_or_default()
 }
 
 fn print(
@@ -117,6 +135,7 @@ fn with_own_limit(
 fn problems<'a>(
     (month, reconciliation): (&DraftMonth, Option<&'a Reconciliation>),
     derived: &[Derived],
+    is_signable: bool,
     client: &Client,
     (park, registry): Context<'_>,
 ) -> Result<(Review<'a>, Vec<Warning>), Failure> {
@@ -128,7 +147,7 @@ fn problems<'a>(
     let requests = if_available(client.requests())?
         .unwrap_or_default()
         .requests;
-    let unsigned = Unsigned::new(&requests, derived);
+    let unsigned = Unsigned::new(&requests, derived).signable(is_signable);
     Ok((
         considered,
         approval::problems(month, considered, unsigned, park.office(registry)),
@@ -204,7 +223,7 @@ pub(super) fn approve(
     let (client, offset) = (park.private_client(key.clone())?, park.offset());
     let derived = match consent.dry_run {
         true => derived::missing((park, registry), &key, None)?,
-        false => derived::complete(park, &key, None)?,
+        false => derived::complete_month(park, &key)?,
     };
     let registry = &client.registry()?;
     let draft = client.draft(None)?.ok_or_else(no_draft)?;
@@ -221,13 +240,19 @@ pub(super) fn approve(
     let (considered, mut warnings) = problems(
         (shown, reconciled.as_ref()),
         &derived,
+        false,
         &client,
         (park, registry),
     )?;
     let remarks = warnings
         .iter()
         .filter(|it| it.is_about_inputs())
-        .map(|it| it.text.clone());
+        .map(|it| it.text.clone())
+        .chain(sharing_remarks(
+            shown,
+            reconciled.as_ref(),
+            park.office(registry),
+        ));
     DraftReport::new(&draft, shown, &registry.participants, offset)
         .reconciled(reconciled.as_ref())
         .with_remarks(remarks.collect())
@@ -293,12 +318,15 @@ fn explain(warnings: &mut [Warning], reasons: &[String], terminal: Option<&Setti
     for warning in warnings.iter_mut() {
         let own = given.get(&Some(warning.code.clone())).or(given.get(&None));
         let prompt = || tr!("{0} [{1}] Your reason:", warning.text, warning.code);
-        let asked = || question::answer(terminal.filter(|_| warning.reason.is_empty())?, &prompt());
+        let needs_reason = warning.takes_reason() && warning.reason.is_empty();
+        let asked = || question::answer(terminal.filter(|_| needs_reason)?, &prompt());
         if let Some(reason) = own.cloned().or_else(asked) {
             warning.reason = reason;
         }
     }
-    let unexplained = warnings.iter().filter(|it| it.reason.trim().is_empty());
+    let unexplained = warnings
+        .iter()
+        .filter(|it| it.takes_reason() && it.reason.trim().is_empty());
     let codes: BTreeSet<&str> = unexplained.map(|it| it.code.as_str()).collect();
     if !codes.is_empty() {
         let codes = Vec::from_iter(codes).join(", ");

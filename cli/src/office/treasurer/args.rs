@@ -12,9 +12,9 @@ use wattle_words::amount;
 /// `wattle treasurer deposits …`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum DepositsCommand {
-    /// List the deposits that await confirmation
+    /// List the deposits and credit notes that await confirmation
     List,
-    /// Confirm deposits that you have found on the bank statement, so that they can be paid out
+    /// Confirm a browser's deposits and credit notes, so that they can be paid out
     Confirm {
         /// Entries from the list
         #[arg(value_name = "ENTRY", required_unless_present = "all")]

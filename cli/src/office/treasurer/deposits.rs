@@ -1,10 +1,12 @@
-//! `wattle treasurer deposits …`: confirms or reverses deposits that were entered in a browser.
+//! `wattle treasurer deposits …`: confirms the deposits and credit notes that a browser signed,
+//! or reverses such a deposit.
 
 use std::io::{self, Write};
 
+use serde::Serialize;
 use tr::tr;
 use wattle_checks::participant::Whose;
-use wattle_client::api::Registry;
+use wattle_client::api::{Registry, UnconfirmedDeposits};
 use wattle_formats::browser::UnconfirmedDeposit;
 use wattle_formats::event::Action;
 use wattle_formats::limits::ITEMS_MAX;
@@ -19,10 +21,18 @@ use super::args::DepositsCommand;
 use crate::client::failure::Failure;
 use crate::client::output::{Output, short};
 use crate::client::park::{Park, TREASURER_KEY};
-use crate::client::question;
 use crate::client::records::served;
 use crate::client::review::{self, Consent, Gate};
 use crate::client::settings::Settings;
+use crate::client::{accounts, question};
+
+#[derive(Serialize)]
+struct UnconfirmedCredits<'a> {
+    #[serde(flatten)]
+    found: &'a UnconfirmedDeposits,
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    notes: &'a [UnconfirmedDeposit],
+}
 
 pub(super) fn run(
     command: &DepositsCommand,
@@ -34,22 +44,38 @@ pub(super) fn run(
         DepositsCommand::List => park.reader_key()?,
         _ => park.key(TREASURER_KEY)?,
     };
-    let found = served(park.private_client(key.clone())?.unconfirmed_deposits())?;
+    let client = park.private_client(key.clone())?;
+    let found = served(client.unconfirmed_deposits())?;
+    let notes = accounts::unconfirmed_notes(&client)?;
     let steps: Vec<(Action, String)> = match command {
         DepositsCommand::List => {
-            return output.print(&found, |writer| {
+            let all = UnconfirmedCredits {
+                found: &found,
+                notes: &notes,
+            };
+            return output.print(&all, |writer| {
                 write(writer, &found.deposits, registry, park.offset())?;
+                write_notes(writer, &notes, registry)?;
                 writeln!(writer, "{}", extent_text(&found.log))
             });
         }
         DepositsCommand::Confirm { entries, all, yes } => {
+            let credits = [&found.deposits[..], &notes].concat();
             let chosen = if *all {
-                found.deposits
+                credits
             } else {
-                select(found.deposits, entries)?
+                select(credits, entries)?
             };
-            write(&mut io::stderr(), &chosen, registry, park.offset())?;
-            let question = tr!("Are all of these on the bank statement?");
+            let (notes, deposits): (Vec<_>, Vec<_>) =
+                chosen.iter().cloned().partition(|it| notes.contains(it));
+            if notes.is_empty() || !deposits.is_empty() {
+                write(&mut io::stderr(), &deposits, registry, park.offset())?;
+            }
+            write_notes(&mut io::stderr(), &notes, registry)?;
+            let question = match notes.is_empty() {
+                true => tr!("Are all of these on the bank statement?"),
+                false => tr!("Are all deposits on the bank statement, and all notes correct?"),
+            };
             if *all
                 && !yes
                 && !chosen.is_empty()
@@ -175,4 +201,29 @@ fn write(
         ]);
     }
     table.write(writer, &tr!("No deposits await confirmation."))
+}
+
+fn write_notes(
+    writer: &mut dyn Write,
+    notes: &[UnconfirmedDeposit],
+    registry: &Registry,
+) -> io::Result<()> {
+    if notes.is_empty() {
+        return Ok(());
+    }
+    let mut table = Table::of([
+        tr!(">Entry"),
+        tr!("Customer"),
+        tr!(">CNY"),
+        tr!("Credit note signed in a browser"),
+    ]);
+    for it in notes {
+        table.row([
+            it.entry.to_string(),
+            Whose::of(registry, it.participant).to_string(),
+            shown::yuan(it.amount.0.into()),
+            it.reference.clone(),
+        ]);
+    }
+    table.write(writer, "")
 }

@@ -127,11 +127,11 @@ fn failed_checks(
     Ok(problems)
 }
 
-/// Deposits that a browser has entered, and the treasurer has not confirmed.
+/// Unconfirmed deposits hold up only payouts, until there are too many to enter another.
 fn browser_work(client: &Client) -> Vec<Problem> {
     let mut problems = Vec::new();
     let unconfirmed = crate::client::accounts::unconfirmed(client).unwrap_or_default();
-    if !unconfirmed.is_empty() {
+    if unconfirmed.len() > wattle_formats::limits::UNCONFIRMED_DEPOSITS_MAX / 2 {
         let total = shown::amount(wattle_office::plan::payout::total(&unconfirmed));
         problems.push(Problem::new(
             tr!(

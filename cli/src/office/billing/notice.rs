@@ -1,0 +1,41 @@
+//! `wattle billing notice`: a closed month's totals for all tenants.
+
+use tr::tr;
+use wattle_market::interval::LocalMonth;
+use wattle_reports::reconciliation::notice;
+
+use super::Context;
+use crate::client::failure::{Exit, Failure};
+use crate::client::output::{Output, PageFormat};
+
+pub(super) fn run(
+    month: Option<LocalMonth>,
+    format: PageFormat,
+    context: Context<'_>,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    output.check_format(format != PageFormat::Text)?;
+    let (park, registry) = context;
+    let client = park.private_client(park.reader_key()?)?;
+    let mut closed = client.months()?.months.into_iter().map(|it| it.month);
+    let month = closed.rfind(|it| month.is_none_or(|wanted| wanted == *it));
+    let reconciled = month.map(|it| client.reconciliation(it)).transpose()?;
+    let reconciled = reconciled.flatten().ok_or_else(|| {
+        Failure::new(
+            Exit::Failure,
+            tr!("only a closed month has a notice"),
+            "wattle months",
+        )
+    })?;
+    let name = registry.display_name.as_ref();
+    let document = notice(&reconciled, name.unwrap_or(&park.genesis.body().name));
+    let figures = serde_json::json!({
+        "month": reconciled.month,
+        "utility_bill": reconciled.utility_bill,
+        "energy": reconciled.energy,
+        "shared_energy": reconciled.shared_energy,
+        "utility_price": reconciled.prices.utility,
+        "price_charged": reconciled.prices.charged,
+    });
+    output.document(&figures, &document, format)
+}
