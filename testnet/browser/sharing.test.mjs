@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { startPark } from "./own-park.mjs";
 
 const { park, printed } = await startPark("solar-park");
-const { check } = await import("./browser.mjs");
+const { check, PICTURES } = await import("./browser.mjs");
 const { cli, enroll, json, PHONE, rejection, submit, url } = await import("./reference.mjs");
 
 const [REVIEW, SAVE] = [".entry button", "[data-direct] button"];
@@ -19,6 +19,8 @@ const count = (selector) => page.locator(selector).count();
 const waiting = () => json("", "sign").map((it) => it.kind);
 const notes = () => json("", "billing", "note", "list").posted.map((it) => it.note);
 const yuan = (lines) => lines.reduce((sum, it) => sum + it.amount, 0) / 1e9;
+const photograph = (name) =>
+  PICTURES && page.screenshot({ path: `${PICTURES}/${name}.png`, fullPage: true });
 
 async function advance(line) {
   park.stdin.write(`${line}\n`);
@@ -106,9 +108,11 @@ test("the common area and the losses are shared in proportion to use", async () 
 test("the bill prints the share, and the notice names no tenant", async () => {
   await visit("/bills/download?file=bills.html&month=2026-11");
   assert.match(await page.textContent("body"), /公摊电量211\.4\d\d kWh.*200\.000 kWh.*8\.00\s%/s);
+  await photograph("sharing-bills");
   await visit("/bills");
   await page.click("a[href*=notice]");
   await page.waitForURL(/notice/);
+  await photograph("sharing-notice");
   const notice = await page.textContent("body");
   assert.match(notice, /3,056\.00.*200\.000.*120\.000/s);
   assert.doesNotMatch(notice, /面包房|咖啡店|屋顶电站/);

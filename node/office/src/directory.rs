@@ -92,13 +92,20 @@ pub fn meter_numbers(point: PointId, park: Park<'_>) -> Vec<String> {
     let registered = devices(park)
         .filter(|it| it.2 == Some(point))
         .map(|it| it.0);
-    let ids = registered.chain(installed.clone().map(|it| it.meter));
-    let assets = installed
-        .flat_map(|it| &it.setups)
-        .filter_map(|it| it.1.asset.clone());
+    let ids = registered.chain(installed.map(|it| it.meter));
     ids.flat_map(|id| [id.to_string(), format!("#{id}")])
-        .chain(assets)
+        .chain(asset_numbers(point, park))
         .collect()
+}
+
+/// The asset numbers of every meter that has served a point.
+pub fn asset_numbers(point: PointId, park: Park<'_>) -> Vec<String> {
+    let installed = park.registry.billing.iter().flat_map(|it| &it.meters);
+    let installed = installed.filter(|it| it.points.iter().any(|row| row.1 == point));
+    let setups = installed.flat_map(|it| &it.setups);
+    let mut assets = Vec::from_iter(setups.filter_map(|it| it.1.asset.clone()));
+    assets.dedup();
+    assets
 }
 
 /// A point's building and ID.

@@ -53,7 +53,7 @@ fn list(context: Context<'_>, output: &mut Output<'_>) -> Result<(), Failure> {
     }
     let mut table = Table::of([tr!(">point"), tr!("Possible common areas")]);
     for point in shared_energy::candidates(office.today().month(), office) {
-        let meters = directory::meter_numbers(point.id, office);
+        let meters = directory::asset_numbers(point.id, office);
         let label = [vec![directory::place(point)], meters].concat();
         table.row([point.id.0.to_string(), label.join(" · ")]);
     }

@@ -41,7 +41,7 @@ pub(super) fn rule(task: Task<'_>) -> Built {
     let mut inputs = vec![Input::new("month", months, tr!("First month")).value(Some(first))];
     for point in &points {
         let is_common = current.is_some_and(|it| it.common_points.contains(&point.id));
-        let meters = directory::meter_numbers(point.id, park);
+        let meters = directory::asset_numbers(point.id, park);
         let label = [vec![directory::point_label(point, park)], meters].concat();
         inputs.push(check(&field(point), label.join(" · "), is_common));
     }
