@@ -79,7 +79,7 @@ class RegisterPark(LeasePark):
             self.say("browser", f.RECORD, ((2, None), kind, b"x"))
         self.batch()
         for row in list(self.ledger.state.rows[f.T_UNCONFIRMED_NOTES].values()):
-            self.say("treasurer", f.DEPOSIT, (2, 10**9 * FEN, "advance"))
+            self.say("treasurer", f.DEPOSIT, (2, 10**7 * FEN, "advance"))
             self.batch()
             self.say("treasurer", f.WITHDRAW, (2, self.ledger.payable(2) // FEN * FEN, "refund"))
             self.say("treasurer", f.CONFIRM_DEPOSITS, [row[:3]])
