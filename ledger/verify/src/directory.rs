@@ -45,6 +45,12 @@ impl Directory {
             .is_some_and(|end| end <= self.known)
     }
 
+    /// Whether a directory is below the export's, but holds none of the log's files.
+    fn is_foreign(&self, folder: &Path) -> bool {
+        let is_below = |name: &str| folder.starts_with(self.root.join(name));
+        folder != self.root && !is_below("tile") && !is_below("checkpoints")
+    }
+
     fn list_below(&self, folder: &Path, paths: &mut Vec<String>) -> io::Result<()> {
         if self.is_known(folder) {
             return Ok(());
@@ -53,6 +59,12 @@ impl Directory {
         let entries = match fs::read_dir(folder) {
             // A node that goes on writing removes folders of partial files that are outdated.
             Err(error) if error.kind() == io::ErrorKind::NotFound && folder != self.root => {
+                return Ok(());
+            }
+            // The top of a disk has `lost+found`, and a share has other users' directories.
+            Err(error)
+                if error.kind() == io::ErrorKind::PermissionDenied && self.is_foreign(folder) =>
+            {
                 return Ok(());
             }
             entries => entries?,

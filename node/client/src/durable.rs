@@ -76,12 +76,29 @@ fn sync_folder_of(path: &Path) -> io::Result<()> {
     let folder = path
         .parent()
         .filter(|folder| !folder.as_os_str().is_empty());
-    File::open(folder.unwrap_or(Path::new(".")))?.sync_all()
+    match File::open(folder.unwrap_or(Path::new(".")))?.sync_all() {
+        Err(error) if cannot_sync_folders(&error) => Ok(()),
+        synced => synced,
+    }
+}
+
+/// Whether the file system has no such operation, as with older SMB clients.
+fn cannot_sync_folders(error: &io::Error) -> bool {
+    [io::ErrorKind::InvalidInput, io::ErrorKind::Unsupported].contains(&error.kind())
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    /// Linux answers `EINVAL` when a directory of `/proc` is synced.
+    #[cfg(target_os = "linux")]
+    #[test]
+    fn a_folder_that_cannot_be_synced_is_no_error() {
+        assert!(File::open("/proc/self").unwrap().sync_all().is_err());
+        sync_folder_of(Path::new("/proc/self/status")).unwrap();
+        assert!(sync_folder_of(Path::new("/proc/self/missing/file")).is_err());
+    }
 
     #[test]
     fn a_name_is_taken_once_without_links_too() {

@@ -169,6 +169,9 @@ pub struct Options {
     pub compresses: bool,
     /// Whether the files of the earlier export are left alone. Otherwise missing ones are fetched.
     pub skips_older: bool,
+    /// Whether the earlier export's checkpoint is retained only if the voters have changed since.
+    /// A directory that is extended at every seal would otherwise gain a file each time.
+    pub replaces_checkpoint: bool,
 }
 
 /// Copies the log up to its last checkpoint, like [`export`].
@@ -233,6 +236,7 @@ fn copy(
     let local = Plain::Folder(folder.to_owned());
     let either = |path: &TilePath| local.tile(path).or_else(|_| read(path));
     let mut scan = older::Scan::new(previous, checkpoint.size(), &either);
+    scan.look_back(&|path| local.tile(path));
     for (done, path) in files.iter().enumerate() {
         progress(done as u64, total);
         let is_new = path.leaves().end > previous;
@@ -262,10 +266,11 @@ fn copy(
         write(&folder.join(name), &content)?;
         bytes += content.len() as u64;
     }
+    let retains_earlier = !options.replaces_checkpoint || scan.has_new_voters();
     let notes = scan.copy(origin, &mut |path, note| write(&folder.join(path), note))?;
     if let Some((kept, size)) = earlier
         .as_ref()
-        .filter(|(_, size)| *size < checkpoint.size())
+        .filter(|(_, size)| retains_earlier && *size < checkpoint.size())
     {
         write(&folder.join(format!("checkpoints/{size}")), kept.as_bytes())?;
     }

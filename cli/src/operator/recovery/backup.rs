@@ -21,7 +21,7 @@ use crate::client::output::Output;
 use crate::client::park::{NODE_KEY, Park, REGISTRAR_KEY, REGULATOR_KEY, TREASURER_KEY};
 use crate::client::settings::Settings;
 use destination::Destination;
-pub(super) use destination::newest_in;
+pub(super) use destination::{newest_in, select};
 use quick::Follower;
 
 const FOLLOW_PAUSE: Duration = Duration::from_secs(20);
@@ -98,11 +98,7 @@ impl<'a> Round<'a> {
             NODE_KEY,
             REGULATOR_KEY,
         ])?;
-        let mut destination = Destination::choose(&args.out, args.follow, &park)?;
-        // Of nodes that start together, all but one lose the claim and take a subdirectory.
-        if args.follow && park.status.sealed.is_some() && destination.claim().is_err() {
-            destination = Destination::choose(&args.out, args.follow, &park)?;
-        }
+        let destination = Destination::choose(&args.out, args.follow, &key.public(), &park)?;
         Ok(Round {
             args,
             park,
@@ -118,6 +114,7 @@ impl<'a> Round<'a> {
     fn options(&self) -> export::Options {
         let mut options = export::Options::default();
         options.compresses = !self.args.uncompressed;
+        options.replaces_checkpoint = true;
         options
     }
 
@@ -135,7 +132,7 @@ impl<'a> Round<'a> {
         if self.park.status.sealed.is_none() && !self.out().join("checkpoint").exists() {
             return Ok(());
         }
-        self.destination.claim()?;
+        self.destination.check_present()?;
         let client = self.park.private_client(self.key.clone())?;
         *follower = follower
             .take()

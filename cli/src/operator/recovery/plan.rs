@@ -1,6 +1,6 @@
 //! `wattle recovery plan`: the signed request from which new nodes are restored.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use tr::tr;
 use wattle_client::api::RegisteredNode;
@@ -52,7 +52,7 @@ pub(super) fn run(
         .collect::<Result<_, _>>()?;
     let (source, data) = (Source::verify(args, settings)?, settings.data_dir()?);
     if let Some((count, listen)) = args.machines.zip(args.listen) {
-        let plan = source.restore_machines(args, source.vacancies(count, listen), settings)?;
+        let plan = source.restore_machines(source.vacancies(count, listen), settings)?;
         show(&plan, &data.join(PLAN_FILE), output)?;
         eprintln!(
             "{}",
@@ -86,6 +86,7 @@ pub(super) fn run(
 
 /// A verified backup, and the keys that approve its restore.
 struct Source {
+    backup: PathBuf,
     ledger: Ledger,
     sealed: u64,
     keys: Vec<SigningKey>,
@@ -99,15 +100,16 @@ impl Source {
             .exists()
             .then(|| trust::read_genesis(&pin))
             .transpose()?;
-        verified::open(&args.from, &args.policy)?;
+        let from = backup::select(&args.from, data)?;
+        verified::open(&from, &args.policy)?;
         let policy = args
             .policy
             .as_deref()
             .map(verified::read_policy)
             .transpose()?;
-        let ledger = backup::full::verify(&args.from, genesis.as_ref(), policy)?;
+        let ledger = backup::full::verify(&from, genesis.as_ref(), policy)?;
         let sealed = ledger.size();
-        let ledger = backup::full::with_unsealed(&args.from, ledger)?;
+        let ledger = backup::full::with_unsealed(&from, ledger)?;
 
         let state = ledger.state();
         let time = wattle_words::moment::minute_text(
@@ -121,7 +123,7 @@ impl Source {
                 time
             )
         );
-        if let Some(longer) = backup::newest_in(&args.from) {
+        if let Some(longer) = backup::newest_in(&from) {
             let what = tr!("the backup in {} has more entries", longer.display());
             return Err(Failure::usage(
                 what,
@@ -129,6 +131,7 @@ impl Source {
             ));
         }
         Ok(Source {
+            backup: from,
             ledger,
             sealed,
             keys,
@@ -178,7 +181,6 @@ impl Source {
 
     fn restore_machines(
         &self,
-        args: &PlanArgs,
         vacancies: Vacancies,
         settings: &Settings,
     ) -> Result<Request, Failure> {
@@ -218,7 +220,7 @@ impl Source {
         let plan = super::read(&path)?;
         let delivery = Delivery {
             registration: Some(plan.to_file()),
-            backup: Some(args.from.clone()),
+            backup: Some(self.backup.clone()),
             ..Delivery::default()
         };
         office.admit(delivery, &authority).map(|_| plan)

@@ -29,6 +29,8 @@ const SEALS_OF_MONTH_MAX: usize = 8;
 /// The most membership changes and month ends to fetch checkpoints for. The months of 25 years
 /// account for 600.
 const REASONS_MAX: usize = 700;
+/// How many bundles of an earlier export are searched for its last batch.
+const LOOK_BACK_BUNDLES_MAX: usize = 16;
 
 fn closes_a_month(leaf: &[u8]) -> bool {
     let fact = leaf.get(FACT_AT..).unwrap_or_default();
@@ -67,6 +69,25 @@ impl Scan {
             }
         }
         scan
+    }
+
+    /// Finds the month of the last batch in the earlier export's full bundles. Without it, any
+    /// first new batch would have to be taken for the start of a month.
+    pub(super) fn look_back(&mut self, read: &ReadTile<'_>) {
+        if self.seals.is_empty() {
+            return;
+        }
+        let bundles = (0..self.after / u64::from(TILE_WIDTH)).rev();
+        self.completed = bundles.take(LOOK_BACK_BUNDLES_MAX).find_map(|index| {
+            let bytes = read(&TilePath::new(TileKind::Entries, index, TILE_WIDTH).ok()?).ok()?;
+            let leaves = parse_bundle(&bytes, TILE_WIDTH).ok()?;
+            leaves.iter().rev().find_map(|it| self.completed_at(it))
+        });
+    }
+
+    /// Whether a membership change or a restore was seen.
+    pub(super) fn has_new_voters(&self) -> bool {
+        !self.changes.is_empty()
     }
 
     /// Takes the next file. Bundles must come in order.
@@ -140,16 +161,23 @@ impl Scan {
         }
     }
 
+    /// When the latest month was completed, as of a batch. `None` for any other entry.
+    fn completed_at(&self, leaf: &[u8]) -> Option<Timestamp> {
+        let Ok(Entry::Batch { header, .. }) = Entry::decode(leaf) else {
+            return None;
+        };
+        let now = SignedHeader::parse(&header).ok()?.body().time;
+        Some(DeliveryInterval::month_completed_by(
+            now,
+            self.utc_offset_minutes,
+        ))
+    }
+
     /// Starts a new list of seals if a month was completed since the previous batch.
     fn batch(&mut self, index: u64, leaf: &[u8]) {
-        let Ok(Entry::Batch { header, .. }) = Entry::decode(leaf) else {
+        let Some(completed) = self.completed_at(leaf) else {
             return;
         };
-        let Ok(header) = SignedHeader::parse(&header) else {
-            return;
-        };
-        let (now, offset) = (header.body().time, self.utc_offset_minutes);
-        let completed = DeliveryInterval::month_completed_by(now, offset);
         // The month may have ended just before the first new batch.
         let follows_unseen = (1..=index).contains(&self.after);
         if self

@@ -1,31 +1,35 @@
 //! Which directory a continuous backup writes to, and whether it is still there.
 //!
-//! The first node to use a directory owns it. Any other node or park gets a subdirectory.
+//! A destination may be the top of a disk, or a share that other users write to. Each new
+//! continuous backup therefore gets a subdirectory, and touches nothing beside it.
 
 use std::fs;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
 use tr::tr;
-use wattle_client::durable;
 use wattle_client::export::tail;
 use wattle_formats::hash::sha256;
+use wattle_formats::keys::PublicKey;
 use wattle_formats::log::checkpoint::Checkpoint;
+use wattle_formats::log::cosignature::Cosignature;
 use wattle_formats::log::note::Note;
 
 use super::full::state_file;
 use crate::client::failure::{Exit, Failure};
 use crate::client::node_config::NodeConfig;
 use crate::client::park::Park;
-use crate::client::{folder, verified};
+use crate::client::trust::{GENESIS_FILE, read_genesis};
+use crate::client::{folder, review};
 
+/// Names the node whose backup an earlier version put at the top of a destination.
 const OWNER_FILE: &str = "owner";
+const SUBDIRECTORY_PREFIX: &str = "park-";
 
 pub(super) struct Destination {
     pub(super) directory: PathBuf,
     /// The node on whose machine the backup runs.
     pub(super) node: Option<u64>,
-    owner: Option<String>,
     data_dir: PathBuf,
     /// Names the directory, once that has a backup.
     marker: PathBuf,
@@ -36,6 +40,7 @@ impl Destination {
     pub(super) fn choose(
         out: &Path,
         is_continuous: bool,
+        key: &PublicKey,
         park: &Park<'_>,
     ) -> Result<Destination, Failure> {
         let data_dir = park.settings.data_dir()?.to_owned();
@@ -43,27 +48,33 @@ impl Destination {
         let name = sha256(&[named.as_os_str().as_encoded_bytes()]).to_string();
         let marker = data_dir.join(format!("backup-{}.destination", &name[..16]));
         let node = NodeConfig::read(&data_dir).ok().map(|it| it.node);
-        let owner =
-            node.map(|id| format!("park-{}-node-{id}", &park.genesis.park().to_string()[..8]));
-        let directory = match (folder::read_json::<PathBuf>(&marker)?, &owner) {
-            (Some(chosen), _) if chosen == named => out.to_owned(),
-            (Some(chosen), _) => chosen,
-            (None, Some(owner)) if is_continuous && !is_available(out, owner, park) => {
-                out.join(owner)
-            }
-            (None, _) => out.to_owned(),
+        let writer = node.map_or_else(
+            || format!("key-{}", &key.to_string()[..8]),
+            |id| format!("node-{id}"),
+        );
+        let own = format!(
+            "{SUBDIRECTORY_PREFIX}{}-{writer}",
+            &park.genesis.park().to_string()[..8]
+        );
+        let is_at_top = || match fs::read_to_string(out.join(OWNER_FILE)) {
+            Ok(owner) => owner == own,
+            Err(_) => state_file(out, &data_dir).exists(),
+        };
+        let directory = match folder::read_json::<PathBuf>(&marker)? {
+            Some(chosen) if chosen != named => chosen,
+            None if is_continuous && !is_at_top() => out.join(&own),
+            _ => out.to_owned(),
         };
         Ok(Destination {
             directory,
             node,
-            owner,
             data_dir,
             marker,
         })
     }
 
     /// Fails if the backup has vanished, because an empty mount point must not get a new one.
-    pub(super) fn claim(&self) -> Result<(), Failure> {
+    pub(super) fn check_present(&self) -> Result<(), Failure> {
         let has_existed =
             self.marker.exists() || state_file(&self.directory, &self.data_dir).exists();
         if has_existed && !self.directory.join("checkpoint").exists() {
@@ -78,19 +89,7 @@ impl Destination {
                 ),
             ));
         }
-        let (Some(owner), path) = (&self.owner, self.directory.join(OWNER_FILE)) else {
-            return Ok(());
-        };
-        if fs::read_to_string(&path).is_ok_and(|it| it == *owner) {
-            return Ok(());
-        }
-        folder::create(&self.directory)?;
-        let claimed = durable::create(&path, owner.as_bytes());
-        if claimed.is_err() && path.exists() {
-            // Another node was first, so the next round chooses again.
-            folder::remove(&self.marker)?;
-        }
-        claimed.map_err(|error| Failure::file("write", &path, &error))
+        Ok(())
     }
 
     pub(super) fn remember(&self) -> Result<(), Failure> {
@@ -103,50 +102,98 @@ impl Destination {
     }
 }
 
-/// A backup without an owner is continued, unless it is another park's or a restore may have
-/// discarded some of its entries.
-fn is_available(out: &Path, owner: &str, park: &Park<'_>) -> bool {
-    if let Ok(found) = fs::read_to_string(out.join(OWNER_FILE)) {
-        return found == owner;
-    }
-    let genesis = verified::open(out, [])
-        .ok()
-        .and_then(|it| wattle_formats::export::genesis(&it).ok());
-    let was_restored = park
-        .status
-        .recovery
-        .as_ref()
-        .is_some_and(|it| !it.restores.is_empty());
-    let is_own = park
-        .settings
-        .data_dir()
-        .is_ok_and(|data| state_file(out, data).exists());
-    genesis.is_none_or(|it| it == park.genesis && (is_own || !was_restored))
+/// A backup as its checkpoint and unsealed entries describe it, before any verification.
+struct Candidate {
+    directory: PathBuf,
+    origin: String,
+    entries: u64,
+    /// When its checkpoint was cosigned, in seconds.
+    signed_s: u64,
+    /// The IDs of the keys that signed it.
+    signers: Vec<u32>,
 }
 
-/// The backup in a shared directory that has the most entries, among those of the same park as its
-/// own. Returns `None` if that is the directory itself.
-pub(in crate::operator::recovery) fn newest_in(shared: &Path) -> Option<PathBuf> {
-    let extent = |backup: &Path| {
-        let note = fs::read(backup.join("checkpoint")).ok()?;
-        let checkpoint = Checkpoint::parse(Note::parse(&note).ok()?.text()).ok()?;
+impl Candidate {
+    fn read(backup: &Path) -> Option<Candidate> {
+        let note = Note::parse(&fs::read(backup.join("checkpoint")).ok()?).ok()?;
+        let checkpoint = Checkpoint::parse(note.text()).ok()?;
         let tail = tail::joined(|name| Ok(fs::read(backup.join(name)).ok()))
             .ok()?
             .unwrap_or_default();
         let unsealed =
             wattle_formats::export::unsealed::decode(&tail, checkpoint.size()).unwrap_or_default();
-        Some((
-            checkpoint.origin().to_owned(),
-            checkpoint.size() + unsealed.len() as u64,
-        ))
+        let signatures = note.signatures().iter();
+        let cosignatures = signatures
+            .clone()
+            .filter_map(|it| Cosignature::from_blob(it.blob()).ok());
+        Some(Candidate {
+            directory: backup.to_owned(),
+            origin: checkpoint.origin().to_owned(),
+            entries: checkpoint.size() + unsealed.len() as u64,
+            signed_s: cosignatures.map(|it| it.time).max().unwrap_or(0),
+            signers: signatures.map(|it| it.key_id()).collect(),
+        })
+    }
+}
+
+/// The backups in a destination's subdirectories. One that cannot be read may be the newest.
+fn backups_in(shared: &Path) -> Vec<Candidate> {
+    let entries = fs::read_dir(shared).into_iter().flatten().flatten();
+    let read = |entry: fs::DirEntry| {
+        let (name, path) = (entry.file_name(), entry.path());
+        if name.to_string_lossy().starts_with(SUBDIRECTORY_PREFIX)
+            && path.is_dir()
+            && fs::read_dir(&path).is_err()
+        {
+            review::warn(&tr!(
+                "{} cannot be read and may hold a newer backup; copy it with sudo",
+                path.display()
+            ));
+        }
+        Candidate::read(&path)
     };
-    let (origin, size) = extent(shared)?;
-    let others = fs::read_dir(shared)
-        .ok()?
-        .flatten()
-        .filter_map(|it| Some((extent(&it.path())?, it.path())));
-    others
-        .filter(|(other, _)| other.0 == origin && other.1 > size)
-        .max()
-        .map(|(_, path)| path)
+    entries.filter_map(read).collect()
+}
+
+/// The backup in a shared directory that has the most entries, among those of the same park as its
+/// own. Returns `None` if that is the directory itself.
+pub(in crate::operator::recovery) fn newest_in(shared: &Path) -> Option<PathBuf> {
+    let own = Candidate::read(shared)?;
+    let others = backups_in(shared).into_iter();
+    let longer = others.filter(|it| it.origin == own.origin && it.entries > own.entries);
+    longer.max_by_key(|it| it.entries).map(|it| it.directory)
+}
+
+/// The backup that `from` stands for: itself, or else the longest in its subdirectories. A backup
+/// from before a restore may be longer, but none of the latest voters has signed it.
+pub(in crate::operator::recovery) fn select(
+    from: &Path,
+    data_dir: &Path,
+) -> Result<PathBuf, Failure> {
+    if from.join("checkpoint").exists() {
+        return Ok(from.to_owned());
+    }
+    let mut backups = backups_in(from);
+    if let Ok(genesis) = read_genesis(&data_dir.join(GENESIS_FILE)) {
+        backups.retain(|it| it.origin == genesis.origin());
+    }
+    let Some(latest) = backups.iter().max_by_key(|it| (it.signed_s, &it.directory)) else {
+        return Ok(from.to_owned());
+    };
+    if backups.iter().any(|it| it.origin != latest.origin) {
+        return Err(Failure::usage(
+            tr!("{} holds backups of several parks", from.display()),
+            tr!("name one of its subdirectories with --from"),
+        ));
+    }
+    let is_current = |it: &&Candidate| it.signers.iter().any(|id| latest.signers.contains(id));
+    let current = backups.iter().filter(is_current);
+    let chosen = current
+        .max_by_key(|it| (it.entries, &it.directory))
+        .unwrap_or(latest);
+    eprintln!(
+        "{}",
+        tr!("Using the backup in {}.", chosen.directory.display())
+    );
+    Ok(chosen.directory.clone())
 }

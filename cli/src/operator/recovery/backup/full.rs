@@ -60,6 +60,8 @@ pub(super) fn save<'a>(
     }
     let exported =
         exported.map_err(|error| crate::client::restore::failure(error, out, settings))?;
+    // Every backup has the same layout, even before a month's end gives it a checkpoint to retain.
+    folder::create(&out.join("checkpoints"))?;
     let is_resumed = state.exists();
     let check = || verify_increment(out, &park.genesis, &state);
     // The saved state is only a cache, which may be damaged or belong to another disk.
