@@ -5,6 +5,7 @@
 //! has signed. Nodes show the second one along with their own, and so lead whoever knows the
 //! genesis to the registrar's key in it (docs/internals/decisions/0031-tls.md).
 
+pub(crate) mod expiring;
 pub(crate) mod issued;
 pub(crate) mod renewal;
 pub(crate) mod request;

@@ -62,6 +62,9 @@ pub(crate) fn run(
     settings: &Settings,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
+    if args.office && !args.cancel {
+        crate::client::authority::expiring::renew(settings);
+    }
     let park = Park::open(settings)?;
     let keys = signers(args.office, &park)?;
     let holder = match (&args.participant, keys[0].0) {

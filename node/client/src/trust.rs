@@ -264,7 +264,7 @@ fn of_certificate(error: &CertificateError) -> String {
         CertificateError::Expired | CertificateError::ExpiredContext { .. } => {
             tr!(
                 "the certificate has expired; ask the operator to renew it: wattle node \
-                 certificate"
+                 certificate --all"
             )
         }
         CertificateError::NotValidYet | CertificateError::NotValidYetContext { .. } => {

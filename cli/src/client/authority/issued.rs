@@ -15,6 +15,10 @@ pub(crate) struct Issued {
     pub(super) key: Vec<u8>,
     /// The start of its validity, in seconds since 1970.
     pub(crate) from_s: i64,
+    /// Its end.
+    pub(super) until_s: i64,
+    /// The common name of its CA.
+    pub(super) issuer: Option<String>,
 }
 
 impl Issued {
@@ -40,6 +44,9 @@ impl Issued {
             names: names.iter().filter_map(text).collect(),
             key: certificate.public_key().raw.to_vec(),
             from_s: certificate.validity().not_before.timestamp(),
+            until_s: certificate.validity().not_after.timestamp(),
+            issuer: (certificate.issuer().iter_common_name().next())
+                .and_then(|it| Some(it.as_str().ok()?.to_owned())),
         })
     }
 }

@@ -2,12 +2,13 @@
 
 use std::collections::BTreeSet;
 use std::path::Path;
+use std::time::Duration;
 
 use tr::tr;
-use wattle_client::Credentials;
 use wattle_client::api::NodeAddress;
 use wattle_client::roster::{Roster, host};
 use wattle_client::trust::Trust;
+use wattle_client::{Client, Credentials};
 use wattle_formats::registration::NodeId;
 use wattle_words::text::printable;
 
@@ -19,6 +20,8 @@ use crate::client::{addresses, folder};
 
 /// Copies of the latest certificates, because the originals may be moved to their nodes.
 const ISSUED_FOLDER: &str = "issued";
+/// How long a node may take to say what it is and what it serves.
+const PROBE_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The nodes that get a certificate.
 pub(crate) struct Renewal<'a> {
@@ -42,7 +45,7 @@ impl<'a> Renewal<'a> {
         all: bool,
         settings: &'a Settings,
     ) -> Result<Self, Failure> {
-        let roster = addresses::roster(settings)?;
+        let roster = members(settings)?;
         let mut targets = Vec::from_iter(typed.iter().map(|(id, api)| Target {
             node: NodeId(*id),
             api: api.clone(),
@@ -72,6 +75,28 @@ impl<'a> Renewal<'a> {
             ));
         }
         Ok(Renewal {
+            settings,
+            roster,
+            targets,
+        })
+    }
+
+    /// Selects the running members whose certificate is due, if there are any.
+    pub(super) fn of_served(
+        is_due: impl Fn(&Issued) -> bool,
+        settings: &'a Settings,
+    ) -> Option<Self> {
+        let roster = members(settings).ok()?;
+        let served = |api| Issued::of_der(&probe(api, settings)?.served_certificate().ok()?);
+        let due = roster
+            .apis()
+            .filter(|(_, api)| served(*api).is_some_and(|it| is_due(&it)));
+        let targets = Vec::from_iter(due.map(|(node, api)| Target {
+            node,
+            api: api.to_owned(),
+            is_typed: false,
+        }));
+        (!targets.is_empty()).then_some(Renewal {
             settings,
             roster,
             targets,
@@ -118,7 +143,9 @@ impl<'a> Renewal<'a> {
         );
         let trusted = || self.settings.client_of(&urls);
         let served = || Issued::of_der(&trusted().ok()?.served_certificate().ok()?);
-        let earlier = latest(&certificate_file(target.node), data, data).or_else(served);
+        // A copy of this directory on another computer may have added a name since.
+        let kept = latest(&certificate_file(target.node), data, data);
+        let earlier = served().into_iter().chain(kept).max_by_key(|it| it.from_s);
         let mut earlier = earlier.ok_or_else(|| {
             Failure::usage(
                 tr!("{} has no earlier certificate of this node", data.display()),
@@ -163,6 +190,38 @@ impl<'a> Renewal<'a> {
         }
         Ok(certified)
     }
+}
+
+/// The members' addresses, including those in `--url` whose certificate has expired. Such a node
+/// cannot prove its ID, but a wrong one only gets it a certificate for a key that it lacks.
+fn members(settings: &Settings) -> Result<Roster, Failure> {
+    let mut roster = addresses::roster(settings)?;
+    let urls = settings.urls().unwrap_or_default().iter();
+    for api in urls.filter_map(|url| url.trim_end_matches('/').strip_prefix("https://")) {
+        if roster.apis().all(|(_, known)| known != api)
+            && let Some(status) = probe(api, settings).and_then(|it| it.status().ok())
+            && roster.apis().all(|(id, _)| id != status.node)
+            && latest(
+                &certificate_file(status.node),
+                settings.data_dir()?,
+                settings.data_dir()?,
+            )
+            .is_some_and(|it| it.names.iter().any(|name| name == host(api)))
+        {
+            roster.insert(&NodeAddress::new(status.node, Some(api.to_owned()), None));
+        }
+    }
+    Ok(roster)
+}
+
+/// A client that accepts any certificate, for questions whose answers decide nothing secret.
+fn probe(api: &str, settings: &Settings) -> Option<Client> {
+    let client = settings.connect(&[format!("https://{api}")]).ok()?;
+    Some(
+        client
+            .with_trust(Trust::anyone())
+            .with_timeout(PROBE_TIMEOUT),
+    )
 }
 
 /// Issues a certificate, and keeps a copy for the next renewal.
