@@ -272,7 +272,7 @@ impl S3 {
 fn unsupported(cause: &str) -> Error {
     Error::Input(tr!(
         "the S3 server {}; Alibaba OSS, Huawei OBS, Tencent COS and some Ceph versions lack the \
-         conditional writes that the store needs, so use a directory or MinIO there",
+         conditional writes that the store needs, so use a directory or SeaweedFS there",
         cause
     ))
 }
