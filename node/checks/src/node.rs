@@ -1,48 +1,30 @@
-//! Mistakes that one node can tell of itself and of its park, each with the command that mends it.
+//! Single faults as problems, for a reader that has only a node's status and registry.
 
 use tr::tr;
-use wattle_client::api::{Registry, Sealing, Status};
-use wattle_market::interval::{DeliveryInterval, LocalQuarter, Timestamp};
-use wattle_words::language::translated;
+use wattle_client::api::{Fault, FaultCode, Registry, Sealing, Status};
+use wattle_market::interval::Timestamp;
 use wattle_words::moment::{self, interval_text};
-use wattle_words::text::cause_and_remedy;
 
-use crate::fault::RENEW_CERTIFICATES;
+use crate::fault::{describe, detect, reduce};
 use crate::participant::Whose;
 pub use crate::problem::Problem;
-use crate::time;
 
 /// Below this much free space an operator should act. A node stops at none.
 pub const FREE_BYTES_MIN: u64 = 1024 * 1024 * 1024;
 /// A certificate that ends sooner needs a successor.
 pub const CERTIFICATE_DAYS_MIN: i64 = 60;
-/// A seal that waits longer than this in real time is worth a word: it takes no second where
-/// enough voters live.
-const WAIT_MS: u64 = 10_000;
 const DAY_MS: i64 = 24 * 3_600_000;
-/// An exchange publishes its prices within a week.
-const PRICE_INTERVALS_MAX: u64 = 8 * DeliveryInterval::PER_DAY;
 
-/// All that one node tells; `now` is real time.
+/// The faults that one node's answers show, without missing precautions; `now` is real time.
 pub fn all(status: &Status, registry: &Registry, now: Timestamp) -> Vec<Problem> {
-    let ends = status.certificate_ends_ms;
-    let one = [
-        leader(status),
-        sealing(status),
-        memory(status),
-        contradiction(status),
-        time::step(status),
-        time::ledger(status),
-        disk(status),
-        ends.and_then(|ends| certificate(status, days_until(ends, now))),
-        market(registry),
-        calendar(status, registry),
-        market_prices(status, registry),
-    ];
-    let mut problems: Vec<Problem> = one.into_iter().flatten().collect();
-    problems.extend(connections(status));
-    problems.extend(meters(status, Some(registry)));
-    problems
+    let faults = crate::fault::of_answers(status, Some(registry), now);
+    let shown = reduce(faults, status).into_iter();
+    let problems = shown.flat_map(|fault| match fault.code {
+        FaultCode::MetersSilent => meters(status, Some(registry)),
+        code if code.is_precaution() => Vec::new(),
+        _ => vec![describe(&fault)],
+    });
+    problems.collect()
 }
 
 /// Whole days until a time; below zero where it is over.
@@ -53,27 +35,12 @@ pub fn days_until(ends: Timestamp, now: Timestamp) -> i64 {
 
 /// It runs on an old copy of its own votes and signatures.
 pub fn memory(status: &Status) -> Option<Problem> {
-    status.has_forgotten.then(|| {
-        Problem::new(
-            tr!(
-                "node {0} has lost its signing history: its wal/ directory is an outdated copy",
-                status.node
-            ),
-            tr!(
-                "run `wattle node remove {0}`, then add the node with a new ID",
-                status.node
-            ),
-        )
-    })
+    detected(status, FaultCode::DataLost)
 }
 
 /// The leader contradicts entries that the node has committed.
 pub fn contradiction(status: &Status) -> Option<Problem> {
-    let what = tr!(
-        "the leader contradicts entries that node {} has committed",
-        status.node
-    );
-    status.is_contradicted.then(|| divergence(what))
+    detected(status, FaultCode::LedgerContradicted)
 }
 
 /// Nodes have different ledgers, as `what` describes.
@@ -89,156 +56,51 @@ pub fn divergence(what: String) -> Problem {
 
 /// The disk is nearly full.
 pub fn disk(status: &Status) -> Option<Problem> {
-    let free = status.disk_free_bytes?;
-    (free < FREE_BYTES_MIN).then(|| {
-        Problem::new(
-            tr!(
-                "node {0} has {1} MB of disk space left",
-                status.node,
-                free / 1_000_000
-            ),
-            tr!(
-                "free up disk space, or stop the node and move its data directory to a larger disk"
-            ),
-        )
-    })
+    detect::disk(status).as_ref().map(describe)
 }
 
 /// The API's certificate ends soon.
 pub fn certificate(status: &Status, days: i64) -> Option<Problem> {
-    let node = status.node;
-    let what = match status.has_retired_authority {
-        true => tr!("a retired registrar key signed the TLS CA of node {}", node),
-        false => tr!(
-            "the TLS certificate of node {0} expires in {1} days",
-            node,
-            days
-        ),
-    };
-    (days < CERTIFICATE_DAYS_MIN || status.has_retired_authority)
-        .then(|| Problem::new(what, RENEW_CERTIFICATES))
+    detect::certificate(status, days).as_ref().map(describe)
 }
 
 /// Nodes that it does not reach.
 pub fn connections(status: &Status) -> impl Iterator<Item = Problem> {
-    status.unreached.iter().map(|missing| {
-        let (from, to) = (status.node, missing.node);
-        let cause = missing.cause.as_deref().map(translated);
-        let cause = cause.unwrap_or_else(|| tr!("still connecting; check again shortly"));
-        let check_logs = tr!("check the node's logs");
-        let (cause, next) = cause_and_remedy(&cause).unwrap_or((&cause, &check_logs));
-        Problem::new(
-            tr!("node {0} cannot reach node {1}: {2}", from, to, cause),
-            match status.leader {
-                Some(_) => tr!(
-                    "{0}; if node {1} is permanently lost, run: wattle node remove {1}",
-                    next,
-                    to
-                ),
-                None => tr!(
-                    "{0}; if most voting nodes are permanently lost, follow \
-                     docs/guides/operator/backup-and-recovery.md",
-                    next
-                ),
-            },
-        )
-    })
+    let missing = status.unreached.iter();
+    missing.map(|it| describe(&detect::unreachable(it.node)))
 }
 
 /// It knows no leader.
 pub fn leader(status: &Status) -> Option<Problem> {
-    let voters = status.voters.len();
-    status.leader.is_none().then(|| {
-        Problem::new(
-            tr!(
-                "the cluster of {} voting nodes has no leader, so nothing can be recorded",
-                voters
-            ),
-            tr!(
-                "bring at least {} voting nodes online: wattled run --config node.toml",
-                voters / 2 + 1
-            ),
-        )
-    })
+    detected(status, FaultCode::NoLeader)
 }
 
 /// Nothing seals.
 pub fn sealing(status: &Status) -> Option<Problem> {
-    let sentence = nothing_seals(status)?;
-    let (what, _) = sentence.split_once(['.', '。']).unwrap_or((&sentence, ""));
-    Some(Problem::new(
-        what,
-        tr!(
-            "start the offline voting nodes: wattled run --config node.toml; if one is \
-             permanently lost, run: wattle node remove ID"
-        ),
-    ))
+    detected(status, FaultCode::SealingStalled)
 }
 
 /// The market is halted.
 pub fn market(registry: &Registry) -> Option<Problem> {
-    registry.halted.then(|| {
-        Problem::new(
-            tr!("the market is halted for the next interval"),
-            "wattle registrar market resume",
-        )
-    })
-}
-
-/// Whether all silence is shorter than anybody could notice: where a park lives through a day in
-/// minutes, a reading that takes a second is late by hours.
-fn is_blink(status: &Status) -> bool {
-    let since = status
-        .silent
-        .first
-        .iter()
-        .map(|silent| silent.since.start().0);
-    let earliest = since.min().unwrap_or(0);
-    let waited = status.park_time_ms.0.saturating_sub(earliest) / status.speed();
-    status.speed() > 1 && waited < WAIT_MS
+    detect::market(registry).as_ref().map(describe)
 }
 
 /// Holidays of this year or, from December on, of the next are not known, and prices follow them.
 pub fn calendar(status: &Status, registry: &Registry) -> Option<Problem> {
-    registry
-        .tariffs
-        .iter()
-        .find(|known| known.by_calendar.is_some())?;
-    let now = DeliveryInterval::containing(status.park_time_ms);
-    let today = LocalQuarter::of(now, status.utc_offset_minutes);
-    let next = today.month == 12;
-    let wanted = [Some(today.year), next.then_some(today.year + 1)];
-    let known = |year: &i64| {
-        let mut calendars = registry.calendars.iter();
-        calendars.any(|calendar| i64::from(calendar.year) == *year)
-    };
-    let year = wanted.into_iter().flatten().find(|year| !known(year))?;
-    Some(Problem::new(
-        tr!(
-            "the tariff depends on holidays, but the {} holiday calendar is missing",
-            year
-        ),
-        tr!(
-            "run `wattle registrar calendar {}`, with --file FILE if that year is not built in",
-            year
-        ),
-    ))
+    detect::calendar(status, registry).as_ref().map(describe)
 }
 
 /// The market's price of days long over is not signed, and bills wait for it.
 pub fn market_prices(status: &Status, registry: &Registry) -> Option<Problem> {
-    let since = registry.spot.as_ref()?.missing_since?;
-    let now = DeliveryInterval::containing(status.park_time_ms);
-    (now.0.saturating_sub(since.0) > PRICE_INTERVALS_MAX).then(|| {
-        let since = interval_text(since, status.utc_offset_minutes);
-        Problem::new(
-            tr!(
-                "spot prices have been missing since {}, which delays billing",
-                since
-            ),
-            "wattle registrar spot prices FILE --source TEXT".to_owned(),
-        )
-    })
+    detect::spot_prices(status, registry).as_ref().map(describe)
+}
+
+/// One of the node's own faults that does not depend on real time.
+fn detected(status: &Status, code: FaultCode) -> Option<Problem> {
+    let mut faults = detect::of_node(status, status.park_time_ms);
+    faults.retain(|it| it.code == code);
+    let faults = reduce(faults, status);
+    faults.iter().find(|it| it.code == code).map(describe)
 }
 
 /// Whether it is a testnet that was left running after its day: nobody reads its meters any more.
@@ -250,7 +112,7 @@ pub fn is_left_running(status: &Status) -> bool {
 pub fn meters(status: &Status, registry: Option<&Registry>) -> Vec<Problem> {
     let silent = &status.silent;
     let mut problems: Vec<Problem> = Vec::new();
-    if is_left_running(status) || is_blink(status) {
+    if detect::silent_meters(status).is_none() {
         return problems;
     }
     for one in &silent.first {
@@ -274,12 +136,8 @@ pub fn meters(status: &Status, registry: Option<&Registry>) -> Vec<Problem> {
                 since
             ),
         };
-        let mend = tr!(
-            "start its gateway, or enter a reading manually: wattle metering read --meter {} \
-             --register ENERGY",
-            one.meter
-        );
-        problems.push(Problem::new(what, mend));
+        let fault = Fault::new(FaultCode::MetersSilent, None).about(one.meter);
+        problems.push(Problem::new(what, describe(&fault).mend));
     }
     let more = silent.count.saturating_sub(silent.first.len() as u64);
     if more > 0 {
@@ -294,14 +152,8 @@ pub fn meters(status: &Status, registry: Option<&Registry>) -> Vec<Problem> {
 /// That nothing seals, where that is so: how many of how many cosign, since when, and how much
 /// waits.
 pub fn nothing_seals(status: &Status) -> Option<String> {
-    // A node that has just joined has seen no seal yet.
-    if status.sealed.is_none() && !status.voters.contains(&status.node) {
-        return None;
-    }
-    let sealing = &status.sealing;
-    let since = sealing.waiting_since_ms?;
-    let waited = status.park_time_ms.0.saturating_sub(since.0) / status.speed();
-    (waited > WAIT_MS).then(|| told(sealing, since, status.utc_offset_minutes))
+    let since = detect::stalled_since(status)?;
+    Some(told(&status.sealing, since, status.utc_offset_minutes))
 }
 
 fn told(sealing: &Sealing, since: Timestamp, offset: i16) -> String {

@@ -24,12 +24,16 @@ pub struct Fault {
     pub code: FaultCode,
     /// The node concerned, if any.
     pub node: Option<NodeId>,
-    /// The destination, address, date or device concerned. Only the office gets it.
+    /// The destination, address, date or device concerned. Only the office gets that of a backup,
+    /// a browser or a new address.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub subject: Option<String>,
     /// The last error and its remedy. Only the office gets them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub error: Option<(String, String)>,
+    /// What has stopped because of it. These are not listed as faults of their own.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub consequences: Vec<FaultCode>,
 }
 
 /// The kinds of fault.
@@ -38,7 +42,7 @@ pub struct Fault {
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum FaultCode {
-    /// A member is not connected.
+    /// A member does not answer.
     NodeUnreachable,
     /// A node has less than 1 GiB of free disk space.
     DiskLow,
@@ -58,6 +62,58 @@ pub enum FaultCode {
     KeyExpiring,
     /// The park has no recovery key.
     RecoveryKeyMissing,
+    /// Two running nodes cannot reach each other.
+    LinkDown,
+    /// No leader is known, so nothing can be recorded.
+    NoLeader,
+    /// Too few voters sign the seals.
+    SealingStalled,
+    /// A node is fetching entries that it missed.
+    CatchingUp,
+    /// A node's data is an old copy that lacks what it has signed or acknowledged.
+    DataLost,
+    /// The leader contradicts entries that a node has committed.
+    LedgerContradicted,
+    /// A node's uncompacted Raft log is over half its limit.
+    RaftLogFull,
+    /// A node has a damaged history file that no peer has supplied.
+    HistoryDamaged,
+    /// A node has a damaged index file.
+    IndexDamaged,
+    /// Ledger time is on hold after an outage of more than three days.
+    TimeHeld,
+    /// Ledger time is on hold so that no month closes within a day of an outage.
+    CloseHeld,
+    /// Ledger time is ahead of the clock.
+    LedgerAhead,
+    /// A node is ignoring a step of its system clock.
+    ClockStepped,
+    /// The nodes' clocks differ.
+    ClockSkew,
+    /// A restore has not been finished.
+    RecoveryPending,
+    /// The registrar has halted the market.
+    MarketHalted,
+    /// A tariff needs a holiday calendar that is missing.
+    CalendarMissing,
+    /// Spot prices have been missing for more than eight days.
+    SpotPricesMissing,
+    /// An interval could not be settled, or the last month could not be closed.
+    SettlementHeld,
+    /// Meters are not reporting.
+    MetersSilent,
+    /// A gateway reports a fault of a meter.
+    MeterFailed,
+    /// A node has evidence of double-signing that is not in the ledger.
+    EvidenceUnrecorded,
+    /// Meter keys are frozen for double-signing.
+    KeysFrozen,
+    /// A node's publicly trusted certificate has not been renewed.
+    PublicCertificateExpiring,
+    /// A node cannot deliver alerts to a webhook.
+    WebhookFailing,
+    /// A node's API is near its connection limit.
+    ConnectionsFull,
     /// A fault that only a newer version knows.
     #[serde(other)]
     Other,
@@ -71,7 +127,17 @@ impl Fault {
             node,
             subject: None,
             error: None,
+            consequences: Vec::new(),
         }
+    }
+
+    /// The fault as anyone may see it.
+    #[must_use]
+    pub fn without_private_details(mut self) -> Fault {
+        if self.code.has_private_details() {
+            (self.subject, self.error) = (None, None);
+        }
+        self
     }
 
     /// Names what the fault concerns.
@@ -96,6 +162,20 @@ impl FaultCode {
     /// The code with this name.
     pub fn named(name: &str) -> FaultCode {
         serde_json::from_value(name.into()).unwrap_or(FaultCode::Other)
+    }
+
+    /// Whether only the office gets its subject and error.
+    pub fn has_private_details(self) -> bool {
+        matches!(
+            self,
+            Self::BackupFailed
+                | Self::BackupStopped
+                | Self::BackupOnOwnDisk
+                | Self::AddressChanged
+                | Self::KeyExpiring
+                | Self::WebhookFailing
+                | Self::Other
+        )
     }
 
     /// Whether it is a missing precaution, rather than something that has stopped working.

@@ -1,0 +1,71 @@
+//! Reduces the conditions that the nodes have detected to their causes.
+
+use wattle_client::api::{Fault, FaultCode, Status};
+
+/// Sorts the faults, and moves each that follows from another into that one's consequences.
+/// `status` is that of the node whose list this is.
+pub fn reduce(mut faults: Vec<Fault>, status: &Status) -> Vec<Fault> {
+    faults.sort();
+    faults.dedup();
+    let is_voter = |fault: &Fault| fault.node.is_some_and(|id| status.voters.contains(&id));
+    let is_offline = |it: &Fault| it.code == FaultCode::NodeUnreachable && is_voter(it);
+    let offline = faults.iter().filter(|it| is_offline(it)).count();
+    // An idle park would notice only at its next seal.
+    if status.voters.len().saturating_sub(offline) < status.sealing.needed {
+        faults.push(Fault::new(FaultCode::SealingStalled, Some(status.node)));
+    }
+    for code in [FaultCode::NoLeader, FaultCode::SealingStalled] {
+        let is_own = |it: &Fault| it.code == code && it.node == Some(status.node);
+        if faults.iter().any(is_own) {
+            faults.retain(|it| it.code != code);
+            faults.push(Fault::new(code, None));
+        }
+    }
+    // When the leader's clock is wrong, every other node differs from it.
+    let is_skew = |it: &Fault| it.code == FaultCode::ClockSkew;
+    if faults.iter().filter(|it| is_skew(it)).count() > 1 {
+        faults.retain(|it| !is_skew(it));
+        faults.push(Fault::new(FaultCode::ClockSkew, None));
+    }
+    // A consequence may have consequences of its own, which must have been moved before it is.
+    for code in [
+        FaultCode::MetersSilent,
+        FaultCode::SealingStalled,
+        FaultCode::NoLeader,
+    ] {
+        let (effects, others): (Vec<_>, _) = faults.into_iter().partition(|it| it.code == code);
+        faults = others;
+        for effect in effects {
+            let mut is_explained = false;
+            for cause in &mut faults {
+                if explains(cause, &effect, is_voter(cause)) {
+                    is_explained = true;
+                    cause.consequences.push(effect.code);
+                    cause.consequences.extend(&effect.consequences);
+                    cause.consequences.sort();
+                    cause.consequences.dedup();
+                }
+            }
+            faults.extend((!is_explained).then_some(effect));
+        }
+    }
+    faults.sort();
+    faults
+}
+
+fn explains(cause: &Fault, effect: &Fault, is_of_voter: bool) -> bool {
+    use FaultCode::{
+        CatchingUp, CloseHeld, DataLost, LedgerContradicted, LinkDown, MetersSilent, NoLeader,
+        NodeUnreachable, SealingStalled, TimeHeld,
+    };
+    let is_same_node = cause.node.is_some() && cause.node == effect.node;
+    match (cause.code, effect.code) {
+        (
+            NodeUnreachable | LinkDown | CatchingUp | DataLost | LedgerContradicted,
+            NoLeader | SealingStalled,
+        ) => is_of_voter || is_same_node,
+        (NoLeader, SealingStalled) => cause.node.is_none() || is_same_node,
+        (TimeHeld | CloseHeld | NoLeader, MetersSilent) => cause.node.is_none(),
+        _ => false,
+    }
+}
