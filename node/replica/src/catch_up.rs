@@ -8,6 +8,9 @@
 //! that is durable, Raft resumes after the manifest's entry. Until then Raft appends and commits
 //! nothing, because the ledger is ahead of the Raft log.
 //!
+//! A long catch-up hands out its progress, from which it resumes after a restart. That recreates
+//! the state that the node had in memory, and changes nothing that Raft has stored.
+//!
 //! The log has only the hashes of dropped events. For these a node that catches up relies on the
 //! signature of the leader who dropped them, as every auditor does.
 
@@ -18,7 +21,9 @@ use crate::message::{PeerMessage, Piece, RaftKind, RaftMessage};
 use crate::output::{Alarm, Output};
 use crate::position::EntryId;
 use crate::replica::Replica;
-use crate::snapshot::{Manifest, Roster};
+use crate::snapshot::{Frozen, Manifest, Roster};
+use wattle_formats::hash::Hash;
+use wattle_formats::log::checkpoint::Checkpoint;
 use wattle_formats::log::proof::verify_consistency;
 use wattle_formats::log::tree::{Tree, leaf_hash};
 use wattle_formats::registration::NodeId;
@@ -69,25 +74,28 @@ impl CatchUp {
         let after = peers.iter().find(|peer| **peer > self.asked);
         *after.or(peers.first()).unwrap_or(&self.manifest.from)
     }
+}
 
-    /// The tree with a piece's leaves, if the piece belongs to the manifest's tree.
-    fn prove(&self, piece: &Piece) -> Result<Tree, String> {
-        let bytes: usize = piece.leaves.iter().map(Vec::len).sum();
-        let left = self.manifest.size - self.tree.size();
-        if piece.leaves.is_empty()
-            || piece.leaves.len() > PIECE_LEAVES_MAX
-            || piece.leaves.len() as u64 > left
+impl Piece {
+    /// `tree` with this piece's leaves, if the result is part of the tree of `size` and `root`.
+    ///
+    /// # Errors
+    /// Why the piece does not belong there.
+    pub fn prove(&self, tree: &Tree, size: u64, root: &Hash) -> Result<Tree, String> {
+        let bytes: usize = self.leaves.iter().map(Vec::len).sum();
+        if self.leaves.is_empty()
+            || self.leaves.len() > PIECE_LEAVES_MAX
+            || self.leaves.len() as u64 > size.saturating_sub(tree.size())
             || bytes > PIECE_BYTES_MAX
-            || piece.proof.len() > PROOF_HASHES_MAX
+            || self.proof.len() > PROOF_HASHES_MAX
         {
             return Err("a piece of history is empty or too large".to_owned());
         }
-        let mut tree = self.tree.clone();
-        for leaf in &piece.leaves {
+        let mut tree = tree.clone();
+        for leaf in &self.leaves {
             tree.push(leaf_hash(leaf));
         }
-        let (size, root) = (self.manifest.size, &self.manifest.root);
-        verify_consistency(tree.size(), &tree.root(), size, root, &piece.proof)
+        verify_consistency(tree.size(), &tree.root(), size, root, &self.proof)
             .map_err(|error| format!("invalid piece of history: {error}"))?;
         Ok(tree)
     }
@@ -110,9 +118,9 @@ impl Replica {
             // This node already has the entry, as the leader will learn from its next append.
             return Ok(());
         }
-        let (tree, batch, batch_bytes) = match self.catch_up.take() {
-            Some(open) => (open.tree, open.batch, open.batch_bytes),
-            None => (self.ledger.tree().clone(), Vec::new(), 0),
+        let (tree, batch) = match self.catch_up.take() {
+            Some(open) => (open.tree, open.batch),
+            None => (self.ledger.tree().clone(), Vec::new()),
         };
         if manifest.size < tree.size() {
             return Err(format!(
@@ -123,6 +131,12 @@ impl Replica {
                 tree.size()
             ));
         }
+        self.begin_catch_up(manifest, tree, batch);
+        Ok(())
+    }
+
+    /// `tree` includes the leaves of the incomplete `batch`.
+    fn begin_catch_up(&mut self, manifest: Manifest, tree: Tree, batch: Vec<Vec<u8>>) {
         self.outbox.alarm(Alarm::CatchingUp {
             from: tree.size(),
             to: manifest.size,
@@ -131,14 +145,54 @@ impl Replica {
             asked: manifest.from,
             manifest,
             tree,
+            batch_bytes: batch.iter().map(Vec::len).sum(),
             batch,
-            batch_bytes,
             ticks: 0,
             failures: 0,
             is_storing: false,
         });
         self.continue_catch_up();
-        Ok(())
+    }
+
+    /// The manifest and the ledger of an unfinished catch-up, for [`Self::resume_catch_up`]. The
+    /// head names the manifest's entry, which the ledger has not reached, so this is no snapshot to
+    /// start from.
+    pub fn catch_up_progress(&mut self) -> Option<(Manifest, Frozen)> {
+        let open = self.catch_up.as_ref().filter(|open| !open.is_storing)?;
+        let manifest = open.manifest.clone();
+        let frozen = self.freeze(manifest.entry);
+        Some((manifest, frozen))
+    }
+
+    /// Continues from this node's own [`Self::catch_up_progress`], before the first input. The
+    /// caller must already have the ledger's leaves, because they are not handed out again.
+    /// Returns false, and changes nothing, if the node has got that far by other means.
+    pub fn resume_catch_up(&mut self, manifest: Manifest, progress: Frozen) -> bool {
+        let Frozen { head, ledger } = progress;
+        let entry = manifest.entry;
+        let is_needed = entry.index > self.consensus.commit_index()
+            && self.consensus.entry_term(entry.index) != Some(entry.term)
+            && (self.ledger.size() + 1..=manifest.size).contains(&ledger.size());
+        let is_own = manifest.to == self.node
+            && ledger.genesis() == self.ledger.genesis()
+            && (ledger.size(), ledger.root()) == (head.size, head.root);
+        let origin = ledger.genesis().origin();
+        let seals = head.seals.iter();
+        let seals = seals.map(|seal| Checkpoint::new(origin.clone(), seal.size, seal.root).ok());
+        let may_resume = is_needed && is_own && !self.is_resumed && !self.outbox.is_stopped();
+        let Some(seals) = seals.collect::<Option<Vec<_>>>().filter(|_| may_resume) else {
+            return false;
+        };
+        self.outbox.take_leaves(&mut |_, _| {});
+        self.ledger = ledger;
+        // As in any catch-up, the last seal is signed only at the end.
+        self.is_resumed = true;
+        self.sealing.set_members(self.ledger.members());
+        self.sealing.resume(seals, &mut self.outbox);
+        self.check_edition();
+        self.follow_registry();
+        self.begin_catch_up(manifest, self.ledger.tree().clone(), Vec::new());
+        true
     }
 
     /// Requests the next leaves or, once all have arrived, checks the result and takes a snapshot.
@@ -196,7 +250,7 @@ impl Replica {
             // Ignore duplicate, stale or unsolicited responses.
             return Ok(());
         };
-        match open.prove(&piece) {
+        match piece.prove(&open.tree, open.manifest.size, &open.manifest.root) {
             Ok(tree) => open.tree = tree,
             Err(reason) => {
                 self.ask_another();

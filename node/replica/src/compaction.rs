@@ -98,6 +98,16 @@ impl Replica {
 
     /// Hands out a snapshot of the ledger as it stands after an entry.
     pub(crate) fn take_snapshot(&mut self, entry: EntryId) {
+        let frozen = self.freeze(entry);
+        self.snapshots.on_taken(frozen.head.clone());
+        self.outbox.push(match self.snapshots.is_streaming {
+            true => Output::Frozen(Box::new(frozen)),
+            false => Output::Snapshot(Box::new(frozen.into_snapshot())),
+        });
+    }
+
+    /// A copy of the ledger as it stands, under the name of an entry.
+    pub(crate) fn freeze(&mut self, entry: EntryId) -> Frozen {
         let head = SnapshotHead {
             entry,
             roster: Roster::of(&self.ledger.members().membership()),
@@ -106,16 +116,11 @@ impl Replica {
             time: self.ledger.state().clock().time,
             seals: self.sealing.heads(),
         };
-        self.snapshots.on_taken(head.clone());
         self.ledger.flush_changes();
-        let frozen = Frozen {
+        Frozen {
             head,
             ledger: self.ledger.clone(),
-        };
-        self.outbox.push(match self.snapshots.is_streaming {
-            true => Output::Frozen(Box::new(frozen)),
-            false => Output::Snapshot(Box::new(frozen.into_snapshot())),
-        });
+        }
     }
 
     /// Reports the size in bytes of the latest snapshot file.

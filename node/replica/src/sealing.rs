@@ -161,6 +161,7 @@ impl Sealing {
         }
         // Skip seals from before the last membership change, because their voters are unknown.
         let since = self.voters_since;
+        self.seals.clear();
         for checkpoint in seals.into_iter().filter(|seal| seal.size() > since) {
             let seal = Seal {
                 checkpoint,
