@@ -64,7 +64,7 @@ mod trust;
 mod usage;
 mod witness;
 
-pub(crate) use extent::{extent, sealing};
+pub(crate) use extent::extent;
 pub use green::GreenCache;
 pub(crate) use green::refresh_green;
 pub use openapi::description;
@@ -104,6 +104,7 @@ pub struct Api {
     drafts: Arc<draft::Drafts>,
     books: Arc<books::ParkBooks>,
     gossip: Arc<gossip::Gossip>,
+    faults: Arc<faults::FaultState>,
     invitations: invitations::Store,
 }
 
@@ -179,6 +180,7 @@ impl Api {
             drafts: Arc::default(),
             books: Arc::default(),
             gossip: Arc::default(),
+            faults: Arc::default(),
         }
     }
 

@@ -14,19 +14,18 @@ use crate::evidence::{self, EvidenceStore};
 use crate::folder;
 use crate::following;
 use crate::history::{History, HistoryReader};
-use crate::index::Index;
 use crate::memory;
 use crate::network::{self, NetworkEvent, Outbound};
 use crate::notices::Notices;
 use crate::recorder::Recorder;
 use crate::restore;
-use crate::scrub;
+use crate::scrub::{self, PeerHistory, PieceInbox};
 use crate::sessions::Sessions;
+use crate::snapshots::progress::{CatchUpSaver, SavedCatchUp};
 use crate::snapshots::rebuild::rebuild;
 use crate::snapshots::{self, SnapshotFile, Snapshots, Written};
 use crate::storage::{Identity, Storage, StorageError, Sums, outlive_panics};
 use crate::upload_parser;
-use crate::watch::disk;
 use crate::watchdog;
 use crate::webhooks::{self, Webhooks};
 use crate::witnesses::Witnesses;
@@ -245,8 +244,9 @@ async fn node(config: Config, version: &'static str) -> anyhow::Result<()> {
     let history = event_loop.history_reader();
     let (handle, receiver) = Receiver::open();
     let (stop, stopped) = watch::channel(false);
-    let (outbound, p2p_addr) =
-        network::start(&config, deliver_to(handle.clone()), stopped.clone()).await?;
+    let pieces = Arc::new(PieceInbox::default());
+    let deliver = deliver_to(handle.clone(), Arc::clone(&pieces));
+    let (outbound, p2p_addr) = network::start(&config, deliver, stopped.clone()).await?;
     let ended = start_loop(event_loop, receiver, outbound.clone())?;
     let witnesses = Witnesses::open(&config.data_dir.join("witnesses"), &config.witnesses)?;
     witnesses.start(&history, &config.genesis.origin())?;
@@ -255,7 +255,10 @@ async fn node(config: Config, version: &'static str) -> anyhow::Result<()> {
         following::start(&config.follow, Arc::clone(&recorder))?;
         evidence::record::start(handle.clone(), recorder)?;
     }
-    let scrub = scrub::start(handle.clone())?;
+    let scrub = scrub::start_with(
+        handle.clone(),
+        Some(PeerHistory::new(outbound.clone(), pieces)),
+    )?;
     let webhooks = Webhooks::start(&config, outbound.clone())?;
     let tls = config.tls.map(Arc::new);
     match &tls {
@@ -301,13 +304,13 @@ async fn node(config: Config, version: &'static str) -> anyhow::Result<()> {
         started_ms,
         tls: tls.clone(),
     });
-    disk::start(config.data_dir);
     tokio::spawn(api::refresh_green(api.clone()));
     api.schedule_drafts(stopped.clone());
     api.start_gossip(
         SocketAddr::new(config.p2p_listen.ip(), p2p_addr.port()),
         api_addr,
     );
+    tokio::spawn(api.clone().monitor_faults());
     if !config.webhooks.is_empty() {
         tokio::spawn(api.clone().scan_alerts());
     }
@@ -366,9 +369,14 @@ fn recover(config: &Config, clock: SharedClock) -> anyhow::Result<EventLoop> {
     let mut seed = [0; 8];
     getrandom::fill(&mut seed)
         .map_err(|error| anyhow!("cannot get random bytes from the system: {error}"))?;
-    let mut index = Index::open(&config.data_dir.join("index"), &history)?;
+    let saved = SavedCatchUp::load(&config.data_dir, &config.genesis);
+    // A resumed catch-up moves the end of the history, so the index has to wait for it.
+    let mut index = match saved {
+        None => Some(scrub::open_index(config, &history, loaded.as_ref())?),
+        Some(_) => None,
+    };
     let mut replayed: Result<(), LoopError> = Ok(());
-    let replica = Replica::streaming(
+    let mut replica = Replica::streaming(
         ReplicaConfig {
             editions: EDITIONS,
             genesis: config.genesis.clone(),
@@ -396,11 +404,22 @@ fn recover(config: &Config, clock: SharedClock) -> anyhow::Result<EventLoop> {
         |first, leaves| {
             if replayed.is_ok() {
                 let stored = history.append(first, leaves).map_err(LoopError::from);
-                replayed = stored.and_then(|()| Ok(index.append(first, leaves)?));
+                replayed = stored.and_then(|()| {
+                    Ok(index
+                        .as_mut()
+                        .map_or(Ok(()), |it| it.append(first, leaves))?)
+                });
             }
         },
     )?;
     replayed?;
+    if let Some(resumed) = saved.and_then(|it| it.resume(&mut replica, &config.data_dir)) {
+        history = resumed;
+    }
+    let index = match index {
+        Some(index) => index,
+        None => scrub::open_index(config, &history, Some(replica.ledger()))?,
+    };
     refuse_removed(&replica)?;
     let leaves = replica.ledger().size();
     let tick = Duration::from_millis(config.raft.tick_ms);
@@ -413,6 +432,10 @@ fn recover(config: &Config, clock: SharedClock) -> anyhow::Result<EventLoop> {
         tick,
     )?;
     event_loop.safeguard(&config.data_dir, config.clock.is_real());
+    event_loop.save_catch_ups(CatchUpSaver::new(
+        &config.data_dir,
+        config.raft.snapshot_entries,
+    ));
     tracing::info!(
         park = %config.genesis.park(),
         node = %config.record.id,
@@ -525,9 +548,15 @@ fn mark_used(mark: &Path) -> anyhow::Result<()> {
         .with_context(|| format!("cannot write {}", mark.display()))
 }
 
-fn deliver_to(handle: Handle) -> impl Fn(NetworkEvent) + Send + Sync + 'static {
+fn deliver_to(
+    handle: Handle,
+    pieces: Arc<PieceInbox>,
+) -> impl Fn(NetworkEvent) + Send + Sync + 'static {
     move |event| match event {
-        NetworkEvent::Message { from, bytes } => handle.peer_message(from, bytes),
+        NetworkEvent::Message { from, bytes } => {
+            pieces.offer(&bytes);
+            handle.peer_message(from, bytes);
+        }
         NetworkEvent::Stranger { key, bytes } => handle.stranger(key, bytes),
         NetworkEvent::Unreachable(peer) => handle.unreachable(peer),
     }

@@ -14,7 +14,7 @@ pub use gate::{Handle, LoopClosed, Progress, Receiver, Submission, SubmitError};
 pub use round::Pause;
 pub use view::{Counters, View};
 
-use crate::api::{extent, sealing};
+use crate::api::extent;
 use crate::clock::Clock;
 use crate::evidence::{EvidenceFolderError, EvidenceStore, Recorded};
 use crate::history::{History, HistoryError, HistoryReader};
@@ -22,6 +22,7 @@ use crate::index::{Index, IndexError};
 use crate::lock_states::LockStates;
 use crate::network::Outbound;
 use crate::safeguards::Safeguards;
+use crate::snapshots::progress::CatchUpSaver;
 use crate::snapshots::{SnapshotError, SnapshotFile, Snapshots};
 use crate::storage::{Storage, StorageError};
 use crate::watch::Watch;
@@ -114,6 +115,7 @@ pub struct EventLoop {
     watch: Watch,
     safeguards: Option<Safeguards>,
     lock_states: Option<LockStates>,
+    catch_up_saver: Option<CatchUpSaver>,
 }
 
 impl EventLoop {
@@ -152,6 +154,7 @@ impl EventLoop {
             watch: Watch::new(utc_offset_minutes, speed),
             safeguards: None,
             lock_states: None,
+            catch_up_saver: None,
         };
         let mut outputs = Vec::new();
         event_loop.drain(&mut outputs);
@@ -176,6 +179,11 @@ impl EventLoop {
         let now = is_real_clock.then(|| now(&self.clock));
         self.safeguards = Some(Safeguards::open(data_dir, &mut self.replica, now));
         self.lock_states = Some(LockStates::new(data_dir));
+    }
+
+    /// Lets a catch-up survive a restart.
+    pub(crate) fn save_catch_ups(&mut self, saver: CatchUpSaver) {
+        self.catch_up_saver = Some(saver);
     }
 
     /// Reads the history's files without asking the loop.
@@ -240,6 +248,9 @@ impl EventLoop {
                 safeguards.store(&self.replica, !round.stop)?;
             }
             self.perform(std::mem::take(&mut round.outputs))?;
+            if let Some(saver) = &mut self.catch_up_saver {
+                saver.observe(&mut self.replica, &self.history);
+            }
             self.store_submitted_evidence(&mut round)?;
             let log_time = self.replica.ledger().state().clock().time;
             receiver.set_stale_since((!self.replica.is_current()).then_some(log_time));
@@ -422,8 +433,7 @@ impl EventLoop {
                 self.counters.alarms += 1;
                 tracing::error!(
                     %error,
-                    "a sequence number was reused, but the recorded event is unreadable; copy \
-                     the missing history file from another node"
+                    "a sequence number was reused, but the recorded event is unreadable"
                 );
                 return Ok(());
             }
@@ -506,8 +516,7 @@ impl EventLoop {
 
     /// Updates monitoring and drops disconnected clients. Their events stay pending.
     fn sweep(&mut self, round: &mut Round) {
-        let sealing = sealing(&self.view());
-        self.watch.look(&self.replica, &sealing, now(&self.clock));
+        self.watch.look(&self.replica);
         let gone: Vec<ClientId> = self
             .waiters
             .iter()

@@ -6,15 +6,18 @@
 //! has whole files of that size, however many seals come meanwhile, up to a bound: partial files
 //! of older checkpoints stay for a while (`partials`). Partial files and the checkpoint are made
 //! again when the node starts, so they are not waited for; nothing acknowledged depends on them.
+//! The copies in `checkpoints/` are synced, because their signers may be gone by then.
 
 mod leaf;
 mod months;
 mod partials;
 mod piece;
 mod reader;
+mod repair;
 mod replay;
 
 pub use reader::HistoryReader;
+pub(crate) use repair::Repairs;
 pub use replay::FullFiles;
 
 use crate::folder;
@@ -48,6 +51,7 @@ pub struct History {
     /// Sizes of the checkpoints that are kept until others take their place.
     kept: Set<u64>,
     months: MonthEnds,
+    repairs: Repairs,
 }
 
 /// Why the history cannot go on; the node stops.
@@ -65,8 +69,8 @@ pub enum HistoryError {
         #[source]
         source: io::Error,
     },
-    /// A full tile is there already with another content: this node's history and its log are not
-    /// of one piece.
+    /// A bundle and its hash tile agree with each other, but not with the ledger. They are not
+    /// damaged, but belong to another history.
     #[error(
         "{path} does not match the ledger; compare it with another node's copy and find the \
          cause before restarting"
@@ -89,7 +93,8 @@ pub enum HistoryError {
     /// A file that should be in the history is not, is not what its path says, or cannot be read
     /// any more.
     #[error(
-        "history file {path} or its hash tile is missing or damaged; copy both from another node"
+        "history file {path} is missing or damaged; start a node that has it, or copy it from a \
+         backup, and unpack it with gunzip if its name ends in .gz"
     )]
     Damaged {
         /// The file.
@@ -167,6 +172,7 @@ impl History {
             published: size.unwrap_or(0),
             kept,
             months,
+            repairs: Repairs::default(),
         })
     }
 
@@ -247,13 +253,11 @@ impl History {
             true => 0,
             false => self.write_partials(size)?,
         };
-        let checkpoints = self.folder.join("checkpoints").join(size.to_string());
-        for target in [checkpoints, self.folder.join("checkpoint")] {
-            folder::write_whole(&target, note.as_bytes()).map_err(|source| HistoryError::File {
-                path: target,
-                source,
-            })?;
-        }
+        let failed = |path| move |source| HistoryError::File { path, source };
+        let retained = self.folder.join("checkpoints").join(size.to_string());
+        folder::write_durably(&retained, note.as_bytes()).map_err(failed(retained))?;
+        let latest = self.folder.join("checkpoint");
+        folder::write_whole(&latest, note.as_bytes()).map_err(failed(latest))?;
         if size != self.published {
             for path in self.partials.publish(size, bytes) {
                 self.remove_partial(&path);
@@ -387,28 +391,6 @@ impl History {
         bytes
             .and_then(|bytes| beginning(bytes, path))
             .ok_or_else(|| HistoryError::damaged(source))
-    }
-
-    fn write_full(&self, file: &TileFile) -> Result<(), HistoryError> {
-        let path = self.folder.join(file.path.to_string());
-        let failed = |source| HistoryError::File {
-            path: path.clone(),
-            source,
-        };
-        match folder::read_if_there(&path) {
-            Ok(None) => folder::write_durably(&path, &file.bytes).map_err(failed),
-            Ok(Some(bytes)) if bytes == file.bytes => Ok(()),
-            Ok(Some(_)) => Err(HistoryError::Differs { path }),
-            Err(error) if folder::is_damage(&error) => {
-                tracing::error!(
-                    file = %path.display(), %error,
-                    "rewriting an unreadable history file; check the disk"
-                );
-                folder::set_aside(&path).map_err(failed)?;
-                folder::write_durably(&path, &file.bytes).map_err(failed)
-            }
-            Err(error) => Err(failed(error)),
-        }
     }
 
     /// Removes an outdated partial file, and its folder with the last one. What is left behind
@@ -624,23 +606,26 @@ mod tests {
     }
 
     #[test]
-    fn a_replay_finds_its_own_files_and_stops_at_others() {
+    fn a_replay_repairs_damage_but_stops_at_another_history() {
         let folder = tempfile::tempdir().unwrap();
         let mut history = History::open(folder.path()).unwrap();
         history.append(0, &leaves(0..600)).unwrap();
+        for name in ["tile/entries/001", "tile/0/000"] {
+            let path = folder.path().join(name);
+            let mut bytes = fs::read(&path).unwrap();
+            bytes[5] ^= 1;
+            fs::write(&path, bytes).unwrap();
+        }
         let mut again = History::open(folder.path()).unwrap();
         again.append(0, &leaves(0..600)).unwrap();
+        again.publish(600, "note").unwrap();
+        assert_eq!(again.repaired(), 2);
+        check_export(folder.path(), 600, "note");
 
-        let path = folder.path().join("tile/entries/001");
-        let mut bytes = fs::read(&path).unwrap();
-        bytes[5] ^= 1;
-        fs::write(&path, bytes).unwrap();
-        let mut third = History::open(folder.path()).unwrap();
-        let error = third.append(0, &leaves(0..600)).unwrap_err();
-        assert!(
-            matches!(&error, HistoryError::Differs { path: p } if *p == path),
-            "{error}"
-        );
+        let mut other = History::open(folder.path()).unwrap();
+        let error = other.append(0, &leaves(1..601)).unwrap_err();
+        assert!(matches!(error, HistoryError::Differs { .. }), "{error}");
+        assert_eq!(other.repaired(), 0);
     }
 
     #[test]

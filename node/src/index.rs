@@ -150,7 +150,11 @@ impl Index {
         let lacking = index.runs.end().min(history.size());
         index.leaves = history.seal_before(lacking)?;
         let size = history.size();
-        history.read_again(index.leaves, |first, leaves| index.append(first, leaves))?;
+        let read = history.read_again(index.leaves, |first, leaves| index.append(first, leaves));
+        if let Err(error) = read {
+            index.runs.close();
+            return Err(error);
+        }
         assert_eq!(index.leaves, size, "the history was read to its end");
         let public = index
             .find(Span::new(Kind::Record, PUBLIC_RECORD, 0, 0))

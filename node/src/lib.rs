@@ -10,7 +10,7 @@
 //! - [`network`]: bytes between nodes (libp2p)
 //! - [`api`]: HTTP, [`index`]: where in the log a participant finds his own
 //! - [`tls`]: the API's certificate; [`sessions`]: browsers that were let in
-//! - [`scrub`]: reads the history in the background, for files that the disk has changed
+//! - [`scrub`]: finds and repairs history files that the disk has changed
 //! - [`witnesses`]: asks witnesses to cosign; `recorder`: signs what the node finds out by itself,
 //!   which is evidence, and for `following` checkpoints of other logs
 //! - [`watch`]: what the operator is told; [`notices`]: what gateways say of their meters

@@ -1,5 +1,5 @@
 //! Connects the replica's safeguards against wrong clocks and lost data to the node: stores their
-//! state in `safeguards.json`, uses the ledger to judge clock steps, and logs changes.
+//! state in `safeguards.json`, and uses the ledger to judge clock steps.
 
 use crate::clock::Clock;
 use crate::folder;
@@ -32,8 +32,6 @@ pub(crate) struct Safeguards {
     confirmed_at_start: Timestamp,
     /// The time service may return days after the power, but it corrects the clock only once.
     has_corrected_boot: bool,
-    has_logged_step: bool,
-    logged_hold: Option<&'static str>,
 }
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
@@ -75,7 +73,6 @@ impl Safeguards {
                 confirmed: stored.confirmed_ms,
             });
         }
-        log_quarantine(replica);
         let (now, ledger) = (now.unwrap_or_default(), replica.ledger());
         let founded = ledger.genesis().body().first_interval.minus(4).start();
         Safeguards {
@@ -88,8 +85,6 @@ impl Safeguards {
                 || has_just_booted(),
             confirmed_at_start: stored.confirmed_ms,
             has_corrected_boot: false,
-            has_logged_step: false,
-            logged_hold: None,
         }
     }
 
@@ -113,9 +108,6 @@ impl Safeguards {
         if current == before {
             return Ok(());
         }
-        if current.quarantine != before.quarantine {
-            log_quarantine(replica);
-        }
         let bytes = serde_json::to_vec(&current).expect("numbers serialize");
         folder::write_durably(&self.path, &bytes).map_err(|source| StorageError::Write {
             path: self.path.clone(),
@@ -135,22 +127,6 @@ impl Safeguards {
         {
             clock.follow_settled_step();
             self.has_corrected_boot |= clock.step_ms().is_none();
-        }
-        match (clock.step_ms(), self.has_logged_step) {
-            (Some(step_ms), false) => tracing::warn!(
-                step_ms,
-                "ignoring a step of the system clock; check time synchronization"
-            ),
-            (None, true) => tracing::info!("park time follows the system clock again"),
-            _ => {}
-        }
-        self.has_logged_step = clock.step_ms().is_some();
-        let hold = replica.hold(now).map(describe);
-        if replica.is_current() && std::mem::replace(&mut self.logged_hold, hold) != hold {
-            match hold {
-                Some(text) => tracing::warn!("{text}"),
-                None => tracing::info!("ledger time is advancing again"),
-            }
         }
     }
 
@@ -176,7 +152,7 @@ impl Safeguards {
     }
 }
 
-/// A hold and its remedy, for the log and the readiness check.
+/// A hold and its remedy, for the readiness check.
 pub(crate) fn describe(hold: Hold) -> &'static str {
     match hold {
         Hold::Gap => {
@@ -193,14 +169,6 @@ pub(crate) fn describe(hold: Hold) -> &'static str {
 /// A host without a hardware clock boots with the time of its shutdown, which hides the outage.
 fn has_just_booted() -> bool {
     clock_gettime(ClockId::Monotonic).tv_sec.unsigned_abs() < BOOT_MS / 1_000
-}
-
-fn log_quarantine(replica: &Replica) {
-    match replica.quarantine() {
-        Some(open) if open.is_contradicted => tracing::error!("{CONTRADICTED}"),
-        Some(_) => tracing::error!("{INCOMPLETE}"),
-        None => {}
-    }
 }
 
 fn read(path: &Path) -> std::io::Result<Stored> {

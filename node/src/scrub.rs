@@ -1,33 +1,52 @@
-//! Reads the history in the background, so that a file that the disk has changed is found before
-//! somebody needs it. A start reads only the end of the log.
+//! Checks the history in the background, and repairs the files that the disk has changed. A start
+//! reads only the end of the log.
 //!
 //! A thread of its own checks one bundle after the other, with the tiles above it, against the open
 //! tiles of the node's own log, and then the files of the index; slowly, and again and again. A
-//! damaged file of the history is named and set aside under another name, so that nobody is given
-//! it; once the file of another node is in its place it is served again.
+//! bundle that a request could not read goes first. A damaged file is set aside under another name,
+//! so that nobody is given it, and is fetched from the peers until one of them has it.
 
-use crate::event_loop::{Handle, View};
+mod peers;
+mod startup;
+#[cfg(test)]
+mod tests;
+
+pub(crate) use peers::{PeerHistory, PieceInbox};
+pub(crate) use startup::{NotRepaired, open_index};
+
+use crate::event_loop::{Handle, LoopClosed, View};
 use crate::folder;
 use crate::history::{FullFiles, HistoryError};
 use crate::index::{IndexError, IndexFile};
 use anyhow::Context as _;
 use std::collections::BTreeSet;
-use std::io;
-use std::path::{Path, PathBuf};
-use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::Duration;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+use wattle_formats::hash::Hash;
+use wattle_formats::log::tiles::{TILE_WIDTH, TilePath};
+use wattle_formats::log::tree::Tree;
 
 /// Between two bundles: a year of a park of a hundred tenants is read in an hour and a half.
 const PACE: Duration = Duration::from_millis(100);
-/// Between two passes.
-const REST: Duration = Duration::from_secs(3_600);
+/// Between two passes, and between two checks of the published checkpoint's partial files.
+const REST: Duration = Duration::from_secs(30);
+/// Between two checks of the index.
+const INDEX_REST: Duration = Duration::from_secs(3_600);
+/// Between two attempts to repair a file.
+const RETRY: Duration = Duration::from_secs(5);
+/// Further bundles that requests report wait for the next pass.
+const SUSPECTS_MAX: usize = 256;
 
 /// What the scrub has found; shared with whoever tells it.
 #[derive(Debug, Default)]
 pub struct Scrub {
     checked: AtomicU64,
-    damaged: AtomicU64,
+    /// The files that could not be repaired.
+    damaged: Mutex<BTreeSet<TilePath>>,
+    /// The bundles to check at once.
+    suspects: Mutex<BTreeSet<u64>>,
+    is_index_damaged: AtomicBool,
 }
 
 impl Scrub {
@@ -38,173 +57,213 @@ impl Scrub {
 
     /// Files of the history that are damaged or missing, as far as is known.
     pub fn damaged(&self) -> u64 {
-        self.damaged.load(Ordering::Relaxed)
+        lock(&self.damaged).len() as u64
+    }
+
+    /// The first of those files.
+    pub(crate) fn first_damaged(&self) -> Option<TilePath> {
+        lock(&self.damaged).first().copied()
+    }
+
+    /// Whether a file of the index is damaged, which the next start rebuilds.
+    pub(crate) fn is_index_damaged(&self) -> bool {
+        self.is_index_damaged.load(Ordering::Relaxed)
+    }
+
+    /// Has a bundle and its tiles checked at once.
+    pub(crate) fn suspect(&self, bundle: u64) {
+        let mut suspects = lock(&self.suspects);
+        if suspects.len() < SUSPECTS_MAX {
+            suspects.insert(bundle);
+        }
     }
 }
 
-/// Starts the thread. It ends with the process, or with the loop that it asks.
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// Starts the thread, which has no peers to fetch files from. It ends with the process, or with the
+/// loop that it asks.
 ///
 /// # Errors
 /// Where it cannot be started.
 pub fn start(handle: Handle) -> anyhow::Result<Arc<Scrub>> {
+    start_with(handle, None)
+}
+
+/// Starts the thread with a way to fetch damaged files.
+pub(crate) fn start_with(
+    handle: Handle,
+    mut peers: Option<PeerHistory>,
+) -> anyhow::Result<Arc<Scrub>> {
     let scrub = Arc::new(Scrub::default());
-    let runtime = tokio::runtime::Handle::current();
-    let mut pass = Pass {
-        scrub: Arc::clone(&scrub),
-        damaged: BTreeSet::new(),
+    let mut worker = Worker {
+        handle,
+        runtime: tokio::runtime::Handle::current(),
+        checker: Checker {
+            scrub: Arc::clone(&scrub),
+            fetch: Box::new(move |tree, size, root| peers.as_mut()?.fetch(tree, size, root)),
+            retried: None,
+        },
+        next_retry: Instant::now(),
+        next_partials: Instant::now() + REST,
     };
     std::thread::Builder::new()
         .name("scrub".to_owned())
-        .spawn(move || {
-            let question = |view: &View| (view.history.full_files(), view.index.files());
-            while let Ok((files, index)) = runtime.block_on(handle.ask(question)) {
-                pass.history(files, PACE);
-                index.iter().for_each(check_index);
-                std::thread::sleep(REST);
-            }
-        })
+        .spawn(move || worker.run())
         .context("cannot start the thread that checks the history")?;
     Ok(scrub)
 }
 
-struct Pass {
-    scrub: Arc<Scrub>,
-    /// Files that were named already.
-    damaged: BTreeSet<PathBuf>,
+/// Decides what is checked when.
+struct Worker {
+    handle: Handle,
+    runtime: tokio::runtime::Handle,
+    checker: Checker,
+    next_retry: Instant,
+    next_partials: Instant,
 }
 
-impl Pass {
-    /// Checks every full bundle and the tiles above it.
-    fn history(&mut self, mut files: FullFiles, pace: Duration) {
-        let mut still = BTreeSet::new();
-        for index in 0..files.bundles() {
-            // A second look, since it need not have been the disk.
-            let checked = files.check(index).or_else(|_| files.check(index));
-            match checked {
-                Ok(()) => {
-                    self.scrub.checked.fetch_add(1, Ordering::Relaxed);
-                }
-                Err(HistoryError::Damaged { path, source }) => {
-                    self.set_aside(&path, source.as_ref());
-                    still.insert(path);
-                }
-                Err(error) => tracing::error!(%error, "cannot check a history bundle"),
+impl Worker {
+    fn run(&mut self) -> Result<(), LoopClosed> {
+        let mut next_index = Instant::now();
+        loop {
+            let mut files = self.ask(|view| view.history.full_files())?;
+            for bundle in 0..files.bundles() {
+                self.checker.check(&mut files, bundle);
+                self.pause(PACE)?;
             }
-            std::thread::sleep(pace);
-        }
-        for path in self.damaged.difference(&still) {
-            tracing::info!(file = %path.display(), "history file restored");
-        }
-        self.damaged = still;
-        self.count();
-    }
-
-    fn set_aside(&mut self, path: &Path, unread: Option<&io::Error>) {
-        if !self.damaged.insert(path.to_owned()) {
-            return;
-        }
-        self.count();
-        tracing::error!(
-            file = %path.display(),
-            error = unread.map(tracing::field::display),
-            "a history file is damaged or missing and cannot be served; check the disk, and copy \
-             the file from another node or an export of this ledger"
-        );
-        if let Err(error) = folder::set_aside(path) {
-            tracing::error!(file = %path.display(), %error, "cannot quarantine the file");
+            if next_index <= Instant::now() {
+                for file in self.ask(|view| view.index.files())? {
+                    self.check_index(&file);
+                    self.pause(PACE)?;
+                }
+                next_index = Instant::now() + INDEX_REST;
+            }
+            self.pause(REST)?;
         }
     }
 
-    fn count(&self) {
-        let damaged = self.damaged.len() as u64;
-        self.scrub.damaged.store(damaged, Ordering::Relaxed);
+    /// Waits, and meanwhile attends to what cannot wait for the next pass.
+    fn pause(&mut self, time: Duration) -> Result<(), LoopClosed> {
+        let end = Instant::now() + time;
+        while Instant::now() < end {
+            std::thread::sleep(PACE);
+            let suspects = std::mem::take(&mut *lock(&self.checker.scrub.suspects));
+            let retries = self.checker.scrub.damaged() > 0 && self.next_retry <= Instant::now();
+            if retries || !suspects.is_empty() {
+                let mut files = self.ask(|view| view.history.full_files())?;
+                let bundles = files.bundles();
+                for bundle in suspects.range(..bundles) {
+                    self.checker.check(&mut files, *bundle);
+                }
+                if retries {
+                    self.checker.retry(&mut files);
+                    self.next_retry = Instant::now() + RETRY;
+                }
+            }
+            if self.next_partials <= Instant::now() {
+                self.repair_partials()?;
+                self.next_partials = Instant::now() + REST;
+            }
+        }
+        Ok(())
+    }
+
+    /// Runs on the event loop, which also writes and removes these few small files.
+    fn repair_partials(&self) -> Result<(), LoopClosed> {
+        self.ask(|view| {
+            let files = view.history.full_files();
+            for file in view.history.published_partials() {
+                if let Err(error) = files.repair_partial(&file) {
+                    tracing::error!(%error, "cannot repair a history file");
+                }
+            }
+        })
+    }
+
+    fn check_index(&self, file: &IndexFile) {
+        match file.check() {
+            Ok(()) => {}
+            Err(error @ IndexError::Damaged { .. }) => {
+                tracing::error!(%error, "the index is damaged");
+                (self.checker.scrub.is_index_damaged).store(true, Ordering::Relaxed);
+            }
+            // Runs that were merged meanwhile are gone.
+            Err(error) => tracing::debug!(%error, "cannot check an index file"),
+        }
+    }
+
+    fn ask<T: Send + 'static>(
+        &self,
+        question: impl FnOnce(&View) -> T + Send + 'static,
+    ) -> Result<T, LoopClosed> {
+        self.runtime.block_on(self.handle.ask(question))
     }
 }
 
-fn check_index(file: &IndexFile) {
-    match file.check() {
-        Ok(()) => {}
-        Err(error @ IndexError::Damaged { .. }) => tracing::error!(%error, "the index is damaged"),
-        // Runs that were merged meanwhile are gone.
-        Err(error) => tracing::debug!(%error, "cannot check an index file"),
-    }
-    std::thread::sleep(PACE);
+/// Returns the proven leaves that follow a tree.
+type Fetch = Box<dyn FnMut(&Tree, u64, &Hash) -> Option<Vec<Vec<u8>>> + Send>;
+
+/// Checks and repairs bundles, and keeps the list of damaged files.
+struct Checker {
+    scrub: Arc<Scrub>,
+    fetch: Fetch,
+    /// The file whose repair failed last, so that the next attempt begins after it.
+    retried: Option<TilePath>,
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::history::History;
-    use std::fs;
-    use wattle_formats::log::tiles::TilePath;
-
-    /// Three full bundles and an open one.
-    fn history_of_a_thousand(folder: &Path) -> History {
-        let mut history = History::open(folder).unwrap();
-        let leaves: Vec<Vec<u8>> = (0..1_000u64)
-            .map(|leaf| leaf.to_be_bytes().to_vec())
-            .collect();
-        history.append(0, &leaves).unwrap();
-        history
+impl Checker {
+    /// Checks a bundle and the tiles above it. Files that are known to be damaged wait for a retry.
+    fn check(&mut self, files: &mut FullFiles, bundle: u64) {
+        let mut seen = lock(&self.scrub.damaged).clone();
+        // A second look, since it need not have been the disk.
+        while let Err(error) = files.check(bundle).or_else(|_| files.check(bundle)) {
+            let HistoryError::Damaged { path: file, source } = &error else {
+                return tracing::error!(%error, "cannot check a history bundle");
+            };
+            let Some(path) = files.name_of(file).filter(|it| seen.insert(*it)) else {
+                return;
+            };
+            tracing::error!(
+                file = %file.display(),
+                error = source.as_ref().map(tracing::field::display),
+                "a history file is damaged or missing"
+            );
+            if let Err(error) = folder::set_aside(file) {
+                tracing::error!(file = %file.display(), %error, "cannot quarantine the file");
+            }
+            if !self.repair(files, &path) {
+                lock(&self.scrub.damaged).insert(path);
+                return;
+            }
+        }
+        self.scrub.checked.fetch_add(1, Ordering::Relaxed);
     }
 
-    #[test]
-    fn a_damaged_file_is_named_once_set_aside_and_served_again_when_it_is_whole() {
-        let folder = tempfile::tempdir().unwrap();
-        let history = history_of_a_thousand(folder.path());
-        let mut pass = Pass {
-            scrub: Arc::new(Scrub::default()),
-            damaged: BTreeSet::new(),
-        };
-        let go = |pass: &mut Pass| {
-            pass.history(history.full_files(), Duration::ZERO);
-            (pass.scrub.checked(), pass.scrub.damaged())
-        };
-        assert_eq!(go(&mut pass), (3, 0));
-        for name in ["tile/entries/001", "tile/0/002"] {
-            let (path, before) = (folder.path().join(name), pass.scrub.checked());
-            let good = fs::read(&path).unwrap();
-            let mut bytes = good.clone();
-            bytes[70] ^= 1;
-            fs::write(&path, &bytes).unwrap();
-            assert_eq!(go(&mut pass), (before + 2, 1), "{name}");
-            assert_eq!(pass.damaged.first(), Some(&path));
-            let aside = folder.path().join(format!("{name}.damaged"));
-            assert_eq!(fs::read(aside).unwrap(), bytes);
-            let asked: TilePath = name.parse().unwrap();
-            assert_eq!(history.reader().tile(&asked).unwrap(), None);
-            // It stays what it is until somebody puts the right file there.
-            assert_eq!(go(&mut pass), (before + 4, 1));
-            fs::write(&path, &good).unwrap();
-            assert_eq!(go(&mut pass), (before + 7, 0));
-            assert_eq!(history.reader().tile(&asked).unwrap(), Some(good));
+    /// Goes through the damaged files until a repair fails, which can take seconds.
+    fn retry(&mut self, files: &mut FullFiles) {
+        let mut paths = Vec::from_iter(lock(&self.scrub.damaged).iter().copied());
+        let first = paths.partition_point(|it| Some(*it) <= self.retried);
+        paths.rotate_left(first);
+        for path in paths {
+            let bundle = path.leaves().start / u64::from(TILE_WIDTH);
+            // An operator may have copied it from a backup.
+            if files.check(bundle).is_err() && !self.repair(files, &path) {
+                self.retried = Some(path);
+                return;
+            }
+            lock(&self.scrub.damaged).remove(&path);
+            self.scrub.suspect(bundle);
         }
     }
 
-    /// A folder in a file's place is read as a bad sector is: with an error of the system.
-    #[test]
-    fn a_file_that_cannot_be_read_is_damaged_like_one_that_was_changed() {
-        let folder = tempfile::tempdir().unwrap();
-        let history = history_of_a_thousand(folder.path());
-        let path = folder.path().join("tile/entries/001");
-        let good = fs::read(&path).unwrap();
-        fs::remove_file(&path).unwrap();
-        fs::create_dir(&path).unwrap();
-        let error = history.piece(256, 1_000).unwrap_err();
-        let HistoryError::Damaged { source, .. } = error else {
-            panic!("{error}");
-        };
-        assert!(source.is_some(), "what the system said is kept");
-
-        let mut pass = Pass {
-            scrub: Arc::new(Scrub::default()),
-            damaged: BTreeSet::new(),
-        };
-        pass.history(history.full_files(), Duration::ZERO);
-        assert_eq!((pass.scrub.checked(), pass.scrub.damaged()), (2, 1));
-        assert!(folder.path().join("tile/entries/001.damaged").is_dir());
-        fs::write(&path, &good).unwrap();
-        pass.history(history.full_files(), Duration::ZERO);
-        assert_eq!((pass.scrub.checked(), pass.scrub.damaged()), (5, 0));
+    fn repair(&mut self, files: &FullFiles, path: &TilePath) -> bool {
+        let repaired = files.repair(path, &mut self.fetch);
+        repaired.unwrap_or_else(|error| {
+            tracing::error!(%error, "cannot repair a history file");
+            false
+        })
     }
 }

@@ -18,6 +18,7 @@
 //! ([`rebuild`]).
 
 mod file;
+pub(crate) mod progress;
 pub mod rebuild;
 
 pub use file::{Place, SnapshotFile, SnapshotFileError};

@@ -32,13 +32,11 @@ use zeroize::Zeroizing;
 
 /// How often it is looked whether the files have changed.
 const LOOK: Duration = Duration::from_secs(60);
-/// How often the log tells that a certificate is about to end, in looks: once a day.
-const LOOKS_PER_WARNING: u32 = 24 * 60;
 /// From so long before its end on a certificate needs a successor.
 const SOON_MS: u64 = 60 * DAY_MS;
 const DAY_MS: u64 = 24 * 3_600_000;
 const RETIRED: &str = "clients reject the certificate because a retired registrar key signed its \
-    CA; reissue it with the active key: wattle node certificate";
+    CA; reissue it with the active key: wattle node certificate --all";
 
 /// `[tls]` of the configuration.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -240,7 +238,7 @@ impl Tls {
         }
         match self.ends().0.saturating_add_signed(step_ms) > wall_ms() {
             true => Ok(()),
-            false => Err("expired; renew it: wattle node certificate".to_owned()),
+            false => Err("expired; renew it: wattle node certificate --all".to_owned()),
         }
     }
 
@@ -280,22 +278,14 @@ impl Tls {
         Ok(())
     }
 
-    /// Looks after the certificate until the node stops: takes over a new one, and warns of the end
-    /// of an old one.
+    /// Takes over each new certificate until the node stops.
     pub(crate) async fn look_after(
         self: Arc<Tls>,
         handle: Handle,
         data_dir: PathBuf,
         mut stop: watch::Receiver<bool>,
     ) {
-        let mut looks = 0;
         loop {
-            if looks % LOOKS_PER_WARNING == 0
-                && let Some(warning) = self.warning()
-            {
-                tracing::warn!(certificate = %self.certificate.display(), "{warning}");
-            }
-            looks = looks.wrapping_add(1);
             tokio::select! {
                 () = tokio::time::sleep(LOOK) => {}
                 _ = stop.changed() => return,
@@ -322,7 +312,7 @@ impl Tls {
 }
 
 fn warning(ends_ms: u64, now_ms: u64) -> Option<String> {
-    let mend = "ask the park's operator to renew it: wattle node certificate";
+    let mend = "ask the park's operator to renew it: wattle node certificate --all";
     match ends_ms.saturating_sub(now_ms) {
         0 => Some(format!(
             "the certificate has expired and clients will reject it; {mend}"

@@ -1,5 +1,5 @@
-//! What the operator is told: lines of the log, each thing once, and what `/metrics` says of the
-//! market.
+//! What the operator is told of events: lines of the log, each thing once, and what `/metrics` says
+//! of the market. Conditions that need the operator are faults, which the API lists and logs.
 //!
 //! The ledger and the replica tell nobody anything. The node's loop shows the watch each leaf that
 //! is appended and each alarm, and once a second the node as a whole. It is not shown what a start
@@ -7,23 +7,20 @@
 
 mod alarm;
 mod clock;
-pub mod disk;
+mod compat;
 mod leadership;
 mod market;
 mod pace;
-mod seals;
-mod silence;
 
+pub use compat::disk;
 pub use market::{Cleared, Figures};
 
 use alarm::Alarms;
 use clock::Offset;
 use leadership::Leadership;
 use market::Market;
-use seals::Seals;
-use silence::Silence;
 use std::time::Instant;
-use wattle_client::api::{ClearedInterval, Sealing};
+use wattle_client::api::ClearedInterval;
 use wattle_formats::entry::Entry;
 use wattle_formats::keys::PublicKey;
 use wattle_market::interval::Timestamp;
@@ -47,9 +44,7 @@ const SHORT_LOG: &str = "restored from a copy";
 pub struct Watch {
     market: Market,
     leadership: Leadership,
-    seals: Seals,
     offset: Offset,
-    silence: Silence,
     alarms: Alarms,
     has_forgotten: bool,
 }
@@ -61,9 +56,7 @@ impl Watch {
         Watch {
             market: Market::new(utc_offset_minutes),
             leadership: Leadership::default(),
-            seals: Seals::new(utc_offset_minutes),
             offset: Offset::new(speed),
-            silence: Silence::default(),
             alarms: Alarms::default(),
             has_forgotten: false,
         }
@@ -112,16 +105,12 @@ impl Watch {
     }
 
     /// Looks at the node as a whole, about once a second.
-    pub(crate) fn look(&mut self, replica: &Replica, sealing: &Sealing, now: Timestamp) {
+    pub(crate) fn look(&mut self, replica: &Replica) {
         let at = Instant::now();
         self.leadership.look(replica.term(), replica.leader(), at);
         self.offset.look(at);
         if replica.is_ready() {
-            let ledger = replica.ledger();
-            self.silence.look(ledger.state(), now);
-            self.market.look(ledger.state());
-            let voters = ledger.members().membership().voters;
-            self.seals.look(sealing, &voters, at);
+            self.market.look(replica.ledger().state());
         }
     }
 

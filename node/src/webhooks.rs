@@ -2,7 +2,8 @@
 //!
 //! There is no queue to lose: each node derives the alerts from its ledger, and subtracts a
 //! `record` of those that were delivered. Before each `message`, the `sender` obtains a `lease`
-//! from a majority of the nodes, which exchanges the records as well.
+//! from a majority of the nodes, which exchanges the records as well. A node without a majority
+//! still posts faults, because a repeated message is better than none.
 
 mod config;
 mod lease;
@@ -17,13 +18,15 @@ pub use config::Webhook;
 pub(crate) use config::load;
 
 use std::path::Path;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Instant;
 
 use anyhow::ensure;
 use prometheus::{IntCounterVec, IntGaugeVec, Opts};
 use tokio::sync::{RwLock, watch};
 use wattle_formats::registration::{NodeId, Participant};
 use wattle_market::interval::Timestamp;
+use wattle_ordered::Map;
 use wattle_reports::alerts::Alert;
 
 use crate::config::Config;
@@ -37,10 +40,12 @@ pub struct Webhooks {
     origin: Origin,
     names: Vec<String>,
     leases: Arc<Leases>,
-    /// `None` while the node is out of sync with the park.
+    /// `None` while the node is out of sync with the park, and has no fault to report.
     scan: watch::Sender<Option<Arc<Scan>>>,
     /// Read-locked during each delivery.
     is_stopping: RwLock<bool>,
+    /// Since when this node has been unable to deliver to each webhook.
+    failing: Mutex<Map<String, Instant>>,
     pub(crate) pending: IntGaugeVec,
     pub(crate) requests: IntCounterVec,
 }
@@ -48,8 +53,12 @@ pub struct Webhooks {
 /// The park's alerts at one ledger position.
 pub(crate) struct Scan {
     pub(crate) time: Timestamp,
+    /// The nodes of which a majority must grant the lease.
     pub(crate) voters: Vec<NodeId>,
-    pub(crate) participants: Vec<Participant>,
+    /// `None` in a scan that has only faults.
+    pub(crate) participants: Option<Vec<Participant>>,
+    /// The ledger time at which each fault began, by its alert's subject.
+    pub(crate) onsets: Map<String, Timestamp>,
     pub(crate) alerts: Vec<Alert>,
 }
 
@@ -70,6 +79,7 @@ impl Webhooks {
             leases: Leases::start(config.record.id, config.data_dir.join("webhooks"), network),
             scan: watch::Sender::new(None),
             is_stopping: RwLock::new(false),
+            failing: Mutex::default(),
             pending: IntGaugeVec::new(pending, &["webhook"])?,
             requests: IntCounterVec::new(requests, &["webhook", "result"])?,
         });
@@ -91,6 +101,24 @@ impl Webhooks {
 
     pub(crate) fn publish(&self, scan: Option<Arc<Scan>>) {
         self.scan.send_replace(scan);
+    }
+
+    /// The webhooks to which alerts have been undeliverable for a while.
+    pub(crate) fn failing(&self) -> Vec<String> {
+        let failing = self.failing.lock().unwrap_or_else(PoisonError::into_inner);
+        let lasting = failing
+            .iter()
+            .filter(|(_, since)| since.elapsed() > limits::FAULT_AFTER);
+        lasting.map(|(name, _)| name.clone()).collect()
+    }
+
+    fn set_failing(&self, name: &str, is_failing: bool) {
+        let mut failing = self.failing.lock().unwrap_or_else(PoisonError::into_inner);
+        if is_failing {
+            failing.entry(name.to_owned()).or_insert_with(Instant::now);
+        } else {
+            failing.remove(name);
+        }
     }
 
     /// Waits until the messages in flight are recorded, so that a restart does not repeat them.

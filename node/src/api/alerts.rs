@@ -135,7 +135,7 @@ async fn collect(api: &Api, only: Option<ParticipantId>) -> Result<Vec<Alert>, F
         alerts.extend(
             faults
                 .iter()
-                .map(|it| park.recipient.fault(it, park.version.0)),
+                .map(|it| park.recipient.fault(&it.fault, park.version.0)),
         );
     }
     let accounts = credit::accounts(api, only).await?;

@@ -67,6 +67,13 @@ impl Failure {
         Failure::new(StatusCode::SERVICE_UNAVAILABLE, OVERLOADED, detail)
     }
 
+    /// A file is damaged, which the list of faults names.
+    pub(super) fn damaged_history() -> Failure {
+        let detail =
+            "a history file of this node is damaged; ask the operator to run wattle doctor";
+        Failure::new(StatusCode::INTERNAL_SERVER_ERROR, "internal", detail)
+    }
+
     /// The node cannot read its own files; what exactly goes to its log, not to the client.
     pub(super) fn internal(what: &str, error: &dyn std::fmt::Display) -> Failure {
         tracing::error!(%error, "cannot {what}");

@@ -12,6 +12,8 @@ use super::faults::{self, Health};
 use super::{Api, addresses};
 
 const PERIOD: Duration = Duration::from_secs(2);
+/// How long a round can be held up by a peer that hangs.
+const DELAY_MAX: Duration = Duration::from_secs(5);
 /// A longer message is ignored.
 const MESSAGE_BYTES_MAX: usize = 512 << 10;
 
@@ -26,7 +28,27 @@ pub(super) struct Peer {
     /// Its last report. An older version sends none.
     pub(super) health: Health,
     /// When it was last connected, or else first missed.
-    pub(super) seen: Instant,
+    seen: Instant,
+    /// When its last report on this connection arrived.
+    heard: Option<Instant>,
+}
+
+/// The state of the connection to a member.
+pub(super) enum Link {
+    Up,
+    /// It has been down for a while, although another node hears that member.
+    Down,
+    PeerMissing,
+}
+
+/// Every node tells every other, so a large park does it less often.
+fn period(members: usize) -> Duration {
+    PERIOD * (1 + members as u32 / 8)
+}
+
+/// The longest time between two reports of a running peer.
+fn cycle(members: usize) -> Duration {
+    period(members) + DELAY_MAX
 }
 
 #[derive(Serialize, Deserialize)]
@@ -39,9 +61,38 @@ impl Gossip {
     pub(super) fn peers(&self) -> MutexGuard<'_, BTreeMap<NodeId, Peer>> {
         self.peers.lock().unwrap_or_else(PoisonError::into_inner)
     }
+
+    /// The peers whose latest report is not overdue.
+    pub(super) fn just_heard(&self, members: usize) -> Vec<NodeId> {
+        let is_recent = |at: Instant| at.elapsed() < cycle(members) + PERIOD;
+        let peers = self.peers();
+        let heard = peers
+            .iter()
+            .filter(|(_, it)| it.heard.is_some_and(is_recent));
+        heard.map(|(id, _)| *id).collect()
+    }
 }
 
 impl Api {
+    /// A member that hangs keeps its connection, but no longer reports.
+    pub(super) fn link_to(&self, id: NodeId, members: usize) -> Link {
+        let (connected, peers) = (self.network.connected(), self.gossip.peers());
+        let is_up = |id: &NodeId| {
+            let heard = peers.get(id).and_then(|it| it.heard);
+            connected.contains(id) && heard.is_none_or(|at| at.elapsed() < 5 * cycle(members))
+        };
+        // The other nodes' reports lag, so at first they still claim to hear a dead member.
+        let has_lasted = (peers.get(&id)).is_some_and(|it| it.seen.elapsed() > 3 * cycle(members));
+        let mut others = peers.iter().filter(|(other, _)| is_up(other));
+        if is_up(&id) {
+            Link::Up
+        } else if has_lasted && others.any(|(_, it)| it.health.hears.contains(&id)) {
+            Link::Down
+        } else {
+            Link::PeerMissing
+        }
+    }
+
     /// Gossips until the event loop ends.
     pub(crate) fn start_gossip(&self, p2p_listen: SocketAddr, api_listen: SocketAddr) {
         self.gossip.listen.get_or_init(|| [p2p_listen, api_listen]);
@@ -51,7 +102,7 @@ impl Api {
 
     async fn send_gossip(self) {
         while let Ok((members, removed)) = self.ask(addresses::members).await
-            && let Ok(health) = faults::of_this_node(&self).await
+            && let Ok(own) = faults::of_this_node(&self).await
         {
             let (book, connected) = (self.network.addresses(), self.network.connected());
             for id in members.iter().map(|it| it.id).filter(|id| *id != self.node) {
@@ -59,9 +110,11 @@ impl Api {
                 let peer = peers.entry(id).or_insert(Peer {
                     health: Health::default(),
                     seen,
+                    heard: None,
                 });
-                if connected.contains(&id) {
-                    peer.seen = seen;
+                match connected.contains(&id) {
+                    true => peer.seen = seen,
+                    false => (peer.health, peer.heard) = (Health::default(), None),
                 }
             }
             let removed = Vec::from_iter(removed.iter().map(|it| it.id));
@@ -69,12 +122,11 @@ impl Api {
             book.maintain(&removed, &connected).await;
             let message = Message {
                 addresses: book.records(),
-                health,
+                health: own.health,
             };
             let bytes = serde_json::to_vec(&message).expect("gossip is plain JSON");
             self.network.gossip().broadcast(connected, &bytes).await;
-            // Every node tells every other, so a large park does it less often.
-            tokio::time::sleep(PERIOD * (1 + members.len() as u32 / 8)).await;
+            tokio::time::sleep(period(members.len())).await;
         }
     }
 
@@ -96,6 +148,7 @@ impl Api {
                     Peer {
                         health,
                         seen: Instant::now(),
+                        heard: Some(Instant::now()),
                     },
                 );
             }

@@ -18,6 +18,7 @@ use super::failure::Failure;
 use crate::event_loop::View;
 use crate::history::HistoryReader;
 use crate::index::Offsets;
+use crate::scrub::Scrub;
 
 /// Requests that read at the same time. With two, one long read does not stop all others.
 const READERS: usize = 2;
@@ -39,9 +40,11 @@ impl Api {
         work: impl FnOnce(Q, &Log) -> Result<T, Failure> + Send + 'static,
     ) -> Result<T, Failure> {
         let (permit, files) = (self.permit().await?, self.history.clone());
+        let scrub = Arc::clone(&self.scrub);
         let asked = self.ask(move |view| {
             let log = Log {
                 files,
+                scrub,
                 offsets: view.index.offsets(),
                 open: view.history.open_bundle(),
                 size: view.history.size(),
@@ -83,6 +86,7 @@ async fn blocking<T: Send + 'static>(
 /// The ledger's entries at one moment.
 pub(super) struct Log {
     files: HistoryReader,
+    scrub: Arc<Scrub>,
     offsets: Offsets,
     /// The first entry of the open bundle, and its bytes.
     open: (u64, Vec<u8>),
@@ -99,6 +103,10 @@ impl Log {
                 false => self.read_open(indexes, &mut leaves),
             };
             read.map_err(|error| {
+                self.scrub.suspect(indexes[0] / WIDTH);
+                if self.scrub.damaged() > 0 {
+                    return Failure::damaged_history();
+                }
                 Failure::internal(
                     "read an entry bundle",
                     &format!("entry {}: {error}", indexes[0]),

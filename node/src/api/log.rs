@@ -5,10 +5,16 @@ use super::access::Reader;
 use super::encoding::Encoding;
 use super::failure::Failure;
 use super::query::Named;
+use crate::history::{FullFiles, HistoryError};
 use axum::extract::{FromRequestParts as _, Request, State};
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
 use wattle_formats::log::tiles::{TileKind, TilePath};
+
+/// How long a request waits for the repair of its file.
+const REPAIR_WAIT: Duration = Duration::from_secs(3);
 
 /// Content type of checkpoints, which are soon out of date.
 pub(super) const TEXT: [(header::HeaderName, &str); 2] = [
@@ -74,6 +80,7 @@ pub(super) async fn tile(
             .await?
             .check_office()?;
     }
+    await_intact(&api, path).await?;
     api.read_files(move |api| match api.history.tile(&path) {
         Ok(Some(bytes)) => Ok(match path.kind() {
             TileKind::Entries => encoding.respond("application/octet-stream", bytes),
@@ -85,4 +92,30 @@ pub(super) async fn tile(
         Err(error) => Err(Failure::internal("read a tile", &error)),
     })
     .await
+}
+
+/// Checks a file before it is served, and gives a damaged one a moment to be repaired. The scrub
+/// may need hours to reach it.
+async fn await_intact(api: &Api, path: TilePath) -> Result<(), Failure> {
+    let deadline = Instant::now() + REPAIR_WAIT;
+    loop {
+        let scrub = Arc::clone(&api.scrub);
+        let check = move |mut files: FullFiles, _: &_| {
+            let Some(bundle) = files.bundle_below(&path) else {
+                return Ok(true);
+            };
+            let Err(HistoryError::Damaged { path: file, .. }) = files.check(bundle) else {
+                return Ok(true);
+            };
+            scrub.suspect(bundle);
+            Ok(files.name_of(&file) != path.full())
+        };
+        if api.read(|view| view.history.full_files(), check).await? {
+            return Ok(());
+        }
+        if deadline < Instant::now() {
+            return Err(Failure::damaged_history());
+        }
+        tokio::time::sleep(REPAIR_WAIT / 10).await;
+    }
 }

@@ -157,12 +157,17 @@ fn write_safeguards(page: &mut Page, view: &View) {
 fn write_faults(page: &mut Page, faults: &[Fault]) {
     let gauge = page.labeled(
         "wattle_faults",
-        "Faults in the park that this node knows, by code and by the node concerned.",
+        "Faults in the park and their consequences, by code and by the node concerned.",
         &["code", "node"],
     );
     for fault in faults {
         let node = fault.node.map(|id| id.to_string()).unwrap_or_default();
         gauge.with_label_values(&[fault.code.name(), node]).inc();
+        for code in &fault.consequences {
+            gauge
+                .with_label_values(&[code.name(), String::new()])
+                .set(1.0);
+        }
     }
 }
 
@@ -200,6 +205,11 @@ fn write_log(page: &mut Page, view: &View) {
         "wattle_log_sealed_leaves",
         "Ledger entries sealed by a quorum of voters.",
         extent(view).sealed,
+    );
+    page.counter(
+        "wattle_history_repaired_files_total",
+        "Damaged or missing history files that this node has repaired.",
+        view.history.repaired() as f64,
     );
     let behind = view.replica.catches_up_to();
     page.gauge(

@@ -34,7 +34,7 @@ use axum::middleware::{self, Next};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{MethodRouter, get, post};
 use wattle_client::api::Problem;
-use wattle_pages::frame::{Content, Frame, Part, page_for};
+use wattle_pages::frame::{Content, Frame, Part, Viewer, page_for};
 use wattle_pages::{assets, devices, notice, regulator};
 use wattle_words::language::within;
 
@@ -177,11 +177,23 @@ async fn failed(api: &Api, asked: &Asked, response: Response) -> Response {
     let has_ended =
         asked.reader.is_none() && problem.as_ref().is_some_and(|it| it.name == "forbidden");
     let detail = problem.map_or_else(String::new, |problem| problem.detail);
+    // A fault can stop the checklist itself, which would otherwise display it.
+    let is_office = asked.viewer == Viewer::Office;
+    let faults = match is_office && status == StatusCode::INTERNAL_SERVER_ERROR {
+        true => super::faults::of_park(api).await.unwrap_or_default(),
+        false => Vec::new(),
+    };
     let mut page = framed(api, asked, Part::Mine, || {
-        match has_ended || status == StatusCode::UNAUTHORIZED {
+        let mut content = match has_ended || status == StatusCode::UNAUTHORIZED {
             true => notice::signed_out(&asked.url),
             false => notice::failed(status.as_u16(), &detail),
+        };
+        for fault in faults.iter().filter(|it| !it.code.is_precaution()) {
+            let what = wattle_checks::fault::describe(fault).what;
+            let (code, text) = (fault.code.name(), wattle_pages::sign::problem(&what).0);
+            content.body.0 += &format!("<div data-fault=\"{code}\">{text}</div>");
         }
+        content
     });
     *page.status_mut() = status;
     (retry.then_some(super::failure::RETRY_LATER), page).into_response()

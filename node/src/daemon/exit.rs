@@ -27,6 +27,8 @@ pub(super) struct Removed(pub(super) NodeId);
 pub(super) fn code(error: &anyhow::Error) -> u8 {
     if error.is::<ConfigError>() || error.is::<crate::restore::NotRestored>() {
         NEEDS_MENDING
+    } else if error.is::<crate::scrub::NotRepaired>() {
+        FAILED
     } else if error.is::<Removed>() {
         MUST_NOT_RUN
     } else if let Some(error) = error.downcast_ref() {

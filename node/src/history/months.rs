@@ -93,7 +93,7 @@ impl MonthEnds {
         self.sizes.insert(moment, size);
         let lines = self.sizes.iter();
         let text: String = lines.map(|(at, size)| format!("{at} {size}\n")).collect();
-        folder::write_whole(&self.path, text.as_bytes())?;
+        folder::write_durably(&self.path, text.as_bytes())?;
         Ok(true)
     }
 }

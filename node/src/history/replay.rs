@@ -1,10 +1,11 @@
 //! What the history has already, read again: full files checked against the open tiles, whose root
 //! the node knows.
 
-use super::{History, HistoryError, TILE_WIDTH, TileKind, TilePath};
+use super::{History, HistoryError, Repairs, TILE_WIDTH, TileKind, TilePath};
 use crate::folder;
 use std::path::{Path, PathBuf};
 use wattle_formats::entry::Entry;
+use wattle_formats::hash::Hash;
 use wattle_formats::log::tiles::{BoundError, BoundTiles, TileFile, parse_bundle};
 
 impl History {
@@ -90,6 +91,10 @@ impl History {
         let read = move |path: &TilePath| read(&folder, path);
         FullFiles {
             folder: self.folder.clone(),
+            size: self.size(),
+            root: self.builder.root(),
+            open: self.open_files(),
+            repairs: self.repairs.clone(),
             tiles: Box::new(BoundTiles::new(self.size(), self.open_files(), read)),
         }
     }
@@ -120,7 +125,11 @@ impl History {
 
 /// The full files of a history at some time, to be checked by whoever has time for it.
 pub struct FullFiles {
-    folder: PathBuf,
+    pub(super) folder: PathBuf,
+    pub(super) size: u64,
+    pub(super) root: Hash,
+    pub(super) open: Vec<TileFile>,
+    pub(super) repairs: Repairs,
     tiles: Box<dyn Bundles + Send>,
 }
 
@@ -177,7 +186,7 @@ pub(super) fn damaged(folder: &Path, error: BoundError<HistoryError>) -> History
     }
 }
 
-fn read(folder: &Path, path: &TilePath) -> Result<Option<Vec<u8>>, HistoryError> {
+pub(super) fn read(folder: &Path, path: &TilePath) -> Result<Option<Vec<u8>>, HistoryError> {
     let file = folder.join(path.to_string());
     folder::read_if_there(&file).map_err(|source| HistoryError::unread(file, source))
 }

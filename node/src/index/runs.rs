@@ -93,6 +93,12 @@ impl Runs {
         }
     }
 
+    /// Waits for the thread to end, so that the folder can be opened again.
+    pub(super) fn close(self) {
+        drop(self.segments);
+        self.done.iter().for_each(drop);
+    }
+
     /// Takes over what the thread has done.
     pub(super) fn poll(&mut self) -> Result<(), IndexError> {
         loop {

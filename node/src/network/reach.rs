@@ -1,5 +1,4 @@
-//! Why another node is not reached, and when the operator hears of it: once, and again when the
-//! cause changes.
+//! How the last attempt to reach another node failed, and how its connections come and go.
 
 use libp2p::core::transport::TransportError;
 use libp2p::swarm::DialError;
@@ -7,12 +6,7 @@ use std::error::Error;
 use std::io::{self, ErrorKind};
 use std::time::{Duration, Instant};
 
-/// Nodes start one after another, and a restart takes a moment.
-const GRACE: Duration = Duration::from_secs(10);
-/// Between two warnings about one node, however often the cause changes.
-const PAUSE: Duration = Duration::from_secs(60);
-
-/// The likely cause.
+/// How a dial failed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Cause {
     /// The machine answers, and nobody listens on the port.
@@ -21,7 +15,7 @@ pub enum Cause {
     NoAnswer,
     /// The machine cannot be reached at all.
     NoWay,
-    /// Somebody listens who does not speak with this network key.
+    /// No longer reported, because a wrong network key looks like any other failed handshake.
     WrongKey,
     /// Another node listens there.
     AnotherNode,
@@ -35,26 +29,14 @@ impl Cause {
     /// The cause with what to do about it.
     pub fn advice(self) -> &'static str {
         match self {
-            Cause::NobodyThere => {
-                "connection refused; start that node, or correct its port in [[peers]]"
+            Cause::NobodyThere => "connection refused; run there: systemctl status wattled",
+            Cause::NoAnswer | Cause::WrongKey => {
+                "no answer; check that machine's power and network cable"
             }
-            Cause::NoAnswer => {
-                "connection timed out; check that machine, the address in [[peers]] and firewalls"
-            }
-            Cause::NoWay => {
-                "no route to host; check the address in [[peers]] and this machine's network"
-            }
-            Cause::WrongKey => {
-                "network key mismatch; compare network.key on both machines, and check the port \
-                 in [[peers]]"
-            }
-            Cause::AnotherNode => {
-                "the address belongs to a different node; correct it in [[peers]]"
-            }
-            Cause::Itself => "the address points to this node itself; correct it in [[peers]]",
-            Cause::NoAddress => {
-                "the peer has no address in [[peers]] and has not connected to this node"
-            }
+            Cause::NoWay => "no route to host; check both machines' power and network cables",
+            Cause::AnotherNode => "another node answers at its address; correct the address",
+            Cause::Itself => "its address points to this node itself; correct the address",
+            Cause::NoAddress => "its address is unknown, and it has not connected; start it",
         }
     }
 
@@ -74,11 +56,9 @@ impl Cause {
 
 fn of_transport(error: &io::Error) -> Cause {
     let mut cause: Option<&(dyn Error + 'static)> = Some(error);
-    let mut is_only_wrapped = true;
     while let Some(error) = cause {
         let Some(io) = error.downcast_ref::<io::Error>() else {
             cause = error.source();
-            is_only_wrapped &= cause.is_none();
             continue;
         };
         match io.kind() {
@@ -91,11 +71,7 @@ fn of_transport(error: &io::Error) -> Cause {
             _ => cause = io.get_ref().map(|inner| inner as &(dyn Error + 'static)),
         }
     }
-    match is_only_wrapped {
-        // Of libp2p's errors only running out of time has no cause of its own.
-        true => Cause::NoAnswer,
-        false => Cause::WrongKey,
-    }
+    Cause::NoAnswer
 }
 
 /// What the system said of a connection. libp2p wraps errors in such a way that only the source of
@@ -103,36 +79,6 @@ fn of_transport(error: &io::Error) -> Cause {
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
 pub(super) struct NoConnection(#[source] pub(super) io::Error);
-
-/// What is known of the way to one node.
-#[derive(Debug)]
-pub(super) struct Reach {
-    /// Since when it is not connected.
-    since: Instant,
-    told: Option<(Cause, Instant)>,
-}
-
-impl Reach {
-    /// It is not connected from now on.
-    pub(super) fn lost(now: Instant) -> Reach {
-        Reach {
-            since: now,
-            told: None,
-        }
-    }
-
-    /// Whether this failure is worth a warning.
-    pub(super) fn failed(&mut self, cause: Cause, now: Instant) -> bool {
-        let is_news = match self.told {
-            None => now.duration_since(self.since) >= GRACE,
-            Some((told, at)) => told != cause && now.duration_since(at) >= PAUSE,
-        };
-        if is_news {
-            self.told = Some((cause, now));
-        }
-        is_news
-    }
-}
 
 /// Who is not let in is cut off after a few seconds, and calls again.
 const CUT_OFF: Duration = Duration::from_secs(20);
@@ -181,25 +127,6 @@ impl Visits {
 mod tests {
     use super::*;
 
-    #[test]
-    fn one_cause_is_told_once_and_another_after_a_pause() {
-        let start = Instant::now();
-        let at = |seconds| start + Duration::from_secs(seconds);
-        let mut reach = Reach::lost(start);
-        let told: Vec<u64> = (0..600)
-            .filter(|second| {
-                let cause = match second {
-                    0..100 => Cause::NobodyThere,
-                    // It changes with each attempt.
-                    100..250 if second % 2 == 0 => Cause::NoAnswer,
-                    _ => Cause::WrongKey,
-                };
-                reach.failed(cause, at(*second))
-            })
-            .collect();
-        assert_eq!(told, [10, 100, 161, 222, 282]);
-        assert!(!Reach::lost(at(600)).failed(Cause::WrongKey, at(605)));
-    }
     #[test]
     fn a_node_that_is_cut_off_each_time_hears_of_it_once() {
         let start = Instant::now();

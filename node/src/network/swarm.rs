@@ -4,7 +4,7 @@ use super::calls::{self, Command, InFlight};
 use super::frame::{Arrived, FrameCodec, PROTOCOL};
 use super::kept::{self, Deliver, KEPT};
 use super::outbound::Outbound;
-use super::reach::{Cause, Ended, NoConnection, Reach, Visits};
+use super::reach::{Cause, Ended, NoConnection, Visits};
 use super::{FRAME_TIMEOUT, NetworkError, NetworkEvent};
 use futures::StreamExt as _;
 use libp2p::connection_limits::{self, ConnectionLimits};
@@ -89,7 +89,6 @@ struct Peer {
     dial_pause: Duration,
     /// Dials alternate between the learned and the configured address, as either may be outdated.
     prefers_learned: bool,
-    reach: Reach,
     visits: Visits,
 }
 
@@ -344,7 +343,6 @@ impl Driver {
             dial_at: Instant::now() + wait,
             dial_pause: DIAL_PAUSE_MIN,
             prefers_learned: true,
-            reach: Reach::lost(Instant::now()),
             visits: Visits::default(),
         }
     }
@@ -383,7 +381,7 @@ impl Driver {
                 .filter(|_| peer.prefers_learned || peer.address.is_none());
             let Some(address) = learned.map(multiaddr).or(peer.address.clone()) else {
                 peer.dial_at = now + DIAL_PAUSE_MAX;
-                not_reached(&self.outbound, peer, Cause::NoAddress);
+                self.outbound.set_unreached(peer.node, Cause::NoAddress);
                 continue;
             };
             peer.dial_at = now + peer.dial_pause;
@@ -454,10 +452,10 @@ impl Driver {
                 error,
                 ..
             } => {
-                if let Some(peer) = self.peers.get_mut(&id) {
+                if let Some(peer) = self.peers.get(&id) {
                     tracing::debug!(node = %peer.node, %error, "cannot connect to a peer");
                     if let Some(cause) = Cause::of(&error) {
-                        not_reached(&self.outbound, peer, cause);
+                        self.outbound.set_unreached(peer.node, cause);
                     }
                 }
             }
@@ -580,7 +578,6 @@ impl Driver {
         peer.in_flight = None;
         peer.sender.abort_all();
         peer.receivers.abort_all();
-        peer.reach = Reach::lost(Instant::now());
         self.outbound.set_connected(peer.node, false);
         (self.deliver)(NetworkEvent::Unreachable(peer.node));
     }
@@ -696,16 +693,6 @@ async fn next(incoming: &mut Option<IncomingStreams>) -> Option<(PeerId, Stream)
     match incoming {
         Some(incoming) => incoming.next().await,
         None => std::future::pending().await,
-    }
-}
-
-/// Keeps the cause for who asks, and warns where it is news.
-fn not_reached(outbound: &Outbound, peer: &mut Peer, cause: Cause) {
-    outbound.set_unreached(peer.node, cause);
-    if peer.reach.failed(cause, Instant::now()) {
-        let address = peer.address.as_ref().and_then(socket_address);
-        let address = address.map_or_else(|| "none".to_owned(), |address| address.to_string());
-        tracing::warn!(node = %peer.node, address, "peer unreachable: {}", cause.advice());
     }
 }
 

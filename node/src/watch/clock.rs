@@ -10,12 +10,12 @@ use std::time::{Duration, Instant};
 const PERIOD: Duration = Duration::from_secs(60);
 /// Batches that are needed for it: one alone may have been on its way for long.
 const BATCHES_MIN: usize = 2;
-/// A difference that is told, in milliseconds. Raft's rule on leaders has the same bound.
+/// A difference that is a fault, in milliseconds. Raft's rule on leaders has the same bound.
 const DIFFERENCE_MAX_MS: i64 = 2_000;
 /// A clock that is off stays as much off, give or take this.
 const STEADY_MS: u64 = 1_000;
 
-/// The difference, and what was told of it.
+/// The difference between the clocks.
 #[derive(Debug)]
 pub(super) struct Offset {
     speed: i64,
@@ -24,13 +24,7 @@ pub(super) struct Offset {
     batches: usize,
     began: Option<Instant>,
     judged_ms: Option<i64>,
-    is_told: bool,
-}
-
-#[derive(Debug, PartialEq, Eq)]
-enum News {
-    Off(i64),
-    Right,
+    is_off: bool,
 }
 
 impl Offset {
@@ -41,7 +35,7 @@ impl Offset {
             batches: 0,
             began: None,
             judged_ms: None,
-            is_told: false,
+            is_off: false,
         }
     }
 
@@ -52,46 +46,29 @@ impl Offset {
         self.batches += 1;
     }
 
-    pub(super) fn look(&mut self, at: Instant) {
-        match self.news(at) {
-            Some(News::Off(ahead_ms)) => tracing::warn!(
-                ahead_ms,
-                "this node's clock differs from the leader's; check time synchronization on both"
-            ),
-            Some(News::Right) => tracing::info!("clock back in sync with the leader"),
-            None => {}
-        }
-    }
-
     pub(super) fn ahead_ms(&self) -> Option<i64> {
         self.judged_ms
     }
 
     /// The same, as long as it is more than it may be.
     pub(super) fn off_ms(&self) -> Option<i64> {
-        self.judged_ms.filter(|_| self.is_told)
+        self.judged_ms.filter(|_| self.is_off)
     }
 
-    fn news(&mut self, at: Instant) -> Option<News> {
+    /// Judges the batches of a period once that is over.
+    pub(super) fn look(&mut self, at: Instant) {
         let began = *self.began.get_or_insert(at);
         if at.duration_since(began) < PERIOD || self.batches < BATCHES_MIN {
-            return None;
+            return;
         }
         (self.began, self.batches) = (Some(at), 0);
-        let ahead = self.least_ms.take()?;
+        let Some(ahead) = self.least_ms.take() else {
+            return;
+        };
         let before = self.judged_ms.replace(ahead);
-        let is_off = ahead.abs() > DIFFERENCE_MAX_MS;
         // Of a node that catches up only the age of batches shrinks from one period to the next.
         let is_steady = before.is_some_and(|before| ahead.abs_diff(before) < STEADY_MS);
-        if is_off == self.is_told || (is_off && !is_steady) {
-            return None;
-        }
-        self.is_told = is_off;
-        Some(if is_off {
-            News::Off(ahead)
-        } else {
-            News::Right
-        })
+        self.is_off = ahead.abs() > DIFFERENCE_MAX_MS && (self.is_off || is_steady);
     }
 }
 
@@ -100,10 +77,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_clock_that_is_off_is_told_once_and_a_late_batch_is_not() {
+    fn a_clock_that_is_off_is_found_and_a_late_batch_is_not() {
         let start = Instant::now();
         let mut offset = Offset::new(10);
-        let (mut told, mut off) = (Vec::new(), Vec::new());
+        let mut off = Vec::new();
         for minute in 0..12u32 {
             let ages = match minute {
                 // One batch came late, and then the node catches up.
@@ -115,11 +92,9 @@ mod tests {
             for age in ages {
                 offset.hear(age);
             }
-            let news = offset.news(start + PERIOD * minute);
-            told.extend(news.map(|news| (minute, news)));
+            offset.look(start + PERIOD * minute);
             off.extend(offset.off_ms().map(|_| minute));
         }
-        assert_eq!(told, [(5, News::Off(4_000)), (8, News::Right)]);
         assert_eq!(off, [5, 6, 7]);
         assert_eq!(offset.ahead_ms(), Some(-10));
     }

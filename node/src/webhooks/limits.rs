@@ -40,3 +40,5 @@ pub(super) const RETRY_MIN: Duration = Duration::from_secs(1);
 pub(super) const RETRY_MAX: Duration = Duration::from_secs(600);
 /// The longest `Retry-After` that is honored, and the delay of an alert whose text was rejected.
 pub(super) const PAUSE_MAX: Duration = Duration::from_secs(3_600);
+/// Deliveries that have failed for this long are a fault.
+pub(super) const FAULT_AFTER: Duration = Duration::from_secs(30);

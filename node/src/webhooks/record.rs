@@ -50,6 +50,12 @@ impl Record {
             .retain(|_, (time, _)| Some(time.plus_millis(REMEMBER_MS)) > latest);
     }
 
+    /// Whether the last delivery concerned an earlier occurrence of a fault that began at `onset`.
+    pub(super) fn was_sent_before(&self, alert: &Alert, onset: Timestamp) -> bool {
+        let sent = self.sent.get(alert.subject());
+        sent.is_some_and(|(time, _)| *time < onset)
+    }
+
     pub(super) fn is_due(&self, alert: &Alert, now: Timestamp) -> bool {
         let is_new = alert
             .entry

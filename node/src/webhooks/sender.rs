@@ -85,8 +85,10 @@ pub(super) async fn run(all: Arc<Webhooks>, webhook: Arc<Webhook>) {
             if *is_stopping {
                 return;
             }
-            if (is_ready || !is_synced) && all.leases.acquire(name, &scan.voters).await {
-                if !std::mem::replace(&mut is_synced, true) {
+            let must_sync = !is_synced && scan.participants.is_some();
+            if (is_ready || must_sync) && all.leases.acquire(name, &scan.voters).await {
+                if must_sync {
+                    is_synced = true;
                     check_tenants(&webhook, &scan);
                 }
                 let pause = deliver(&all, &webhook, &scan, &mut retry).await;
@@ -97,6 +99,7 @@ pub(super) async fn run(all: Arc<Webhooks>, webhook: Arc<Webhook>) {
             all.pending
                 .with_label_values(&[name])
                 .set(alerts.len() as i64);
+            all.set_failing(name, !alerts.is_empty() && !retry.backoff.is_zero());
             is_idle = is_synced && alerts.is_empty();
         }
         if is_idle && scans.changed().await.is_err() {
@@ -113,7 +116,11 @@ async fn due<'a>(all: &Webhooks, webhook: &Webhook, scan: &'a Scan) -> Vec<&'a A
     let slot = all.leases.slot(&webhook.name).await;
     let selected = scan.alerts.iter().filter(|alert| webhook.selects(alert));
     selected
-        .filter(|alert| slot.record.is_due(alert, scan.time))
+        .filter(|alert| {
+            let onset = scan.onsets.get(alert.subject());
+            slot.record.is_due(alert, scan.time)
+                || onset.is_some_and(|onset| slot.record.was_sent_before(alert, *onset))
+        })
         .collect()
 }
 
@@ -177,6 +184,7 @@ fn check_tenants(webhook: &Webhook, scan: &Scan) {
         if !scan
             .participants
             .iter()
+            .flatten()
             .any(|it| tenant.is(it.id, &it.name))
         {
             tracing::warn!(

@@ -3,12 +3,13 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use wattle_ordered::Set;
+use wattle_ordered::{Map, Set};
 use wattle_reports::alerts::{Alert, Kind};
+use wattle_reports::payment::Date;
 
-use super::collect;
+use super::{collect, recipient};
 use crate::api::failure::Failure;
-use crate::api::faults::worth_an_alert;
+use crate::api::faults::{LastingFault, worth_an_alert};
 use crate::api::{Api, draft};
 use crate::webhooks::Scan;
 use crate::webhooks::limits::{BACKFILL_TIME, DRAFT_AGE_MS, SCAN_PERIOD, SCAN_PERIOD_MIN};
@@ -23,10 +24,11 @@ impl Api {
             let (start, mut pause) = (Instant::now(), SCAN_PERIOD / speed);
             let has_meters = online_since.elapsed() >= BACKFILL_TIME / speed;
             let faults = worth_an_alert(&self).await.unwrap_or_default();
+            let of_faults = self.scan_faults(&faults).await;
             match position {
                 None => {
                     (online_since, scanned, pause) = (start, None, Duration::ZERO);
-                    self.webhooks.publish(None);
+                    self.webhooks.publish(of_faults.map(Arc::new));
                 }
                 Some(entries) if scanned != Some((entries, has_meters, faults.clone())) => {
                     if scanned.is_none() {
@@ -39,7 +41,10 @@ impl Api {
                         // Pages list the newest first, but a chat reads from the oldest.
                         scan.alerts.sort_by_key(|alert| (alert.kind(), alert.entry));
                         known = scan.alerts.iter().map(|alert| alert.id.clone()).collect();
+                        scan.onsets = of_faults.map(|it| it.onsets).unwrap_or_default();
                         scanned = Some((entries, has_meters, faults));
+                        self.webhooks.publish(Some(Arc::new(scan)));
+                    } else if let Some(scan) = of_faults {
                         self.webhooks.publish(Some(Arc::new(scan)));
                     }
                 }
@@ -47,6 +52,30 @@ impl Api {
             }
             tokio::time::sleep(pause.max(SCAN_PERIOD_MIN).max(start.elapsed())).await;
         }
+    }
+
+    /// The alerts of faults alone, which need neither a majority nor a readable history. A node
+    /// that is catching up leaves them to the others, because its ledger time is far behind.
+    async fn scan_faults(&self, faults: &[LastingFault]) -> Option<Scan> {
+        let urgent = faults.iter().filter(|it| !it.fault.code.is_precaution());
+        let faults = Some(Vec::from_iter(urgent.cloned())).filter(|it| !it.is_empty())?;
+        let own = self.node;
+        let asked = self.ask(move |view| {
+            let state = view.ledger().state();
+            let (office, time) = (recipient(state, None), state.clock().time);
+            let today = Date::of(time, office.utc_offset_minutes);
+            let alerts = Vec::from_iter(faults.iter().map(|it| office.fault(&it.fault, today)));
+            let subjects = alerts.iter().map(|it| it.subject().to_owned());
+            let scan = Scan {
+                time,
+                voters: vec![own],
+                participants: None,
+                onsets: subjects.zip(faults.iter().map(|it| it.onset)).collect(),
+                alerts,
+            };
+            view.replica.catches_up_to().is_none().then_some(scan)
+        });
+        asked.await.ok()?
     }
 
     async fn scan(&self, entries: u64, known: &Set<String>) -> Result<Scan, Failure> {
@@ -57,7 +86,8 @@ impl Api {
             let scan = Scan {
                 time: state.clock().time,
                 voters: view.ledger().members().membership().voters,
-                participants: participants.map(|(_, it)| it.clone()).collect(),
+                participants: Some(participants.map(|(_, it)| it.clone()).collect()),
+                onsets: Map::new(),
                 alerts: Vec::new(),
             };
             (scan, draft::unbilled(&shared, view).map(|(time, _)| time))
