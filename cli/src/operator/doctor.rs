@@ -1,4 +1,5 @@
-//! `wattle doctor`: the commonest mistakes, each with what mends it.
+//! `wattle doctor`: displays the nodes' list of faults, and checks what no node can see: this
+//! computer, its connections, and whether the nodes agree with each other.
 
 mod billing;
 mod checks;
@@ -15,10 +16,9 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use serde::Serialize;
 use tr::tr;
-use wattle_checks::node::{Problem, days_until};
-use wattle_client::api::{Registry, Status};
+use wattle_checks::node::Problem;
+use wattle_client::api::{FaultCode, NodeAddress, Registry, Status};
 use wattle_formats::hash::Hash;
-use wattle_market::interval::Timestamp;
 use wattle_words::language::translated;
 use wattle_words::terminal::{padded, paragraph};
 use wattle_words::text::printable;
@@ -42,6 +42,8 @@ struct Seen {
     nodes: Vec<SeenNode>,
     /// The faults that the nodes list.
     faults: Vec<wattle_client::api::Fault>,
+    /// The members' addresses, from the first node that answers.
+    addresses: Vec<NodeAddress>,
     /// The active keys that a lost computer may have held.
     exposed_keys: usize,
     /// Of the first node that answers.
@@ -63,8 +65,6 @@ struct SeenNode {
     status: Result<Status, Problem>,
     /// How far its clock is ahead of this machine's, in milliseconds.
     ahead_ms: i64,
-    /// How many days its API's certificate still lasts, if it has one.
-    certificate_days: Option<i64>,
     /// Sizes and root hashes of its earlier checkpoints.
     earlier_roots: Vec<(u64, Hash)>,
 }
@@ -75,9 +75,35 @@ struct Check {
     name: &'static str,
     /// Whether those whose answer it needs gave one. Without it nothing is known, good or bad.
     checked: bool,
-    problems: Vec<Problem>,
+    problems: Vec<Finding>,
     /// Findings that do not affect the exit code.
-    warnings: Vec<Problem>,
+    warnings: Vec<Finding>,
+}
+
+/// A problem or a warning.
+#[derive(Debug, Serialize)]
+struct Finding {
+    #[serde(flatten)]
+    problem: Problem,
+    /// Its code, if it is one of the nodes' faults.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    code: Option<FaultCode>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    consequences: Vec<String>,
+    /// The finding that it follows from. It then fails its check, but gets no line of its own.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    cause: Option<String>,
+}
+
+impl From<Problem> for Finding {
+    fn from(problem: Problem) -> Finding {
+        Finding {
+            problem,
+            code: None,
+            consequences: Vec::new(),
+            cause: None,
+        }
+    }
 }
 
 pub(crate) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
@@ -93,7 +119,7 @@ pub(crate) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Fa
         }
         Ok(())
     })?;
-    match checks.iter().map(|check| check.problems.len()).sum() {
+    match checks.iter().flat_map(Check::causes).count() {
         0 => Ok(()),
         1 => Err(found(&tr!("1 problem was found"))),
         many => Err(found(&tr!("{} problems were found", many))),
@@ -107,7 +133,7 @@ fn summary(checks: &[Check]) -> String {
     }
     tr!(
         "Problems: {0}. Warnings: {1}. Checks passed: {2} of {3}.",
-        checks.iter().map(|it| it.problems.len()).sum::<usize>(),
+        checks.iter().flat_map(Check::causes).count(),
         checks.iter().map(|it| it.warnings.len()).sum::<usize>(),
         passed,
         checks.len()
@@ -115,6 +141,11 @@ fn summary(checks: &[Check]) -> String {
 }
 
 impl Check {
+    /// The problems that do not follow from another.
+    fn causes(&self) -> impl Iterator<Item = &Finding> {
+        self.problems.iter().filter(|it| it.cause.is_none())
+    }
+
     fn has_passed(&self) -> bool {
         self.checked && self.problems.is_empty() && self.warnings.is_empty()
     }
@@ -127,10 +158,14 @@ impl Check {
         } else if self.has_passed() {
             write_row(writer, &tr!("health" => "ok"), &name)?;
         }
-        let problems = self.problems.iter().map(|one| (tr!("PROBLEM"), one));
+        let problems = self.causes().map(|one| (tr!("PROBLEM"), one));
         let warnings = self.warnings.iter().map(|one| (tr!("warning"), one));
-        for (level, problem) in problems.chain(warnings) {
+        for (level, finding) in problems.chain(warnings) {
+            let problem = &finding.problem;
             write_row(writer, &level, &format!("{name}: {}", problem.what))?;
+            for consequence in &finding.consequences {
+                write_row(writer, "", &format!("- {consequence}"))?;
+            }
             // A remedy is often a command, which must stay on one line to be copied.
             let remedy = tr!("fix: {}", printable(&problem.mend));
             writeln!(writer, "{:LEVEL_COLUMNS$}{remedy}", "")?;
@@ -161,7 +196,7 @@ fn found(what: &str) -> Failure {
 }
 
 fn look(settings: &Settings) -> Result<Seen, Failure> {
-    let (mut nodes, mut registry) = (Vec::new(), None);
+    let (mut nodes, mut registry, mut addresses) = (Vec::new(), None, Vec::new());
     for url in settings.urls()? {
         let client = settings.client_of(std::slice::from_ref(url))?;
         let before = wall_ms();
@@ -170,18 +205,14 @@ fn look(settings: &Settings) -> Result<Seen, Failure> {
         let now = before + (wall_ms() - before) / 2;
         if registry.is_none() && status.is_ok() {
             registry = client.registry().ok();
+            addresses = client.addresses().unwrap_or_default().nodes;
         }
-        let ends = status
-            .as_ref()
-            .ok()
-            .and_then(|status| status.certificate_ends_ms);
         let theirs = status.as_ref().map_or(0, |status| status.park_time_ms.0);
         nodes.push(SeenNode {
             url: url.clone(),
             ahead_ms: i64::try_from(theirs)
                 .unwrap_or(i64::MAX)
                 .saturating_sub(now),
-            certificate_days: ends.map(|ends| days_until(ends, Timestamp(now.unsigned_abs()))),
             earlier_roots: Vec::new(),
             status,
         });
@@ -199,7 +230,8 @@ fn look(settings: &Settings) -> Result<Seen, Failure> {
         false => 0,
     };
     Ok(Seen {
-        faults: faults::fetch(&nodes, settings)?,
+        faults: faults::fetch(&nodes, registry.as_ref(), settings)?,
+        addresses,
         exposed_keys: exposed_keys::count_active(settings)?,
         nodes,
         registry,

@@ -34,7 +34,7 @@ pub(super) fn check(seen: &Seen, settings: &Settings) -> Option<Check> {
         name: "billing is up to date",
         checked: true,
         problems: Vec::new(),
-        warnings,
+        warnings: warnings.into_iter().map(Into::into).collect(),
     })
 }
 

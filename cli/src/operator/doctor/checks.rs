@@ -1,21 +1,19 @@
-//! What `wattle doctor` looks for. Each check finds its mistakes in what was seen and asks nobody.
+//! The checks of `wattle doctor`, and what it judges itself. They ask nobody.
 
 #[cfg(test)]
 mod tests;
 
 use tr::tr;
-use wattle_checks::node::{self, Problem};
-use wattle_checks::time;
+use wattle_checks::node::Problem;
 use wattle_client::ClientError;
-use wattle_client::api::FaultCode;
-use wattle_client::api::Status;
+use wattle_client::api::{FaultCode, Status};
 use wattle_defaults::start::Choices;
-use wattle_formats::registration::{MeterId, NodeId};
-use wattle_ordered::{Map, Set};
+use wattle_formats::registration::NodeId;
+use wattle_ordered::Set;
 use wattle_words::text::cause_and_remedy;
 
 use super::faults;
-use super::{Check, Seen, SeenNode, roots, tariffs};
+use super::{Check, Finding, Seen, SeenNode, roots, tariffs};
 use crate::client::start_plan;
 
 /// Clocks further apart than this are a mistake, in milliseconds.
@@ -24,7 +22,9 @@ const CLOCK_MS: i64 = 2_000;
 /// A node whose log ends this much earlier than another's is behind, in milliseconds.
 const BEHIND_MS: u64 = 60_000;
 
-const PREPARED: &str = "the park is prepared for failures";
+pub(super) const ANSWERS: &str = "nodes answer";
+pub(super) const CLOCKS: &str = "clocks agree";
+pub(super) const PREPARED: &str = "the park is prepared for failures";
 
 type Finder = fn(&Seen) -> Vec<Problem>;
 
@@ -49,34 +49,34 @@ impl Needs {
 /// All checks, in the order in which their mistakes are best mended.
 const ALL: [(&str, Needs, Finder); 22] = [
     ("rights of keys and folders", Needs::Nobody, rights),
-    ("nodes answer", Needs::Nobody, answers),
+    (ANSWERS, Needs::Nobody, answers),
     ("nodes are of one park", Needs::Node, park),
     ("programs are of one version", Needs::Node, versions),
-    ("clocks agree", Needs::Node, clocks),
-    ("ledger time is current", Needs::Node, ledger_time),
+    (CLOCKS, Needs::Node, clocks),
+    ("ledger time is current", Needs::Node, only_faults),
     ("ledgers match", Needs::Node, roots::compare),
-    ("nodes know what they signed", Needs::Node, memory),
-    ("disks have room", Needs::Node, disks),
-    ("certificates last", Needs::Node, certificates),
-    ("nodes reach each other", Needs::Node, connections),
-    ("a leader is known", Needs::Node, leader),
+    ("nodes know what they signed", Needs::Node, only_faults),
+    ("disks have room", Needs::Node, only_faults),
+    ("certificates last", Needs::Node, only_faults),
+    ("nodes reach each other", Needs::Node, only_faults),
+    ("a leader is known", Needs::Node, only_faults),
     ("nodes have the whole log", Needs::Node, behind),
-    ("the log is sealed", Needs::Node, sealing),
+    ("the log is sealed", Needs::Node, only_faults),
     (
         "no recovery is pending",
         Needs::Node,
         super::recovery::problems,
     ),
     ("the park is started", Needs::Registry, started),
-    ("the market is open", Needs::Registry, market),
-    ("holidays are known", Needs::Registry, calendar),
+    ("the market is open", Needs::Registry, only_faults),
+    ("holidays are known", Needs::Registry, only_faults),
     (
         "the market's prices are signed",
         Needs::Registry,
-        market_prices,
+        only_faults,
     ),
-    ("meters report", Needs::Node, meters),
-    ("nobody signed twice", Needs::Node, evidence),
+    ("meters report", Needs::Node, only_faults),
+    ("nobody signed twice", Needs::Node, only_faults),
     ("no signed event waits", Needs::Nobody, outbox),
 ];
 
@@ -88,26 +88,27 @@ const WARNINGS: [(&str, Finder); 3] = [
 ];
 
 pub(super) fn all(seen: &Seen) -> Vec<Check> {
+    let findings = |find: &Finder| find(seen).into_iter().map(Finding::from).collect();
     let check = |(name, needs, find): &(&'static str, Needs, Finder)| Check {
         name,
         checked: needs.are_met(seen),
-        problems: find(seen),
+        problems: findings(find),
         warnings: Vec::new(),
     };
     let warning = |(name, find): &(&'static str, Finder)| Check {
         name,
         checked: Needs::Registry.are_met(seen),
-        problems: if *name == PREPARED {
-            faults::of_backups(seen)
-        } else {
-            Vec::new()
-        },
-        warnings: find(seen),
+        problems: Vec::new(),
+        warnings: findings(find),
     };
-    ALL.iter()
-        .map(check)
-        .chain(WARNINGS.iter().map(warning))
-        .collect()
+    let mut checks = Vec::from_iter(ALL.iter().map(check).chain(WARNINGS.iter().map(warning)));
+    faults::display(seen, &mut checks);
+    checks
+}
+
+/// For a check whose only judges are the nodes.
+fn only_faults(_: &Seen) -> Vec<Problem> {
+    Vec::new()
 }
 
 fn problem(what: impl Into<String>, mend: impl Into<String>) -> Problem {
@@ -121,7 +122,7 @@ fn statuses(seen: &Seen) -> impl Iterator<Item = (&SeenNode, &Status)> {
 }
 
 /// The node with the longest log.
-fn newest(seen: &Seen) -> Option<&Status> {
+pub(super) fn newest(seen: &Seen) -> Option<&Status> {
     statuses(seen)
         .map(|(_, status)| status)
         .max_by_key(|status| status.tree_size)
@@ -167,17 +168,20 @@ fn owners(seen: &Seen) -> Option<Problem> {
 
 /// What to say of a node that does not answer.
 pub(super) fn silent(url: &str, error: &ClientError) -> Problem {
-    // Whatever is wrong with TLS is told with what mends it.
-    let text = error.to_string();
     let start = tr!(
-        "start the node on its host: wattled run --config node.toml; if it is running, check --url \
-         and its api_listen"
+        "check its power and network cable, and run there: systemctl status wattled; if it is \
+         running, check --url and its api_listen"
     );
+    let text = match error {
+        ClientError::Unreachable { tried } if !tried.is_empty() => tried[0].1.clone(),
+        _ => error.to_string(),
+    };
     let (why, mend) = match error {
+        // Whatever is wrong with TLS is told with what mends it.
         ClientError::Tls { reason, .. } => cause_and_remedy(reason).unwrap_or((reason, &start)),
         _ => (text.as_str(), start.as_str()),
     };
-    problem(tr!("{url} is not responding: {why}", url, why), mend)
+    problem(tr!("{url} does not answer: {why}", url, why), mend)
 }
 
 fn answers(seen: &Seen) -> Vec<Problem> {
@@ -299,86 +303,31 @@ fn clocks(seen: &Seen) -> Vec<Problem> {
     wrong.collect()
 }
 
-/// Ledger time is judged by the node whose clock is closest to this host's.
-fn ledger_time(seen: &Seen) -> Vec<Problem> {
-    let steps = statuses(seen).filter_map(|(_, status)| time::step(status));
-    let closest = statuses(seen)
-        .min_by_key(|(node, status)| (status.leader.is_none(), node.ahead_ms.unsigned_abs()));
-    steps
-        .chain(closest.and_then(|(_, status)| time::ledger(status)))
-        .collect()
-}
-
-fn memory(seen: &Seen) -> Vec<Problem> {
-    statuses(seen)
-        .filter_map(|(_, status)| node::memory(status))
-        .collect()
-}
-
-fn disks(seen: &Seen) -> Vec<Problem> {
-    statuses(seen)
-        .filter_map(|(_, status)| node::disk(status))
-        .chain(faults::of_unasked(seen, FaultCode::DiskLow))
-        .collect()
-}
-
-fn certificates(seen: &Seen) -> Vec<Problem> {
-    let ending = statuses(seen);
-    ending
-        .filter_map(|(node, status)| node::certificate(status, node.certificate_days?))
-        .chain(faults::of_unasked(seen, FaultCode::CertificateExpiring))
-        .chain(faults::select(seen, |it| {
-            it.code == FaultCode::AddressChanged
-        }))
-        .collect()
-}
-
-fn connections(seen: &Seen) -> Vec<Problem> {
-    statuses(seen)
-        .flat_map(|(_, status)| node::connections(status))
-        .collect()
-}
-
-fn leader(seen: &Seen) -> Vec<Problem> {
-    if statuses(seen).any(|(_, status)| status.leader.is_some()) {
-        return Vec::new();
-    }
-    newest(seen).and_then(node::leader).into_iter().collect()
-}
-
+/// Nodes whose ledger ends earlier than another's, unless a fault already says why.
 fn behind(seen: &Seen) -> Vec<Problem> {
     let latest = statuses(seen).map(|(_, status)| status.log_time_ms.0).max();
     let late = statuses(seen).filter_map(|(_, status)| {
-        let late_ms = latest?.saturating_sub(status.log_time_ms.0) / real_speed(status);
-        let what = match status.catches_up_to {
-            Some(size) => tr!(
-                "node {0} is catching up and has {1} of {size} entries",
-                status.node,
-                status.tree_size,
-                size
-            ),
-            None if late_ms > BEHIND_MS => tr!(
-                "node {} is {} s behind the others",
-                status.node,
-                late_ms / 1_000
-            ),
-            None => return None,
-        };
+        let late_ms = latest?.saturating_sub(status.log_time_ms.0) / status.speed();
+        let is_explained = seen.faults.iter().any(|it| {
+            use FaultCode::{CatchingUp, DataLost, LedgerContradicted, NodeUnreachable};
+            it.node == Some(status.node)
+                && matches!(
+                    it.code,
+                    CatchingUp | DataLost | LedgerContradicted | NodeUnreachable
+                )
+        });
+        let what = tr!(
+            "node {} is {} s behind the others",
+            status.node,
+            late_ms / 1_000
+        );
         let mend = tr!(
             "monitor it with `wattle node status`; if it makes no progress, check its logs \
                  and restart it"
         );
-        Some(problem(what, mend))
+        (late_ms > BEHIND_MS && !is_explained).then(|| problem(what, mend))
     });
     late.collect()
-}
-
-fn real_speed(status: &Status) -> u64 {
-    status.speed()
-}
-
-fn sealing(seen: &Seen) -> Vec<Problem> {
-    newest(seen).and_then(node::sealing).into_iter().collect()
 }
 
 fn started(seen: &Seen) -> Vec<Problem> {
@@ -405,75 +354,6 @@ fn outdated_tariffs(seen: &Seen) -> Vec<Problem> {
     known.map_or_else(Vec::new, |(status, registry)| {
         tariffs::outdated(status, registry)
     })
-}
-
-fn market(seen: &Seen) -> Vec<Problem> {
-    let registry = seen.registry.as_ref();
-    registry.and_then(node::market).into_iter().collect()
-}
-
-fn calendar(seen: &Seen) -> Vec<Problem> {
-    let told = newest(seen).zip(seen.registry.as_ref());
-    let problem = told.and_then(|(status, registry)| node::calendar(status, registry));
-    problem.into_iter().collect()
-}
-
-fn market_prices(seen: &Seen) -> Vec<Problem> {
-    let told = newest(seen).zip(seen.registry.as_ref());
-    let problem = told.and_then(|(status, registry)| node::market_prices(status, registry));
-    problem.into_iter().collect()
-}
-
-fn meters(seen: &Seen) -> Vec<Problem> {
-    let Some(status) = newest(seen) else {
-        return Vec::new();
-    };
-    let mut problems = node::meters(status, seen.registry.as_ref());
-    let notices = statuses(seen).flat_map(|(_, status)| &status.notices.first);
-    let notices: Map<MeterId, &str> = notices
-        .map(|notice| (notice.meter, notice.text.as_str()))
-        .collect();
-    for (meter, text) in notices {
-        problems.push(problem(
-            tr!("the gateway of meter {meter} reports: {text}", meter, text),
-            tr!("on the gateway's host, run: wattle meter check --config gateway.toml"),
-        ));
-    }
-    problems
-}
-
-fn evidence(seen: &Seen) -> Vec<Problem> {
-    let mut problems = Vec::new();
-    for (node, status) in statuses(seen) {
-        let counts = &status.evidence;
-        let count = counts.kept.saturating_sub(counts.kept_and_recorded);
-        if count > 0 {
-            let id = status.node;
-            problems.push(problem(
-                tr!(
-                    "node {id} has {count} proofs of double-signing that are not yet in the \
-                         ledger",
-                    id,
-                    count
-                ),
-                format!(
-                    "wattle --url {} evidence list (docs/guides/auditor/evidence.md)",
-                    node.url
-                ),
-            ));
-        }
-    }
-    let frozen = newest(seen).map_or(0, |status| status.evidence.frozen_keys);
-    if frozen > 0 {
-        problems.push(problem(
-            tr!("{frozen} meter keys are frozen for double-signing", frozen),
-            tr!(
-                "find them with `wattle park list keys`, then run: wattle registrar key \
-                 lift-freeze KEY"
-            ),
-        ));
-    }
-    problems
 }
 
 fn outbox(seen: &Seen) -> Vec<Problem> {

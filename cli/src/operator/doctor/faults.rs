@@ -1,11 +1,15 @@
-//! Fetches the nodes' list of faults, and selects from it for the checks.
+//! Fetches the nodes' list of faults, and shows each under its check.
 
-use wattle_checks::fault::describe;
-use wattle_checks::node::Problem;
-use wattle_client::Credentials;
-use wattle_client::api::{Fault, FaultCode, Status};
+use wattle_checks::fault::{self, consequences, describe_cause};
+use wattle_checks::node::{self, Problem};
+use wattle_client::api::{Fault, FaultCode, Registry, Status};
+use wattle_client::clock::wall_ms;
+use wattle_client::roster::host;
+use wattle_client::{Client, Credentials};
+use wattle_market::interval::Timestamp;
 
-use super::{Seen, SeenNode};
+use super::checks::{ANSWERS, CLOCKS, PREPARED, newest};
+use super::{Check, Finding, Seen, SeenNode};
 use crate::client::failure::Failure;
 use crate::client::park::{NODE_KEY, REGISTRAR_KEY, REGULATOR_KEY, TREASURER_KEY};
 use crate::client::secret;
@@ -14,9 +18,18 @@ use crate::client::settings::Settings;
 /// For an older node, which only knows the age of its last backup.
 const BACKUP_AGE_MAX_S: u64 = 600;
 
-/// Joins the lists of all nodes that answered. What a node says of itself is the most recent.
-pub(super) fn fetch(nodes: &[SeenNode], settings: &Settings) -> Result<Vec<Fault>, Failure> {
-    let (mut all, mut has_backup) = (Vec::new(), false);
+/// One node's list.
+pub(super) struct NodeFaults<'a> {
+    pub(super) status: &'a Status,
+    pub(super) faults: Vec<Fault>,
+}
+
+/// The faults of all nodes that answered.
+pub(super) fn fetch(
+    nodes: &[SeenNode],
+    registry: Option<&Registry>,
+    settings: &Settings,
+) -> Result<Vec<Fault>, Failure> {
     let key = std::cell::LazyCell::new(|| {
         let names = [REGISTRAR_KEY, TREASURER_KEY, REGULATOR_KEY, NODE_KEY];
         let path = names
@@ -25,22 +38,15 @@ pub(super) fn fetch(nodes: &[SeenNode], settings: &Settings) -> Result<Vec<Fault
             .find(|it| it.is_file())?;
         secret::read_key(settings, &path).ok()
     });
+    let mut lists = Vec::new();
     for node in nodes {
         let Ok(status) = &node.status else { continue };
         let client = settings.client_of(std::slice::from_ref(&node.url))?;
         let mut faults = match client.faults() {
             Ok(listed) => listed.faults,
-            Err(_) => of_older_node(status, client.backup().ok().and_then(|it| it.age_s)),
+            Err(_) => of_older_node(&client, status, registry),
         };
-        let has_details = |it: &Fault| {
-            !matches!(
-                it.code,
-                FaultCode::NodeUnreachable
-                    | FaultCode::BackupMissing
-                    | FaultCode::RecoveryKeyMissing
-            )
-        };
-        if faults.iter().any(has_details)
+        if faults.iter().any(|it| it.code.has_private_details())
             && let Some(key) = key.clone()
         {
             let detailed = client
@@ -51,60 +57,153 @@ pub(super) fn fetch(nodes: &[SeenNode], settings: &Settings) -> Result<Vec<Fault
                 .fault_details();
             faults = detailed.map_or(faults, |it| it.faults);
         }
-        has_backup |= faults.iter().all(|it| it.code != FaultCode::BackupMissing);
-        faults.retain(|it| it.node == Some(status.node) || !was_asked(nodes, it));
-        all.extend(faults);
+        lists.push(NodeFaults { status, faults });
     }
-    all.retain(|it| !has_backup || it.code != FaultCode::BackupMissing);
+    Ok(merge(lists))
+}
+
+fn of_older_node(client: &Client, status: &Status, registry: Option<&Registry>) -> Vec<Fault> {
+    let mut faults = fault::of_answers(status, registry, Timestamp(wall_ms()));
+    let backup_age_s = client.backup().ok().and_then(|it| it.age_s);
+    if backup_age_s.is_none_or(|age| age > BACKUP_AGE_MAX_S) {
+        faults.push(Fault::new(FaultCode::BackupMissing, None));
+    }
+    fault::reduce(faults, status)
+}
+
+/// Joins the lists. What a node says of itself is the most recent, and one that is cut off from a
+/// working majority is believed about nothing else.
+pub(super) fn merge(mut lists: Vec<NodeFaults<'_>>) -> Vec<Fault> {
+    lists.sort_by_key(|it| std::cmp::Reverse(it.status.tree_size));
+    let has_leader = lists.iter().any(|it| it.status.leader.is_some());
+    let lacks_backup = |it: &NodeFaults| {
+        it.faults
+            .iter()
+            .any(|it| it.code == FaultCode::BackupMissing)
+    };
+    let was_asked = |fault: &Fault| lists.iter().any(|it| Some(it.status.node) == fault.node);
+    let mut all: Vec<Fault> = Vec::new();
+    for list in &lists {
+        let is_cut_off = has_leader && list.status.leader.is_none();
+        for fault in &list.faults {
+            let is_believed = match fault.code {
+                _ if fault.node == Some(list.status.node) => true,
+                _ if is_cut_off => false,
+                FaultCode::NodeUnreachable | FaultCode::LinkDown => true,
+                FaultCode::BackupMissing => lists.iter().all(lacks_backup),
+                _ => !was_asked(fault),
+            };
+            if is_believed && !all.iter().any(|it| is_same(it, fault)) {
+                all.push(fault.clone());
+            }
+        }
+    }
     all.sort();
-    all.dedup();
-    Ok(all)
+    all
 }
 
-/// The backups that have stopped working, and any fault that this version does not know.
-pub(super) fn of_backups(seen: &Seen) -> Vec<Problem> {
-    select(seen, |it| {
-        matches!(
-            it.code,
-            FaultCode::BackupFailed | FaultCode::BackupStopped | FaultCode::Other
+/// Most subjects are measurements, which differ from node to node. The others name a thing.
+fn is_same(one: &Fault, other: &Fault) -> bool {
+    let names_a_thing = one.code.has_private_details()
+        || matches!(one.code, FaultCode::LinkDown | FaultCode::MeterFailed);
+    (one.code, one.node) == (other.code, other.node)
+        && (!names_a_thing || one.subject == other.subject)
+}
+
+/// Adds each fault to its check, and fails the checks of its consequences.
+pub(super) fn display(seen: &Seen, checks: &mut [Check]) {
+    // Comparing all clocks with this computer's also tells which one is wrong.
+    let has_clock_finding = !named(checks, CLOCKS).problems.is_empty();
+    for fault in &seen.faults {
+        if fault.code == FaultCode::ClockSkew && has_clock_finding {
+            continue;
+        }
+        let cause = describe_cause(fault);
+        let mut finding = Finding::from(cause.clone());
+        (finding.code, finding.consequences) = (Some(fault.code), consequences(fault).collect());
+        for (code, what) in fault.consequences.iter().zip(&finding.consequences) {
+            let mut effect = Finding::from(Problem::new(what, &cause.mend));
+            (effect.code, effect.cause) = (Some(*code), Some(cause.what.clone()));
+            named(checks, check_of(*code)).problems.push(effect);
+        }
+        if let Some(status) = newest(seen).filter(|_| fault.code == FaultCode::MetersSilent) {
+            let meters = node::meters(status, seen.registry.as_ref());
+            finding
+                .consequences
+                .extend(meters.into_iter().map(|it| it.what));
+        }
+        let silent = seen.nodes.iter().filter(|it| it.status.is_err());
+        for (node, unanswered) in silent.zip(&mut named(checks, ANSWERS).problems) {
+            if is_unreachable_at(fault, &node.url, seen) {
+                unanswered.cause = Some(cause.what.clone());
+            }
+        }
+        let check = named(checks, check_of(fault.code));
+        match is_warning(fault.code) {
+            true => check.warnings.push(finding),
+            false => check.problems.push(finding),
+        }
+    }
+}
+
+/// Whether a fault says that the node at this URL is down. Without TLS, only its host is known.
+fn is_unreachable_at(fault: &Fault, url: &str, seen: &Seen) -> bool {
+    let api = url
+        .rsplit("://")
+        .next()
+        .unwrap_or(url)
+        .trim_end_matches('/');
+    let mut addresses = seen.addresses.iter();
+    let address = addresses.find(|it| Some(it.node) == fault.node);
+    fault.code == FaultCode::NodeUnreachable
+        && address.is_some_and(|it| match &it.api {
+            Some(own) => own == api,
+            None => it.p2p.as_deref().map(host) == Some(host(api)),
+        })
+}
+
+fn named<'a>(checks: &'a mut [Check], name: &str) -> &'a mut Check {
+    let check = checks.iter_mut().find(|it| it.name == name);
+    check.expect("every fault belongs to a listed check")
+}
+
+/// Whether the park works despite the fault, so that it does not affect the exit code.
+fn is_warning(code: FaultCode) -> bool {
+    code.is_precaution()
+        || matches!(
+            code,
+            FaultCode::PublicCertificateExpiring
+                | FaultCode::SettlementHeld
+                | FaultCode::ConnectionsFull
         )
-    })
 }
 
-/// One kind of fault of the nodes whose status, which has the exact figures, was not seen.
-pub(super) fn of_unasked(seen: &Seen, code: FaultCode) -> Vec<Problem> {
-    select(seen, |it| it.code == code && !was_asked(&seen.nodes, it))
-}
-
-pub(super) fn select(seen: &Seen, is_wanted: impl Fn(&Fault) -> bool) -> Vec<Problem> {
-    seen.faults
-        .iter()
-        .filter(|it| is_wanted(it))
-        .map(describe)
-        .collect()
-}
-
-fn was_asked(nodes: &[SeenNode], fault: &Fault) -> bool {
-    nodes
-        .iter()
-        .flat_map(|it| &it.status)
-        .any(|status| Some(status.node) == fault.node)
-}
-
-fn of_older_node(status: &Status, backup_age_s: Option<u64>) -> Vec<Fault> {
-    let codes = [
-        backup_age_s
-            .is_none_or(|age| age > BACKUP_AGE_MAX_S)
-            .then_some(FaultCode::BackupMissing),
-        status
-            .recovery
-            .as_ref()
-            .is_some_and(|it| it.key.is_none())
-            .then_some(FaultCode::RecoveryKeyMissing),
-    ];
-    codes
-        .into_iter()
-        .flatten()
-        .map(|code| Fault::new(code, None))
-        .collect()
+fn check_of(code: FaultCode) -> &'static str {
+    match code {
+        FaultCode::ConnectionsFull => ANSWERS,
+        FaultCode::ClockSkew => CLOCKS,
+        FaultCode::TimeHeld
+        | FaultCode::CloseHeld
+        | FaultCode::LedgerAhead
+        | FaultCode::ClockStepped => "ledger time is current",
+        FaultCode::LedgerContradicted => "ledgers match",
+        FaultCode::DataLost => "nodes know what they signed",
+        FaultCode::DiskLow | FaultCode::RaftLogFull => "disks have room",
+        FaultCode::CertificateExpiring
+        | FaultCode::PublicCertificateExpiring
+        | FaultCode::AddressChanged => "certificates last",
+        FaultCode::NodeUnreachable | FaultCode::LinkDown => "nodes reach each other",
+        FaultCode::NoLeader => "a leader is known",
+        FaultCode::CatchingUp | FaultCode::HistoryDamaged | FaultCode::IndexDamaged => {
+            "nodes have the whole log"
+        }
+        FaultCode::SealingStalled => "the log is sealed",
+        FaultCode::RecoveryPending => "no recovery is pending",
+        FaultCode::MarketHalted | FaultCode::SettlementHeld => "the market is open",
+        FaultCode::CalendarMissing => "holidays are known",
+        FaultCode::SpotPricesMissing => "the market's prices are signed",
+        FaultCode::MetersSilent | FaultCode::MeterFailed => "meters report",
+        FaultCode::EvidenceUnrecorded | FaultCode::KeysFrozen => "nobody signed twice",
+        _ => PREPARED,
+    }
 }

@@ -1,4 +1,4 @@
-//! Checks on restores, the recovery key and the park's edition.
+//! Compares the nodes' restores and editions, and counts the keys of a lost computer.
 
 use tr::tr;
 use wattle_checks::node::Problem;
@@ -12,7 +12,7 @@ fn statuses(seen: &Seen) -> impl Iterator<Item = &Status> {
         .filter_map(|node| node.status.as_ref().ok())
 }
 
-/// An unfinished recovery, and nodes that it replaced.
+/// Nodes that a restore has replaced.
 pub(super) fn problems(seen: &Seen) -> Vec<Problem> {
     let restores = |status: &Status| status.recovery.as_ref().map_or(0, |it| it.restores.len());
     let Some(newest) = statuses(seen).max_by_key(|status| (restores(status), status.tree_size))
@@ -22,7 +22,7 @@ pub(super) fn problems(seen: &Seen) -> Vec<Problem> {
     let is_replaced = |status: &&Status| {
         restores(status) < restores(newest) && status.voters.contains(&status.node)
     };
-    let mut problems: Vec<Problem> = statuses(seen)
+    statuses(seen)
         .filter(is_replaced)
         .map(|status| {
             Problem::new(
@@ -33,18 +33,7 @@ pub(super) fn problems(seen: &Seen) -> Vec<Problem> {
                 tr!("stop it, and remove its address from all clients"),
             )
         })
-        .collect();
-    if newest
-        .recovery
-        .as_ref()
-        .is_some_and(|recovery| recovery.pending)
-    {
-        problems.push(Problem::new(
-            tr!("payouts, month close and private reads are suspended after a restore"),
-            tr!("re-enter later payments and revocations, then run: wattle recovery finish"),
-        ));
-    }
-    problems
+        .collect()
 }
 
 /// Precautions that must be taken before they are needed.
@@ -52,7 +41,7 @@ pub(super) fn warnings(seen: &Seen) -> Vec<Problem> {
     if statuses(seen).next().is_none() {
         return Vec::new();
     }
-    let mut warnings = super::faults::select(seen, |it| it.code.is_precaution());
+    let mut warnings = Vec::new();
     if seen.exposed_keys > 0 {
         warnings.push(Problem::new(
             tr!(

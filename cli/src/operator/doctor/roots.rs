@@ -33,7 +33,6 @@ pub(super) fn compare(seen: &Seen) -> Vec<Problem> {
     let nodes: Vec<_> = seen.nodes.iter().filter_map(known_roots).collect();
     let mut problems = Vec::new();
     for (place, (one, roots)) in nodes.iter().enumerate() {
-        problems.extend(node::contradiction(one));
         let differing = nodes[..place].iter().find(|(other, others)| {
             let conflicts = |(size, root): &(u64, Hash)| {
                 others

@@ -1,9 +1,12 @@
-//! Each check finds its mistake, and nothing else does.
+//! Each mistake appears once, under its check.
 
 use std::path::PathBuf;
 
 use serde_json::json;
-use wattle_client::api::{MeterNotice, PriceBounds, SilentMeter, TimeHold, UnreachedNode};
+use wattle_checks::fault;
+use wattle_client::api::{
+    MeterNotice, NodeAddress, PriceBounds, SilentMeter, TimeHold, UnreachedNode,
+};
 use wattle_formats::hash::Hash;
 use wattle_formats::registration::{MeterId, NodeId, RuleSet};
 use wattle_market::interval::{DeliveryInterval, Timestamp};
@@ -12,13 +15,14 @@ use wattle_market::units::Price;
 use super::*;
 use crate::client::registry_fixture::{registry, status};
 
+const NOW_MS: u64 = 1_800_000_000_000;
+
 /// A park of three nodes without a mistake.
 fn sound() -> Seen {
     let node = |id: u64| SeenNode {
         url: format!("http://10.0.0.{id}:8080"),
         status: Ok(status(id)),
         ahead_ms: 40,
-        certificate_days: Some(800),
         earlier_roots: Vec::new(),
     };
     let mut registry = registry(&[(1, "mill")]);
@@ -40,6 +44,7 @@ fn sound() -> Seen {
     .unwrap();
     Seen {
         faults: Vec::new(),
+        addresses: Vec::new(),
         exposed_keys: 0,
         nodes: (1..=3).map(node).collect(),
         registry: Some(registry),
@@ -48,6 +53,65 @@ fn sound() -> Seen {
         foreign: Vec::new(),
         waiting: 0,
     }
+}
+
+/// The checks, with the faults that each node would list.
+fn diagnose(mut seen: Seen) -> Vec<Check> {
+    let lists = statuses(&seen).map(|(_, status)| {
+        let faults = fault::of_answers(status, seen.registry.as_ref(), Timestamp(NOW_MS));
+        let faults = fault::reduce(faults, status);
+        faults::NodeFaults { status, faults }
+    });
+    seen.faults = faults::merge(lists.collect());
+    all(&seen)
+}
+
+fn lose(status: &mut Status, node: u64) {
+    let (node, cause) = (NodeId(node), None);
+    status.unreached.push(UnreachedNode { node, cause });
+    status.sealing.needed = 3;
+}
+
+#[test]
+fn a_dead_machine_is_one_line_and_still_fails_the_checks_of_its_consequences() {
+    let mut seen = sound();
+    seen.nodes[2].status = Err(refused());
+    seen.addresses = vec![NodeAddress::new(
+        NodeId(3),
+        Some("10.0.0.3:8080".into()),
+        None,
+    )];
+    for node in &mut seen.nodes[..2] {
+        lose(node.status.as_mut().unwrap(), 3);
+    }
+    let checks = diagnose(seen);
+    let causes = Vec::from_iter(checks.iter().flat_map(Check::causes));
+    assert_eq!(causes.len(), 1, "{causes:?}");
+    assert_eq!(causes[0].problem.what, "node 3 does not answer");
+    assert_eq!(causes[0].consequences.len(), 1);
+    let failed = checks.iter().filter(|it| !it.problems.is_empty());
+    let expected = [
+        "nodes answer",
+        "nodes reach each other",
+        "the log is sealed",
+    ];
+    assert_eq!(Vec::from_iter(failed.map(|it| it.name)), expected);
+}
+
+#[test]
+fn a_node_that_is_cut_off_does_not_accuse_the_majority() {
+    let mut seen = sound();
+    for (place, lost) in [(0, 3), (1, 3), (2, 1), (2, 2)] {
+        lose(seen.nodes[place].status.as_mut().unwrap(), lost);
+    }
+    let cut_off = seen.nodes[2].status.as_mut().unwrap();
+    (cut_off.leader, cut_off.log_time_ms) = (None, Timestamp(NOW_MS - 900_000));
+    let checks = diagnose(seen);
+    let causes = checks.iter().flat_map(Check::causes);
+    assert_eq!(
+        Vec::from_iter(causes.map(|it| &it.problem.what)),
+        ["node 3 does not answer"]
+    );
 }
 
 fn refused() -> Problem {
@@ -63,7 +127,7 @@ fn what_is_wrong_with_tls_is_told_with_what_mends_it() {
     let told = silent(&url.clone(), &ClientError::Tls { url, reason });
     assert_eq!(
         told.what,
-        "https://10.0.0.2:8080 is not responding: it speaks plain HTTP"
+        "https://10.0.0.2:8080 does not answer: it speaks plain HTTP"
     );
     assert_eq!(told.mend, "begin its address with http://");
 }
@@ -78,9 +142,9 @@ fn registered(seen: &mut Seen) -> &mut wattle_client::api::Registry {
 
 #[test]
 fn sound_park_has_no_problem() {
-    let found: Vec<Check> = all(&sound());
+    let found: Vec<Check> = diagnose(sound());
     assert_eq!(found.len(), ALL.len() + WARNINGS.len());
-    let problems: Vec<&Problem> = found.iter().flat_map(|check| &check.problems).collect();
+    let problems: Vec<&Finding> = found.iter().flat_map(|check| &check.problems).collect();
     assert!(problems.is_empty(), "{problems:?}");
     assert!(found.iter().all(|check| check.checked));
 }
@@ -136,7 +200,7 @@ const MISTAKES: [Mistake; 38] = [
     ("rights of keys and folders",
         |seen| seen.foreign = vec!["/wal".into(), "/keys/api.pem".into()],
         "/wal and 1 more: the owner differs", "chown -R --reference=/ /"),
-    ("nodes answer", |seen| seen.nodes[1].status = Err(refused()), "10.0.0.2", "wattled run"),
+    ("nodes answer", |seen| seen.nodes[1].status = Err(refused()), "10.0.0.2", "systemctl"),
     ("nodes are of one park", |seen| one(seen).park = Hash([1; 32]), "another park", "--data-dir"),
     ("programs are of one version", |seen| one(seen).version = "9.9.9".to_owned(), "node 2 9.9.9",
         "docs/guides/operator/upgrade.md"),
@@ -173,27 +237,31 @@ const MISTAKES: [Mistake; 38] = [
     ("ledgers match", |seen| for place in [0, 1] {
         seen.nodes[place].earlier_roots.push((7, Hash([place as u8; 32])));
     }, "1 and 2", "backup-and-recovery"),
-    ("certificates last", |seen| one(seen).has_retired_authority = true, "node 2", "--all"),
+    ("certificates last", |seen| {
+        one(seen).certificate_ends_ms = Some(Timestamp(NOW_MS + 800 * 86_400_000));
+        one(seen).has_retired_authority = true;
+    }, "node 2", "--all"),
     ("nodes know what they signed", |seen| one(seen).has_forgotten = true, "outdated copy",
         "wattle node remove 2"),
     ("disks have room", |seen| one(seen).disk_free_bytes = Some(9_000_000), "9 MB", "disk space"),
-    ("certificates last", |seen| seen.nodes[1].certificate_days = Some(12), "node 2 expires in 12",
-        "node certificate --all"),
+    ("certificates last", |seen| {
+        one(seen).certificate_ends_ms = Some(Timestamp(NOW_MS + 12 * 86_400_000));
+    }, "node 2 expires in 12", "node certificate --all"),
     ("nodes reach each other", |seen| {
         let cause = Some("nobody listens there; start that node".to_owned());
         one(seen).unreached.push(UnreachedNode { node: NodeId(3), cause });
-    }, "node 2 cannot reach node 3: nobody listens there", "wattle node remove 3"),
+    }, "node 3 does not answer", "wattle node remove 3"),
     ("a leader is known", |seen| for node in &mut seen.nodes {
         node.status.as_mut().unwrap().leader = None;
-    }, "has no leader", "at least 2 voting"),
-    ("nodes have the whole log", |seen| one(seen).catches_up_to = Some(400), "90 of 400",
+    }, "has no leader", "wattle node status"),
+    ("nodes have the whole log", |seen| one(seen).catches_up_to = Some(400), "90/400",
         "wattle node status"),
     ("nodes have the whole log", |seen| one(seen).log_time_ms.0 -= 90_000, "node 2 is 90 s behind",
         "wattle node status"),
     ("the log is sealed", |seen| {
         one(seen).tree_size += 1;
         one(seen).sealing.waiting_since_ms = Some(Timestamp(1_799_999_900_000));
-    }, "stalled since", "wattled run"),
+    }, "stalled", "systemctl"),
     ("the park is started", |seen| registered(seen).rules = Some(vec![]),
         "final-runs, rules fairness", "wattle registrar start"),
     ("no recovery is pending", |seen| for node in &mut seen.nodes {
@@ -224,18 +292,20 @@ const MISTAKES: [Mistake; 38] = [
     }, "meter 7 of participant mill (#1) has not reported", "wattle metering read --meter 7"),
     ("meters report", |seen| {
         one(seen).tree_size += 1;
-        one(seen).silent.count = 30;
-    }, "30 more meters", "first"),
+        let since = DeliveryInterval(2_000_000);
+        one(seen).silent.first.push(SilentMeter { meter: MeterId(7), since });
+        one(seen).silent.count = 31;
+    }, "30 more meters", "gateway"),
     ("meters report", |seen| {
         let text = "no answer from 10.0.0.7".to_owned();
         one(seen).notices.first.push(MeterNotice::new(MeterId(7), Timestamp(1), text));
     }, "meter 7 reports: no answer", "wattle meter check"),
-    ("nobody signed twice", |seen| one(seen).evidence.kept = 3, "node 2 has 2 proofs",
+    ("nobody signed twice", |seen| one(seen).evidence.kept = 3, "node 2 has evidence",
         "evidence list"),
     ("nobody signed twice", |seen| {
         one(seen).tree_size += 1;
         one(seen).evidence.frozen_keys = 1;
-    }, "1 meter keys are frozen", "wattle registrar key lift-freeze"),
+    }, "meter keys are frozen", "wattle registrar key lift-freeze"),
     ("no signed event waits", |seen| seen.waiting = 2, "2 submissions", "wattle outbox resend"),
 ];
 
@@ -244,7 +314,7 @@ fn each_mistake_is_found_by_its_check_alone_with_what_mends_it() {
     for (name, break_it, what, mend) in MISTAKES {
         let mut seen = sound();
         break_it(&mut seen);
-        let found = all(&seen);
+        let found = diagnose(seen);
         let told: Vec<&Check> = found
             .iter()
             .filter(|check| !check.problems.is_empty())
@@ -252,8 +322,9 @@ fn each_mistake_is_found_by_its_check_alone_with_what_mends_it() {
         assert_eq!(told.len(), 1, "{what}: {told:?}");
         let problems = &told[0].problems;
         assert_eq!((told[0].name, problems.len()), (name, 1), "{problems:?}");
-        assert!(problems[0].what.contains(what), "{problems:?}");
-        assert!(problems[0].mend.contains(mend), "{problems:?}");
+        let text = problems[0].problem.what.clone() + &problems[0].consequences.concat();
+        assert!(text.contains(what), "{problems:?}");
+        assert!(problems[0].problem.mend.contains(mend), "{problems:?}");
     }
     for (name, ..) in ALL {
         let mut tried = MISTAKES.iter().map(|(tried, ..)| *tried);
