@@ -1,4 +1,6 @@
 # Prometheus alerts for a Wattle park. Run `command` first; `wattle` needs WATTLE_URL.
+# The nodes detect the faults, so these rules only select from `wattle_faults`. The others cover
+# what a node cannot list: its own absence or restarts, differing versions, and past events.
 # docs/guides/operator/monitoring.md explains how to load them. Their tests are in alerts_test.yml.
 groups:
   - name: wattle
@@ -21,85 +23,87 @@ groups:
           command: journalctl -u wattled --grep 'wattled:' -n 20
 
       - alert: WattleNoLeader
-        expr: wattle_raft_has_leader == 0
+        expr: max by (job, node) (wattle_faults{code="no_leader"}) > 0
         for: 1m
         labels:
           severity: critical
         annotations:
-          summary: The node at {{ $labels.instance }} has no leader and cannot record events.
-          command: wattle node status
+          summary: The park has no leader and cannot record events.
+          command: wattle doctor
 
       - alert: WattleNothingSealed
-        expr: wattle_seal_waiting_seconds > 300
-        for: 1m
+        expr: max by (job, node) (wattle_faults{code="sealing_stalled"}) > 0
+        for: 6m
         labels:
           severity: critical
         annotations:
-          summary: Ledger sealing has stalled. Start the offline voting nodes.
-          command: wattle node status
+          summary: Ledger sealing has stalled.
+          command: wattle doctor
 
       - alert: WattlePeerAway
-        expr: wattle_peer_connected == 0
+        expr: max by (job, node) (wattle_faults{code=~"node_unreachable|link_down"}) > 0
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: The node at {{ $labels.instance }} cannot reach node {{ $labels.node }}.
+          summary: Node {{ $labels.node }} cannot be reached.
           command: wattle doctor
 
       - alert: WattleDiskShort
-        expr: wattle_disk_free_bytes < 1024 * 1024 * 1024
+        expr: max by (job, node) (wattle_faults{code="disk_low"}) > 0
         for: 5m
         labels:
           severity: critical
         annotations:
-          summary: >-
-            The node at {{ $labels.instance }} has {{ $value | humanize1024 }}B of disk space left.
-            Free up space, or it will exit.
-          command: sudo du -xh --max-depth 2 /var | sort -h | tail
+          summary: Node {{ $labels.node }} has under 1 GiB of disk space left.
+          command: wattle doctor
 
       - alert: WattleWindowFull
-        expr: wattle_window_bytes > 0.5 * wattle_window_bytes_max
+        expr: max by (job, node) (wattle_faults{code="raft_log_full"}) > 0
         for: 10m
         labels:
           severity: critical
         annotations:
-          summary: >-
-            The node at {{ $labels.instance }} cannot compact its Raft log. Submissions will be
-            suspended when the log is full.
-          command: journalctl -u wattled --grep snapshot -n 20
+          summary: Node {{ $labels.node }} cannot compact its Raft log.
+          command: wattle doctor
 
       - alert: WattleClockOff
-        expr: abs(wattle_clock_ahead_seconds) > 2
+        expr: max by (job, node) (wattle_faults{code="clock_skew"}) > 0
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: >-
-            The clock of the node at {{ $labels.instance }} differs from the leader's by
-            {{ $value | humanizeDuration }}.
-          command: timedatectl timesync-status; sudo timedatectl set-ntp true
+          summary: The nodes' clocks differ.
+          command: wattle doctor
 
       - alert: WattleClockStepped
-        expr: wattle_clock_step_seconds != 0
+        expr: max by (job, node) (wattle_faults{code="clock_stepped"}) > 0
         for: 2m
         labels:
           severity: warning
         annotations:
-          summary: The node at {{ $labels.instance }} is ignoring a step of its system clock.
+          summary: Node {{ $labels.node }} is ignoring a step of its system clock.
           command: wattle doctor
 
       - alert: WattleBackupOverdue
-        expr: wattle_backup_age_seconds > 600 or wattle_backup_age_seconds < 0
+        expr: max by (job, node) (wattle_faults{code="backup_missing"}) > 0
         for: 30m
         labels:
           severity: warning
         annotations:
-          summary: No recent backup has reported to the node at {{ $labels.instance }}.
-          command: systemctl status wattle-backup
+          summary: The ledger has no current backup.
+          command: wattle doctor
 
       - alert: WattleFault
-        expr: max by (job, code, node) (wattle_faults) > 0
+        # Any fault that has no alert of its own.
+        expr: |
+          max by (job, code, node) (wattle_faults{
+            code!~"no_leader|sealing_stalled|node_unreachable|link_down|disk_low",
+            code!~"raft_log_full|clock_skew|clock_stepped|backup_missing|time_held",
+            code!~"close_held|ledger_ahead|ledger_contradicted|data_lost|certificate_expiring",
+            code!~"public_certificate_expiring|webhook_failing|history_damaged",
+            code!~"settlement_held|meters_silent|connections_full"
+          }) > 0
         for: 30m
         labels:
           severity: warning
@@ -108,7 +112,7 @@ groups:
           command: wattle doctor
 
       - alert: WattleTimeHeld
-        expr: wattle_time_held == 1
+        expr: max by (job, node) (wattle_faults{code=~"time_held|close_held"}) > 0
         for: 1m
         labels:
           severity: critical
@@ -117,64 +121,78 @@ groups:
           command: wattle doctor
 
       - alert: WattleLedgerAhead
-        expr: wattle_log_ahead_seconds > 60
+        expr: max by (job, node) (wattle_faults{code="ledger_ahead"}) > 0
         for: 2m
         labels:
           severity: critical
         annotations:
-          summary: Ledger time is ahead of the clock of the node at {{ $labels.instance }}.
+          summary: Ledger time is ahead of the clock.
           command: wattle doctor
 
       - alert: WattleLedgerContradicted
-        expr: wattle_log_contradicted == 1
+        expr: max by (job, node) (wattle_faults{code="ledger_contradicted"}) > 0
         labels:
           severity: critical
         annotations:
-          summary: The leader contradicts entries committed at {{ $labels.instance }}. Stop payouts.
+          summary: >-
+            The leader contradicts entries that node {{ $labels.node }} committed. Stop payouts.
           command: wattle doctor
 
       - alert: WattleNodeLostData
-        expr: wattle_log_incomplete == 1
+        expr: max by (job, node) (wattle_faults{code="data_lost"}) > 0
         labels:
           severity: critical
         annotations:
-          summary: The node at {{ $labels.instance }} has lost data and does not vote. Replace it.
+          summary: Node {{ $labels.node }} has lost data. Replace it.
           command: wattle doctor
 
       - alert: WattleCertificateExpires
-        expr: wattle_tls_certificate_expiry_timestamp_seconds - time() < 30 * 86400
+        expr: max by (job, node) (wattle_faults{code="certificate_expiring"}) > 0
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: The TLS certificate of {{ $labels.instance }} expires within 30 days.
-          command: wattle node certificate node.json
+          summary: The TLS certificate of node {{ $labels.node }} must be renewed.
+          command: wattle doctor
 
       - alert: WattlePublicCertificateExpires
-        expr: wattle_tls_public_certificate_expiry_timestamp_seconds - time() < 10 * 86400
+        expr: max by (job, node) (wattle_faults{code="public_certificate_expiring"}) > 0
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: The certificate for browsers at {{ $labels.instance }} expires within 10 days.
-          command: acme.sh --cron; journalctl -u wattled --grep certificate
+          summary: The certificate for browsers on node {{ $labels.node }} has not been renewed.
+          command: wattle doctor
 
       - alert: WattleWebhookFailing
-        expr: max by (job, webhook) (wattle_webhook_pending_alerts) > 0
+        expr: max by (job, node) (wattle_faults{code="webhook_failing"}) > 0
         for: 30m
         labels:
           severity: warning
         annotations:
-          summary: "{{ $value }} alerts have not reached the webhook {{ $labels.webhook }}."
-          command: journalctl -u wattled --grep 'cannot deliver'
+          summary: Node {{ $labels.node }} cannot deliver alerts to a webhook.
+          command: wattle doctor
 
       - alert: WattleHistoryDamaged
-        expr: wattle_history_damaged_files > 0
+        expr: max by (job, node) (wattle_faults{code="history_damaged"}) > 0
+        for: 1m
         labels:
           severity: warning
         annotations:
-          summary: The node at {{ $labels.instance }} has damaged history files. Check its disk.
-          command: journalctl -u wattled --grep 'damaged or missing'
+          summary: Node {{ $labels.node }} has a damaged history file that no peer has supplied.
+          command: wattle doctor
+
+      - alert: WattleHistoryRepaired
+        # A repair at the start is counted before the first scrape.
+        expr: |
+          increase(wattle_history_repaired_files_total[1d]) > 0
+          or wattle_history_repaired_files_total > 0
+            and on (job, instance) time() - process_start_time_seconds < 86400
+        labels:
+          severity: warning
+        annotations:
+          summary: The node at {{ $labels.instance }} has repaired its history. Check its disk.
+          command: journalctl -u wattled --grep 'damaged'
 
       - alert: WattleEvidence
         expr: increase(wattle_evidence_kept_total[1h]) > 0
@@ -185,30 +203,30 @@ groups:
           command: wattle evidence list
 
       - alert: WattleIntervalsHeld
-        expr: max by (job) (wattle_intervals_held) > 0
+        expr: max by (job, node) (wattle_faults{code="settlement_held"}) > 0
         labels:
           severity: critical
         annotations:
-          summary: "{{ $value }} intervals could not be settled. Notify the registrar."
-          command: journalctl -u wattled --grep 'could not be'
+          summary: An interval or a month could not be settled. Notify the registrar.
+          command: wattle doctor
 
       - alert: WattleMetersSilent
-        expr: max by (job) (wattle_meters_silent) > 0
+        expr: max by (job, node) (wattle_faults{code="meters_silent"}) > 0
         for: 30m
         labels:
           severity: warning
         annotations:
-          summary: "{{ $value }} meters are not reporting. Their tenants are billed on estimates."
-          command: wattle node status; sudo systemctl restart wattle-gateway
+          summary: Meters are not reporting. Their tenants are billed on estimates.
+          command: wattle doctor
 
       - alert: WattleConnectionsFull
-        expr: wattle_http_connections > 0.9 * wattle_http_connections_max
+        expr: max by (job, node) (wattle_faults{code="connections_full"}) > 0
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: The API at {{ $labels.instance }} is near its connection limit.
-          command: ss -tn state established '( sport = :8080 )'
+          summary: The API of node {{ $labels.node }} is near its connection limit.
+          command: wattle doctor
 
       - alert: WattleVersionsDiffer
         expr: count by (job) (count by (job, version, commit) (wattle_build_info)) > 1

@@ -12,46 +12,14 @@ tests:
         values: 1x1600
       - series: process_start_time_seconds{job="wattle", instance="a"}
         values: 5x1600
-      - series: wattle_raft_has_leader{job="wattle", instance="a"}
-        values: 1x1600
-      - series: wattle_seal_waiting_seconds{job="wattle", instance="a"}
-        values: 0 60 0x1600
-      - series: wattle_peer_connected{job="wattle", instance="a", node="2"}
-        values: 1 0 0 1x1600
-      - series: wattle_disk_free_bytes{job="wattle", instance="a"}
-        values: 9e9x1600
-      - series: wattle_window_bytes{job="wattle", instance="a"}
-        values: 16e6x1600
-      - series: wattle_window_bytes_max{job="wattle", instance="a"}
-        values: 1e9x1600
-      - series: wattle_clock_ahead_seconds{job="wattle", instance="a"}
-        values: -0.1x1600
-      - series: wattle_clock_step_seconds{job="wattle", instance="a"}
-        values: 0 -90 0x1600
-      - series: wattle_backup_age_seconds{job="wattle", instance="a"}
-        values: -1 20x1600
-      - series: wattle_time_held{job="wattle", instance="a"}
-        values: 0x1600
-      - series: wattle_log_ahead_seconds{job="wattle", instance="a"}
-        values: 1x1600
-      - series: wattle_log_contradicted{job="wattle", instance="a"}
-        values: 0x1600
-      - series: wattle_log_incomplete{job="wattle", instance="a"}
-        values: 0x1600
-      - series: wattle_tls_certificate_expiry_timestamp_seconds{job="wattle", instance="a"}
-        values: 2764800x1600
-      - series: wattle_history_damaged_files{job="wattle", instance="a"}
-        values: 0x1600
       - series: wattle_evidence_kept_total{job="wattle", instance="a"}
         values: 3x1600
-      - series: wattle_intervals_held{job="wattle", instance="a"}
+      - series: 'wattle_faults{job="wattle", instance="a", code="node_unreachable"}'
+        values: 1 1 stale
+      - series: 'wattle_faults{job="wattle", instance="a", code="no_leader"}'
+        values: 1 stale
+      - series: wattle_history_repaired_files_total{job="wattle", instance="a"}
         values: 0x1600
-      - series: wattle_meters_silent{job="wattle", instance="a"}
-        values: 0 2 2 0x1600
-      - series: wattle_http_connections{job="wattle", instance="a"}
-        values: 20x1600
-      - series: wattle_http_connections_max{job="wattle", instance="a"}
-        values: 512x1600
       - series: wattle_build_info{job="wattle", instance="a", version="1", commit="c"}
         values: 1x1600
       - series: wattle_build_info{job="wattle", instance="b", version="1", commit="c"}
@@ -72,48 +40,50 @@ tests:
         values: 0x1600
       - series: process_start_time_seconds{job="wattle", instance="a"}
         values: 1+1x1600
-      - series: wattle_raft_has_leader{job="wattle", instance="a"}
-        values: 0x1600
-      - series: wattle_seal_waiting_seconds{job="wattle", instance="a"}
-        values: 0+60x1600
-      - series: wattle_peer_connected{job="wattle", instance="a", node="2"}
-        values: 0x1600
-      - series: wattle_disk_free_bytes{job="wattle", instance="a"}
-        values: 536870912x1600
-      - series: wattle_window_bytes{job="wattle", instance="a"}
-        values: 9e8x1600
-      - series: wattle_window_bytes_max{job="wattle", instance="a"}
-        values: 1e9x1600
-      - series: wattle_clock_ahead_seconds{job="wattle", instance="a"}
-        values: -90x1600
-      - series: wattle_clock_step_seconds{job="wattle", instance="a"}
-        values: -90x1600
-      - series: wattle_backup_age_seconds{job="wattle", instance="a"}
-        values: 0+60x1600
-      - series: wattle_time_held{job="wattle", instance="a"}
-        values: 1x1600
-      - series: wattle_log_ahead_seconds{job="wattle", instance="a"}
-        values: 28800x1600
-      - series: wattle_log_contradicted{job="wattle", instance="a"}
-        values: 1x1600
-      - series: wattle_log_incomplete{job="wattle", instance="a"}
-        values: 1x1600
-      - series: wattle_tls_certificate_expiry_timestamp_seconds{job="wattle", instance="a"}
-        values: 2592000x1600
-      - series: wattle_history_damaged_files{job="wattle", instance="a"}
-        values: 1x1600
       - series: wattle_evidence_kept_total{job="wattle", instance="a"}
         values: 0+1x1600
-      - series: wattle_intervals_held{job="wattle", instance="a"}
-        values: 4x1600
-      - series: wattle_intervals_held{job="wattle", instance="b"}
-        values: 4x1600
-      - series: wattle_meters_silent{job="wattle", instance="a"}
-        values: 2x1600
-      - series: wattle_http_connections{job="wattle", instance="a"}
-        values: 512x1600
-      - series: wattle_http_connections_max{job="wattle", instance="a"}
-        values: 512x1600
+      - series: 'wattle_faults{job="wattle", instance="a", code="no_leader"}'
+        values: 1x1600
+      - series: 'wattle_faults{job="wattle", instance="a", code="sealing_stalled"}'
+        values: 1x1600
+      - series: 'wattle_faults{job="wattle", instance="a", code="node_unreachable"}'
+        values: 1x1600
+      - series: 'wattle_faults{job="wattle", instance="a", code="disk_low"}'
+        values: 1x1600
+      - series: 'wattle_faults{job="wattle", instance="a", code="raft_log_full"}'
+        values: 1x1600
+      - series: 'wattle_faults{job="wattle", instance="a", code="clock_skew"}'
+        values: 1x1600
+      - series: 'wattle_faults{job="wattle", instance="a", code="clock_stepped"}'
+        values: 1x1600
+      - series: 'wattle_faults{job="wattle", instance="a", code="backup_missing"}'
+        values: 1x1600
+      - series: 'wattle_faults{job="wattle", instance="a", code="time_held"}'
+        values: 1x1600
+      - series: 'wattle_faults{job="wattle", instance="a", code="ledger_ahead"}'
+        values: 1x1600
+      - series: 'wattle_faults{job="wattle", instance="a", code="ledger_contradicted"}'
+        values: 1x1600
+      - series: 'wattle_faults{job="wattle", instance="a", code="data_lost"}'
+        values: 1x1600
+      - series: 'wattle_faults{job="wattle", instance="a", code="certificate_expiring"}'
+        values: 1x1600
+      - series: 'wattle_faults{job="wattle", instance="a", code="public_certificate_expiring"}'
+        values: 1x1600
+      - series: 'wattle_faults{job="wattle", instance="a", code="webhook_failing"}'
+        values: 1x1600
+      - series: 'wattle_faults{job="wattle", instance="a", code="history_damaged"}'
+        values: 1x1600
+      - series: 'wattle_faults{job="wattle", instance="a", code="settlement_held"}'
+        values: 1x1600
+      - series: 'wattle_faults{job="wattle", instance="a", code="meters_silent"}'
+        values: 1x1600
+      - series: 'wattle_faults{job="wattle", instance="a", code="connections_full"}'
+        values: 1x1600
+      - series: 'wattle_faults{job="wattle", instance="b", code="no_leader"}'
+        values: 1x1600
+      - series: wattle_history_repaired_files_total{job="wattle", instance="a"}
+        values: 0x1000 1x600
       - series: wattle_build_info{job="wattle", instance="a", version="1", commit="c"}
         values: 1x1600
       - series: wattle_build_info{job="wattle", instance="b", version="2", commit="d"}
@@ -155,6 +125,12 @@ tests:
             value: 1
           - labels: '{alertname="WattleHistoryDamaged"}'
             value: 1
+          - labels: '{alertname="WattleHistoryRepaired"}'
+            value: 1
+          - labels: '{alertname="WattlePublicCertificateExpires"}'
+            value: 1
+          - labels: '{alertname="WattleWebhookFailing"}'
+            value: 1
           - labels: '{alertname="WattleEvidence"}'
             value: 1
           - labels: '{alertname="WattleIntervalsHeld"}'
@@ -166,49 +142,36 @@ tests:
           - labels: '{alertname="WattleVersionsDiffer"}'
             value: 1
     alert_rule_test:
-      # Nothing seals for five minutes, and then for one more.
-      - eval_time: 6m
+      # Nothing seals for six minutes.
+      - eval_time: 5m
         alertname: WattleNothingSealed
         exp_alerts: []
-      - eval_time: 7m
+      - eval_time: 6m
         alertname: WattleNothingSealed
         exp_alerts:
           - exp_labels:
               severity: critical
               job: wattle
-              instance: a
             exp_annotations:
-              summary: Ledger sealing has stalled. Start the offline voting nodes.
-              command: wattle node status
-      - eval_time: 10m
-        alertname: WattleDiskShort
-        exp_alerts:
-          - exp_labels:
-              severity: critical
-              job: wattle
-              instance: a
-            exp_annotations:
-              summary: >-
-                The node at a has 512MiB of disk space left. Free up space, or it will exit.
-              command: sudo du -xh --max-depth 2 /var | sort -h | tail
+              summary: Ledger sealing has stalled.
+              command: wattle doctor
 
-  - name: a webhook fails, another recovers, and a public certificate was not renewed
+  - name: a node repaired a file while it started
     interval: 1m
     input_series:
-      - series: 'wattle_webhook_pending_alerts{job="wattle", instance="a", webhook="dead"}'
-        values: 3x40
-      - series: 'wattle_webhook_pending_alerts{job="wattle", instance="a", webhook="busy"}'
-        values: 900x10 0x30
-      - series: 'wattle_tls_public_certificate_expiry_timestamp_seconds{instance="a"}'
-        values: 800000x40
+      - series: process_start_time_seconds{job="wattle", instance="a"}
+        values: 0x1600
+      - series: wattle_history_repaired_files_total{job="wattle", instance="a"}
+        values: 1x1600
     promql_expr_test:
-      - expr: count by (alertname, webhook) (ALERTS{alertstate="firing"})
-        eval_time: 35m
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 5m
         exp_samples:
-          - labels: '{alertname="WattleWebhookFailing", webhook="dead"}'
+          - labels: '{alertname="WattleHistoryRepaired"}'
             value: 1
-          - labels: '{alertname="WattlePublicCertificateExpires"}'
-            value: 1
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 26h
+        exp_samples: []
 
   - name: two nodes list the same fault, and another fault clears in time
     interval: 1m
