@@ -77,6 +77,12 @@ class Campus(Park):
         """Uses only the addresses that this computer has learned."""
         return parsed(self.wattle(f"--json {line}", who, [], code))
 
+    def url(self, node: int) -> str:
+        return f"https://{self.hosts[node]}:8080"
+
+    def node_log(self, node: int) -> str:
+        return self.log(f"m{node}/wattled")
+
     def status(self, node: int) -> Any:
         try:
             return json.loads(Browser(self, node).get("/v1/status"))
@@ -112,8 +118,8 @@ class Campus(Park):
 class Browser:
     """A browser that has accepted the certificate of one machine."""
 
-    def __init__(self, campus: Campus, machine: int) -> None:
-        self.campus, self.url = campus, f"https://{campus.hosts[machine]}:8080"
+    def __init__(self, campus: Park, machine: int) -> None:
+        self.campus, self.url = campus, campus.url(machine)
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
         self.opener = urllib.request.build_opener(

@@ -41,8 +41,14 @@ class Park(Driver):
     def run(
         self, line: str, who: str = "desk", code: int | None = 0, at: tuple[int, ...] = ()
     ) -> Any:
-        urls = [f"https://{self.address(f'api{node}')}" for node in at or self.members]
+        urls = [self.url(node) for node in at or self.members]
         return parsed(self.wattle(f"--json {line}", who, urls, code))
+
+    def url(self, node: int) -> str:
+        return f"https://{self.address(f'api{node}')}"
+
+    def node_log(self, node: int) -> str:
+        return self.log(node)
 
     def rejected(self, line: str, who: str = "desk") -> Any:
         return self.run(line, who, 4)["items"][0]["name"]

@@ -1,0 +1,15 @@
+/* For LD_PRELOAD. Shifts the wall clock by the modification time of the file $CLOCK_SHIFT, in
+ * seconds since 1970, which may be negative. */
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <time.h>
+#include <unistd.h>
+
+int clock_gettime(clockid_t clock, struct timespec *time) {
+    struct stat shift;
+    int result = syscall(SYS_clock_gettime, clock, time);
+    if (clock == CLOCK_REALTIME && !stat(getenv("CLOCK_SHIFT"), &shift))
+        time->tv_sec += shift.st_mtime;
+    return result;
+}
