@@ -71,6 +71,9 @@ pub(crate) fn run(
     settings: &Settings,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
+    if args.office && !args.cancel {
+        crate::client::authority::expiring::renew(settings);
+    }
     let park = Park::open(settings)?;
     let keys = match args.reader {
         true => vec![(Role::Registrar, park.key(REGISTRAR_KEY)?)],
