@@ -44,6 +44,7 @@ pub(crate) struct NotRestored;
 /// If the node already has data, the plan is not authorized, or the backup does not match it.
 pub fn run(config: &Path, from: &Path) -> anyhow::Result<()> {
     let config = Config::load(config).context("cannot restore the node")?;
+    let from = &wattle_client::export::locate(from);
     let is_named = |plan: &Admission| plan.nodes().contains(&config.record);
     let Some(Admission::Restored(plan)) = config.admission().filter(is_named) else {
         bail!(

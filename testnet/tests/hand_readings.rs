@@ -92,8 +92,10 @@ fn a_register_that_a_person_types_is_recorded_once_and_never_contradicted() {
         wording::lines_with(&status, "2 2016-07-08T00:00+08:00")[0],
         "2",
     );
+    // A testnet allows a reading ten real seconds, which are 100 minutes at this speed.
+    park.park.advance_to(meter.from.plus(8).start()).unwrap();
     until("a line of the log", &|| {
         let log = std::fs::read_to_string(park.park.nodes()[0].log()).unwrap();
-        !wording::lines_with(&log, "WARN wattle_node::watch::silence meters").is_empty()
+        !wording::lines_with(&log, "WARN code=meters_silent").is_empty()
     });
 }

@@ -183,7 +183,11 @@ fn doctor_finds_a_node_that_is_down(small: &SmallPark, setup_check: &str) {
     let line = format!("doctor --url {} --url {}", urls[1], urls[2]);
     let (told, error) = ended(&small.run("none", &line), 1);
     let told = wording::unwrapped_rows(&told);
-    wording::check(wording::lines_with(&told, &urls[2])[0]);
+    let lines = wording::lines_with(&told, "PROBLEM answer");
+    assert_eq!(lines.len(), 1, "{told}");
+    let (cause, consequences) = lines[0].split_once(" - ").unwrap();
+    wording::check_with(cause, "3");
+    assert!(consequences.contains("sealing has stalled"), "{told}");
     assert!(told.contains("wattle node remove 3"), "{told}");
     wording::check(&error);
     let (json, _) = ended(&small.run("none", &format!("{line} --json")), 1);

@@ -90,7 +90,7 @@ pub(crate) fn open_any<'a>(
         }
         eprintln!("{what}");
     }
-    Files::open(export).map_err(|error| {
+    Files::open(&wattle_client::export::locate(export)).map_err(|error| {
         let exit = match &error {
             ArchiveError::Io(error) => return Failure::file("read the export in", export, error),
             ArchiveError::NotZip | ArchiveError::Encrypted | ArchiveError::Method { .. } => {

@@ -1,12 +1,13 @@
 //! A node whose wall clock jumps or whose disk hangs.
 
 use crate::park::{FIRST, Node, PATIENCE, Park, participant, submit, wait_for, wattled};
+use crate::repair::has_fault;
 use crate::requests::get;
 use crate::watching::metrics;
 use std::fs::File;
 use std::os::unix::net::UnixDatagram;
 use std::process::Command;
-use wattle_client::api::TimeHold;
+use wattle_client::api::{FaultCode, TimeHold};
 use wattle_client::{Author, ClientError};
 use wattle_formats::event::Action;
 use wattle_market::interval::Timestamp;
@@ -67,6 +68,7 @@ fn a_wrong_clock_moves_the_ledger_only_when_it_is_confirmed() {
     assert_eq!(record(&park, &node, 3), 0);
     assert_eq!(node.status().time_hold, Some(TimeHold { until_ms: None }));
     assert_eq!(get(&node, "/readyz").0, 503);
+    assert!(has_fault(&node, FaultCode::TimeHeld));
     assert!(metrics(&node).contains("\nwattle_time_held 1\n"));
     let office = node
         .client()
@@ -107,7 +109,7 @@ fn after_a_power_cut_the_first_correction_needs_no_confirmation() {
 
 #[test]
 fn a_hanging_disk_ends_the_node_on_any_thread() {
-    for directory in ["/history/", "/snapshots/"] {
+    for directory in ["/history/tile/", "/history/checkpoints/", "/snapshots/"] {
         let mut park = Park::stepped(FIRST);
         park.configs[0].raft.snapshot_entries = 10;
         park.write_config(&park.configs[0]);

@@ -32,6 +32,7 @@ mod price_schedule;
 mod public_tls;
 mod reach;
 mod registered;
+mod repair;
 mod requests;
 mod restart;
 mod sealing;

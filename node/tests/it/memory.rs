@@ -2,11 +2,13 @@
 
 use crate::membership::sealed_by;
 use crate::park::{Node, Park, participant, submit, wait_for};
+use crate::repair::has_fault;
 use crate::requests::get;
 use crate::watching::metrics;
 use crate::wording;
 use std::fs;
 use std::path::Path;
+use wattle_client::api::FaultCode;
 
 fn copy(from: &Path, to: &Path) {
     fs::create_dir_all(to).unwrap();
@@ -90,6 +92,9 @@ fn node_with_an_old_data_folder_hears_from_the_leader_what_it_has_forgotten() {
         advice(&get(&third, CHECKS).1)
     });
     assert_eq!(get(&third, CHECKS).0, 503);
+    wait_for("another node to list it", || {
+        has_fault(&nodes[0], FaultCode::DataLost).then_some(())
+    });
     // A leader that knows nothing of before takes the node in again.
     nodes.into_iter().for_each(Node::kill);
     let _others = [park.start(1), park.start(2)];

@@ -21,14 +21,14 @@ fn log_and_status_tell_once_why_a_node_is_not_reached() {
     let file = park.path("node-1/stderr.log");
     let warnings = |node: u64| {
         let log = fs::read_to_string(&file).unwrap();
-        let fields = format!("WARN wattle_node::network::swarm node={node} address");
+        let fields = format!("WARN code=node_unreachable node={node}");
         wording::lines_with(&log, &fields)
             .into_iter()
             .map(str::to_owned)
             .collect::<Vec<_>>()
     };
     for (node, cause) in [
-        (2, Cause::WrongKey.advice()),
+        (2, Cause::NoAnswer.advice()),
         (3, Cause::NobodyThere.advice()),
     ] {
         wording::check(cause);
@@ -36,6 +36,7 @@ fn log_and_status_tell_once_why_a_node_is_not_reached() {
         let told = warnings(node);
         assert_eq!(told.len(), 1, "{told:?}");
         assert!(told[0].contains(cause), "{told:?}");
+        assert!(told[0].contains("(127.0.0.1) does not answer"), "{told:?}");
         let unreached = one.status().unreached;
         let unreached = unreached.iter().find(|one| one.node == NodeId(node));
         let text = unreached.unwrap().cause.clone().unwrap();

@@ -139,7 +139,7 @@ fn wrong_usage_is_exit_code_2() {
 }
 
 #[test]
-fn damaged_data_stops_the_node_before_it_says_anything() {
+fn a_damaged_bundle_that_the_raft_log_covers_is_written_again() {
     use crate::park::{participant, submit};
     let park = Park::new(1);
     let node = park.start(1);
@@ -151,12 +151,14 @@ fn damaged_data_stops_the_node_before_it_says_anything() {
     }
     assert!(node.terminate().success());
     let bundle = park.path("node-1/history/tile/entries/000");
-    let mut bytes = fs::read(&bundle).unwrap();
+    let intact = fs::read(&bundle).unwrap();
+    let mut bytes = intact.clone();
     bytes[40] ^= 1;
     fs::write(&bundle, bytes).unwrap();
-    let (code, text) = park.start_failing(1);
-    assert_eq!(code, Some(4));
-    check_fatal(&text, "tile/entries/000");
+    let node = park.start(1);
+    assert_eq!(fs::read(&bundle).unwrap(), intact);
+    let repaired = "\nwattle_history_repaired_files_total 1\n";
+    assert!(crate::watching::metrics(&node).contains(repaired));
 }
 
 #[test]

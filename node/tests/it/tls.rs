@@ -1,7 +1,7 @@
 //! The API over TLS: a real node, real clients, and certificates as a registrar's authority signs
 //! them.
 
-use crate::park::Park;
+use crate::park::{Park, wait_for};
 use crate::wording;
 use rcgen::{
     BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair, PKCS_ED25519,
@@ -138,10 +138,13 @@ fn a_node_speaks_tls_with_whoever_knows_its_park() {
     let warnings = wording::lines_with(&said, "WARN wattle_node::daemon TLS");
     assert_eq!(warnings.len(), 1, "{said}");
     wording::check(warnings[0]);
-    let said = fs::read_to_string(park.path("node-1/stderr.log")).unwrap();
+    let said = wait_for("the fault to be logged", || {
+        let said = fs::read_to_string(park.path("node-1/stderr.log")).unwrap();
+        said.contains("WARN").then_some(said)
+    });
     let warnings: Vec<&str> = said.lines().filter(|line| line.contains("WARN")).collect();
     assert_eq!(warnings.len(), 1, "{said}");
-    wording::check_with(warnings[0], "wattle_node::tls api.crt");
+    wording::check_with(warnings[0], "code=certificate_expiring node=1");
 }
 
 #[test]

@@ -9,6 +9,7 @@ use std::fs;
 use std::io::{ErrorKind, Write as _};
 use std::path::Path;
 use std::process::{Command, Stdio};
+use wattle_client::api::FaultCode;
 use wattle_market::order::Side;
 
 pub fn metrics(node: &Node) -> String {
@@ -129,7 +130,13 @@ fn dashboard_and_alerts_speak_of_figures_that_a_node_has() {
     for file in ["alerts.yml", "alerts_test.yml", "dashboard.json"] {
         let text = of_checkout(&format!("packaging/monitoring/{file}"));
         let named = names(&text);
-        assert!(named.len() > 10, "{file}: {named:?}");
+        let is_read = named.contains("wattle_faults") || named.len() > 10;
+        assert!(is_read, "{file}: {named:?}");
+        let selectors = text.split("code=").skip(1);
+        let codes = selectors.filter_map(|rest| rest.split('"').nth(1));
+        for code in codes.flat_map(|it| it.split('|')) {
+            assert_ne!(FaultCode::named(code), FaultCode::Other, "{file}: {code}");
+        }
         let unknown: Vec<_> = named.iter().filter(|name| !is_there(name)).collect();
         assert!(unknown.is_empty(), "{file}: no node has {unknown:?}");
     }

@@ -16,7 +16,10 @@ pub(super) fn send(backup: &Path, channel: &mut Channel) -> io::Result<()> {
         if path.is_dir() {
             for entry in fs::read_dir(&path)? {
                 let entry = entry?;
-                if !entry.path().join("checkpoint").exists() && entry.file_name() != "lost+found" {
+                // Another user's directory cannot be searched, and is no part of this backup.
+                let checkpoint = entry.path().join("checkpoint").try_exists();
+                let is_foreign = entry.path().is_dir() && !matches!(checkpoint, Ok(false));
+                if !is_foreign && entry.file_name() != "lost+found" {
                     pending.push((entry.path(), name.join(entry.file_name())));
                 }
             }

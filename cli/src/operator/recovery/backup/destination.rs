@@ -8,7 +8,7 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
 use tr::tr;
-use wattle_client::export::tail;
+use wattle_client::export::{BACKUP_PREFIX, tail};
 use wattle_formats::hash::sha256;
 use wattle_formats::keys::PublicKey;
 use wattle_formats::log::checkpoint::Checkpoint;
@@ -24,7 +24,6 @@ use crate::client::{folder, review};
 
 /// Names the node whose backup an earlier version put at the top of a destination.
 const OWNER_FILE: &str = "owner";
-const SUBDIRECTORY_PREFIX: &str = "park-";
 
 pub(super) struct Destination {
     pub(super) directory: PathBuf,
@@ -53,7 +52,7 @@ impl Destination {
             |id| format!("node-{id}"),
         );
         let own = format!(
-            "{SUBDIRECTORY_PREFIX}{}-{writer}",
+            "{BACKUP_PREFIX}{}-{writer}",
             &park.genesis.park().to_string()[..8]
         );
         let is_at_top = || match fs::read_to_string(out.join(OWNER_FILE)) {
@@ -141,7 +140,7 @@ fn backups_in(shared: &Path) -> Vec<Candidate> {
     let entries = fs::read_dir(shared).into_iter().flatten().flatten();
     let read = |entry: fs::DirEntry| {
         let (name, path) = (entry.file_name(), entry.path());
-        if name.to_string_lossy().starts_with(SUBDIRECTORY_PREFIX)
+        if name.to_string_lossy().starts_with(BACKUP_PREFIX)
             && path.is_dir()
             && fs::read_dir(&path).is_err()
         {
