@@ -9,6 +9,7 @@ use wattle_formats::browser::{Authority, BrowserKey};
 use wattle_formats::event::Action;
 use wattle_formats::keys::PublicKey;
 use wattle_formats::registration::Role;
+use wattle_market::units::Money;
 use wattle_reports::labels::extent_text;
 use wattle_words::table::Table;
 use wattle_words::text::printable;
@@ -151,8 +152,11 @@ fn list(
         } in &key.authorities
         {
             let limits = &terms.limits;
-            let unless =
-                |unused: Role, text: String| if *role == unused { String::new() } else { text };
+            // The registrar's amounts are the note limits, which older grants lack.
+            let amount = |amount: Money| match *role == Role::Registrar && amount.0 == 0 {
+                true => String::new(),
+                false => shown::yuan(amount.0.into()),
+            };
             table.row([
                 short(&key.key),
                 holder(key, registry),
@@ -162,12 +166,12 @@ fn list(
                     .take(10)
                     .collect(),
                 short(&via.unwrap_or(*by)),
-                unless(Role::Registrar, shown::yuan(limits.event_amount.0.into())),
-                unless(Role::Registrar, shown::yuan(limits.day_amount.0.into())),
-                unless(
-                    Role::Treasurer,
-                    format!("{} – {}", limits.min_price, limits.max_price),
-                ),
+                amount(limits.event_amount),
+                amount(limits.day_amount),
+                match role {
+                    Role::Treasurer => String::new(),
+                    _ => format!("{} – {}", limits.min_price, limits.max_price),
+                },
                 Vec::from_iter(limits.permissions.iter().map(|it| it.name())).join(","),
             ]);
         }

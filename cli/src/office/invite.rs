@@ -38,7 +38,8 @@ pub(crate) struct InviteArgs {
     pub(crate) reader: bool,
     /// The largest late fee or correction that an office browser may sign; 0 allows none, and no
     /// new prices [default: 5000]
-    #[arg(long, requires = "office", value_name = "CNY", value_parser = amount::money)]
+    #[arg(long, requires = "office", conflicts_with = "participant", value_name = "CNY",
+        value_parser = amount::money)]
     pub(crate) note_limit: Option<Money>,
     /// Hours until the invitation expires [default: 168, or 24 for the office]
     #[arg(long, conflicts_with = "code", value_parser = clap::value_parser!(u16).range(1..=720))]
@@ -71,6 +72,12 @@ pub(crate) fn run(
     settings: &Settings,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
+    if args.note_limit.is_some_and(|it| it.0 < 0) {
+        return Err(Failure::usage(
+            tr!("the note limit is negative"),
+            "wattle invite --office --note-limit 0",
+        ));
+    }
     if args.office && !args.cancel {
         crate::client::authority::expiring::renew(settings);
     }

@@ -3,7 +3,7 @@
 use tr::tr;
 use wattle_checks::participant::Whose;
 use wattle_client::api::Registry;
-use wattle_formats::bill::Note;
+use wattle_formats::bill::{LineKind, Note};
 use wattle_words::document::Document;
 use wattle_words::shown;
 use wattle_words::table::Table;
@@ -33,9 +33,13 @@ pub fn append(document: &mut Document, label: &str, note: &Note, registry: &Regi
         }
     ));
     let mut table = Table::new(&["", &tr!(">kWh"), &tr!(">CNY")]);
+    let is_shared = registry.shared_energy_of(note.month).is_some();
     for line in &note.lines {
         table.row([
-            line_name(line.kind),
+            match line.kind {
+                LineKind::Losses if is_shared => tr!("Shared energy"),
+                kind => line_name(kind),
+            },
             shown::kwh(line.energy.0.into()),
             shown::yuan(line.amount.0.into()),
         ]);

@@ -67,11 +67,10 @@ pub fn rate_formula(shared: &SharedEnergy) -> String {
 pub fn table(shared: &SharedEnergy) -> Table {
     let mut table = Table::of([tr!("Shared energy"), tr!(">kWh")]);
     let kwh = |energy: WattHours| shown::kwh(energy.0.into());
-    table.row([tr!("Common areas"), kwh(shared.common_use)]);
-    table.row([
-        tr!("Losses"),
-        shared.losses.map_or_else(|| tr!("not shared"), kwh),
-    ]);
+    let part = |energy: Option<WattHours>| energy.map_or_else(|| tr!("not shared"), kwh);
+    let common = Some(shared.common_use).filter(|it| it.0 > 0);
+    table.row([tr!("Common areas"), part(common)]);
+    table.row([tr!("Losses"), part(shared.losses)]);
     table.rule();
     table.row([tr!("On the tenants' bills"), kwh(shared.charged)]);
     table.row([tr!("Borne by the landlord"), kwh(shared.retained())]);

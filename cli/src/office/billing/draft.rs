@@ -49,6 +49,12 @@ pub(super) fn show(
     let (client, participant) = reader(&args.who, park)?;
     let draft = client.draft(participant)?.ok_or_else(no_draft)?;
     let month = select(&draft, args.month)?;
+    if shared_energy::awaits_approval(month, park.office(registry)) {
+        review::warn(&tr!(
+            "these drafts do not include the shared energy yet; wattle billing approve adds it, \
+             and shows them again before you confirm"
+        ));
+    }
     if let Some(path) = &args.compare {
         let file = (path.as_path(), &args.words[..]);
         let comparison = compare::run(

@@ -12,6 +12,7 @@ use wattle_formats::record::{SharedEnergy, SharingRule};
 use wattle_formats::registration::Point;
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_market::point::PointId;
 use wattle_market::resale::BillingTerms;
 use wattle_market::units::WattHours;
 use wattle_reports::labels::point_name;
@@ -111,7 +112,7 @@ pub fn set_rule(
         let from = first.max(start).max(point.from);
         leases.add((point, from), Some(&change), &mut plan)?;
     }
-    let reason = tr!("a common area bears no shared energy");
+    let reason = tr!("shared energy was set up");
     let actions = plan.actions.into_iter();
     plan.actions = Vec::from_iter(actions.map(|it| dated(it, &reason, park.next_open())));
     plan.actions.push(rule.action());
@@ -181,16 +182,9 @@ pub fn measure(
                 continue;
             }
             bought -= i128::from(used.0.max(0));
-            // A sub-meter's readings are on its own bill.
-            let rows = own.meters.iter().filter(|it| it.point == point);
-            let ids = Vec::from_iter(rows.map(|it| it.meter));
-            let mut rows = meters().filter(|it| ids.contains(&it.meter));
-            match rows.all(|it| is_read_within(it, u64::MAX)) {
+            match has_closing_readings(point, draft) {
                 true => common_use += i128::from(used.0.max(0)),
-                false => remarks.push(tr!(
-                    "The common area at {} has no closing reading, so its use is not shared.",
-                    point_name(point)
-                )),
+                false => remarks.push(unread_text(point)),
             }
         }
         basis += bought.max(0);
@@ -198,15 +192,21 @@ pub fn measure(
     (shared.common_use, shared.basis) = (WattHours(narrow(common_use)), WattHours(narrow(basis)));
     if rule.shares_losses {
         let mut lines = draft.bills.iter().flat_map(|it| &it.bill.lines);
-        // A true-up shows that the month began with an estimate.
-        let is_read = meters().all(|it| is_read_within(it, DeliveryInterval::PER_DAY))
-            && !lines.any(|it| matches!(it.kind, LineKind::TrueUp | LineKind::SalesTrueUp));
-        shared.losses = reconciliation.measured_losses().filter(|_| is_read);
-        remarks.extend(shared.losses.is_none().then(|| {
-            tr!(
+        let has_true_up =
+            lines.any(|it| matches!(it.kind, LineKind::TrueUp | LineKind::SalesTrueUp));
+        let is_read = meters().all(|it| is_read_within(it, DeliveryInterval::PER_DAY));
+        shared.losses = reconciliation
+            .measured_losses()
+            .filter(|_| is_read && !has_true_up);
+        remarks.extend(shared.losses.is_none().then(|| match has_true_up {
+            true => tr!(
+                "The losses are not shared, because a bill corrects an earlier month's estimate, \
+                 so that this month began without an exact reading."
+            ),
+            false => tr!(
                 "The losses are not shared, because the main meter and the other meters were not \
                  all read at both ends of the month."
-            )
+            ),
         }));
     }
     let landlord = park.registry.month_terms.last()?.terms.residue_owner;
@@ -216,6 +216,41 @@ pub fn measure(
         .map(|it| shared.share_of(grid_energy(&it.bill, &it.meters, park.registry, last)));
     shared.charged = WattHours(narrow(shares.map(|it| i128::from(it.0)).sum()));
     (!shared.is_withdrawal()).then_some((shared, remarks))
+}
+
+/// One sentence for each common area whose use would be left out for lack of a reading.
+pub(crate) fn unread_common_areas(draft: &DraftMonth, park: Park<'_>) -> Vec<String> {
+    let rule = park.registry.sharing_rule(draft.status.month);
+    let points = rule.into_iter().flat_map(|it| &it.common_points).copied();
+    let unread = points.filter(|it| !has_closing_readings(*it, draft));
+    unread.map(unread_text).collect()
+}
+
+/// Whether a month shares energy that its drafts do not include yet.
+pub fn awaits_approval(draft: &DraftMonth, park: Park<'_>) -> bool {
+    let month = draft.status.month;
+    draft.status.state != MonthState::Locked
+        && park
+            .registry
+            .sharing_rule(month)
+            .is_some_and(SharingRule::is_on)
+        && park.registry.shared_energy_of(month).is_none()
+}
+
+fn has_closing_readings(point: PointId, draft: &DraftMonth) -> bool {
+    let meters = || draft.bills.iter().flat_map(|it| &it.meters);
+    let own = Vec::from_iter(meters().filter(|it| it.point == point).map(|it| it.meter));
+    // A sub-meter's readings are on its own bill.
+    let mut rows = meters().filter(|it| own.contains(&it.meter));
+    rows.all(|it| is_read_within(it, u64::MAX))
+}
+
+fn unread_text(point: PointId) -> String {
+    tr!(
+        "The common area at {} has no reading at or after the month's end, so its use is not \
+         shared.",
+        point_name(point)
+    )
 }
 
 /// The actions that bring a month's loss uplift up to date with its shared energy, if any do.

@@ -313,6 +313,20 @@ impl Office {
         measured.map(|it| it.1).unwrap_or_default()
     }
 
+    /// The codes of the warnings that stop the approval of the oldest open month.
+    pub(crate) fn approval_stops(&mut self) -> Vec<String> {
+        let (month, _) = self.oldest_draft();
+        let drafted = Rehearsal::new(self.driver.ledger.clone()).draft_through(month.month);
+        let draft = &draft::review(self.state(), &drafted, Extent::default()).months[0];
+        let review = approval::Review {
+            reconciliation: None,
+            edition: 8,
+        };
+        let unsigned = approval::Unsigned::new(&[], &[]);
+        let all = approval::problems(draft, review, unsigned, self.park());
+        Vec::from_iter(all.into_iter().filter(|it| it.stops).map(|it| it.key))
+    }
+
     /// Signs a plan, and countersigns its notes.
     pub(crate) fn sign_alone(&mut self, reviewed: &Reviewed) {
         let mut notes = Vec::new();

@@ -119,6 +119,9 @@ fn an_estimate_is_never_shared() {
         read(&mut office, "2026-11-01", &others);
         assert_eq!(office.share().len(), remarks, "{unread}");
         assert_eq!(billed(&office)[0], mill, "{unread}");
+        let stops = office.approval_stops();
+        let is_stopped = stops.iter().any(|it| it == "draft.common_area_unread");
+        assert_eq!(is_stopped, unread == "LOBBY", "{stops:?}");
     }
 }
 

@@ -256,6 +256,7 @@ pub(super) fn overridden(warning: &Override) -> String {
         "draft.utility_bill_mismatch" => tr!("The utility bill differed from the meters."),
         "draft.unsigned" => tr!("A change to the month was not signed."),
         "draft.average_not_priced" => tr!("An average price was provisional."),
+        "draft.common_area_unread" => tr!("A common area's use was not shared."),
         "draft.old_prices" => tr!("The prices of an earlier month applied."),
         BillCheck::CODE => tr!("The bill did not follow from its registers and lease."),
         Overcharge::CODE => tr!("The charges were above the limit on resale prices."),

@@ -149,6 +149,14 @@ pub fn problems(
             (DoubtCode::UnsignedChange, true),
         );
     }
+    let unread = shared_energy::unread_common_areas(draft, park);
+    if !unread.is_empty() {
+        add(
+            of_park("draft.common_area_unread"),
+            unread.join(" "),
+            (DoubtCode::DraftWarnings, true),
+        );
+    }
     if let Some(text) = lease::unpriced(&draft.status, park) {
         add(
             of_park("draft.average_not_priced"),
