@@ -376,12 +376,11 @@ async fn recognize(bus: &mut Bus, profiles: &Profiles) -> Result<Found, DeviceEr
     let mut silent = None;
     let mut units = vec![bus.place().unit.unwrap_or(UNIT)];
     if bus.place().unit.is_none() {
-        units.extend(
-            profiles
-                .recognizing()
-                .map(|(_, profile, _)| profile.head.unit),
-        );
-        units.dedup();
+        for (_, profile, _) in profiles.recognizing() {
+            if !units.contains(&profile.head.unit) {
+                units.push(profile.head.unit);
+            }
+        }
     }
     for unit in units {
         match recognize_unit(bus, unit, profiles).await {

@@ -54,6 +54,9 @@ const EMBEDDED: [(&str, &str); 14] = [
 /// Bytes that the file of a profile may have.
 const FILE_BYTES_MAX: u64 = 64 * 1024;
 
+/// Shorter text is too easily found in another device's numbers.
+const SERIAL_BYTES_MIN: usize = 10;
+
 /// The profiles that a device may have.
 #[derive(Debug, Clone)]
 pub struct Profiles {
@@ -113,6 +116,8 @@ pub(crate) enum RegisterTable {
 pub(crate) struct Recognize {
     pub(crate) at: u16,
     pub(crate) words: u16,
+    /// Without these, the text must be a serial number.
+    #[serde(default)]
     pub(crate) begins: Vec<String>,
 }
 
@@ -127,6 +132,10 @@ fn pause_ms() -> u64 {
 impl Recognize {
     pub(crate) fn is(&self, words: &[u16]) -> bool {
         let text = text(words);
+        if self.begins.is_empty() {
+            return text.len() >= SERIAL_BYTES_MIN
+                && text.bytes().all(|it| it.is_ascii_alphanumeric());
+        }
         self.begins.iter().any(|begin| text.starts_with(begin))
     }
 }
@@ -323,13 +332,17 @@ impl Profiles {
         self.names().collect::<Vec<_>>().join(", ")
     }
 
-    /// The profiles that tell their devices from others.
+    /// The profiles that tell their devices from others. A model's name is better evidence than a
+    /// serial number, so those come first.
     pub(crate) fn recognizing(&self) -> impl Iterator<Item = (&str, Profile, Recognize)> {
-        self.tables.iter().filter_map(|(name, table)| {
+        let all = self.tables.iter().filter_map(|(name, table)| {
             let profile = Profile::from_table(table.clone(), &[]).ok()?;
             let recognize = profile.head.recognize.clone()?;
             Some((name.as_str(), profile, recognize))
-        })
+        });
+        let mut all = Vec::from_iter(all);
+        all.sort_by_key(|(_, _, recognize)| recognize.begins.is_empty());
+        all.into_iter()
     }
 }
 

@@ -58,6 +58,12 @@ async fn each_kind_of_device_is_told_apart() {
                 .unwrap(),
         ),
         (
+            "huawei-smartlogger",
+            Simulated::profile("huawei-smartlogger", quirks(), shown)
+                .await
+                .unwrap(),
+        ),
+        (
             "dlt645",
             Simulated::dlt645("000012345678", quirks(), shown)
                 .await
@@ -71,7 +77,13 @@ async fn each_kind_of_device_is_told_apart() {
             assert_eq!(all.len(), 1, "{name}");
             assert_eq!(all[0].address.profile.as_deref(), Some(name));
             let snapshot = all[0].snapshot.as_ref().unwrap();
-            assert_eq!(snapshot.registers[0].energy, WattHours(1_230), "{name}");
+            // A SmartLogger counts in tenths of a kilowatt-hour.
+            let energy = if name == "huawei-smartlogger" {
+                1_200
+            } else {
+                1_230
+            };
+            assert_eq!(snapshot.registers[0].energy, WattHours(energy), "{name}");
             // The address that is told is one that can be used.
             let scheme = |at: &str| at.split(':').next().map(str::to_owned);
             assert_eq!(scheme(&all[0].address.at), scheme(&device.address().at));

@@ -2,7 +2,7 @@
 
 use crate::config::Config;
 use crate::files::Store;
-use crate::meter::MeterError;
+use crate::meter::{MeterError, lacks_pairing};
 use crate::power::own_power;
 use crate::printed::{Printed, label, name};
 use anyhow::{Context as _, bail, ensure};
@@ -122,6 +122,15 @@ pub(crate) async fn run(args: &AddArgs) -> anyhow::Result<()> {
                 )
             );
         }
+    }
+    if lacks_pairing(device.address().profile.as_deref()) {
+        eprintln!(
+            "{}",
+            tr!(
+                "warning: add +positive-import to the profile if the logger shows positive power \
+                 while the site buys energy, and otherwise +positive-export"
+            )
+        );
     }
     // Beside a plant or what goes to the grid, energy from the grid is not all that is used.
     let is_at_grid = args

@@ -143,6 +143,13 @@ pub struct Due {
     pub refused_at: Option<Timestamp>,
 }
 
+const SMARTLOGGER_METER: &str = "huawei-smartlogger-meter";
+
+/// Whether a profile is a SmartLogger meter's without a variant that states its direction.
+pub(crate) fn lacks_pairing(profile: Option<&str>) -> bool {
+    profile.is_some_and(|it| it.starts_with(SMARTLOGGER_METER) && !it.contains("+positive-"))
+}
+
 /// Why what a device shows is not taken.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
@@ -166,6 +173,20 @@ pub enum MeterError {
          the sign is wrong"
     )]
     Swapped,
+    /// The counter stands still while power flows in its direction and the opposite one advances.
+    #[error(
+        "the energy counter stands still while the opposite one advances, so no readings are \
+         signed; compare both with the display, and use the profile's variant that swaps import \
+         and export, or set power_multiplier = -1 if only the sign is wrong"
+    )]
+    OppositeCounter,
+    /// A SmartLogger's meter is read with a variant that contradicts it.
+    #[error(
+        "the profile pairs the power with the wrong energy counter, so no readings are signed; \
+         use {SMARTLOGGER_METER}+positive-import if the logger shows positive power while the \
+         site buys energy, and otherwise {SMARTLOGGER_METER}+positive-export"
+    )]
+    Pairing,
     /// The counter advances much faster or slower than its power.
     #[error(
         "the energy counter runs much faster or slower than its power, so readings are \

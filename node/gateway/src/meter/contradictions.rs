@@ -5,7 +5,7 @@ use wattle_devices::{Direction, Register, Snapshot};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
 
-use super::{Meter, MeterError};
+use super::{Meter, MeterError, lacks_pairing};
 use crate::config::DeviceConfig;
 use crate::counter::Seen;
 use crate::power::billing::{CounterCheck, Disagreement, Sample};
@@ -16,6 +16,8 @@ pub(super) struct Contradictions {
     counter: CounterCheck,
     /// The configuration under which that evidence was gathered.
     power_multiplier: Option<i32>,
+    #[serde(default)]
+    lacks_pairing: bool,
     device_ratio: Option<i64>,
     /// The last total that lagged behind the power. The device may have stored it too.
     pub(super) stale_total: Option<WattHours>,
@@ -41,7 +43,10 @@ impl Meter {
             .ratio
             .or(state.device_ratio)
             .filter(|_| config.check_ratio);
+        let lacked_pairing = state.lacks_pairing;
+        state.lacks_pairing = lacks_pairing(config.profile.as_deref());
         if std::mem::replace(&mut state.power_multiplier, multiplier) != multiplier
+            || lacked_pairing && !state.lacks_pairing
             || !config.check_power
         {
             (state.counter, state.stale_total, self.kept.stalled_at) = Default::default();
@@ -84,17 +89,19 @@ impl Meter {
 
     /// The fault to report.
     pub(crate) fn contradiction(&self) -> Option<MeterError> {
-        let counter = self
-            .kept
-            .contradictions
-            .counter
-            .fault()
-            .map(|kind| match kind {
-                Disagreement::Reversed => MeterError::Swapped,
-                Disagreement::TooFast | Disagreement::TooSlow => MeterError::Scale,
-            });
+        let state = &self.kept.contradictions;
+        let counter = state.counter.fault().map(|kind| match kind {
+            Disagreement::Reversed if state.lacks_pairing => MeterError::Pairing,
+            Disagreement::Reversed => MeterError::Swapped,
+            Disagreement::TooFast | Disagreement::TooSlow => MeterError::Scale,
+        });
+        let stall = match state.counter.has_opposite_moved() {
+            true if state.lacks_pairing => MeterError::Pairing,
+            true => MeterError::OppositeCounter,
+            false => MeterError::Stalled,
+        };
         counter
-            .or(self.kept.stalled_at.map(|_| MeterError::Stalled))
+            .or(self.kept.stalled_at.map(|_| stall))
             .or_else(|| self.ratio_conflict())
     }
 

@@ -56,6 +56,12 @@ pub(crate) struct CounterCheck {
     window: Option<(Window, i64)>,
     /// Since the counter last moved, or its power began to flow.
     standstill: Option<Window>,
+    /// The opposite total at the start of that standstill.
+    #[serde(default)]
+    opposite_start_wh: Option<i64>,
+    /// Whether the opposite counter has taken the energy of a standstill since this one moved.
+    #[serde(default)]
+    has_opposite_moved: bool,
     /// How long it stood before each of its last three moves.
     pauses_ms: Vec<u64>,
     smallest_step_wh: Option<i64>,
@@ -107,6 +113,7 @@ impl CounterCheck {
         } else {
             standstill
         });
+        self.watch_opposite(sample, advance > 0);
 
         let is_lagging = |it: &Window| it.energy_at(it.low_w) > ENERGY_MIN_WH / sample.ratio;
         self.lagging_since = self.standstill.filter(is_lagging).map(|it| it.since);
@@ -171,6 +178,23 @@ impl CounterCheck {
         self.run
             .filter(|it| it.length_ms >= FAULT_MS)
             .map(|it| it.kind)
+    }
+
+    /// Whether the energy that this counter missed was counted in the opposite direction.
+    pub(crate) fn has_opposite_moved(&self) -> bool {
+        self.has_opposite_moved
+    }
+
+    fn watch_opposite(&mut self, sample: &Sample, has_advanced: bool) {
+        let standstill = self.standstill.filter(|it| it.length_ms() > 0);
+        let start = self.opposite_start_wh.filter(|_| standstill.is_some());
+        let start = *self
+            .opposite_start_wh
+            .insert(start.unwrap_or(sample.opposite_wh));
+        let opposite = sample.opposite_wh.saturating_sub(start) as f64;
+        let has_moved = standstill
+            .is_some_and(|it| opposite > 0.0 && TOLERANCE * opposite > it.energy_at(it.low_w));
+        self.has_opposite_moved = !has_advanced && (self.has_opposite_moved || has_moved);
     }
 
     fn has_missed(&self, watt_hours: f64, length_ms: u64) -> bool {

@@ -142,13 +142,17 @@ struct Outcome {
 
 impl Outcome {
     fn of(snapshots: &[Snapshot], direction: Direction) -> Outcome {
+        Outcome::configured(snapshots, direction, "")
+    }
+
+    fn configured(snapshots: &[Snapshot], direction: Direction, settings: &str) -> Outcome {
         let (mut bench, mut was_reported) = (Bench::new(OPENING), false);
         bench.meter.register(Registration {
             rated_w: 500_000,
             is_load: direction == Direction::Import,
             ..REGISTRATION
         });
-        let config = toml::from_str("at = 'tcp://meter/1'").unwrap();
+        let config = toml::from_str(&format!("at = 'tcp://meter/1'\n{settings}")).unwrap();
         for (snapshot, second) in snapshots.iter().zip((0..).step_by(300)) {
             let register = snapshot.register(direction).unwrap();
             let seen = seen(second, register.energy.0);
@@ -289,4 +293,66 @@ async fn readings_wait_until_the_devices_ratio_is_registered() {
     });
     outcome.bench.sign(moment(START.plus(20).end()));
     assert_eq!(outcome.signed().len(), 16);
+}
+
+#[tokio::test]
+async fn only_a_counter_that_stands_alone_may_be_left_unchecked() {
+    let fault = async |behavior| {
+        let snapshots = read("tasmota", Direction::Import, behavior).await;
+        let with_export = snapshots
+            .into_iter()
+            .zip((0..).step_by(5))
+            .map(|(mut it, minute)| {
+                let export = WattHours(OPENING + behavior(minute)[1]);
+                it.registers.push(Register::new(Direction::Export, export));
+                it
+            });
+        let outcome = Outcome::of(&Vec::from_iter(with_export), Direction::Import);
+        outcome.bench.meter.contradiction()
+    };
+    assert!(matches!(
+        fault(FAULTS[0].1).await,
+        Some(MeterError::Stalled)
+    ));
+    assert!(matches!(
+        fault(FAULTS[4].1).await,
+        Some(MeterError::OppositeCounter)
+    ));
+}
+
+/// A site buys 24 kW. Positive power advances the counter at 32357, and negative the one at 32349.
+#[test]
+fn a_smartlogger_is_billed_by_its_variant_or_advised_to_use_it() {
+    let words = |value: i64| [48, 32, 16, 0].map(|shift| (value >> shift) as u16);
+    for (sign, right) in [(1, "+positive-import"), (-1, "+positive-export")] {
+        for variant in [right, "", "+swapped"] {
+            let name = format!("huawei-smartlogger-meter{variant}");
+            let profile = Profiles::embedded().unwrap().find(&name).unwrap();
+            let snapshots = (0..=MINUTES + 5).step_by(5).map(|minute| {
+                let [moving, still] = [OPENING + used(minute), OPENING].map(|it| words(it / 10));
+                let [positive, negative] = if sign > 0 {
+                    [moving, still]
+                } else {
+                    [still, moving]
+                };
+                let power = words(sign * 24_000);
+                let runs = [(32278, &power[2..]), (32357, &positive), (32349, &negative)];
+                profile.snapshot(&runs).unwrap()
+            });
+            let settings = format!("profile = '{name}'");
+            let outcome =
+                Outcome::configured(&Vec::from_iter(snapshots), Direction::Import, &settings);
+            if variant == right {
+                assert!(!outcome.was_reported, "{name}");
+                assert_eq!(outcome.signed().last(), Some(&(MINUTES, used(MINUTES))));
+            } else {
+                let advice = outcome.bench.meter.contradiction().unwrap().to_string();
+                assert!(
+                    advice.contains(right) && !advice.contains("check_power"),
+                    "{advice}"
+                );
+                assert_eq!(outcome.signed(), [], "{name}");
+            }
+        }
+    }
 }
