@@ -45,6 +45,13 @@ impl Clock {
         Self { offsets }
     }
 
+    /// Adds what another file shows of the same clock.
+    pub(crate) fn extend(&mut self, other: &Clock) {
+        // Each change is kept, because a later file may fill the time between two others.
+        self.offsets.extend(&other.offsets);
+        self.offsets.sort_unstable();
+    }
+
     /// Minutes ahead of UTC at a minute since 1970.
     fn ahead(&self, minute: i64) -> i64 {
         let after = self.offsets.partition_point(|(from, _)| *from <= minute);

@@ -225,11 +225,14 @@ pub(crate) fn gap(
 ) -> Option<Flag> {
     let mut runs: Vec<(u64, u64)> = Vec::new();
     let mut expected = range.start;
-    let present = series
-        .values
-        .readings()
-        .iter()
-        .map(|(interval, _)| interval.0);
+    let present: Box<dyn Iterator<Item = u64>> = match &series.totals {
+        Some(totals) => {
+            let opening = series.values.readings().first().map(|it| it.0);
+            let covered = totals.periods.iter().flat_map(|it| it.first.0..=it.last.0);
+            Box::new(opening.into_iter().chain(covered))
+        }
+        None => Box::new(series.values.readings().iter().map(|(at, _)| at.0)),
+    };
     let present = present.filter(|interval| range.contains(interval));
     for found in present.chain(std::iter::once(range.end)) {
         if found > expected {

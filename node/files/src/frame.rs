@@ -11,6 +11,7 @@ use crate::words::{self, Role};
 
 mod axis;
 mod head;
+mod rival_dates;
 mod times_of_day;
 
 pub(crate) use axis::period;

@@ -25,6 +25,7 @@ mod open;
 mod times;
 
 use open::Open;
+pub(crate) use open::date_order_question;
 use times::RowTimes;
 
 /// The maximum register of a ledger, in thousandths of a watt-hour.
@@ -93,7 +94,7 @@ fn pass(
         open: None,
         unexplained: BTreeSet::new(),
     };
-    intake.raw.has_only_dates = true;
+    (intake.raw.has_only_dates, intake.raw.has_only_midnights) = (true, true);
     let first_line = frame.sample()[0].line;
     table.each(&mut |line, cells| {
         if line >= first_line {
@@ -218,6 +219,7 @@ impl Intake<'_> {
             self.raw.note(minute, ahead);
             self.raw.has_24 |= of_day == DAY || stamp.minute == Some(DAY);
             self.raw.has_only_dates &= of_day % DAY == 0;
+            self.raw.has_only_midnights &= of_day % DAY == 0;
             let Some(number) = self.number(cells, value)? else {
                 continue;
             };
@@ -253,7 +255,7 @@ impl Intake<'_> {
             return value.ok_or_else(|| self.invalid(cells, column, "is too large; correct it"));
         }
         let series = &self.raw.series[meter.series];
-        let may_be_total = self.options.accepts_totals && stamp.minute.unwrap_or(0) == 0;
+        let may_be_total = self.options.accepts_totals && self.raw.has_only_midnights;
         let most = match (series.part, series.quantity) {
             (Part::Whole, Quantity::Energy) if stamp.second != 0 && !self.options.remaining => {
                 let problem = "is not on a full minute; remove the seconds, or use \

@@ -8,6 +8,7 @@
 //! `layout` gives each column a role, and `intake` reads the rows.
 //! * [`read`] returns a [`MeterFile`] with one [`Series`] per meter and direction. Call
 //!   [`MeterFile::check`] before signing it.
+//! * [`MeterFile::join`] adds the readings of another file, by meter and period.
 //! * [`FileDays`] and [`with_estimates`] turn those into whole days for a simulation.
 //! * [`prices_as`] and [`weather()`] return one value per interval.
 //! * [`daily()`] returns temperature, production, holidays and consumption by date.
@@ -35,6 +36,7 @@ mod frame;
 mod green_button;
 mod header_key;
 mod intake;
+mod join;
 mod layout;
 pub mod limits;
 mod list;
@@ -72,6 +74,7 @@ pub use error::{FileError, Place, Reason};
 pub use estimates::with_estimates;
 pub use flag::{Flag, FlagKind};
 pub use header_key::layout_key;
+pub use join::Overlap;
 pub use list::{ListRow, list, list_as};
 pub use multiplier::ratio_text;
 pub use options::{
@@ -81,7 +84,7 @@ pub use options::{
 pub use prices::{PriceError, PriceOptions, PriceTable, prices, prices_as};
 pub use reader::read;
 pub use records::{Field, Records, is_credit_mark, local_time, records};
-pub use series::{BillingRead, Readings, Series, Values};
+pub use series::{BillingRead, Readings, Series, Total, Totals, Values};
 pub use weather::{WeatherError, WeatherTable, weather, weather_table};
 
 /// Enables translation of this package's messages.

@@ -3,7 +3,9 @@
 
 use tr::tr;
 
-use crate::{FileError, ListRow, ReadOptions, Reason, list_as, stamp, words};
+use crate::raw::Quantity;
+use crate::words::Measure;
+use crate::{DateOrder, FileError, ListRow, ReadOptions, Reason, list_as, stamp, words};
 
 /// The table as CSV with dates, if it names months. Rows keep their line numbers.
 pub(crate) fn with_dates(bytes: &[u8], options: &ReadOptions) -> Result<Option<String>, FileError> {
@@ -15,6 +17,19 @@ pub(crate) fn with_dates(bytes: &[u8], options: &ReadOptions) -> Result<Option<S
     else {
         return Ok(None);
     };
+    let is_date = |cell: &String| {
+        let stamp = stamp::parse(cell, Some(DateOrder::DayFirst));
+        month(cell).is_none()
+            && cell.parse::<f64>().is_err()
+            && stamp.is_ok_and(|it| it.day.is_some())
+    };
+    // A month does not say on which day a register was read.
+    let is_register = |cell: &String| Measure::of(cell).0.quantity == Some(Quantity::Register);
+    let mut headers = rows[..=first].iter().flat_map(|it| &it.cells);
+    if rows[first].cells.iter().any(is_date) || !options.assumes_months && headers.any(is_register)
+    {
+        return Ok(None);
+    }
     let mut titles = rows[..first].iter().flat_map(|it| &it.cells);
     let year = options
         .year

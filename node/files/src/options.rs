@@ -5,7 +5,7 @@ use std::str::FromStr;
 use jiff::tz::{Offset, TimeZone};
 use thiserror::Error;
 use tr::tr;
-use wattle_formats::registration::{MeterKind, Ratio};
+use wattle_formats::registration::{MeterKind, Ratio, is_name};
 
 use crate::error::{Reason, shown};
 use crate::{multiplier, stamp, words};
@@ -56,13 +56,29 @@ pub struct ReadOptions {
     pub side: Option<Side>,
     /// Whether the file's multiplier may differ from the meter's registered ratio.
     pub ignore_ratio: bool,
-    /// Whether daily and monthly totals are read, as registers that start at zero. They suit a
-    /// study, and must never be signed.
+    /// Whether daily and monthly totals are read, as [`crate::Series::totals`]. Their values are
+    /// registers that start at zero, and must not be signed as they are.
     pub accepts_totals: bool,
+    /// Whether a total with a single date is taken for a month's, and a month for the date of a
+    /// register. That suits an estimate, but not a bill.
+    pub assumes_months: bool,
+    /// Whether files that name no meter are parts of one meter's readings.
+    pub is_one_meter: Option<bool>,
+    /// The name of the meters that the file itself does not name.
+    pub name: Option<String>,
     /// A lower limit than [`crate::limits::READINGS_MAX`], which counts spread values too.
     pub readings_max: Option<usize>,
     /// The names of series, and their places in the park.
     pub placements: Vec<(String, Placement)>,
+    /// The period of a total whose meter has no other.
+    pub(crate) total_period: Option<TotalPeriod>,
+    /// Which end of its period the date of a total marks, according to its header.
+    pub(crate) total_stamps: Option<Stamps>,
+    /// Whether the dates are the days on which the meters were read.
+    pub(crate) has_reading_days: bool,
+    /// The last units of energy and of power that were given. A list can need both.
+    pub(crate) energy_unit: Option<Unit>,
+    pub(crate) power_unit: Option<Unit>,
     /// The year of months that are written without one.
     pub(crate) year: Option<i16>,
     pub(crate) multiplier: Option<Ratio>,
@@ -101,6 +117,17 @@ pub enum Placement {
     Tenant,
     /// At the landlord's own equipment.
     Landlord,
+    /// It counts what the site of an energy balance takes from the grid.
+    Import,
+    /// It counts what that site feeds into the grid.
+    Export,
+}
+
+/// The time that a total covers.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum TotalPeriod {
+    Day,
+    Month,
 }
 
 /// A side of a meter's current and voltage transformers.
@@ -284,7 +311,8 @@ pub enum UnknownWord {
 /// The words that [`ReadOptions::add`] knows.
 pub const WORDS: &str = "start, end, energy, remaining, register, Wh, kWh, MWh, W, kW, MW, \
     decimal-point, decimal-comma, day-first, month-first, first, last, spread, spikes, load, pv, \
-    charge, discharge, import, export, daily, primary, secondary, multiplier=RATIO, ignore-ratio, \
+    charge, discharge, import, export, daily, per-day, per-month, primary, secondary, \
+    multiplier=RATIO, ignore-ratio, \
     signed, signed-export, nights=zero, gaps=interpolate, cached-formulas, column:NAME=ROLE, \
     only:NAME=VALUE, skip=METER, header=LINE, periods=COUNT, date=DATE, since=DATE, zone=NAME, \
     encoding=NAME or sheet=NAME";
@@ -328,6 +356,9 @@ impl ReadOptions {
                 "landlord" => self
                     .placements
                     .push((value.to_owned(), Placement::Landlord)),
+                "import" => self.placements.push((value.to_owned(), Placement::Import)),
+                "export" => self.placements.push((value.to_owned(), Placement::Export)),
+                "name" if is_name(value) => self.name = Some(value.to_owned()),
                 "year" => self.year = Some(value.parse().map_err(|_| unknown())?),
                 "skip" => self.skip.push(value.to_owned()),
                 "header" => self.header = Some(value.parse().map_err(|_| unknown())?),
@@ -355,6 +386,10 @@ impl ReadOptions {
             "first" => (self.repeated, self.resolves_conflicts) = (Repeated::First, true),
             "last" => (self.repeated, self.resolves_conflicts) = (Repeated::Last, true),
             "daily" => self.daily = true,
+            "per-day" => self.total_period = Some(TotalPeriod::Day),
+            "per-month" => self.total_period = Some(TotalPeriod::Month),
+            "one-meter" => self.is_one_meter = Some(true),
+            "separate-meters" => self.is_one_meter = Some(false),
             "primary" => self.side = Some(Side::Primary),
             "secondary" => self.side = Some(Side::Secondary),
             "ignore-ratio" => self.ignore_ratio = true,
@@ -369,9 +404,22 @@ impl ReadOptions {
             "discharge" => self.kind = Some(MeterKind::Discharge),
             "import" => self.kind = Some(MeterKind::Import),
             "export" => self.kind = Some(MeterKind::Export),
-            _ => self.unit = Some(unit(word).ok_or_else(unknown)?),
+            _ => {
+                let unit = unit(word).ok_or_else(unknown)?;
+                self.unit = Some(unit);
+                match unit.is_power() {
+                    true => self.power_unit = Some(unit),
+                    false => self.energy_unit = Some(unit),
+                }
+            }
         }
         Ok(())
+    }
+
+    /// Whether `skip=` leaves a series out.
+    #[must_use]
+    pub fn skips(&self, series: &crate::Series) -> bool {
+        self.skip.iter().any(|name| series.is_named(name))
     }
 
     /// The role assigned to each column. `*` stands for every column without an assignment that

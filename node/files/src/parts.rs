@@ -51,7 +51,7 @@ pub(crate) fn meters(
             None if part.part == Part::Previous => {
                 how.push(tr!("{0}: ignored (no current reading)", title))
             }
-            None if options.skip.iter().any(|name| part.series.is_named(name)) => {}
+            None if options.skips(&part.series) => {}
             None => {
                 let text = tr!(
                     "{title} has partial values, such as single phases or bands, but no total; add \
@@ -75,7 +75,7 @@ pub(crate) fn meters(
     }
     split_directions(&mut meters, options, how);
     meters.retain(|(own, _)| {
-        let is_skipped = options.skip.iter().any(|name| own.series.is_named(name));
+        let is_skipped = options.skips(&own.series);
         if is_skipped {
             how.push(tr!("{0}: ignored as requested", own.series.shown_title()));
         }

@@ -19,11 +19,17 @@ mod boundaries;
 mod counters;
 mod totals;
 
+pub(crate) use totals::shortest_gap;
+
 /// What holds for all meters of a file.
 pub(crate) struct Rules<'a> {
     pub(crate) options: &'a ReadOptions,
     pub(crate) clock: &'a Clock,
     pub(crate) has_only_dates: bool,
+    /// Whether its energy values are daily or monthly totals.
+    pub(crate) has_totals: bool,
+    /// In such a file, the fewest minutes between two values of one meter.
+    pub(crate) shortest_gap: Option<i64>,
     /// The clock of times without an offset.
     pub(crate) wall: Option<&'a TimeZone>,
     pub(crate) stamps: Stamps,
@@ -78,11 +84,10 @@ pub(crate) fn series(
         mut points,
         ..
     } = raw;
-    let is_dated = |point: &Point| i64::from(point.minute) % crate::clock::DAY == 0;
-    if rules.options.accepts_totals && rules.wall.is_some() && points.iter().all(is_dated) {
+    if rules.has_totals && !rules.options.remaining {
         points.sort_by_key(|point| (point.minute, point.line));
         totals::check_quantity(&points, quantity, &series, rules.options)?;
-        if quantity == Quantity::Energy {
+        if matches!(quantity, Quantity::Energy | Quantity::Daily) {
             return totals::series(series, points, rules);
         }
     }

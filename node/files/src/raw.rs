@@ -91,6 +91,8 @@ pub(crate) struct Raw {
     pub(crate) previous_times: HashMap<u32, i64>,
     /// Whether the rows have dates but no times of day.
     pub(crate) has_only_dates: bool,
+    /// Whether every time is a midnight, however it is written.
+    pub(crate) has_only_midnights: bool,
     /// Whether midnight is written as 24:00, which is an end and no start.
     pub(crate) has_24: bool,
     /// When the clock had which offset, by the day as written.

@@ -9,14 +9,15 @@ use wattle_words::language::translated;
 use crate::clock::{Clock, DAY};
 use crate::ends::{self, Ends};
 use crate::error::{FileError, Reason};
-use crate::frame::Frame;
+use crate::frame::{Frame, When};
 use crate::layout::Layout;
 use crate::limits::FILE_BYTES_MAX;
-use crate::options::{ReadOptions, Stamps, Unit, Zone};
+use crate::options::{ReadOptions, Stamps, TotalPeriod, Unit, Zone};
 use crate::quarters::{self, Rules};
 use crate::raw::{Quantity, Raw, RawSeries};
 use crate::source::Source;
 use crate::step::QUARTER;
+use crate::words::{self, Role};
 use crate::{MeterFile, Series, Values, fill, findings, green_button, intake, parts, ratio_text};
 
 /// Reads a file. `options` is what a person says about it.
@@ -43,6 +44,7 @@ pub fn read(bytes: &[u8], options: &ReadOptions) -> Result<MeterFile, FileError>
     {
         let mut options = options.clone();
         (options.sheet, options.encoding) = (None, None);
+        options.total_period = Some(TotalPeriod::Month);
         return read_dated(dated.as_bytes(), &options);
     }
     file
@@ -72,6 +74,18 @@ fn read_dated(bytes: &[u8], options: &ReadOptions) -> Result<MeterFile, FileErro
                 .any(|header| header.contains(is_chinese))
         {
             options.zone = "Asia/Shanghai".parse().ok();
+        }
+        match frame.when {
+            When::Day(at) => {
+                options.has_reading_days = words::is_reading_day(&frame.headers[at]);
+                if let Some(Role::Time(stamps)) = frame.roles[at] {
+                    options.total_stamps = stamps;
+                }
+            }
+            When::Fixed(_) => {
+                options.has_reading_days = frame.minutes.iter().all(Option::is_none);
+            }
+            _ => {}
         }
         let line = frame.head().line;
         let mut layout = Layout::readings(frame, &options).map_err(|reason| reason.at(line))?;
@@ -120,11 +134,28 @@ fn finish(
         None => raw.clock(),
     };
     let named = ends::find(&raw, options, ends, step);
-    file.how.push(timing(first, &raw, &named, step));
+    let may_have_totals = options.accepts_totals && raw.is_wall && raw.has_only_midnights;
+    let gaps = meters.iter().filter(|_| may_have_totals);
+    let shortest_gap = gaps
+        .filter_map(|(own, _)| quarters::shortest_gap(&own.points))
+        .min();
+    // A single value at 00:00 is that of an interval.
+    let has_totals = may_have_totals && (raw.has_only_dates || shortest_gap.is_some());
+    file.how.push(match first.quantity {
+        Quantity::Energy | Quantity::Daily if has_totals => {
+            tr!(
+                "daily or monthly energy in {}",
+                raw.unit.map_or("", Unit::name)
+            )
+        }
+        _ => timing(first, &raw, &named, step),
+    });
     let rules = Rules {
         options,
         clock: &clock,
         has_only_dates: raw.has_only_dates,
+        has_totals,
+        shortest_gap,
         wall: zone.filter(|_| raw.is_wall),
         stamps: named.stamps,
         register_stamps: named.said.unwrap_or(Stamps::End),
@@ -214,12 +245,15 @@ fn timing(first: &RawSeries, raw: &Raw, ends: &Ends, step: i64) -> String {
 
 /// The period, the peak and each meter's total.
 fn summary(file: &MeterFile) -> Vec<String> {
-    let period = file.period();
-    let readings: usize = file
-        .series
-        .iter()
-        .map(|series| series.values.readings().len())
-        .sum();
+    let mut period = file.period();
+    let count = |series: &Series| match &series.totals {
+        Some(totals) => totals.periods.len(),
+        None => series.values.readings().len(),
+    };
+    let readings: usize = file.series.iter().map(count).sum();
+    if file.series.iter().all(|series| series.totals.is_some()) {
+        period.start = period.start.next();
+    }
     let mut lines = vec![tr!(
         "{0} to {1}; {2} meter(s), {3} reading(s)",
         findings::at(&file.clock, period.start),

@@ -1,17 +1,19 @@
 //! Tables with named fields and no time axis, such as tenant lists.
 
 mod amounts;
+mod notation;
+mod vocabulary;
 
 use tr::tr;
 use unicode_normalization::UnicodeNormalization;
 
 use crate::error::{FileError, Reason, shown};
-use crate::frame::ROLES;
 use crate::layout::role_name;
 use crate::list::{self, ListRow};
-use crate::options::{DecimalSign, ReadOptions, column_option};
-use crate::table::UNCALCULATED;
-use crate::words::{self, Role};
+use crate::options::{DateOrder, DecimalSign, ReadOptions, Unit, column_option};
+use crate::table::{Table, UNCALCULATED};
+use crate::words;
+use vocabulary::Assignment;
 
 /// The header is among this many first rows.
 const HEADER_ROWS_MAX: usize = 30;
@@ -21,7 +23,7 @@ const HEADER_ROWS_MAX: usize = 30;
 pub struct Field {
     /// Its role, which is also a header for it.
     pub name: &'static str,
-    /// Other headers, separated by `|`.
+    /// Other headers, separated by `|`. Those that reading sheets know need not be listed.
     pub aliases: &'static str,
     /// Whether it holds numbers. Their digits are normalized, and they get their header's unit.
     pub is_numeric: bool,
@@ -53,7 +55,11 @@ pub fn records(
 /// Rewrites an unambiguous date cell such as `2027/1/5` as `2027-01-05T00:00`.
 #[must_use]
 pub fn local_time(cell: &str) -> Option<String> {
-    let time = jiff::Timestamp::from_second(crate::stamp::local_minute(cell, None)? * 60).ok()?;
+    minute_text(crate::stamp::local_minute(cell, None)?)
+}
+
+fn minute_text(minute: i64) -> Option<String> {
+    let time = jiff::Timestamp::from_second(minute * 60).ok()?;
     Some(time.strftime("%Y-%m-%dT%H:%M").to_string())
 }
 
@@ -63,11 +69,14 @@ pub fn is_credit_mark(cell: &str) -> Option<bool> {
     crate::bank::marks::is_incoming(cell)
 }
 
-/// A field's column, and the factor for its numbers.
+/// A field's column, and how its cells are read.
 #[derive(Clone, Copy)]
 struct Column {
     at: usize,
     factor: Option<f64>,
+    /// The unit of bare numbers, if the header has none or the user overrules it.
+    unit: Option<Unit>,
+    dates: Option<DateOrder>,
 }
 
 /// A table without its titles and footers.
@@ -78,8 +87,12 @@ pub(crate) struct Body<'a> {
     pub(crate) how: Vec<String>,
     /// Whether a comma in a number can only separate thousands.
     has_thousands: bool,
+    /// Whether the user says that a point in a number separates thousands.
+    has_thousands_points: bool,
     /// The unit of money in a title or a footnote.
     stated_unit: Option<String>,
+    /// The units of energy and power in the titles.
+    title_units: Vec<Unit>,
 }
 
 /// Finds the sheet and the header that name the fields.
@@ -97,14 +110,18 @@ pub(crate) fn with_body<T>(
                 rows[at]
                     .cells
                     .iter()
-                    .any(|cell| field(cell, fields) == Some(0))
+                    .any(|cell| known_field(cell, fields) == Some(0))
             }))
         },
         |table, how| {
             let has_thousands = options.decimals.or(table.usual_sign()) != Some(DecimalSign::Comma);
+            // A workbook stores its numbers with a decimal point, however it shows them.
+            let has_thousands_points = options.decimals == Some(DecimalSign::Comma)
+                && matches!(table, Table::Lines { .. });
             let rows = list::rows(table)?;
             read(Body {
                 has_thousands,
+                has_thousands_points,
                 ..body(&rows, fields, options, how)?
             })
         },
@@ -156,6 +173,8 @@ fn body<'a>(
         data,
         how,
         has_thousands: false,
+        has_thousands_points: false,
+        title_units: notation::title_units(&rows[..at]),
         stated_unit: rows[..at]
             .iter()
             .chain(skipped)
@@ -165,28 +184,23 @@ fn body<'a>(
 }
 
 fn read(body: Body<'_>, fields: &[Field], options: &ReadOptions) -> Result<Records, FileError> {
-    let Body {
-        header_line,
-        headers,
-        data,
-        mut how,
-        has_thousands,
-        stated_unit,
-    } = body;
-    let columns = columns((&headers, stated_unit), &data, fields, options, &mut how)
-        .map_err(|reason| reason.at(header_line))?;
+    let mut how = body.how.clone();
+    let columns =
+        columns(&body, fields, options, &mut how).map_err(|it| it.at(body.header_line))?;
     let mut rows = Vec::new();
-    for row in data {
+    for row in &body.data {
         let value = |(field, column): (&Field, &Option<Column>)| match *column {
             Some(it) if field.is_numeric => number(
-                cell(row, it.at),
-                (&headers[it.at], it.factor),
-                has_thousands,
+                &notation::with_decimal_point(cell(row, it.at), &body),
+                &body.headers[it.at],
+                it,
+                body.has_thousands,
             ),
-            Some(it) => cell(row, it.at).nfc().collect(),
+            Some(it) => notation::text(cell(row, it.at), it.dates),
             None => String::new(),
         };
-        let cells: Vec<String> = fields.iter().zip(&columns).map(value).collect();
+        let mut cells: Vec<String> = fields.iter().zip(&columns).map(value).collect();
+        notation::fill_ratio(&mut cells, fields, options);
         if cells.iter().any(|cell| cell == UNCALCULATED) {
             return Err(Reason::Uncalculated.at(row.line));
         }
@@ -211,6 +225,11 @@ fn compact(header: &str) -> String {
 
 fn field(header: &str, fields: &[Field]) -> Option<usize> {
     ranked_field(header, fields).map(|(field, _)| field)
+}
+
+/// The field that a header names by itself, or by the vocabulary of reading sheets.
+fn known_field(header: &str, fields: &[Field]) -> Option<usize> {
+    field(header, fields).or_else(|| vocabulary::shared(header, fields))
 }
 
 /// The field that a header names, and the position of that name among its aliases.
@@ -240,7 +259,7 @@ fn header(rows: &[ListRow], fields: &[Field], options: &ReadOptions) -> Option<u
         return rows.iter().position(|row| row.line == line);
     }
     let is_known = |cell: &&String| {
-        field(cell, fields).is_some() || options.columns.iter().any(|(name, _)| name == *cell)
+        known_field(cell, fields).is_some() || options.columns.iter().any(|(name, _)| name == *cell)
     };
     (0..rows.len().min(HEADER_ROWS_MAX))
         .rev()
@@ -259,7 +278,7 @@ fn extend_header(headers: &mut [String], row: &ListRow, fields: &[Field]) -> boo
         bare(cell).is_empty()
             || cell == header
             || is_unit(cell)
-            || field(cell, fields).is_some()
+            || known_field(cell, fields).is_some()
             || cell.starts_with(['(', '[']) && cell.ends_with([')', ']'])
     };
     if !row.cells.iter().zip(&*headers).all(is_header) {
@@ -268,7 +287,9 @@ fn extend_header(headers: &mut [String], row: &ListRow, fields: &[Field]) -> boo
     for (cell, header) in row.cells.iter().zip(headers) {
         if is_unit(cell) || cell.starts_with(['(', '[', '（']) {
             *header = format!("{header} ({})", bare(cell));
-        } else if field(cell, fields).is_some_and(|own| field(header, fields) != Some(own)) {
+        } else if known_field(cell, fields)
+            .is_some_and(|own| known_field(header, fields) != Some(own))
+        {
             header.clone_from(cell);
         }
     }
@@ -277,8 +298,7 @@ fn extend_header(headers: &mut [String], row: &ListRow, fields: &[Field]) -> boo
 
 /// The column of each field.
 fn columns(
-    (headers, stated_unit): (&[String], Option<String>),
-    data: &[&ListRow],
+    body: &Body<'_>,
     fields: &[Field],
     options: &ReadOptions,
     how: &mut Vec<String>,
@@ -288,16 +308,12 @@ fn columns(
         .map(|field| field.name)
         .collect::<Vec<_>>()
         .join(", ");
-    let assigned = options.assigned(headers, |at| field(&headers[at], fields).is_none())?;
+    let (headers, data) = (&body.headers[..], &body.data[..]);
+    let assigned = options.assigned(headers, |at| known_field(&headers[at], fields).is_none())?;
     let mut columns = vec![None; fields.len()];
-    let named: Vec<_> = headers
-        .iter()
-        .filter_map(|header| field(header, fields))
-        .collect();
+    let proposed = vocabulary::propose(body, &assigned, fields);
     for (at, header) in headers.iter().enumerate() {
         let cells = data.iter().map(|row| cell(row, at));
-        let proposed =
-            || shared_field(header, cells.clone(), fields).filter(|it| !named.contains(it));
         let name = shown(header);
         let ask = |question: String| {
             let ignore = column_option(headers, at, "ignore");
@@ -306,29 +322,24 @@ fn columns(
                 tr!("{0}, or assign one of these roles: {1}", ignore, roles),
             )
         };
-        let (role, factor) = match assigned[at].and_then(|it| it.rsplit_once('*')) {
-            Some((role, factor)) => {
-                let number = factor.parse().ok().filter(|it| (1e-9..=1e9).contains(it));
-                (
-                    Some(role),
-                    Some(number.ok_or_else(|| ask(tr!("invalid factor {}", shown(factor))))?),
-                )
+        let role = assigned[at].map(Assignment::of);
+        let factor = role.and_then(|it| it.factor).map(|factor| {
+            let number = factor.parse().ok().filter(|it| (1e-9..=1e9).contains(it));
+            number.ok_or_else(|| ask(tr!("invalid factor {}", shown(factor))))
+        });
+        let (factor, found) = (factor.transpose()?, proposed[at]);
+        match role.map(|it| it.name) {
+            _ if found.is_some() => {}
+            Some("ignore") => {}
+            Some(role) => return Err(ask(tr!("unknown column role {0}", format!("{role:?}")))),
+            None if is_unexplained(header, cells.clone(), fields) => {
+                return Err(ask(tr!(
+                    "column {0} has no known role",
+                    format!("{name:?}")
+                )));
             }
-            None => (assigned[at], None),
-        };
-        let found = match (role, field(header, fields)) {
-            (Some("ignore"), _) => None,
-            (Some(role), _) => Some(
-                field(role, fields)
-                    .ok_or_else(|| ask(tr!("unknown column role {0}", format!("{role:?}"))))?,
-            ),
-            (None, None) if is_unexplained(header, cells.clone(), fields) => {
-                let question = || ask(tr!("column {0} has no known role", format!("{name:?}")));
-                Some(proposed().ok_or_else(question)?)
-            }
-            (None, None) if cells.clone().any(|it| it.starts_with(char::is_numeric)) => proposed(),
-            (None, found) => found,
-        };
+            None => {}
+        }
         if let Some(field) = found
             .map(|it| &fields[it])
             .filter(|it| it.is_numeric && factor.is_none())
@@ -338,7 +349,8 @@ fn columns(
                 .clone()
                 .any(|it| it.ends_with(|sign: char| sign.is_ascii_digit()));
             let qualifier = own
-                .or(stated_unit
+                .or(body
+                    .stated_unit
                     .clone()
                     .filter(|_| amounts::holds_money(field.name)))
                 .filter(|it| is_bare && !amounts::is_plain(it));
@@ -346,8 +358,14 @@ fn columns(
                 return Err(ask_factor(&qualifier, (headers, at), field));
             }
         }
+        let column = Column {
+            at,
+            factor,
+            unit: role.and_then(|it| it.unit),
+            dates: None,
+        };
         if let Some(found) = found
-            && columns[found].replace(Column { at, factor }).is_some()
+            && columns[found].replace(column).is_some()
         {
             return Err(ask(tr!(
                 "column {0} is a second {1} column",
@@ -372,7 +390,7 @@ fn columns(
             ),
             format!("--as 'column:NAME={name}'"),
         )),
-        _ => Ok(columns),
+        _ => notation::complete(&mut columns, body, fields, options).map(|()| columns),
     }
 }
 
@@ -393,25 +411,6 @@ fn ask_factor(qualifier: &str, (headers, at): (&[String], usize), field: &Field)
             same
         ),
     )
-}
-
-/// The field that a column has by the vocabulary of readings, or by cells such as `CT 200/5`.
-fn shared_field<'a>(
-    header: &str,
-    cells: impl Iterator<Item = &'a str>,
-    fields: &[Field],
-) -> Option<usize> {
-    let mut filled = cells
-        .filter(|cell| cell.contains(char::is_numeric))
-        .peekable();
-    let is_transformer = |cell: &str| cell.to_uppercase().starts_with("CT") && has_ratio(cell);
-    let name = match words::role(header) {
-        Some(Role::Multiplier | Role::Transformer) => "ratio",
-        None if filled.peek().is_some() && filled.all(is_transformer) => "ratio",
-        Some(Role::Meter) => "asset",
-        role => ROLES.iter().find(|(_, own)| Some(*own) == role)?.0,
-    };
-    fields.iter().position(|field| field.name == name)
 }
 
 /// Whether a text contains a current transformer's ratio, whose secondary is 5 A or 1 A.
@@ -467,7 +466,8 @@ fn is_unexplained<'a>(
 }
 
 /// A numeric cell with ASCII digits, and with its header's unit if it has none.
-fn number(cell: &str, (header, factor): (&str, Option<f64>), has_thousands: bool) -> String {
+fn number(cell: &str, header: &str, column: Column, has_thousands: bool) -> String {
+    let factor = column.factor;
     let mut cell: String = cell.nfkc().collect();
     let digits = |group: &str| group.bytes().take_while(u8::is_ascii_digit).count();
     if has_thousands
@@ -488,6 +488,7 @@ fn number(cell: &str, (header, factor): (&str, Option<f64>), has_thousands: bool
     if cell.ends_with(|sign: char| sign.is_ascii_digit()) && !amounts::names_currency(header) {
         let bracket = words::split_brackets(header).1;
         match words::split_unit(header).1 {
+            _ if column.unit.is_some() => cell.extend(column.unit.map(Unit::name)),
             Some(unit) if factor.is_some() || words::unit_shift(header) == 0 => cell += unit.name(),
             _ if bracket.eq_ignore_ascii_case("kva") => cell += "kVA",
             // A workbook stores 4% as 0.04, whatever the header says.

@@ -38,6 +38,39 @@ pub struct Series {
     pub reads: Vec<BillingRead>,
     /// The intervals whose values were interpolated rather than measured, in order.
     pub interpolated: Vec<DeliveryInterval>,
+    /// The daily or monthly energy, if the file has that. The values are then its running sum.
+    #[serde(default)]
+    pub totals: Option<Totals>,
+}
+
+/// A meter's energy by day or by month.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Totals {
+    /// The listed periods, in order. They do not overlap.
+    pub periods: Vec<Total>,
+    /// The file's transformer multiplier, which the energy includes.
+    pub multiplier: Option<Ratio>,
+}
+
+/// The energy of one day or month.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Total {
+    /// Its first interval.
+    pub first: DeliveryInterval,
+    /// Its last interval.
+    pub last: DeliveryInterval,
+    /// The energy.
+    pub energy: WattHours,
+}
+
+impl Total {
+    /// The number of its intervals.
+    #[must_use]
+    pub fn intervals(&self) -> u64 {
+        self.last.next().0 - self.first.0
+    }
 }
 
 /// One row of a reading sheet. All values are as the meter displays them, before the multiplier.
@@ -130,6 +163,33 @@ impl Series {
             && self.meter == other.meter
             && self.building == other.building
             && self.label == other.label
+    }
+
+    /// Whether the file gives it no participant, building or meter number.
+    #[must_use]
+    pub fn is_unnamed(&self) -> bool {
+        self.participant.is_none() && self.building.is_none() && self.meter.is_none()
+    }
+
+    /// The multiplier that the file states, whatever its values are.
+    #[must_use]
+    pub fn stated_multiplier(&self) -> Option<Ratio> {
+        let of_totals = self.totals.as_ref().and_then(|it| it.multiplier);
+        self.multiplier.or(of_totals)
+    }
+
+    /// Replaces the values by totals, and their running sum from zero.
+    pub(crate) fn set_totals(&mut self, totals: Totals) {
+        let (mut sums, mut sum) = (Readings::default(), 0_i64);
+        for total in &totals.periods {
+            if sums.last() < Some(total.first.minus(1)) {
+                sums.push_at(total.first.minus(1), sum);
+            }
+            sum = sum.saturating_add(total.energy.0);
+            sums.push_at(total.last, sum);
+        }
+        (self.values, self.multiplier) = (Values::Register(sums), None);
+        self.totals = Some(totals);
     }
 
     /// The total energy in the file, with the multiplier applied.
@@ -294,6 +354,11 @@ impl Readings {
         debug_assert!(self.intervals.last().is_none_or(|last| *last < interval));
         self.intervals.push(interval);
         self.watt_hours.push(watt_hours);
+    }
+
+    pub(crate) fn push_at(&mut self, interval: DeliveryInterval, watt_hours: i64) {
+        let interval = u32::try_from(interval.0).expect("a file's intervals have 32 bits");
+        self.push(interval, watt_hours);
     }
 
     /// How many there are.

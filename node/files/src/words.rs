@@ -317,6 +317,23 @@ pub(crate) fn own_name(rest: &str) -> &str {
     if says_nothing { "" } else { rest }
 }
 
+/// Whether a date column holds the days on which meters were read.
+pub(crate) fn is_reading_day(header: &str) -> bool {
+    let header = plain(header);
+    ["抄表", "读数", "read", "ablese"]
+        .iter()
+        .any(|word| header.contains(word))
+}
+
+/// Orders the headers that name a participant or a meter: the lower, the more usual.
+pub(crate) fn rank(header: &str) -> usize {
+    let word = plain(header);
+    let mut all = [PARTICIPANT, ASSET, METER]
+        .into_iter()
+        .flat_map(|list| list.split('|'));
+    all.position(|it| it == word).unwrap_or(usize::MAX)
+}
+
 /// Whether a column is an inverter's yield, which a battery behind it is part of.
 pub(crate) fn is_inverter(header: &str) -> bool {
     let header = plain(header);

@@ -25,6 +25,7 @@ impl Frame {
         if (0..self.roles.len()).any(is_uncalculated) {
             return Err(Reason::Uncalculated.at(self.sample()[0].line));
         }
+        self.keep_assigned_date();
         self.date_registers_at_end();
         let Some(found) = when(&self.roles, self.sample()) else {
             return self
@@ -34,6 +35,7 @@ impl Frame {
         (self.when, self.stamps) = found;
         self.check_time_column()
             .map_err(|reason| reason.at(self.head().line))?;
+        self.check_dates_agree(table)?;
         let When::Day(date) = self.when else {
             self.minutes.fill(None);
             return Ok(());

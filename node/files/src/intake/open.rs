@@ -135,6 +135,11 @@ fn numbers(value: &str) -> ([String; 2], [&'static str; 2]) {
     (number::both_numbers(number), words)
 }
 
+/// Asks whether a date has its day or its month first.
+pub(crate) fn date_order_question(value: &str) -> Reason {
+    question(Open::Dates, value)
+}
+
 /// Asks what a cell means, with both answers.
 fn question(open: Open, value: &str) -> Reason {
     let (readings, words) = match open {

@@ -6,7 +6,7 @@ use wattle_formats::registration::MeterKind;
 use super::{Layout, ValueColumn};
 use crate::error::Reason;
 use crate::frame::When;
-use crate::options::{ReadOptions, Unit};
+use crate::options::{ReadOptions, Unit, ValueKind};
 use crate::raw::{Part, Quantity};
 use crate::words::{self, Measure};
 
@@ -89,6 +89,27 @@ impl Layout {
                 value.measure.quantity.get_or_insert(Quantity::Register);
             }
         }
+        // In a portal's report by day, the lifetime yield is that of the day's end, and is not the
+        // register of any meter.
+        let is_report = options.accepts_totals
+            && matches!(self.frame.when, When::Day(_))
+            && !options.has_reading_days
+            && options.values != Some(ValueKind::Register)
+            && self.values.iter().all(|it| !it.measure.is_previous);
+        self.ignore(
+            "the same meter is read from another column",
+            |value, all| {
+                let is_yield = |other: &ValueColumn| {
+                    matches!(other.measure.resolved(), Quantity::Energy | Quantity::Daily)
+                        && other.measure.kind == Some(MeterKind::Generation)
+                        && value.is_with(other)
+                };
+                is_report
+                    && value.is_register()
+                    && value.measure.kind == Some(MeterKind::Generation)
+                    && all.iter().any(is_yield)
+            },
+        );
         self.mark_billing_columns();
         self.ignore(
             "the same meter is read from another column",

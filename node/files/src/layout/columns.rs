@@ -72,22 +72,25 @@ impl Layout {
         if self.values.len() > METERS_MAX {
             return Err(Reason::TooManyMeters);
         }
-        if !options.accepts_totals {
-            self.check_sheet_has_register()?;
-        }
+        self.check_sheet_has_register()?;
         self.inherit_unit();
         self.choose(options)
+    }
+
+    /// Whether the rows are meters that were read together, rather than the days of one meter.
+    fn is_sheet(&self) -> bool {
+        let rows = self.frame.sample();
+        match self.frame.when {
+            When::Day(at) => {
+                rows.len() == 1 || rows.windows(2).any(|it| it[0].cell(at) == it[1].cell(at))
+            }
+            when => matches!(when, When::Fixed(_)),
+        }
     }
 
     /// A sheet with one date and a name in each row lists its meters in rows, and not in columns.
     fn check_rows_are_times(&self) -> Result<(), Reason> {
         let (frame, rows) = (&self.frame, self.frame.sample());
-        let is_sheet = match frame.when {
-            When::Day(at) => {
-                rows.len() == 1 || rows.windows(2).any(|it| it[0].cell(at) == it[1].cell(at))
-            }
-            when => matches!(when, When::Fixed(_)),
-        };
         let is_name = |at: &&usize| {
             !rows[0].cell(**at).is_empty() && !rows[0].has_date(**at) && !frame.has_numbers(**at)
         };
@@ -97,7 +100,7 @@ impl Layout {
                 .filter(is_name)
                 .map(|at| frame.option(*at, "meter")),
         );
-        match is_sheet && !options.is_empty() {
+        match self.is_sheet() && !options.is_empty() {
             true => Err(Reason::choice(
                 tr!("no column was recognized as the meter number"),
                 options.join(&tr!(" or ")),
@@ -145,12 +148,9 @@ impl Layout {
                 && it.measure.quantity.is_none()
                 && it.measure.kind.is_some()
         };
-        if matches!(frame.when, When::Day(_) | When::Fixed(_))
-            && open.len() > 1
-            && self.values.iter().all(is_usage)
-        {
-            let options =
-                Vec::from_iter(open.iter().take(6).map(|at| frame.option(**at, "register")));
+        if self.is_sheet() && open.len() > 1 && self.values.iter().all(is_usage) {
+            let registers = open.iter().take(6).map(|at| frame.option(**at, "register"));
+            let options = Vec::from_iter(registers.chain([frame.option(*open[0], "ignore")]));
             return Err(Reason::choice(
                 tr!("no column was recognized as the current reading"),
                 options.join(&tr!(" or ")),

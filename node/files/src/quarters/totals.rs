@@ -1,13 +1,17 @@
-//! Daily and monthly totals, which become a register that starts at zero.
+//! Daily and monthly totals, and the periods that they cover.
 
-use jiff::ToSpan as _;
 use jiff::civil::Date;
+use jiff::{Span, ToSpan as _};
 use tr::tr;
+use wattle_market::interval::DeliveryInterval;
+use wattle_market::units::WattHours;
 
-use super::{Mended, Rules, negative, registers, single, to_utc};
+use super::{Mended, Rules, negative, single, to_utc};
 use crate::clock::DAY;
+use crate::options::TotalPeriod;
 use crate::raw::{Point, Quantity};
-use crate::{FileError, ReadOptions, Reason, Series, Stamps, Values};
+use crate::step::QUARTER;
+use crate::{FileError, ReadOptions, Reason, Series, Stamps, Total, Totals};
 
 const EPOCH: Date = Date::constant(1970, 1, 1);
 
@@ -36,61 +40,84 @@ pub(super) fn check_quantity(
     }
 }
 
-/// `points` are sorted, at local midnights. A period without a total has no energy.
+/// `points` are sorted, at local midnights.
 pub(super) fn series(
     mut series: Series,
     points: Vec<Point>,
     rules: &Rules<'_>,
 ) -> Result<(Series, Mended), FileError> {
-    let mut repairs = Mended::default();
-    let totals = single(points, rules.options.repeated, &mut repairs);
-    let gaps = totals
-        .windows(2)
-        .map(|pair| i64::from(pair[1].minute - pair[0].minute) / DAY);
-    let length = match gaps.min() {
-        Some(days @ ..20) => days.days(),
-        _ => 1.month(),
-    };
+    let (mut repairs, options) = (Mended::default(), rules.options);
+    let totals = single(points, options.repeated, &mut repairs);
+    let length = length(&totals, &series, rules)?;
+    let is_monthly = length.get_months() > 0;
     let date = |point: &Point| EPOCH + (i64::from(point.minute) / DAY).days();
     // Dates within a month are reading days, which end their periods.
-    let is_start = rules.options.stamps.map_or_else(
-        || length.get_months() == 0 || totals.iter().all(|it| date(it).day() == 1),
+    let is_start = options.stamps.or(options.total_stamps).map_or_else(
+        || !is_monthly || !options.has_reading_days && totals.iter().all(|it| date(it).day() == 1),
         |it| it == Stamps::Start,
     );
-    let mut sums: Vec<Point> = Vec::new();
+    let mut bounds: Vec<Point> = Vec::new();
     for total in &totals {
         if total.value < 0 {
             return Err(negative(total, &series, Quantity::Energy));
         }
         let [from, until] = match date(total) {
             date if is_start => [date, date + length],
-            date if date == date.last_of_month() && length.get_months() > 0 => {
+            date if date == date.last_of_month() && is_monthly => {
                 [date.first_of_month(), date + 1.day()]
             }
+            // A header's last day is included in its period.
+            date if options.stamps.is_none() && length.get_days() == 1 => [date, date + length],
             date => [date - length, date],
         }
         .map(|it| it.duration_since(EPOCH).as_mins() as u32);
-        let value = sums.last().map_or(0, |it| it.value);
-        if sums
-            .last()
-            .is_none_or(|it| it.minute + (until - from) / 2 < from)
-        {
-            sums.push(Point {
-                minute: from,
-                value,
-                ..*total
-            });
-        }
-        sums.push(Point {
-            minute: until,
-            value: value.saturating_add(total.value),
-            ..*total
-        });
+        // Reading days vary a little, which leaves no gap.
+        let previous = bounds.last().map(|it| it.minute);
+        let from = previous
+            .filter(|it| from <= it + (until - from) / 2)
+            .unwrap_or(from);
+        bounds.extend([from, until.max(from)].map(|minute| Point { minute, ..*total }));
     }
-    rules
-        .wall
-        .map_or(Ok(()), |zone| to_utc(&mut sums, zone, None))?;
-    let readings = registers(&sums, Stamps::End, &Default::default(), &mut Vec::new())?;
-    (series.values, series.multiplier) = (Values::Register(readings), None);
+    for bound in bounds.chunks_mut(1) {
+        rules.wall.map_or(Ok(()), |it| to_utc(bound, it, None))?;
+    }
+    let interval = |it: &Point| DeliveryInterval(u64::from(it.minute) / QUARTER as u64);
+    let periods = bounds.chunks(2).filter(|it| it[0].minute < it[1].minute);
+    let periods = periods.map(|it| Total {
+        first: interval(&it[0]),
+        last: interval(&it[1]).minus(1),
+        energy: WattHours(it[0].value.saturating_add(500) / 1_000),
+    });
+    series.set_totals(Totals {
+        periods: periods.collect(),
+        multiplier: series.multiplier,
+    });
     Ok((series, repairs))
+}
+
+/// The time that each total covers, by the distance between its meter's dates or else any meter's.
+fn length(totals: &[Point], series: &Series, rules: &Rules<'_>) -> Result<Span, Reason> {
+    let shortest = shortest_gap(totals).or(rules.shortest_gap);
+    match (rules.options.total_period, shortest.map(|it| it / DAY)) {
+        (Some(TotalPeriod::Day), _) => Ok(1.day()),
+        (_, Some(days @ ..20)) => Ok(days.days()),
+        (Some(TotalPeriod::Month), _) | (_, Some(_)) => Ok(1.month()),
+        (None, None) if rules.options.assumes_months => Ok(1.month()),
+        (None, None) => Err(Reason::choice(
+            tr!(
+                "{} has a single date, so its value could be a register reading or the energy of \
+                 a month or a day",
+                series.shown_title()
+            ),
+            ["--as register", "--as per-month", "--as per-day"].join(&tr!(" or ")),
+        )),
+    }
+}
+
+/// The fewest minutes between two different times.
+pub(crate) fn shortest_gap(points: &[Point]) -> Option<i64> {
+    let mut minutes = Vec::from_iter(points.iter().map(|it| i64::from(it.minute)));
+    minutes.sort_unstable();
+    minutes.dedup();
+    minutes.windows(2).map(|pair| pair[1] - pair[0]).min()
 }

@@ -60,6 +60,11 @@ impl Evidence {
         }
     }
 
+    /// The order that a day above 12 proves.
+    pub(crate) fn certain_order(&self) -> Option<DateOrder> {
+        self.order().filter(|_| self.day_first || self.month_first)
+    }
+
     /// The order that is possible, if it is one. Days of readings follow each other; days that lie
     /// a month apart, each alone, are the other reading of them.
     pub(crate) fn order(&self) -> Option<DateOrder> {

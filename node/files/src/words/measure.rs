@@ -67,7 +67,7 @@ const TERMS: [(&str, Term); 21] = [
     ("功率|power", Term::Quantity(Quantity::Power)),
     ("尖|尖峰|sharp", Term::Part(Part::Band(0))),
     ("峰|高峰|peak", Term::Part(Part::Band(1))),
-    ("平|shoulder", Term::Part(Part::Band(2))),
+    ("平|flat|shoulder", Term::Part(Part::Band(2))),
     ("谷|低谷|valley|offpeak", Term::Part(Part::Band(3))),
     ("深谷|deepvalley", Term::Part(Part::Band(4))),
     (

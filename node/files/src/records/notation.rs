@@ -1,0 +1,140 @@
+//! The units, dates and multiplier of a list, with the options and questions of a reading sheet.
+
+use tr::tr;
+use unicode_normalization::UnicodeNormalization as _;
+
+use super::{Body, Column, Field, cell};
+use crate::clock::DAY;
+use crate::error::{Reason, shown};
+use crate::intake::date_order_question;
+use crate::list::ListRow;
+use crate::multiplier::ratio_text;
+use crate::number;
+use crate::options::{DateOrder, DecimalSign, ReadOptions, Unit};
+use crate::stamp::{self, NoStamp};
+use crate::words::{self, BANDS};
+
+const POWERS: [&str; 3] = ["connection", "generation", "rated"];
+const DATES: [&str; 2] = ["from", "until"];
+
+/// The units in titles such as `单位：kWh`.
+pub(super) fn title_units(titles: &[ListRow]) -> Vec<Unit> {
+    let cells = titles.iter().flat_map(|row| &row.cells);
+    cells
+        .filter(|it| it.len() < 200 && !words::is_other_quantity(it) && words::unit_shift(it) == 0)
+        .filter_map(|it| words::split_unit(it).1)
+        .collect()
+}
+
+/// Finds the unit of each column of energy or power, and the order of days and months.
+pub(super) fn complete(
+    columns: &mut [Option<Column>],
+    body: &Body<'_>,
+    fields: &[Field],
+    options: &ReadOptions,
+) -> Result<(), Reason> {
+    let headed = Vec::from_iter(columns.iter().zip(fields).filter_map(|(column, field)| {
+        let header = &body.headers[(*column)?.at];
+        let is_plain = is_power(field) == Some(false) && words::unit_shift(header) == 0;
+        words::split_unit(header).1.filter(|_| is_plain)
+    }));
+    for (column, field) in columns.iter_mut().zip(fields) {
+        let Some(column) = column else { continue };
+        let cells = body.data.iter().map(|row| cell(row, column.at));
+        if DATES.contains(&field.name) {
+            column.dates = date_order(cells, options)?;
+            continue;
+        }
+        let header = &body.headers[column.at];
+        let has_unit =
+            words::split_unit(header).1.is_some() || header.to_lowercase().contains("kva");
+        let Some(is_power) = is_power(field).filter(|_| !has_unit && column.unit.is_none()) else {
+            continue;
+        };
+        let (stated, choices) = match is_power {
+            true => (options.power_unit, ["--as kW", "--as MW", "--as W"]),
+            false => (options.energy_unit, ["--as kWh", "--as MWh", "--as Wh"]),
+        };
+        let mut shown_units = Vec::from_iter(body.title_units.iter().chain(&headed).copied());
+        shown_units.retain(|it| it.is_power() == is_power);
+        shown_units.dedup();
+        column.unit = stated.or(shown_units.pop().filter(|_| shown_units.is_empty()));
+        let is_bare = |cell: &str| {
+            let cell: String = cell.nfkc().collect();
+            cell.replace(',', "")
+                .parse::<f64>()
+                .is_ok_and(|it| it != 0.0)
+        };
+        if column.unit.is_none() && cells.clone().any(is_bare) {
+            return Err(Reason::choice(
+                tr!("column {0} has no unit", format!("{:?}", shown(header))),
+                choices.join(&tr!(" or ")),
+            ));
+        }
+    }
+    Ok(())
+}
+
+/// A text cell. A date whose order is known is rewritten, so that it is unambiguous.
+pub(super) fn text(cell: &str, dates: Option<DateOrder>) -> String {
+    let stamp = dates.and_then(|order| stamp::parse_cell(cell, Some(order)).ok());
+    let local = stamp.filter(|it| it.offset.is_none());
+    let minute = local.and_then(|it| Some(it.day? * DAY + it.minute.unwrap_or(0)));
+    minute
+        .and_then(super::minute_text)
+        .unwrap_or_else(|| cell.nfc().collect())
+}
+
+/// Rewrites a number with a decimal comma, if the user states that or the cell shows it.
+pub(super) fn with_decimal_point(cell: &str, body: &Body<'_>) -> String {
+    let digits = cell.trim_end_matches(|sign: char| !sign.is_ascii_digit());
+    let parses = |sign| number::parse(digits, sign).is_ok();
+    let has_comma = digits.matches(',').count() == 1 && digits.rfind(',') > digits.rfind('.');
+    let is_evident = !body.has_thousands && has_comma && parses(None);
+    match is_evident || body.has_thousands_points && parses(Some(DecimalSign::Comma)) {
+        true => cell
+            .replace(['.', ' ', '\u{a0}', '\u{202f}'], "")
+            .replace(',', "."),
+        false => cell.to_owned(),
+    }
+}
+
+/// Applies `multiplier=` to a row that describes a meter and has no ratio of its own.
+pub(super) fn fill_ratio(cells: &mut [String], fields: &[Field], options: &ReadOptions) {
+    let place = |name: &str| fields.iter().position(|it| it.name == name);
+    let mut meter = ["meter", "asset", "register"].into_iter().filter_map(place);
+    if let Some((at, ratio)) = place("ratio").zip(options.multiplier)
+        && cells[at].is_empty()
+        && meter.any(|it| !cells[it].is_empty())
+    {
+        cells[at] = ratio_text(ratio);
+    }
+}
+
+/// Whether a field holds power or energy. `None` if it holds neither.
+fn is_power(field: &Field) -> Option<bool> {
+    let name = field.name.replace(' ', "-");
+    match POWERS.contains(&field.name) {
+        true => Some(true),
+        false => (name == "register" || BANDS.contains(&name.as_str())).then_some(false),
+    }
+}
+
+/// The order of day and month, if some cell needs one.
+fn date_order<'a>(
+    cells: impl Iterator<Item = &'a str> + Clone,
+    options: &ReadOptions,
+) -> Result<Option<DateOrder>, Reason> {
+    let is_ambiguous = |it: &&str| stamp::parse(it, None) == Err(NoStamp::Ambiguous);
+    let Some(ambiguous) = cells.clone().find(is_ambiguous) else {
+        // A spreadsheet's serial dates are rewritten too, and have no order.
+        let is_serial = |it: &str| it.len() == 5 && it.parse::<u32>().is_ok();
+        return Ok(cells.clone().any(is_serial).then_some(DateOrder::DayFirst));
+    };
+    let mut evidence = stamp::Evidence::default();
+    cells.for_each(|it| evidence.add(it));
+    let order = options.dates.or(evidence.certain_order());
+    order
+        .map(Some)
+        .ok_or_else(|| date_order_question(ambiguous))
+}
