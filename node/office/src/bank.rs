@@ -173,7 +173,36 @@ pub fn rows(
             _ => {}
         }
     }
+    hold_after_payment(&mut rows, all, customers, assigned, today);
     rows
+}
+
+/// Holds the unexplained receipts of tenants whose bills are paid, unless the user assigned them.
+fn hold_after_payment(
+    rows: &mut [Row],
+    all: &[Transaction],
+    customers: &[Customer],
+    assigned: &Assigned,
+    today: Date,
+) {
+    let mut receipts = BTreeMap::<_, Vec<_>>::new();
+    for (row, one) in rows.iter().zip(all) {
+        if row.status == Status::New {
+            receipts.entry(row.participant).or_default().push(one);
+        }
+    }
+    let held = BTreeSet::from_iter(customers.iter().flat_map(|payer| {
+        let own = receipts.get(&Some(payer.id));
+        own.map_or(Vec::new(), |it| purpose::after_payment(it, payer, today))
+    }));
+    for row in rows {
+        if held.contains(&row.line) && !assigned.contains_key(&row.line) {
+            row.stop(tr!(
+                "it does not mention electricity, and the tenant's bills are already paid"
+            ));
+            row.held = true;
+        }
+    }
 }
 
 /// Records only a part of a transfer, whose rest pays for something other than electricity.

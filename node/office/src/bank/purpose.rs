@@ -21,6 +21,8 @@ const BILLS: [&str; 3] = ["账单", "结算单", "bill"];
 const CONJUNCTIONS: &str = "及和与加+、&";
 /// Without a purpose, a payment may cover the debt and this many usual amounts in advance.
 const ADVANCE_FACTOR: i128 = 3;
+/// A payment that is within a twentieth of a bill is that bill, rounded.
+const ROUNDING_DIVISOR: i128 = 20;
 /// Without any bill or debt to compare it with, a receipt of more than this is large.
 const LARGE: i128 = 10_000 * Money::YUAN.0 as i128;
 
@@ -76,53 +78,19 @@ pub(super) fn objection(
         i128::from(one.amount.0),
         Receivable::of(payer, context.today),
     );
-    let totals = |is_draft: bool| {
-        let bills = payer
-            .invoices
-            .invoices
-            .iter()
-            .filter(move |it| (it.leaf == 0) == is_draft);
-        bills.map(|bill| i128::from(bill.total().0))
-    };
-    let unpaid = totals(false).filter(|total| *total <= debt.outstanding);
-    // A few yuan of credit leave a draft due, but an advance that covers it does not.
-    let drafted = totals(true)
-        .filter(|it| debt.prepaid < *it)
-        .flat_map(|it| [it, it + debt.outstanding - debt.prepaid]);
-    if unpaid
-        .chain(drafted)
-        .chain([debt.outstanding, debt.overdue])
-        .any(|due| due == amount)
-        && !context.is_contested(one)
-    {
+    let totals = |is_draft| bill_totals(payer, is_draft);
+    if is_due(amount, payer, &debt) && !context.is_contested(one) {
         return None;
     }
-    let mut texts = [&one.memo].into_iter().chain(&one.other);
-    let names = [
-        &payer.name,
-        &payer.party.legal_name,
-        &payer.landlord.legal_name,
-    ];
-    if let Some(text) = texts.clone().find(|text| names_other_purpose(text, &names)) {
+    let (mut texts, names) = ([&one.memo].into_iter().chain(&one.other), names(payer));
+    if let Some(text) = texts.find(|text| names_other_purpose(text, &names)) {
         return Some(tr!(
             "“{0}” names another purpose, and the amount matches nothing due (unpaid: {1})",
             text,
             shown::money(debt.outstanding)
         ));
     }
-    let numbers = payer
-        .invoices
-        .invoices
-        .iter()
-        .map(|it| super::bill_number(it.month, payer.id));
-    let terms = Vec::from_iter(
-        ELECTRICITY
-            .into_iter()
-            .chain(BILLS)
-            .map(str::to_owned)
-            .chain(numbers),
-    );
-    if texts.any(|text| terms.iter().any(|it| without(text, &names).contains(it))) {
+    if names_electricity(one, payer) {
         return None;
     }
     let paid = payer
@@ -145,6 +113,85 @@ pub(super) fn objection(
             shown::money(largest)
         ),
     })
+}
+
+/// The receipts that name no purpose, and come from a postpaid tenant whose bills are paid, either
+/// in the ledger or by the others. `receipts` are all that the statement would credit to the payer.
+/// Returns their lines.
+pub(super) fn after_payment(receipts: &[&Transaction], payer: &Customer, today: Date) -> Vec<u64> {
+    let debt = Receivable::of(payer, today);
+    let opening_debts = payer.payments().filter(|it| it.is_opening());
+    let billed = bill_totals(payer, false)
+        .chain(opening_debts.map(|it| -i128::from(it.amount.0)))
+        .fold(0, i128::max);
+    if payer.is_prepaid || billed == 0 {
+        return Vec::new();
+    }
+    let amount = |one: &Transaction| i128::from(one.amount.0);
+    let rounding = billed.min(debt.outstanding) / ROUNDING_DIVISOR;
+    // Wherever the bill's own payment is in the statement, it counts first.
+    let mut ordered = receipts.to_vec();
+    ordered.sort_by_cached_key(|one| {
+        (
+            !names_electricity(one, payer),
+            !is_due(amount(one), payer, &debt),
+            (amount(one) - debt.outstanding).abs() > rounding,
+        )
+    });
+    let (mut credited, mut held) = (Vec::new(), Vec::new());
+    for one in ordered {
+        let unpaid = debt.outstanding - credited.iter().sum::<i128>();
+        // An earlier import may have credited a rounded payment.
+        let is_paid =
+            unpaid <= rounding || unpaid <= billed / ROUNDING_DIVISOR && amount(one) > 2 * unpaid;
+        let is_explained = names_electricity(one, payer)
+            || is_due(amount(one), payer, &debt) && !credited.contains(&amount(one));
+        match is_paid && !is_explained {
+            true => held.push(one.line),
+            false => credited.push(amount(one)),
+        }
+    }
+    held
+}
+
+fn bill_totals(payer: &Customer, is_draft: bool) -> impl Iterator<Item = i128> {
+    let bills = payer.invoices.invoices.iter();
+    bills
+        .filter(move |it| (it.leaf == 0) == is_draft)
+        .map(|bill| i128::from(bill.total().0))
+}
+
+/// Whether an amount is exactly that of an unpaid bill, a draft or the debt.
+fn is_due(amount: i128, payer: &Customer, debt: &Receivable) -> bool {
+    let unpaid = bill_totals(payer, false).filter(|total| *total <= debt.outstanding);
+    // A few yuan of credit leave a draft due, but an advance that covers it does not.
+    let drafted = bill_totals(payer, true)
+        .filter(|it| debt.prepaid < *it)
+        .flat_map(|it| [it, it + debt.outstanding - debt.prepaid]);
+    unpaid
+        .chain(drafted)
+        .chain([debt.outstanding, debt.overdue])
+        .any(|due| due == amount)
+}
+
+/// Whether any of a receipt's texts mentions electricity or a bill.
+fn names_electricity(one: &Transaction, payer: &Customer) -> bool {
+    let bills = payer.invoices.invoices.iter();
+    let numbers = bills.map(|it| super::bill_number(it.month, payer.id));
+    let words = ELECTRICITY.into_iter().chain(BILLS).map(str::to_owned);
+    let terms = Vec::from_iter(words.chain(numbers));
+    let texts = [&one.memo].into_iter().chain(&one.other);
+    texts
+        .map(|text| without(text, &names(payer)))
+        .any(|text| terms.iter().any(|it| text.contains(it)))
+}
+
+fn names(payer: &Customer) -> [&String; 3] {
+    [
+        &payer.name,
+        &payer.party.legal_name,
+        &payer.landlord.legal_name,
+    ]
 }
 
 fn opening_date(customer: &Customer) -> Option<Date> {
