@@ -157,6 +157,8 @@ pub enum DoubtCode {
     ValuesDiffer,
     /// A hand-read meter is read after its tenant left, but not at the move-out.
     MoveOutUnread,
+    /// A hand-read meter starts at zero, so its whole display is billed.
+    OpeningAtZero,
 }
 
 impl DoubtCode {

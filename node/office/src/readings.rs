@@ -8,12 +8,14 @@ mod guards;
 pub mod meters;
 mod plan;
 pub mod sheet;
+mod totals;
 
 use tr::tr;
 use wattle_client::api::{InstalledMeter, MeterRegisters};
 use wattle_files::{ReadOptions, Series, Side, Values};
 use wattle_formats::event::{Action, Reading};
 use wattle_formats::limits::READING_AGE_INTERVALS_MAX;
+use wattle_formats::metering::BillingRead;
 use wattle_formats::registration::{MeterId, Ratio};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
@@ -120,7 +122,7 @@ pub fn correction_reason() -> String {
 
 /// Whether a series' energy values include the transformer ratio.
 pub fn is_primary(series: &Series, options: &ReadOptions) -> bool {
-    series.multiplier.is_some() || options.side != Some(Side::Secondary)
+    series.stated_multiplier().is_some() || options.side != Some(Side::Secondary)
 }
 
 impl<'a> Import<'a> {
@@ -185,13 +187,14 @@ impl<'a> Import<'a> {
             self.options,
             self.billing.is_some(),
         )?;
-        self.converted().map(drop)
+        self.values(&known).map(drop)
     }
 
     /// Leaves out what is recorded, too old or in the future.
     pub fn plan(&self, reported: &MeterRegisters, waiting: &[Reading]) -> Result<Planned, Problem> {
         let (meter, mut planned) = (self.meter, Planned::default());
-        if let Some(((start, _), file)) = self.billing.zip(self.converted()?) {
+        let known = Known::new(reported, waiting, self.park.now);
+        if let Some(((start, _), file)) = self.billing.zip(self.values(&known)?) {
             (planned.counts, planned.events) = billing::plan(file, reported, start, self.park.now);
             if planned.counts.differing > 0 {
                 let what = tr!(
@@ -211,8 +214,9 @@ impl<'a> Import<'a> {
                 ));
             }
         } else {
-            planned = self.plan_registers(&Known::new(reported, waiting, self.park.now));
+            planned = self.plan_registers(&known);
         }
+        self.add_left_out_totals(&known, &mut planned);
         let counts = planned.counts;
         if counts.too_old + counts.to_come > 0
             && counts.new + counts.known + counts.differing + counts.unconnected == 0
@@ -233,7 +237,59 @@ impl<'a> Import<'a> {
         Ok(planned)
     }
 
-    /// The values, if the billing rules cover them.
+    /// The values, if the billing rules cover them. Totals are added to the recorded registers.
+    fn values(&self, known: &Known) -> Result<Option<Converted>, Problem> {
+        let Some(accumulated) = self.accumulated(known) else {
+            return self.converted();
+        };
+        // As hand readings, they yield to what a device reports later.
+        let reads = accumulated.registers.iter().map(|it| BillingRead {
+            interval: it.interval,
+            register: it.register,
+            bands: None,
+        });
+        Ok(self.billing.map(|_| Converted {
+            reads: reads.collect(),
+            ..Converted::default()
+        }))
+    }
+
+    /// Counts the totals that lead to no register, and explains what they lack.
+    fn add_left_out_totals(&self, known: &Known, planned: &mut Planned) {
+        let Some(accumulated) = self.accumulated(known) else {
+            return;
+        };
+        let (counts, left_out) = (&mut planned.counts, accumulated.left_out);
+        counts.read += left_out.too_old + left_out.to_come + left_out.unconnected;
+        counts.too_old += left_out.too_old;
+        counts.to_come += left_out.to_come;
+        counts.unconnected += left_out.unconnected;
+        if let Some(at) = accumulated.unconnected.map(|at| self.park.time(at)) {
+            let what = tr!(
+                "meter {0}: {1} daily or monthly values from {2} were not imported because the \
+                 register reading at that time is unknown",
+                self.meter,
+                left_out.unconnected,
+                at
+            );
+            let cause = Cause::Unconnected(self.meter, at);
+            planned.problems.push(Problem::new(what, cause));
+        }
+        let last = accumulated.registers.last();
+        if last.is_some_and(|it| {
+            it.interval < known.latest.interval
+                && known.at(it.interval).is_some_and(|old| old != it.register)
+        }) {
+            planned.notes.push(tr!(
+                "warning: meter {}: later readings keep their registers; if they came from daily \
+                 or monthly energy, replace them from their files too",
+                self.meter
+            ));
+        }
+    }
+
+    /// The values, if the billing rules cover them. Daily and monthly energy has none of its own,
+    /// and only [`Import::plan`] converts it.
     pub fn converted(&self) -> Result<Option<Converted>, Problem> {
         let is_primary = is_primary(self.series, self.options);
         let converted = self
@@ -248,11 +304,14 @@ impl<'a> Import<'a> {
 
     /// Before the billing rules, the ledger takes only registers.
     fn plan_registers(&self, known: &Known) -> Planned {
-        let plan = Plan::of(
-            &self.series.values,
-            known,
-            is_primary(self.series, self.options),
-        );
+        let plan = match self.accumulated(known) {
+            Some(accumulated) => Plan::of_registers(&accumulated.registers, known),
+            None => Plan::of(
+                &self.series.values,
+                known,
+                is_primary(self.series, self.options),
+            ),
+        };
         let (meter, counts, park) = (self.meter, plan.counts, self.park);
         let (mut problems, mut notes) = (Vec::new(), Vec::new());
         if let Some((reading, register)) = plan.differing {

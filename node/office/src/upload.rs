@@ -125,7 +125,7 @@ impl Parsed {
                 (self.rows.len(), TENANT_ROWS_MAX)
             }
             Kind::Readings => {
-                options.default_zone = Some(Zone::fixed(offset));
+                (options.default_zone, options.accepts_totals) = (Some(Zone::fixed(offset)), true);
                 let file = self.content(layout::read(bytes.len(), &options, |options| {
                     wattle_files::read(bytes, options).map(Attempt::from)
                 }))?;

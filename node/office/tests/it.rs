@@ -10,6 +10,7 @@ mod it {
     mod mistakes;
     mod office;
     mod oversight;
+    mod own_files;
     mod physical;
     mod questions;
     mod remarks;

@@ -95,7 +95,8 @@ pub(super) fn run(
         let status = if_available(park.private_client(key)?.billing(None))?.flatten();
         start.observe(&status.unwrap_or_default());
     }
-    let rows = layout::list((&args.file, &args.words), ("tenants", COLUMNS), settings)?;
+    let rows = layout::list((&args.file, &args.words), ("tenants", COLUMNS), settings)
+        .inspect_err(|_| suggest_own_sheet())?;
     let registered = park.client.keys()?.keys;
     let mut desk = Desk {
         park,
@@ -213,6 +214,12 @@ pub(super) fn run(
         eprintln!("{}", tr!("note: {}", text));
     }
     Ok(())
+}
+
+fn suggest_own_sheet() {
+    meter_file::show(&[tr!(
+        "Wattle's own list needs no answers about its layout: wattle park list --sheet tenants.xlsx"
+    )]);
 }
 
 /// The treasurer can repeat an import in order to enter its opening balances.

@@ -64,6 +64,7 @@ pub fn plan(derived: &[Derived]) -> Plan {
         DoubtCode::BandsMissing,
         DoubtCode::BandDecrease,
         DoubtCode::MoveOutUnread,
+        DoubtCode::OpeningAtZero,
         DoubtCode::ImplausiblePrice,
     ];
     plan

@@ -7,7 +7,7 @@ use wattle_formats::event::{Action, Reading};
 
 use super::history::{History, is_notable, wrong_factor};
 use super::{Doubt, Usage};
-use crate::readings::{Converted, Import, Problem, is_primary};
+use crate::readings::{Converted, Import, Known, Problem, is_primary};
 use crate::{Park, Period, Records, directory};
 
 /// What importing a meter's values would bill.
@@ -42,8 +42,14 @@ pub fn review(
     let in_file = History {
         known: known.clone(),
     };
-    let (start, usage, is_new) = match &series.values {
-        Values::Register(all) => {
+    let accumulated = import.accumulated(&Known::new(known, waiting, park.now));
+    let (start, usage, is_new) = match (&series.values, accumulated) {
+        (_, Some(totals)) => (
+            totals.usage.map_or(first, |it| it.0),
+            totals.usage.map(|it| it.1),
+            known.latest.interval < last,
+        ),
+        (Values::Register(all), None) => {
             let reading = |(interval, register)| Reading { interval, register };
             let start = all
                 .iter()
@@ -63,7 +69,7 @@ pub fn review(
                 .and_then(|end| in_file.usage(start, end));
             (start.interval, usage, known.latest.interval < last)
         }
-        Values::Energy(_) => {
+        (Values::Energy(_), None) => {
             let energy_wh = match is_primary(series, options) {
                 true => series.total().0.into(),
                 false => in_file.ratio(last).primary(series.total()),

@@ -141,6 +141,32 @@ pub fn as_recorded(request: &ReadingRequest, park: Park<'_>) -> ReadingRequest {
     }
 }
 
+/// Doubts a hand-read meter's first reading if it counts from zero. The ledger does not record
+/// whether that zero was read from a new meter or was left blank.
+pub(crate) fn opening_doubt(
+    previous: BillingRead,
+    read: BillingRead,
+    history: &History,
+    park: Park<'_>,
+) -> Option<Doubt> {
+    let meter = park.installed(history.known.meter)?;
+    let (from, _) = meter.setups.first()?;
+    let is_first = previous.interval < *from && history.known.latest.interval < *from;
+    let is_blank = previous.register == WattHours::ZERO && previous.bands.is_none();
+    let usage = history.usage(total(&previous), total(&read))?;
+    // A list without the column `mode` registers hand-read meters as interval meters.
+    let is_hand_read =
+        meter.setup(read.interval).periodic || usage.intervals >= 20 * DeliveryInterval::PER_DAY;
+    (is_hand_read && is_first && is_blank && usage.energy_wh > 0).then(|| {
+        let text = tr!(
+            "The opening register is 0, so the whole display is billed: {}. Unless the meter was \
+             new, first enter its opening register in the tenant list.",
+            usage.text()
+        );
+        Doubt::question(DoubtCode::OpeningAtZero, text)
+    })
+}
+
 /// The remark on a corrected total that keeps its time-of-use registers.
 pub(crate) fn bands_kept() -> String {
     tr!("The recorded time-of-use registers are kept, and are scaled to the new total.")

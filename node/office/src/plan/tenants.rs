@@ -2,6 +2,7 @@
 //! planned again at any time, and then yields what is still missing and what differs.
 
 mod columns;
+mod defaults;
 mod differences;
 mod download;
 mod registrations;
@@ -108,7 +109,7 @@ pub struct ListPlan {
     pub has_main_meter: bool,
     /// Remarks about single lines.
     pub warnings: Vec<String>,
-    /// Doubts about the leases.
+    /// Doubts about the leases and the opening registers.
     pub doubts: Vec<Doubt>,
     /// The cells that differ from the registry, in the order in which they are applied.
     pub differences: Vec<Difference>,
@@ -174,7 +175,8 @@ pub fn plan(
             tr!("check that this is the right file, or split it"),
         ));
     }
-    let lines = Line::all(rows, &|text| sources.time(text))?;
+    let mut lines = Line::all(rows, &|text| sources.time(text))?;
+    defaults::assume_kinds(&mut lines, park.registry);
     let mut work = registrations::plan(&lines, park.registry, start, sources)?;
     work.plan.has_main_meter = lines.iter().any(|line| line.is_main);
     terms::plan_details(&mut work, start, park, sources);

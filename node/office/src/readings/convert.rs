@@ -84,7 +84,9 @@ pub fn convert(
     is_primary: bool,
 ) -> Result<Converted, Problem> {
     let mut all = Converted::default();
-    for (interval, register) in series.values.readings().iter() {
+    // The running sum of daily or monthly energy is not the meter's register.
+    let values = series.values.readings().iter();
+    for (interval, register) in values.filter(|_| series.totals.is_none()) {
         // The ledger estimates gaps itself, and marks them as estimates.
         if series.interpolated.binary_search(&interval).is_ok() {
             continue;

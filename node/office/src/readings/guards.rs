@@ -1,7 +1,7 @@
 //! Compares a series with its registered meter before anything is signed.
 
 use tr::tr;
-use wattle_files::{ReadOptions, Readings, Series, Values, ratio_text};
+use wattle_files::{ReadOptions, Series, Values, ratio_text};
 use wattle_formats::registration::{MeterId, Ratio};
 use wattle_market::units::WattHours;
 
@@ -28,7 +28,7 @@ pub fn check(
         .collect();
     ratios.dedup();
     for ratio in ratios {
-        match (series.multiplier, ratio) {
+        match (series.stated_multiplier(), ratio) {
             (Some(stated), Some(ratio)) if !is_equal(stated, ratio) && !options.ignore_ratio => {
                 return Err(Problem::new(
                     tr!(
@@ -46,7 +46,9 @@ pub fn check(
                 ));
             }
             (None, Some(ratio))
-                if is_energy && options.side.is_none() && !is_equal(ratio, Ratio::ONE) =>
+                if (is_energy || series.totals.is_some())
+                    && options.side.is_none()
+                    && !is_equal(ratio, Ratio::ONE) =>
             {
                 return Err(Problem::new(
                     tr!(
@@ -61,7 +63,15 @@ pub fn check(
             _ => {}
         }
     }
-    if is_energy && options.values.is_none() && continues(readings, known.latest.register) {
+    // The reader has asked about a single total already.
+    let energies = match &series.totals {
+        Some(totals) if totals.periods.len() > 1 => {
+            Vec::from_iter(totals.periods.iter().map(|it| it.energy))
+        }
+        _ if is_energy => Vec::from_iter(readings.iter().map(|(_, energy)| energy)),
+        _ => Vec::new(),
+    };
+    if options.values.is_none() && continues(&energies, known.latest.register) {
         let what = tr!(
             "the values of meter {0} continue its last recorded reading of {1}, so they look like \
              register readings",
@@ -100,11 +110,10 @@ fn is_equal(a: Ratio, b: Ratio) -> bool {
 }
 
 /// Whether values start just above a recorded register and never fall.
-fn continues(readings: &Readings, register: WattHours) -> bool {
+fn continues(values: &[WattHours], register: WattHours) -> bool {
     /// Below this, a register is no larger than an ordinary interval's energy.
     const REGISTER_MIN_WH: i64 = 10_000;
-    let mut values = readings.iter().map(|(_, value)| value.0);
     let start = register.0..=register.0.saturating_add(register.0 / 10);
-    let is_near = values.next().is_some_and(|first| start.contains(&first));
-    register.0 >= REGISTER_MIN_WH && is_near && readings.iter().is_sorted_by_key(|(_, value)| value)
+    let is_near = values.first().is_some_and(|first| start.contains(&first.0));
+    register.0 >= REGISTER_MIN_WH && is_near && values.is_sorted()
 }

@@ -111,8 +111,20 @@ impl Known {
         }
     }
 
+    /// The same for the intervals from `first` to `last`, unless the register restarts within them.
+    pub(super) fn opening_of(
+        &self,
+        first: DeliveryInterval,
+        last: DeliveryInterval,
+        before: WattHours,
+    ) -> Option<WattHours> {
+        let mut restarts = self.segments.iter().skip(1);
+        let is_continuous = restarts.all(|it| !(first.next()..=last).contains(&it.from));
+        self.opening(first, before).filter(|_| is_continuous)
+    }
+
     /// The register at the end of an interval.
-    fn at(&self, interval: DeliveryInterval) -> Option<WattHours> {
+    pub(super) fn at(&self, interval: DeliveryInterval) -> Option<WattHours> {
         let latest = (interval == self.latest.interval).then_some(self.latest.register);
         self.registers.get(&interval).copied().or(latest)
     }
@@ -132,6 +144,14 @@ impl Plan {
         }
         plan.counts.read = values.readings().len();
         plan.counts.new = plan.registers.len();
+        plan
+    }
+
+    /// Compares registers with what is known.
+    pub(super) fn of_registers(registers: &[Reading], known: &Known) -> Plan {
+        let mut plan = Plan::default();
+        registers.iter().for_each(|it| plan.take(*it, known));
+        (plan.counts.read, plan.counts.new) = (registers.len(), plan.registers.len());
         plan
     }
 

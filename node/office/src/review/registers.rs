@@ -16,6 +16,7 @@ use wattle_words::{moment, shown};
 use super::statement::{Readings, Restart, Statement};
 use super::{ABSENT, Examiner, Impact};
 use crate::plan::history::{History, TYPED_WRONG_FACTOR, is_notable, total, wrong_factor};
+use crate::plan::reading::opening_doubt;
 use crate::plan::{Doubt, DoubtCode, Usage};
 use crate::readings::check_bands;
 use crate::{Period, directory};
@@ -319,6 +320,8 @@ impl Examiner<'_> {
                     self.compare_bands(history.known.meter, (start, read));
                 }
                 self.move_out_between(history.known.meter, (start.interval, read.interval));
+                let doubt = opening_doubt(start, read, &history, self.park).filter(|_| is_monthly);
+                self.raise_about(history.known.meter, read.interval, doubt);
             }
         }
     }

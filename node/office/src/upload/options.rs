@@ -26,11 +26,13 @@ impl Kind {
     /// The options that the user can add without being asked.
     pub fn options(self) -> impl Iterator<Item = &'static str> {
         let own = match self {
-            Kind::Bank | Kind::Tenants => "",
+            Kind::Bank => "",
+            Kind::Tenants => "kWh MWh kW MW multiplier=RATIO",
             Kind::Readings => {
-                "start end energy register daily remaining Wh kWh MWh W kW MW load pv primary \
-                 secondary signed signed-export first last spread spikes nights=zero \
-                 gaps=interpolate date=YYYY-MM-DD since=YYYY-MM-DD multiplier=RATIO zone=NAME"
+                "start end energy register daily per-day per-month remaining Wh kWh MWh W kW MW \
+                 load pv primary secondary signed signed-export first last spread spikes \
+                 nights=zero gaps=interpolate date=YYYY-MM-DD since=YYYY-MM-DD multiplier=RATIO \
+                 zone=NAME"
             }
         };
         let shared = "day-first month-first decimal-point decimal-comma header=LINE sheet=NAME \
@@ -128,6 +130,9 @@ pub fn label(option: &str) -> Option<String> {
         "main" => tr!("Main meter"),
         "tenant" => tr!("Tenant"),
         "landlord" => tr!("Landlord"),
+        "import" => kind_name(MeterKind::Import),
+        "export" => kind_name(MeterKind::Export),
+        "name" => tr!("Name of the file's meter"),
         "year" => tr!("Year"),
         "skip" => tr!("Do not import"),
         _ => return None,
@@ -146,6 +151,10 @@ fn switch_name(option: &str) -> Option<String> {
         "energy" => tr!("Energy per interval"),
         "register" => tr!("Register readings"),
         "daily" => tr!("A counter that resets daily"),
+        "per-day" => tr!("The energy of one day"),
+        "per-month" => tr!("The energy of one month"),
+        "one-meter" => tr!("The files are parts of one meter's readings"),
+        "separate-meters" => tr!("Each file is a meter of its own"),
         "remaining" => tr!("The credit that remains on a prepaid meter"),
         "Wh" | "kWh" | "MWh" => tr!("Energy in {}", option),
         "W" | "kW" | "MW" => tr!("Power in {}", option),

@@ -1,7 +1,7 @@
 //! The preview of a file of readings. A meter is imported only if the ledger takes all its values.
 
 use crate::plan::demand::DemandEntry;
-use crate::plan::{self, Doubt, Plan, Usage};
+use crate::plan::{self, Doubt, DoubtCode, Plan, Usage};
 use tr::tr;
 use wattle_client::api::MeterRegisters;
 use wattle_files::{ReadOptions, Series, Values};
@@ -189,6 +189,11 @@ impl Planner<'_> {
                         None => return Err(problem.into()),
                     }
                 }
+                // The options that fill a curve's gaps do not apply to totals.
+                Cause::Unconnected(..) if series.totals.is_some() => match planned.counts.new {
+                    0 => return Err(Question::of(&problem.what)),
+                    _ => row.warnings.push(Question::of(&problem.what)),
+                },
                 Cause::Unconnected(..) if planned.counts.new > 0 => {
                     row.warnings.push(problem.into())
                 }
@@ -204,6 +209,9 @@ impl Planner<'_> {
         }
         self.add_demand(row, meter, series)?;
         row.doubts = review::doubts(&row.actions, self.park, self.records);
+        if series.totals.is_some() {
+            row.doubts.retain(|it| it.code != DoubtCode::OpeningAtZero);
+        }
         let is_checked = self.fields.get(&format!("checked:{}", row.title)).is_some();
         match row.doubts.first().filter(|_| !is_checked) {
             Some(doubt) => Err(Question::of(&doubt.text)),
@@ -358,5 +366,7 @@ pub fn plan_of(rows: &[Row]) -> Plan {
     let mut plan = Plan::of(rows.iter().flat_map(|row| row.actions.clone()));
     plan.answered
         .extend(rows.iter().flat_map(|row| &row.doubts).map(|it| it.code));
+    // Each row was asked, unless its file states energy, which does not depend on the opening.
+    plan.answered.push(DoubtCode::OpeningAtZero);
     plan
 }

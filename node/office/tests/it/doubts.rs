@@ -270,6 +270,14 @@ fn case(code: DoubtCode, is_wrong: bool) -> Option<Reviewed> {
             ));
             shop_reading(&office, "2026-12-01", (6_100, None))
         }
+        OpeningAtZero => {
+            let list = format!(
+                "participant,building,connection,meter,register,mode,profile\n\
+                 cafe,3,50kW,load,{},periodic,flat\n",
+                pick("", "0")
+            );
+            accepted(office.desk().list(&list, ""))
+        }
         ValuesDiffer => {
             let list = format!(
                 "participant,building,meter,asset,ratio,address\nmill,1,load,MILL,{},Hall 1\n",

@@ -12,10 +12,10 @@ use wattle_formats::keys::SigningKey;
 use wattle_formats::registration::MeterId;
 use wattle_market::interval::DeliveryInterval;
 use wattle_office::layout::Attempt;
-use wattle_office::plan::Plan;
 use wattle_office::plan::import as planner;
 use wattle_office::plan::import::ImportPreview;
 use wattle_office::plan::replacement::Difference;
+use wattle_office::plan::{DoubtCode, Plan};
 use wattle_office::readings::demand::{Demand, registers};
 use wattle_office::readings::meters::{Mapping, check_identity, drop_idle_exports};
 use wattle_office::readings::{self, Cause, Counts, Import};
@@ -98,22 +98,37 @@ pub(super) fn run(
     }
     // One bad file does not hold back the others.
     let (mut reports, mut failures) = (Vec::new(), Vec::new());
+    let mut import = |args: &ImportArgs, read: Result<(MeterFile, Profile), Failure>| {
+        let done = read.and_then(|(file, profile)| {
+            let mut report = record(file, args, &profile, park)?;
+            let checked = report.check();
+            reports.push(report);
+            checked
+        });
+        if let Err(Failure::Told(mut told)) = done {
+            told.chain[0].insert_str(0, &format!("{}: ", args.file.display()));
+            failures.push(Failure::Told(told));
+        }
+    };
+    // Daily and monthly energy continues a register, so those files are imported in order of time.
+    let mut totals = Vec::new();
     for file in [&args.file].into_iter().chain(&args.more) {
         eprintln!("{}", file.display());
         let args = ImportArgs {
             file: file.clone(),
             ..args.clone()
         };
-        let done = read(&args, &profile, park).and_then(|(file, profile)| {
-            let mut report = record(file, &args, &profile, park)?;
-            let checked = report.check();
-            reports.push(report);
-            checked
-        });
-        if let Err(Failure::Told(mut told)) = done {
-            told.chain[0].insert_str(0, &format!("{}: ", file.display()));
-            failures.push(Failure::Told(told));
+        match read(&args, &profile, park) {
+            Ok((file, profile)) if file.series.iter().any(|it| it.totals.is_some()) => {
+                totals.push((args, file, profile));
+            }
+            read => import(&args, read),
         }
+    }
+    totals.sort_by_key(|(_, file, _)| file.period().start);
+    for (args, file, profile) in totals {
+        eprintln!("{}", args.file.display());
+        import(&args, Ok((file, profile)));
     }
     output.print(&reports, |writer| {
         reports.iter().try_for_each(|report| report.write(writer))
@@ -151,6 +166,7 @@ fn record(
     };
     meter_file::show(&drop_idle_exports(&mut file.series, &mapping));
     let registry = park.registry()?;
+    meter_file::show(&meters::keep_generation(&mut file, &mapping, &registry));
     let mut all = Vec::new();
     for (meter, series) in meters::meters(&file, &mapping, &registry)?
         .into_iter()
@@ -166,6 +182,9 @@ fn record(
     let mut checked = check(&all, (args, profile), (park, &registry))?;
     let outcome = differences::settle(&checked.differences, args, (park, &registry))?;
     if !outcome.replaced.is_empty() && !args.dry_run {
+        // The remarks on the replaced values are gone once those agree with the ledger.
+        let replaced = checked.plans.iter().filter(|it| it.counts.differing > 0);
+        replaced.for_each(|it| meter_file::show(&it.notes));
         let compared = checked.compared;
         checked = Checked {
             compared,
@@ -207,7 +226,12 @@ fn record(
     let gate = gate.with_meter_keys(keys.collect()).for_items(labels);
     // The report has each meter's doubts, and the JSON of several files is a list of reports.
     let mut shown = Output::new(false, io::sink());
-    let confirmed = gate.confirm(Plan::of(actions), &mut shown).map_err(go_on)?;
+    let mut plan = Plan::of(actions);
+    if file.series.iter().all(|it| it.totals.is_some()) {
+        // Stated energy does not depend on the opening register.
+        plan.answered.push(DoubtCode::OpeningAtZero);
+    }
+    let confirmed = gate.confirm(plan, &mut shown).map_err(go_on)?;
     let mut confirmed = confirmed.into_iter().flatten();
     if let Some(path) = &args.save_profile {
         profile.save(
@@ -333,6 +357,7 @@ pub(super) fn read(
         |options| {
             let mut options = options.clone();
             options.default_zone = Some(Zone::fixed(park.offset()));
+            options.accepts_totals = true;
             wattle_files::read(&bytes, &options).map(Attempt::from)
         },
     )
@@ -374,7 +399,16 @@ impl Report {
     ) -> Result<Imported, Failure> {
         meter_file::show(&plan.notes);
         for problem in plan.problems {
-            self.problem(Exit::Failure, problem.what, remedy(problem.cause));
+            let next = match problem.cause {
+                Cause::Unconnected(meter, at) if import.series.totals.is_some() => tr!(
+                    "add or import the missing days, or submit the reading and repeat the import: \
+                     wattle metering read --meter {meter} --at '{at}' --register …",
+                    meter,
+                    at
+                ),
+                cause => remedy(cause),
+            };
+            self.problem(Exit::Failure, problem.what, next);
         }
         let mut imported = Imported {
             meter: import.meter,

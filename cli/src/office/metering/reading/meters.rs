@@ -3,13 +3,41 @@
 use tr::tr;
 use wattle_client::api::Registry;
 use wattle_files::{MeterFile, Series};
-use wattle_formats::registration::MeterId;
+use wattle_formats::registration::{MeterId, MeterKind};
 use wattle_office::readings::meters::{Claims, Mapping, find};
 
 use crate::client::failure::Failure;
 
 /// The most series that a message lists.
 const NAMED_MAX: usize = 8;
+
+/// Of a portal's energy balance, a plant's `--meter` takes only the generation. Returns a note on
+/// each of the other series.
+pub(super) fn keep_generation(
+    file: &mut MeterFile,
+    mapping: &Mapping,
+    registry: &Registry,
+) -> Vec<String> {
+    let mut meters = registry.meters.iter();
+    let Some(meter) = meters.find(|it| Some(it.id.0) == mapping.meter) else {
+        return Vec::new();
+    };
+    let is_plant = |it: &Series| it.kind == Some(MeterKind::Generation);
+    let plants = Vec::from_iter(file.series.iter().filter(|it| is_plant(it)));
+    if meter.kind != MeterKind::Generation || plants.len() != 1 {
+        return Vec::new();
+    }
+    let others = file.series.extract_if(.., |it| !is_plant(it));
+    others
+        .map(|it| {
+            tr!(
+                "{0}: ignored (meter {1} measures generation)",
+                it.shown_title(),
+                meter.id
+            )
+        })
+        .collect()
+}
 
 /// The meter of each series, in the order of the file.
 pub(super) fn meters(

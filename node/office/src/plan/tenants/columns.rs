@@ -19,14 +19,12 @@ use crate::plan::Refusal;
 use crate::plan::lease::{Cleared, LeaseChange, LeasePricing};
 use crate::values;
 
-/// The first columns of a tenant list. [`COLUMNS`] has all of them.
+/// The first columns of a tenant list. [`COLUMNS`] has all of them. A column that reading sheets
+/// have too lists only its Chinese heading, because the reader knows its other headers.
 pub const FIELDS: [Field; 36] = [
-    text(
-        "participant",
-        "tenant|租户|租户名称|参与方|户名|用户名称|企业名称",
-    ),
+    text("participant", "租户|参与方"),
     text("key", "公钥"),
-    numeric("building", "楼号|楼栋"),
+    numeric("building", "楼号"),
     numeric("tariff", "电价|电价编号"),
     numeric("generation", "发电功率|装机容量|光伏容量"),
     numeric("connection", "接入功率|接入容量|合同容量|报装容量"),
@@ -34,9 +32,9 @@ pub const FIELDS: [Field; 36] = [
     text("meter", "电表|电表类型"),
     text("meter key", "电表公钥"),
     numeric("rated", "额定功率"),
-    numeric("register", "表底|表底读数|起始读数"),
-    numeric("ratio", "倍率|综合倍率"),
-    text("asset", "资产编号|资产号|表号|电表编号|asset number"),
+    numeric("register", "表底"),
+    numeric("ratio", "倍率"),
+    text("asset", "资产编号"),
     text("parent", "上级电表|上级表"),
     text("mode", "抄表方式|read mode|reading mode"),
     text("profile", "负荷曲线|负荷类型|班次"),
@@ -55,10 +53,10 @@ pub const FIELDS: [Field; 36] = [
     numeric("demand price", "需量电价|基本电价"),
     numeric("fee", "固定费用|月服务费|服务费"),
     numeric("loss uplift", "线损上浮|线损率|损耗率"),
-    numeric("sharp", "尖|尖峰"),
-    numeric("peak", "峰|高峰"),
-    numeric("flat", "平|平段"),
-    numeric("valley", "谷|低谷"),
+    numeric("sharp", "尖"),
+    numeric("peak", "峰"),
+    numeric("flat", "平"),
+    numeric("valley", "谷"),
     numeric("deep valley", "深谷"),
 ];
 
@@ -147,6 +145,8 @@ pub(super) struct Line {
     pub(super) connection: Option<u32>,
     pub(super) metering: Option<Metering>,
     pub(super) meter: Option<MeterKind>,
+    /// Whether the row describes a meter without giving its kind.
+    pub(super) is_kind_assumed: bool,
     pub(super) meter_key: Option<Key>,
     pub(super) rated: Option<u32>,
     pub(super) register: Option<WattHours>,
@@ -271,6 +271,7 @@ impl Line {
             connection: read(row, "connection", power)?,
             metering: read(row, "metering", |text| choice(text, &METERING))?,
             meter: meter.map(|(kind, _)| kind),
+            is_kind_assumed: false,
             is_main: meter.is_some_and(|(_, is_main)| is_main),
             meter_key: read(row, "meter key", key)?,
             rated: read(row, "rated", power)?,
@@ -374,13 +375,19 @@ fn meter(text: &str) -> Result<(MeterKind, bool), String> {
 }
 
 fn register(text: &str) -> Result<WattHours, String> {
-    amount::energy(if text == "0" { "0Wh" } else { text })
+    amount::energy(if is_zero(text) { "0Wh" } else { text })
+}
+
+/// Zero needs no unit.
+fn is_zero(text: &str) -> bool {
+    text.parse::<f64>() == Ok(0.0)
 }
 
 fn ratio(text: &str) -> Result<Ratio, String> {
     let bare = text
         .trim_start_matches(['C', 'T', 'c', 't', ' ', ':', 'x', 'X', '×', '*'])
-        .replace('A', "");
+        .replace(['A', '倍'], "")
+        .replace(':', "/");
     let whole = bare.strip_suffix(".0").or(bare.strip_suffix(".00"));
     values::ratio(whole.unwrap_or(&bare))
 }
@@ -461,6 +468,7 @@ fn power(text: &str) -> Result<u32, String> {
         .find_map(|unit| lower.strip_suffix(unit))
     {
         Some(number) => amount::power(&format!("{number}kW")),
+        None if is_zero(text) => Ok(0),
         None => amount::power(text),
     }
 }

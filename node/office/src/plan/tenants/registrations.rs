@@ -18,9 +18,10 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::{BuildingId, PointId};
 use wattle_market::units::Money;
 use wattle_reports::labels::{building_name, point_name};
+use wattle_words::shown;
 
 use super::columns::{Key, Line, heading};
-use super::{ListPlan, Planned, Sources, Start, check_new, next_id, normalized};
+use super::{ListPlan, Planned, Sources, Start, check_new, defaults, next_id, normalized};
 use crate::plan::Refusal;
 use crate::plan::lease::LeaseChange;
 
@@ -447,7 +448,16 @@ impl<'a> Plan<'a> {
             }
             (None, _) => {}
         }
-        let connection_w = line.connection.ok_or_else(|| {
+        let assumed = defaults::connection_w(line, self.lines);
+        if let (None, Some(watts)) = (line.connection, assumed) {
+            let text = tr!(
+                "the connection rating is missing, so it is what the meter can carry: {} kW. It \
+                 limits orders and divides capacity charges, so add the column connection",
+                shown::short_kwh(watts.into())
+            );
+            self.warn(line, text);
+        }
+        let connection_w = line.connection.or(assumed).ok_or_else(|| {
             Refusal::new(
                 tr!(
                     "{0} has no point in building {1} yet",
@@ -586,7 +596,11 @@ mod tests {
             ),
             (
                 "participant,rated\nacme,5\n".to_owned(),
-                "line 2: invalid rated \"5\"",
+                "column \"rated\" has no unit",
+            ),
+            (
+                "participant,rated\nacme,5kWh\n".to_owned(),
+                "line 2: invalid rated \"5kWh\"",
             ),
         ] {
             let error = planned(&table).unwrap_err();

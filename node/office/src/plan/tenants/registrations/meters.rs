@@ -14,10 +14,10 @@ use wattle_reports::bands::Bands;
 use wattle_reports::labels::point_name;
 
 use super::Plan;
-use crate::plan::Refusal;
 use crate::plan::tenancy::LATEST;
 use crate::plan::tenants::columns::{Key, Line, Windows};
 use crate::plan::tenants::next_id;
+use crate::plan::{Doubt, DoubtCode, Refusal};
 
 /// A display without decimals drops up to 1 kWh from each register.
 const BANDS_TOLERANCE_WH: u128 = 5_000;
@@ -152,6 +152,7 @@ impl<'a> Plan<'a> {
             self.setup(line, tariff, from)?,
             line.register.unwrap_or_default(),
         );
+        self.question_defaults(line, id);
         let what = match (line.ratio, line.register) {
             (None, None) => what,
             (ratio, _) => {
@@ -202,6 +203,31 @@ impl<'a> Plan<'a> {
             pending,
         });
         self.open_bands(line, id, from)
+    }
+
+    /// Points out what a new meter's row leaves open. A list that gives no kind comes from an
+    /// office, whose meters may be read by hand although it does not say so.
+    fn question_defaults(&mut self, line: &Line, meter: MeterId) {
+        if line.is_kind_assumed {
+            let text = match line.is_periodic {
+                Some(_) => tr!("the meter's kind is missing, so it measures consumption"),
+                None => tr!(
+                    "the meter's kind and mode are missing, so it measures consumption every 15 \
+                     minutes. If it is read by hand, add the columns mode and profile"
+                ),
+            };
+            self.warn(line, text);
+        }
+        if line.register.is_none() && line.is_periodic.unwrap_or(line.is_kind_assumed) {
+            let text = tr!(
+                "line {0}: meter {1} has no opening register, so its first reading would be \
+                 billed in full. Enter the register, or 0 for a new meter.",
+                line.line,
+                meter
+            );
+            let doubt = Doubt::question(DoubtCode::OpeningAtZero, text);
+            self.work.plan.doubts.push(doubt);
+        }
     }
 
     /// Recognizes a registered meter by its key, its asset number, or else its point and kind.

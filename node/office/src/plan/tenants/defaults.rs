@@ -1,0 +1,51 @@
+//! What an office's own list leaves out: a meter's kind, and the rating of its connection.
+
+use wattle_client::api::Registry;
+use wattle_formats::registration::{MeterKind, Ratio};
+use wattle_market::units::WattHours;
+
+use super::columns::Line;
+use crate::plan::tenancy::LATEST;
+
+/// A three-phase meter at 220 V carries 66 kW directly (100 A), or 4 kW behind transformers (6 A).
+const DIRECT_W: u32 = 66_000;
+const SECONDARY_W: i64 = 4_000;
+
+/// A row that describes a meter without its kind keeps the registered kind. A new one measures a
+/// load, unless the row has a plant.
+pub(super) fn assume_kinds(lines: &mut [Line], registry: &Registry) {
+    for line in lines.iter_mut().filter(|it| it.meter.is_none()) {
+        let has_register = line.register.is_some_and(|it| it != WattHours::ZERO);
+        if line.building.is_none() || line.asset.is_none() && !has_register {
+            continue;
+        }
+        let installed = registry.billing.iter().flat_map(|it| &it.meters);
+        let same = installed.filter(|it| {
+            line.asset.is_some() && it.setup(LATEST).asset == line.asset
+                || line.meter_id == Some(it.meter.0)
+        });
+        let kinds = same.map(|meter| registry.meters.iter().find(|it| it.id == meter.meter));
+        line.meter = match Vec::from_iter(kinds)[..] {
+            [] if line.generation.unwrap_or(0) == 0 => Some(MeterKind::Load),
+            [Some(meter)] => Some(meter.kind),
+            _ => None,
+        };
+        line.is_kind_assumed = line.meter.is_some();
+    }
+}
+
+/// The most that the meters of a row's point can carry, in watts. `None` if it has no meter.
+pub(super) fn connection_w(line: &Line, lines: &[Line]) -> Option<u32> {
+    let own = lines.iter().filter(|it| {
+        (&it.participant, it.building) == (&line.participant, line.building) && it.meter.is_some()
+    });
+    let capacity = |it: &Line| {
+        let primary = it
+            .ratio
+            .unwrap_or(Ratio::ONE)
+            .primary(WattHours(SECONDARY_W));
+        it.rated
+            .unwrap_or(u32::try_from(primary).unwrap_or(u32::MAX).max(DIRECT_W))
+    };
+    own.map(capacity).reduce(u32::saturating_add)
+}
