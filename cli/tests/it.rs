@@ -25,6 +25,7 @@ mod it {
     mod settled;
     mod statement;
     mod study;
+    mod study_files;
     mod tls;
     mod usage;
     mod verification;

@@ -1,5 +1,7 @@
 //! The park of a meter file: its parties, and each metering point's energy in every interval.
 
+mod balance;
+mod files;
 mod input;
 mod main_meter;
 mod meters;
@@ -62,19 +64,30 @@ impl Park {
     ) -> Result<Attempt<Park>, FileError> {
         let mut builder = builder(file, options, args, prices)?;
         let mut groups: BTreeMap<_, Vec<&Series>> = BTreeMap::new();
+        let is_placed = |series: &Series| {
+            let own = file.series.iter().filter(|it| it.point() == series.point());
+            own.into_iter()
+                .any(|it| stated_placement(it, options).is_some())
+                || args.landlord.as_deref() == Some(series.point().0)
+        };
+        let mut connections = balance::connections(&file.series);
+        let has_main = file
+            .series
+            .iter()
+            .any(|it| stated_placement(it, options) == Some(Placement::Main));
+        connections.retain(|(series, _)| !has_main && !is_placed(series));
         let placement = |series: &Series| {
-            let stated = options
-                .placements
+            let is_main = connections
                 .iter()
-                .rfind(|(name, _)| is_named(series, name));
+                .any(|(it, is_main)| *is_main && it.point() == series.point());
             let is_own = args
                 .landlord
                 .as_deref()
                 .map_or(OPERATOR_NAMES.contains(&series.point().0), |it| {
                     it == series.point().0
                 });
-            stated
-                .map(|it| it.1)
+            stated_placement(series, options)
+                .or(is_main.then_some(Placement::Main))
                 .or(is_own.then_some(Placement::Landlord))
         };
         for series in &file.series {
@@ -98,16 +111,19 @@ impl Park {
             if !is_main {
                 owners.push((*name, placed == Some(Placement::Landlord)));
                 is_open.push(
-                    !options
-                        .placements
+                    series
                         .iter()
-                        .any(|(name, _)| series.iter().any(|it| is_named(it, name))),
+                        .all(|it| stated_placement(it, options).is_none()),
                 );
             }
         }
         let (count, mut open) = (builder.is_read.len(), Vec::new());
         if !args.yes {
             check_coverage(&builder.is_read)?;
+            builder.check_each_coverage(&file.series)?;
+            if let Some((series, _)) = connections.iter().find(|(_, is_main)| !is_main) {
+                return Err(balance::connection_question(series));
+            }
             let suspects = main_meter::suspects(&points, &mains, &is_open, count);
             open.extend(
                 suspects
@@ -236,6 +252,14 @@ pub(super) fn unknown(name: &str, choices: &[impl AsRef<str>]) -> Failure {
 
 fn is_named(series: &Series, name: &str) -> bool {
     series.point().0 == name || series.is_named(name)
+}
+
+/// The place in the park that the user gave a series.
+fn stated_placement(series: &Series, options: &ReadOptions) -> Option<Placement> {
+    let places = options.placements.iter().filter(|(name, place)| {
+        !matches!(place, Placement::Import | Placement::Export) && is_named(series, name)
+    });
+    places.map(|it| it.1).next_back()
 }
 
 fn role_question(series: &Series, file: &MeterFile) -> FileError {

@@ -4,12 +4,14 @@ use std::path::Path;
 
 use tr::tr;
 use wattle_files::limits::FILE_BYTES_MAX;
-use wattle_files::{FileError, MeterFile, ReadOptions, Reason, Zone};
+use wattle_files::{FileError, ReadOptions, Reason, Zone};
 use wattle_office::layout::Attempt;
 use wattle_words::shown;
 
-use super::{Park, is_named};
+use super::files::{self, Source};
+use super::{Park, balance, is_named};
 use crate::client::failure::Failure;
+use crate::client::question::is_possible;
 use crate::client::settings::Settings;
 use crate::client::{layout, meter_file};
 use crate::operator::study::args::StudyArgs;
@@ -19,7 +21,18 @@ use crate::operator::study::prices::Prices;
 const BYTES_MAX: u64 = 256 << 20;
 pub(super) const READINGS_MAX: usize = 16_000_000;
 /// The options that mean the same for every file.
-const SHARED_OPTIONS: [&str; 6] = ["main", "tenant", "landlord", "year", "spread", "zone"];
+const SHARED_OPTIONS: [&str; 8] = [
+    "main",
+    "tenant",
+    "landlord",
+    "year",
+    "spread",
+    "zone",
+    "one-meter",
+    "separate-meters",
+];
+/// The options that apply to every file, unless they name one.
+const GENERAL_OPTIONS: [&str; 5] = ["skip", "first", "last", "per-day", "per-month"];
 
 pub(in crate::operator::study) fn read(
     args: &StudyArgs,
@@ -27,17 +40,26 @@ pub(in crate::operator::study) fn read(
     settings: &Settings,
 ) -> Result<Park, Failure> {
     let (last, others) = args.files.split_last().expect("the parser requires a file");
-    let (mut earlier, mut may_spread) = (MeterFile::default(), false);
+    let reader = Reader {
+        args,
+        settings,
+        has_one_layout: !others.is_empty() && !args.words.is_empty() && has_one_layout(args),
+    };
+    let (mut earlier, mut may_spread) = (Vec::new(), false);
     for path in others {
-        (earlier, may_spread) = read_file(path, &earlier, args, settings, |file, options| {
-            Ok(Attempt::new(
-                file.how.clone(),
-                (file, may_spread || options.spread),
-            ))
+        let (source, spread) = reader.read(path, &earlier, |source, how, options| {
+            Ok(Attempt::new(how, (source, options.spread)))
         })?;
+        earlier.push(source);
+        may_spread |= spread;
     }
-    let typed = meter_file::options(&words(last, args)?)?.placements;
-    read_file(last, &earlier, args, settings, |file, options| {
+    let typed = meter_file::options(&reader.words(last)?)?.placements;
+    let can_ask = !args.yes && is_possible(settings);
+    reader.read(last, &earlier, |source, how, options| {
+        let sources = Vec::from_iter(earlier.iter().chain([&source]));
+        let mut file = files::join(&sources, options, can_ask)?;
+        file.how.splice(..0, how);
+        drop(source);
         // A saved answer may name a meter of another file with this header row.
         if let Some((name, _)) = typed
             .iter()
@@ -54,74 +76,117 @@ pub(in crate::operator::study) fn read(
                 &names,
             ));
         }
+        if file.series.is_empty() {
+            return Err(Reason::Empty.into());
+        }
         let mut options = options.clone();
         options.spread |= may_spread;
         Park::of(&file, &options, args, prices)
     })
 }
 
-/// Reads one file, and passes it to `finish` with the series of the earlier ones.
-fn read_file<T>(
-    path: &Path,
-    earlier: &MeterFile,
-    args: &StudyArgs,
-    settings: &Settings,
-    finish: impl Fn(MeterFile, &ReadOptions) -> Result<Attempt<T>, FileError>,
-) -> Result<T, Failure> {
-    if !args.yes && path.metadata().is_ok_and(|it| it.len() > BYTES_MAX) {
-        return Err(meter_file::failure(too_large()));
-    }
-    let (bytes, words) = (meter_file::bytes(path, FILE_BYTES_MAX)?, words(path, args)?);
-    let count: usize = earlier
-        .series
-        .iter()
-        .map(|it| it.values.readings().len())
-        .sum();
-    let attempt = |options: &ReadOptions| {
-        let mut options = options.clone();
-        // Inverters report nothing at night, which is no gap.
-        options.add("nights=zero").expect("the option exists");
-        (options.default_zone, options.accepts_totals) = (Some(Zone::fixed(args.offset())), true);
-        options.readings_max = (!args.yes).then(|| READINGS_MAX.saturating_sub(count));
-        let mut file =
-            wattle_files::read(&bytes, &options).map_err(|error| match error.reason {
-                Reason::TooManyReadings if !args.yes => too_large(),
-                _ => error,
-            })?;
-        file.check()?;
-        for series in file.series.iter_mut().filter(|_| args.files.len() > 1) {
-            if series.participant.is_none() && series.building.is_none() && series.meter.is_none() {
-                series.participant = path.file_stem().map(|it| it.display().to_string());
+struct Reader<'a> {
+    args: &'a StudyArgs,
+    settings: &'a Settings,
+    /// Whether all files have the same header row, so that an option describes them all.
+    has_one_layout: bool,
+}
+
+fn has_one_layout(args: &StudyArgs) -> bool {
+    let mut keys = args.files.iter().map(|path| {
+        let bytes = meter_file::bytes(path, BYTES_MAX as usize).ok()?;
+        wattle_files::layout_key(&bytes)
+    });
+    keys.next()
+        .flatten()
+        .is_some_and(|first| keys.all(|it| it.as_ref() == Some(&first)))
+}
+
+impl Reader<'_> {
+    /// Reads one file, and passes it to `finish` with its description and its options.
+    fn read<T>(
+        &self,
+        path: &Path,
+        earlier: &[Source],
+        finish: impl Fn(Source, Vec<String>, &ReadOptions) -> Result<Attempt<T>, FileError>,
+    ) -> Result<T, Failure> {
+        let Reader { args, settings, .. } = *self;
+        if !args.yes && path.metadata().is_ok_and(|it| it.len() > BYTES_MAX) {
+            return Err(meter_file::failure(too_large()));
+        }
+        let (bytes, words) = (meter_file::bytes(path, FILE_BYTES_MAX)?, self.words(path)?);
+        let count: usize = earlier.iter().map(Source::readings).sum();
+        let key = (args.files.len() > 1)
+            .then(|| wattle_files::layout_key(&bytes))
+            .flatten();
+        let attempt = |options: &ReadOptions| {
+            let mut options = options.clone();
+            // Inverters report nothing at night, which is no gap.
+            options.add("nights=zero").expect("the option exists");
+            options.default_zone = Some(Zone::fixed(args.offset()));
+            (options.accepts_totals, options.assumes_months) = (true, true);
+            options.readings_max = (!args.yes).then(|| READINGS_MAX.saturating_sub(count));
+            let mut file =
+                wattle_files::read(&bytes, &options).map_err(|error| match error.reason {
+                    Reason::TooManyReadings if !args.yes => too_large(),
+                    _ => error,
+                })?;
+            file.check()?;
+            let mut open = balance::resolve_columns(&mut file, &options).into_iter();
+            if let Some(question) = open.next().filter(|_| !args.yes) {
+                return Err(question);
             }
-            if earlier
-                .series
+            let how = std::mem::take(&mut file.how);
+            let source = Source::new(path, key.clone(), file, options.name.as_deref());
+            finish(source, how, &options)
+        };
+        // Wattle's own header leaves nothing to interpret, so there is nothing to show or confirm.
+        if words.is_empty()
+            && has_own_header(&bytes)
+            && let Ok(read) =
+                wattle_office::layout::read(bytes.len(), &ReadOptions::default(), attempt)
+        {
+            return Ok(read.content);
+        }
+        let read = layout::read((&bytes, &words), ("study", &[]), settings, attempt);
+        read.map(|(content, _)| content)
+            .map_err(|failure| match args.files.len() {
+                1 => failure,
+                _ => failure.about(&path.display().to_string()),
+            })
+    }
+
+    /// The options for one file. Among files with different headers, a unit or a column must say
+    /// which file it describes.
+    fn words(&self, path: &Path) -> Result<Vec<String>, Failure> {
+        let (args, mut own) = (self.args, Vec::new());
+        for word in &args.words {
+            let named = args
+                .files
                 .iter()
-                .any(|it| it.is_same_meter(series) && it.kind == series.kind)
-            {
-                let what = tr!("{} is also in an earlier file", series.shown_title());
-                return Err(question(what, &[format!("skip={}", series.title())]));
+                .find_map(|it| Some((it, word.strip_prefix(it.to_str()?)?.strip_prefix(':')?)));
+            let option = named.map_or(word.as_str(), |(_, rest)| rest);
+            let subject = option.split('=').next().unwrap_or_default();
+            let is_shared = SHARED_OPTIONS.contains(&subject);
+            let is_general = is_shared || self.has_one_layout || GENERAL_OPTIONS.contains(&subject);
+            if named.is_none() && !is_general && args.files.len() > 1 {
+                let choices = args
+                    .files
+                    .iter()
+                    .map(|it| format!("{}:{word}", it.display()));
+                let what = tr!("an option must name the file that it describes");
+                return Err(meter_file::failure(question(
+                    what,
+                    &Vec::from_iter(choices),
+                )));
             }
+            own.extend(
+                (is_shared || named.is_none_or(|(file, _)| file == path))
+                    .then(|| option.to_owned()),
+            );
         }
-        for mut flag in earlier.flags.clone() {
-            flag.series = flag.series.map(|it| it + file.series.len());
-            file.flags.push(flag);
-        }
-        file.series.extend(earlier.series.iter().cloned());
-        finish(file, &options)
-    };
-    // Wattle's own header leaves nothing to interpret, so there is nothing to show or confirm.
-    if words.is_empty()
-        && has_own_header(&bytes)
-        && let Ok(read) = wattle_office::layout::read(bytes.len(), &ReadOptions::default(), attempt)
-    {
-        return Ok(read.content);
+        Ok(own)
     }
-    let read = layout::read((&bytes, &words), ("study", &[]), settings, attempt);
-    read.map(|(content, _)| content)
-        .map_err(|failure| match args.files.len() {
-            1 => failure,
-            _ => failure.about(&path.display().to_string()),
-        })
 }
 
 /// Whether every column is named as `wattle-testnet readings` names it: `TENANT KIND (kWh)`.
@@ -141,34 +206,6 @@ fn has_own_header(bytes: &[u8]) -> bool {
         .ok()
         .and_then(|it| it.strip_prefix("interval_start,"));
     columns.is_some_and(|it| it.split(',').all(is_own))
-}
-
-/// The options for one file. Among several, a unit or a column must say which file it describes.
-fn words(path: &Path, args: &StudyArgs) -> Result<Vec<String>, Failure> {
-    let mut own = Vec::new();
-    for word in &args.words {
-        let named = args
-            .files
-            .iter()
-            .find_map(|it| Some((it, word.strip_prefix(it.to_str()?)?.strip_prefix(':')?)));
-        let option = named.map_or(word.as_str(), |(_, rest)| rest);
-        let is_shared = SHARED_OPTIONS.contains(&option.split('=').next().unwrap_or_default());
-        if named.is_none() && !is_shared && args.files.len() > 1 {
-            let choices = args
-                .files
-                .iter()
-                .map(|it| format!("{}:{word}", it.display()));
-            let what = tr!("an option must name the file that it describes");
-            return Err(meter_file::failure(question(
-                what,
-                &Vec::from_iter(choices),
-            )));
-        }
-        own.extend(
-            (is_shared || named.is_none_or(|(file, _)| file == path)).then(|| option.to_owned()),
-        );
-    }
-    Ok(own)
 }
 
 pub(super) fn question(question: String, options: &[String]) -> FileError {

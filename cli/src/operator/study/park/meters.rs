@@ -3,14 +3,15 @@
 use std::ops::Range;
 
 use tr::tr;
-use wattle_files::{FileError, Readings, Series};
+use wattle_files::{FileError, Readings, Reason, Series, Values};
 use wattle_formats::registration::MeterKind::{self, Discharge, Export, Generation, Import, Load};
 use wattle_formats::registration::Ratio;
 use wattle_market::interval::DeliveryInterval;
+use wattle_words::shown;
 
 use super::input::question;
 use crate::operator::study::notes::{MeterName, Note, NoteKind};
-use crate::operator::study::point::{Curve, Point, Shape, narrow};
+use crate::operator::study::point::{Curve, DAY, Point, Shape, narrow};
 
 /// Builds points, and collects what is known about their gaps.
 pub(super) struct Builder {
@@ -62,6 +63,44 @@ impl Builder {
             point.meters.push((kind, curve));
         }
         Ok(point)
+    }
+
+    /// A meter that is missing for most of the period would be mostly an estimate, or a gap. An
+    /// export is left out, because some files list it only when there is one.
+    pub(super) fn check_each_coverage(&self, all: &[Series]) -> Result<(), Reason> {
+        let short = all.iter().filter(|it| kind_of(it) != Export);
+        let mut short = short
+            .map(|it| (it, self.covered(it)))
+            .filter(|(_, covered)| 2 * covered < self.is_read.len());
+        let Some((series, covered)) = short.next() else {
+            return Ok(());
+        };
+        let days = |intervals: usize| shown::decimal(intervals as i128, DAY as i128, 1);
+        Err(Reason::Header(tr!(
+            "{0} covers only {1} of the {2} days; add its other files, join files with --as \
+             'FILE:name=METER', leave it out with --as 'skip={3}', or accept the gap with --yes",
+            series.shown_title(),
+            days(covered),
+            days(self.is_read.len()),
+            series.title()
+        )))
+    }
+
+    /// The number of the period's intervals for which a series has energy.
+    fn covered(&self, series: &Series) -> usize {
+        let length = |first, last: DeliveryInterval| self.index(last.next()) - self.index(first);
+        match (&series.totals, &series.values) {
+            (Some(totals), _) => totals
+                .periods
+                .iter()
+                .map(|it| length(it.first, it.last))
+                .sum(),
+            (None, Values::Energy(all)) => all.iter().map(|(at, _)| length(at, at)).sum(),
+            (None, Values::Register(all)) => {
+                let ends = all.first().zip(all.last());
+                ends.map_or(0, |(first, last)| length(first.next(), last))
+            }
+        }
     }
 
     fn intervals(&mut self, series: &Series) -> Result<Curve, FileError> {

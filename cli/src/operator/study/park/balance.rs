@@ -1,0 +1,260 @@
+//! Recognizes the flows of one site, which would otherwise pass for tenants: the columns of a
+//! portal's energy balance, and the grid connection beside its plant.
+
+use std::collections::BTreeMap;
+
+use tr::tr;
+use wattle_files::{FileError, MeterFile, Placement, ReadOptions, Series};
+use wattle_formats::registration::MeterKind::{
+    self, Charge, Discharge, Export, Generation, Import, Load,
+};
+use wattle_market::interval::DeliveryInterval;
+
+use super::input::question;
+use super::is_named;
+
+/// A file with more named columns than this lists tenants.
+const COLUMNS_MAX: usize = 8;
+/// Portals round their figures, and their balances hold within this share.
+const TOLERANCE: f64 = 0.02;
+
+/// Watt-hours by day.
+type Daily = BTreeMap<u64, i64>;
+
+/// Gives the named columns beside a site's generation their roles, as far as the user or their
+/// values tell them. Returns a question for each of the others.
+pub(super) fn resolve_columns(file: &mut MeterFile, options: &ReadOptions) -> Vec<FileError> {
+    if site(file, Generation).is_none() {
+        return Vec::new();
+    }
+    let placement = |series: &Series| {
+        let mut all = options.placements.iter();
+        all.rfind(|(name, _)| is_named(series, name)).map(|it| it.1)
+    };
+    for place in columns(file) {
+        let kind = match (placement(&file.series[place]), file.series[place].kind) {
+            (Some(Placement::Import), _) => Import,
+            // No tenant only exports.
+            (Some(Placement::Export), _) | (None, Some(Export)) => Export,
+            _ => continue,
+        };
+        adopt(file, place, kind);
+    }
+    let open = |file: &MeterFile| {
+        let mut open = columns(file);
+        open.retain(|it| placement(&file.series[*it]).is_none());
+        open
+    };
+    let is_balance = [Load, Import, Export]
+        .iter()
+        .any(|it| site(file, *it).is_some());
+    if !is_balance || columns(file).len() > COLUMNS_MAX {
+        return Vec::new();
+    }
+    for place in open(file) {
+        if let Some(kind @ (Import | Charge | Discharge)) = file.series[place].kind {
+            adopt(file, place, kind);
+        }
+    }
+    for (place, kind) in grid_flows(file, &open(file)) {
+        adopt(file, place, kind);
+    }
+    let parts = open(file)
+        .into_iter()
+        .filter(|it| is_self_consumption(file, *it));
+    let parts = Vec::from_iter(parts.map(|it| file.series[it].title()));
+    for series in file.split_off(|it| parts.contains(&it.title())).series {
+        let name = series.point().0;
+        file.how.push(tr!(
+            "{}: ignored (the generation that the site used itself)",
+            name
+        ));
+    }
+    let asked = open(file)
+        .into_iter()
+        .map(|it| column_question(&file.series[it]));
+    asked.collect()
+}
+
+/// The two-way meters that have no plant of their own, although the park has one without a load.
+/// Each comes with whether its values show that it is the main meter.
+pub(super) fn connections<'a>(all: &'a [Series]) -> Vec<(&'a Series, bool)> {
+    let at = |point: &'a Series| all.iter().filter(move |it| it.point() == point.point());
+    let consumes = |it: &Series| matches!(it.kind, None | Some(Load | Import));
+    let plants = all
+        .iter()
+        .filter(|it| it.kind == Some(Generation) && !at(it).any(consumes));
+    let plants = Vec::from_iter(plants);
+    let exports = all.iter().filter(|it| {
+        !plants.is_empty()
+            && it.kind == Some(Export)
+            && at(it).any(consumes)
+            && at(it).all(|own| own.kind != Some(Generation))
+    });
+    let is_main = |export: &Series| {
+        let generated = sum(plants.iter().map(|it| (*it, 1)));
+        let exported = daily(export);
+        let excess = exported
+            .iter()
+            .map(|(day, it)| (it - generated.get(day).unwrap_or(&0)).max(0));
+        all.iter()
+            .all(|it| !consumes(it) || it.point() == export.point())
+            && excess.sum::<i64>() as f64 <= TOLERANCE * exported.values().sum::<i64>() as f64
+    };
+    exports.map(|it| (it, is_main(it))).collect()
+}
+
+pub(super) fn connection_question(series: &Series) -> FileError {
+    let name = series.point().0;
+    let what = tr!(
+        "{} measures both directions, and the plant has a meter of its own: is it the main meter, \
+         or a tenant with another plant?",
+        name
+    );
+    question(
+        what,
+        &["main", "tenant", "landlord"].map(|it| format!("{it}={name}")),
+    )
+}
+
+fn column_question(series: &Series) -> FileError {
+    let name = series.point().0;
+    let what = tr!(
+        "{} is beside a site's energy balance: is it a part of that balance, or a tenant?",
+        name
+    );
+    let options = [
+        format!("skip={}", series.title()),
+        format!("import={name}"),
+        format!("export={name}"),
+        format!("tenant={name}"),
+    ];
+    question(what, &options)
+}
+
+/// The site's own series of a kind.
+fn site(file: &MeterFile, kind: MeterKind) -> Option<&Series> {
+    let mut all = file.series.iter();
+    all.find(|it| it.is_unnamed() && it.kind == Some(kind))
+}
+
+/// The places of the series whose name is all that is left of a header that is not known.
+fn columns(file: &MeterFile) -> Vec<usize> {
+    let all = &file.series;
+    let is_column = |series: &Series| {
+        series.participant.is_some()
+            && series.meter.is_none()
+            && series.kind != Some(Generation)
+            && all
+                .iter()
+                .filter(|it| it.participant == series.participant)
+                .count()
+                == 1
+    };
+    (0..all.len()).filter(|it| is_column(&all[*it])).collect()
+}
+
+/// Makes a column the site's own, unless the site has that kind already.
+fn adopt(file: &mut MeterFile, place: usize, kind: MeterKind) {
+    if site(file, kind).is_some() {
+        return;
+    }
+    let series = &mut file.series[place];
+    let name = series.participant.take().unwrap_or_default();
+    (series.building, series.kind) = (None, Some(kind));
+    file.how
+        .push(tr!("{0}: the site's {1}", name, series.shown_title()));
+    // The user's answer still refers to it.
+    series.aliases.push(name);
+}
+
+/// The columns that complete the balance: the load less the generation is the import less the
+/// export. There are none if several choices would.
+fn grid_flows(file: &MeterFile, open: &[usize]) -> Vec<(usize, MeterKind)> {
+    if site(file, Load).is_none() {
+        return Vec::new();
+    }
+    let signs = [
+        (Load, 1),
+        (Charge, 1),
+        (Export, 1),
+        (Generation, -1),
+        (Discharge, -1),
+        (Import, -1),
+    ];
+    let known = signs
+        .iter()
+        .filter_map(|(kind, sign)| Some((site(file, *kind)?, *sign)));
+    let choices = |kind| {
+        let columns = open.iter().map(move |it| Some((*it, kind)));
+        columns
+            .filter(move |_| site(file, kind).is_none())
+            .chain([None])
+    };
+    let pairs = choices(Import).flat_map(|import| choices(Export).map(move |it| [import, it]));
+    let mut fitting = Vec::from_iter(pairs.map(|it| Vec::from_iter(it.into_iter().flatten())));
+    fitting.retain(|chosen| {
+        let sign = |kind| if kind == Import { -1 } else { 1 };
+        let added = chosen
+            .iter()
+            .map(|(place, kind)| (&file.series[*place], sign(*kind)));
+        !matches!(chosen[..], [(first, _), (second, _)] if first == second)
+            && cancels(known.clone().chain(added))
+    });
+    // A site that exports nothing balances with and without that column.
+    let most = fitting.iter().map(Vec::len).max();
+    fitting.retain(|it| Some(it.len()) == most);
+    fitting
+        .pop()
+        .filter(|_| fitting.is_empty())
+        .unwrap_or_default()
+}
+
+/// Whether a column is the generation less the export, or the load less the import.
+fn is_self_consumption(file: &MeterFile, place: usize) -> bool {
+    [(Generation, Export), (Load, Import)]
+        .into_iter()
+        .any(|(whole, rest)| {
+            site(file, whole)
+                .zip(site(file, rest))
+                .is_some_and(|(whole, rest)| {
+                    cancels([(whole, 1), (rest, -1), (&file.series[place], -1)].into_iter())
+                })
+        })
+}
+
+/// Whether some series, each with its sign, add up to nothing on each day.
+fn cancels<'a>(terms: impl Iterator<Item = (&'a Series, i64)> + Clone) -> bool {
+    let largest = terms.clone().map(|(series, _)| series.total().0).max();
+    let error: i64 = sum(terms).values().map(|it| it.abs()).sum();
+    error as f64 <= TOLERANCE * largest.unwrap_or(0) as f64
+}
+
+fn sum<'a>(terms: impl Iterator<Item = (&'a Series, i64)>) -> Daily {
+    let mut sums = Daily::new();
+    for (series, sign) in terms {
+        for (day, energy) in daily(series) {
+            *sums.entry(day).or_default() += sign * energy;
+        }
+    }
+    sums
+}
+
+/// Longer totals are divided evenly among their days.
+fn daily(series: &Series) -> Daily {
+    let mut days = Daily::new();
+    let mut add = |at: u64, energy: i64| {
+        *days.entry(at / DeliveryInterval::PER_DAY).or_default() += energy;
+    };
+    match (&series.totals, series.energies()) {
+        (Some(totals), _) => {
+            for total in &totals.periods {
+                let share = total.energy.0 / total.intervals() as i64;
+                (total.first.0..=total.last.0).for_each(|at| add(at, share));
+            }
+        }
+        (None, Ok(energies)) => energies.iter().for_each(|(at, it)| add(at.0, it.0)),
+        (None, Err(_)) => {}
+    }
+    days
+}

@@ -1,0 +1,251 @@
+//! `wattle study` gives one result, however a park's readings are divided among files and columns.
+
+use std::fs;
+use std::ops::Range;
+
+use jiff::ToSpan as _;
+use jiff::civil::date;
+use serde_json::Value;
+use tempfile::TempDir;
+
+use super::program::{Ended, command, ended};
+
+const DAY: usize = 96;
+
+struct Folder(TempDir);
+
+impl Folder {
+    fn new() -> Folder {
+        Folder(tempfile::tempdir().unwrap())
+    }
+
+    /// Writes the rows of some quarter hours of 2026, and returns the file's name.
+    fn write(
+        &self,
+        name: &str,
+        header: &str,
+        rows: Range<usize>,
+        cells: impl Fn(usize) -> String,
+    ) -> String {
+        let start = date(2026, 1, 1).at(0, 0, 0, 0);
+        let rows = rows.map(|at| format!("{},{}\n", start + (15 * at as i64).minutes(), cells(at)));
+        self.put(
+            name,
+            &format!("start,{header}\n{}", String::from_iter(rows)),
+        )
+    }
+
+    fn put(&self, name: &str, text: &str) -> String {
+        fs::write(self.0.path().join(name), text).unwrap();
+        name.to_owned()
+    }
+
+    fn run(&self, line: &str) -> Ended {
+        let mut wattle = command(self.0.path());
+        wattle.current_dir(self.0.path());
+        wattle.args("--json study --uniform 0.8 --feed-in 0.4".split(' '));
+        ended(wattle.args(line.split_whitespace()).output().unwrap())
+    }
+
+    /// The study without the names of its files.
+    fn study(&self, line: &str) -> Value {
+        let mut study = self.run(line).succeeded().json();
+        study.as_object_mut().unwrap().remove("file");
+        study
+    }
+
+    #[track_caller]
+    fn refused(&self, line: &str, text: &str) {
+        let ended = self.run(line);
+        assert!(ended.code == 2 && ended.stderr.contains(text), "{ended:?}");
+    }
+}
+
+fn bill(study: &Value) -> f64 {
+    let months = study["utility"].as_array().unwrap().iter();
+    (months.map(|it| it["bill"].as_f64().unwrap()).sum::<f64>() / 1e9).round()
+}
+
+fn tenants(study: &Value) -> Vec<&str> {
+    let parties = study["parties"].as_array().unwrap().iter().skip(1);
+    parties.map(|it| it["name"].as_str().unwrap()).collect()
+}
+
+/// A number below `end` that depends only on the other two.
+fn draw(seed: usize, place: usize, end: usize) -> usize {
+    let hash = wattle_formats::hash::sha256(&[format!("{seed} {place}").as_bytes()]);
+    usize::from_str_radix(&hash.to_string()[..8], 16).unwrap() % end
+}
+
+fn load(at: usize) -> usize {
+    20 + at % DAY / 8 + at / DAY % 5 + at * at % 7
+}
+
+fn sun(at: usize) -> usize {
+    if (40..56).contains(&(at % DAY)) {
+        60 + at / DAY % 3 * 20
+    } else {
+        0
+    }
+}
+
+#[test]
+fn a_year_in_overlapping_files_gives_the_study_of_the_whole() {
+    let year = 365 * DAY;
+    for (seed, header) in [(1, "load (kWh)"), (2, "mill load (kWh)")] {
+        let (folder, cells) = (Folder::new(), |at| load(at).to_string());
+        let whole = folder.study(&folder.write("year.csv", header, 0..year, cells));
+        let energy: usize = (0..year).map(load).sum();
+        assert_eq!(bill(&whole), (0.8 * energy as f64).round());
+
+        let (mut files, mut first) = (Vec::new(), 0);
+        while first < year {
+            let end = (first + DAY + draw(seed, first, 50 * DAY)).min(year);
+            let start =
+                first.saturating_sub(draw(seed, first + 1, 2) * draw(seed, first + 2, 5 * DAY));
+            let name = folder.write(&format!("{}.csv", files.len()), header, start..end, cells);
+            files.insert(draw(seed, first + 3, files.len() + 1), name);
+            first = end;
+        }
+        assert_eq!(folder.study(&files.join(" ")), whole, "seed {seed}");
+    }
+}
+
+#[test]
+fn unnamed_files_are_joined_only_if_they_can_be_one_meter() {
+    let folder = Folder::new();
+    for (name, factor) in [("mill", 3), ("shop", 1)] {
+        for part in 0..3 {
+            let rows = part * DAY..(part + 1) * DAY;
+            let cells = |at| (factor * load(at + factor)).to_string();
+            folder.write(&format!("{name}-{part}.csv"), "value", rows, cells);
+        }
+    }
+    let mill = "mill-0.csv mill-1.csv mill-2.csv --as kWh";
+    assert!(
+        folder
+            .run(mill)
+            .succeeded()
+            .stderr
+            .contains("joined by period")
+    );
+    folder.refused(
+        &format!("{mill} --as separate-meters"),
+        "covers only 1.0 of the 3.0 days",
+    );
+    let both = folder.study(&format!("shop-2.csv shop-0.csv shop-1.csv {mill}"));
+    assert_eq!(tenants(&both), ["mill", "shop"]);
+    let energy: usize = (0..3 * DAY).map(|at| 3 * load(at + 3) + load(at + 1)).sum();
+    assert_eq!(bill(&both), (0.8 * energy as f64).round());
+
+    // Another header row suggests another source.
+    folder.write("a.csv", "load (kWh)", 0..DAY, |at| load(at).to_string());
+    folder.write("b.csv", "usage (kWh)", DAY..2 * DAY, |at| {
+        load(at).to_string()
+    });
+    folder.refused("a.csv b.csv", "--as one-meter");
+    assert_eq!(
+        tenants(&folder.study("a.csv b.csv --as one-meter")).len(),
+        1
+    );
+    let named = "a.csv b.csv --as a.csv:name=mill --as b.csv:name=mill";
+    assert_eq!(tenants(&folder.study(named)), ["mill"]);
+}
+
+#[test]
+fn monthly_sheets_are_joined_and_a_conflict_is_questioned() {
+    let folder = Folder::new();
+    let header = "户名,上次抄表日期,抄表日期,上月读数(kWh),本月读数(kWh)";
+    for (name, row) in [
+        ("9.csv", "甲,2026-09-01,2026-10-01,500,1500"),
+        ("10.csv", "甲,2026-10-01,2026-11-01,1500,3500"),
+        ("new.csv", "甲,2026-10-01,2026-11-01,1500,4500"),
+    ] {
+        folder.put(name, &format!("{header}\n{row}\n"));
+    }
+    assert_eq!(bill(&folder.study("10.csv 9.csv")), 2_400.0);
+    folder.refused("9.csv 10.csv new.csv", "--as last");
+    assert_eq!(
+        bill(&folder.study("9.csv 10.csv new.csv --as last")),
+        3_200.0
+    );
+}
+
+/// The utility's bill of a site with that load and plant.
+fn site_bill(rows: Range<usize>) -> f64 {
+    let nets = rows.map(|at| load(at) as f64 - sun(at) as f64);
+    nets.map(|it| it * if it > 0.0 { 0.8 } else { 0.4 })
+        .sum::<f64>()
+        .round()
+}
+
+#[test]
+fn a_portals_balance_is_one_site() {
+    let folder = Folder::new();
+    let cells = |at| {
+        let (load, sun) = (load(at), sun(at));
+        let (export, import) = (sun.saturating_sub(load), load.saturating_sub(sun));
+        format!("{sun},{load},{export},{import},{}", load.min(sun))
+    };
+    for names in [
+        "Gesamt Erzeugung,Gesamt Verbrauch,Energie ins Netz eingespeist,\
+         Energie vom Netz bezogen,Direkt",
+        "Production,Consumption,Feed-in,Energy purchased,Self-used",
+        "发电量,用电量,卖电量,买电量,自用电量",
+    ] {
+        let header = Vec::from_iter(names.split(',').map(|it| format!("{it} (kWh)"))).join(",");
+        let study = folder.study(&folder.write("site.csv", &header, 0..3 * DAY, cells));
+        assert_eq!(
+            (bill(&study), tenants(&study).len()),
+            (site_bill(0..3 * DAY), 1),
+            "{names}"
+        );
+    }
+    // Without the load, nothing proves what a column is.
+    let cells = |at| {
+        let (load, sun) = (load(at), sun(at));
+        format!(
+            "{sun},{},{}",
+            sun.saturating_sub(load),
+            load.saturating_sub(sun)
+        )
+    };
+    folder.write(
+        "site.csv",
+        "PV (kWh),Feed-in (kWh),Purchased (kWh)",
+        0..3 * DAY,
+        cells,
+    );
+    folder.refused("site.csv", "import=Purchased");
+    let study = folder.study("site.csv --as import=Purchased");
+    assert_eq!(
+        (bill(&study), tenants(&study).len()),
+        (site_bill(0..3 * DAY), 1)
+    );
+}
+
+#[test]
+fn a_two_way_meter_beside_a_plant_is_no_tenant_by_default() {
+    let (folder, rows) = (Folder::new(), 0..3 * DAY);
+    folder.write("pv.csv", "PV (kWh)", rows.clone(), |at| sun(at).to_string());
+    folder.write(
+        "grid.csv",
+        "import (kWh),export (kWh)",
+        rows.clone(),
+        |at| {
+            format!(
+                "{},{}",
+                load(at).saturating_sub(sun(at)),
+                sun(at).saturating_sub(load(at))
+            )
+        },
+    );
+    let study = folder.study("grid.csv pv.csv");
+    assert_eq!(bill(&study), site_bill(rows.clone()));
+    assert_eq!(study, folder.study("pv.csv grid.csv --as main=grid"));
+    folder.write("shop.csv", "shop load (kWh)", rows, |_| "2".to_owned());
+    folder.refused("grid.csv pv.csv shop.csv", "tenant=grid");
+    folder
+        .run("grid.csv pv.csv shop.csv --as tenant=grid")
+        .succeeded();
+}
