@@ -5,7 +5,7 @@ use wattle_client::api::InstalledMeter;
 
 use wattle_formats::event::{Action, Reading};
 use wattle_formats::metering::{BANDS, BillingRead};
-use wattle_formats::registration::{MeterId, Role};
+use wattle_formats::registration::{MeterId, MeterKind, Role};
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
@@ -152,12 +152,13 @@ pub(crate) fn opening_doubt(
     let meter = park.installed(history.known.meter)?;
     let (from, _) = meter.setups.first()?;
     let is_first = previous.interval < *from && history.known.latest.interval < *from;
-    let is_blank = previous.register == WattHours::ZERO && previous.bands.is_none();
     let usage = history.usage(total(&previous), total(&read))?;
-    // A list without the column `mode` registers hand-read meters as interval meters.
-    let is_hand_read =
-        meter.setup(read.interval).periodic || usage.intervals >= 20 * DeliveryInterval::PER_DAY;
-    (is_hand_read && is_first && is_blank && usage.energy_wh > 0).then(|| {
+    // An office's list without the columns `meter` and `mode` registers interval load meters.
+    let is_load = directory::devices(park).any(|it| (it.0, it.1) == (meter.meter, MeterKind::Load));
+    let is_hand_read = meter.setup(read.interval).periodic
+        || is_load && usage.intervals >= 20 * DeliveryInterval::PER_DAY;
+    let is_from_zero = previous.register == WattHours::ZERO && usage.energy_wh > 0;
+    (is_hand_read && is_first && is_from_zero).then(|| {
         let text = tr!(
             "The opening register is 0, so the whole display is billed: {}. Unless the meter was \
              new, first enter its opening register in the tenant list.",

@@ -31,7 +31,7 @@ use wattle_office::checklist::Month;
 use wattle_office::entry::{self, CheckedForm, task};
 use wattle_office::plan::correction::{Archive, Correction, Earlier, Pricing, in_force};
 use wattle_office::plan::prices::Prices;
-use wattle_office::plan::{Plan, Refusal, approval, derive, note, tenants};
+use wattle_office::plan::{DoubtCode, Plan, Refusal, approval, derive, note, tenants};
 use wattle_office::records::{LedgerRecords, reconcile_drafts, registry_of, status_of};
 use wattle_office::review::{Reviewed, review};
 use wattle_office::upload::{Kind, Parsed, readings};
@@ -421,7 +421,10 @@ pub(crate) fn answered(
     let fields = confirmed.fold(Fields::default(), |all, name| all.with(&name, "on"));
     let rows = readings::preview(&mut parsed, &fields, park, records);
     assert!(!rows.iter().any(readings::Row::needs_decision), "{rows:?}");
-    Plan::of(readings::plan_of(&rows).actions)
+    let mut plan = Plan::of(readings::plan_of(&rows).actions);
+    // The meters of these parks are new, so the clerk confirms that they start at zero.
+    plan.answered.push(DoubtCode::OpeningAtZero);
+    plan
 }
 
 /// The review of a form that the ledger would accept.

@@ -5,15 +5,17 @@ use jiff::civil::{Date, date};
 use wattle_formats::edition::EDITIONS;
 use wattle_formats::event::Action;
 use wattle_formats::registration::MeterId;
+use wattle_market::units::WattHours;
 use wattle_office::bank::{self, Status};
 use wattle_office::plan::DoubtCode;
+use wattle_office::plan::reading::{self, ReadingRequest};
 use wattle_office::review::Reviewed;
 use wattle_office::upload::readings::{self, Row};
 use wattle_office::upload::{Kind, Parsed};
 use wattle_office::{Fields, Records as _};
 
 use super::bills::{Random, seeds};
-use super::office::{MILL, Office, SHOP, SHOP_METER, accepted, at, uniform, uploaded};
+use super::office::{MILL, Office, SHOP, SHOP_METER, accepted, at, uniform};
 
 fn parse(kind: Kind, answers: &[&str], file: &str) -> Parsed {
     let request = format!("{}\n{file}", &fields(answers).address("")[1..]);
@@ -166,12 +168,19 @@ fn a_missing_opening_register_is_questioned_twice() {
             assert_eq!(has_doubt(&reviewed), is_doubted, "{list}");
             office.sign(&reviewed);
             office.advance("2026-12-02");
-            let (desk, sheet) = (
-                office.desk(),
-                "表号,抄表日期,本月读数(kWh)\nD2,2026-12-01,45310",
+            let sheet = "表号,抄表日期,本月读数(kWh)\nD2,2026-12-01,45310";
+            let row = &upload(&mut office.clone(), &[], sheet)[0];
+            let codes = Vec::from_iter(row.doubts.iter().map(|it| it.code));
+            assert_eq!(
+                codes,
+                Vec::from_iter(is_doubted.then_some(DoubtCode::OpeningAtZero))
             );
-            let reviewed = desk.review(uploaded(sheet, desk.park(), &mut desk.records()));
-            assert_eq!(has_doubt(&reviewed), is_doubted, "{list}");
+            assert_eq!(row.needs_decision(), is_doubted, "{list}");
+            let register = Some(WattHours(45_310_000));
+            let typed = ReadingRequest::new(MeterId(1), at("2026-12-01"), register);
+            let desk = office.desk();
+            let plan = reading::enter(&typed, desk.park(), &desk.records()).unwrap();
+            assert_eq!(has_doubt(&desk.review(plan)), is_doubted, "{list}");
         }
     }
 }
