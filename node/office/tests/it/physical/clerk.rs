@@ -12,6 +12,7 @@ use wattle_market::point::PointId;
 use wattle_market::settlement::supply::{Sharing, SupplyPrice};
 use wattle_office::Fields;
 use wattle_office::entry::task;
+use wattle_office::plan::DoubtCode;
 use wattle_office::plan::prices::Prices;
 use wattle_office::review::{Reviewed, review};
 use wattle_office::upload::{Kind, Parsed, readings};
@@ -180,7 +181,11 @@ impl<'a> Clerk<'a> {
             let text = format!("\n{file}");
             let mut parsed = Parsed::of(Kind::Readings, text.as_bytes(), UTC_OFFSET_MINUTES);
             let rows = readings::preview(&mut parsed, &Fields::default(), park, records);
-            let asked = rows.iter().filter(|it| it.needs_decision());
+            // Every meter here is new, which the clerk confirms at its first reading.
+            let is_new = |row: &readings::Row| {
+                matches!(&row.doubts[..], [only] if only.code == DoubtCode::OpeningAtZero)
+            };
+            let asked = rows.iter().filter(|it| it.needs_decision() && !is_new(it));
             Vec::from_iter(asked.map(|it| format!("{it:?}")))
         });
         let reviewed = self.office.at_counter(|park, records| {
