@@ -76,10 +76,13 @@ fn replace(office: &mut Office, valley: u32, start: u32) -> Reviewed {
 }
 
 #[test]
-fn a_replacement_raises_no_question_and_can_be_entered_again() {
+fn a_replacement_raises_no_question_of_its_own_and_can_be_entered_again() {
     for is_closed in [false, true] {
         let mut office = park(EDITIONS.newest(), "");
-        assert_eq!(replace(&mut office, 3_400, 500).doubts(), []);
+        // The old meter's last reading is also its first, and that counts from zero.
+        let reviewed = replace(&mut office, 3_400, 500);
+        let codes = Vec::from_iter(reviewed.doubts().iter().map(|it| it.code));
+        assert_eq!(codes, [DoubtCode::OpeningAtZero]);
         let sheet = bands("2026-12-01", [1_000, 1_000, 3_000, 0]);
         assert_eq!(read(&mut office, &sheet).doubts(), []);
         enter_demand(&mut office, 50);
