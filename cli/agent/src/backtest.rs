@@ -10,6 +10,7 @@ mod outage;
 use thiserror::Error;
 use tr::tr;
 use wattle_market::interval::DeliveryInterval;
+use wattle_market::units::WattHours;
 
 use crate::controller::{Controller, History};
 use crate::days::Days;
@@ -71,6 +72,20 @@ pub struct Backtest<'a> {
     pub every: u64,
     /// The load by which outages are judged. That the battery keeps a reserve for it is the site's.
     pub critical: Option<Critical>,
+    /// The charge at the start: half the capacity by default.
+    pub held: WattHours,
+}
+
+/// What a battery did in one measured interval.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Dispatch {
+    /// The interval.
+    pub interval: DeliveryInterval,
+    /// The energy that it took, which is negative while it discharges.
+    pub taken: WattHours,
+    /// Its charge at the end.
+    pub held: WattHours,
 }
 
 /// Why the past cannot be judged.
@@ -135,16 +150,29 @@ impl<'a> Backtest<'a> {
             until: stretch.end,
             every: DeliveryInterval::PER_HOUR,
             critical: None,
+            held: WattHours(site.battery.capacity.0 / 2),
         }
     }
 
-    /// Runs the battery through the stretch, and says what each local month came to. It begins half
-    /// full. Quarter hours that were not measured are left out, and counted.
+    /// Runs the battery through the stretch, and says what each local month came to. Quarter hours
+    /// that were not measured are left out, and counted.
     ///
     /// # Errors
     /// [`BacktestError`].
     pub fn run(&self, strategy: Strategy) -> Result<Vec<Month>, BacktestError> {
-        self.walk(Decider::Strategy(strategy))
+        self.run_observed(strategy, &mut |_| {})
+    }
+
+    /// Like [`Backtest::run`], and passes each interval's dispatch to `observe`.
+    ///
+    /// # Errors
+    /// [`BacktestError`].
+    pub fn run_observed(
+        &self,
+        strategy: Strategy,
+        observe: &mut dyn FnMut(Dispatch),
+    ) -> Result<Vec<Month>, BacktestError> {
+        self.walk(Decider::Strategy(strategy), observe)
     }
 
     /// The same of a battery that was told what somebody wrote down. Where nothing is, it was idle.
@@ -152,7 +180,7 @@ impl<'a> Backtest<'a> {
     /// # Errors
     /// [`BacktestError`].
     pub fn run_told(&self, told: Told<'_>) -> Result<Vec<Month>, BacktestError> {
-        self.walk(Decider::Told(told))
+        self.walk(Decider::Told(told), &mut |_| {})
     }
 
     /// The same of a real battery, by what its meters say that it took, or below zero gave.
@@ -160,13 +188,16 @@ impl<'a> Backtest<'a> {
     /// # Errors
     /// [`BacktestError`].
     pub fn run_measured(&self, taken: &Series) -> Result<Vec<Month>, BacktestError> {
-        self.walk(Decider::Measured(taken))
+        self.walk(Decider::Measured(taken), &mut |_| {})
     }
 
-    fn walk(&self, decider: Decider<'_>) -> Result<Vec<Month>, BacktestError> {
+    fn walk(
+        &self,
+        decider: Decider<'_>,
+        observe: &mut dyn FnMut(Dispatch),
+    ) -> Result<Vec<Month>, BacktestError> {
         self.site.check()?;
         self.critical.map_or(Ok(()), Critical::check)?;
-        let half = self.site.battery.capacity.0 as f64 / 2.0;
         let history = History {
             load: self.load,
             sun: self.sun,
@@ -175,14 +206,18 @@ impl<'a> Backtest<'a> {
             days: self.days,
         };
         let mut controller = Controller::new(self.site, history);
-        (controller.from, controller.until) = (self.from, self.until);
+        controller.from = self.from;
         let mut run = Run {
             controller,
             decider,
             planned: (self.from, Vec::new()),
             held: match decider {
                 Decider::Strategy(Strategy::Nothing) => 0.0,
-                _ => half,
+                _ => {
+                    self.held
+                        .clamp(WattHours::ZERO, self.site.battery.capacity)
+                        .0 as f64
+                }
             },
         };
         let mut months: Vec<Month> = Vec::new();
@@ -228,6 +263,11 @@ impl<'a> Backtest<'a> {
             };
             run.held = flow.held;
             month.add(self.site, rate, &flow);
+            observe(Dispatch {
+                interval,
+                taken: watt_hours(flow.charged - flow.given),
+                held: watt_hours(flow.held),
+            });
         }
         let charge = self.site.demand_charge;
         months.iter_mut().for_each(|month| month.close(charge));

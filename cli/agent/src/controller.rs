@@ -51,9 +51,8 @@ impl History<'_> {
 pub struct Controller<'a> {
     site: &'a Site,
     history: History<'a>,
-    /// Where a backtest cuts the first and the last billing month short.
+    /// Where a backtest starts. Like live operation, it does not know where its readings end.
     pub(crate) from: DeliveryInterval,
-    pub(crate) until: DeliveryInterval,
     /// Cached settings, with the interval for which they were fitted.
     timer: Option<(DeliveryInterval, Timer)>,
     target: Option<(DeliveryInterval, WattHours)>,
@@ -108,7 +107,6 @@ impl<'a> Controller<'a> {
             site,
             history,
             from: DeliveryInterval(0),
-            until: DeliveryInterval(u64::MAX),
             timer: None,
             target: None,
         }
@@ -177,7 +175,7 @@ impl<'a> Controller<'a> {
             return WattHours::ZERO;
         };
         let later = (1..31).map(|day| today.plus(day * DAY));
-        let later = later.filter(|day| *day < self.until && days.month(*day) == days.month(today));
+        let later = later.filter(|day| days.month(*day) == days.month(today));
         let remaining = (later.count() + 1) as f64 * DAY as f64;
         let of_week = |back: u64| {
             let week = (0..WEEK).map(|later| today.minus(back * WEEK).plus(later));

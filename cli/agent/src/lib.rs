@@ -4,7 +4,7 @@
 //! - [`series`]: energies by quarter hour, with gaps; [`days`]: the local clock and calendar;
 //!   [`prices`]: what energy costs and earns
 //! - [`forecast`]: load and sun of the next 48 hours as quantiles, and how good such forecasts were
-//! - [`site`](mod@site): the battery, its connection and the reserve it keeps
+//! - [`site`](mod@site): the battery, the meter it serves, its connection and its reserve
 //! - [`plan`]: what to do in the next 48 hours and why, by a linear program; [`setpoint`]: what the
 //!   battery is told; [`peak`]: what the month's greatest quarter hour will come to
 //! - [`controller`]: the forecasts and settings of each plan, in backtests and live operation

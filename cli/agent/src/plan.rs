@@ -4,6 +4,7 @@ mod futures;
 mod program;
 mod rule;
 mod span;
+mod storm;
 
 use std::time::Duration;
 
@@ -58,6 +59,9 @@ pub struct Situation<'a> {
     pub movable: &'a [Movable],
     /// How long the plan may take. Without it a plan is the same on each machine.
     pub time_most: Option<Duration>,
+    /// Before this interval the battery is filled and kept full at any price, as in a storm
+    /// warning.
+    pub full_until: Option<DeliveryInterval>,
 }
 
 impl<'a> Situation<'a> {
@@ -73,6 +77,7 @@ impl<'a> Situation<'a> {
             clock: Clock::default(),
             movable: &[],
             time_most: None,
+            full_until: None,
         }
     }
 }
@@ -261,10 +266,11 @@ impl<'a> Draft<'a> {
         if rates.is_empty() {
             return Err(PlanError::NoPrice(now));
         }
-        let reserve = site.reserve.map_or(Vec::new(), |critical| {
+        let mut reserve = site.reserve.map_or(Vec::new(), |critical| {
             reserve::levels(critical, &site.battery, situation.load, situation.sun)
         });
-        let spans = span::spans(site, situation.load, situation.sun, &rates, &reserve);
+        storm::raise_reserve(&mut reserve, site, situation);
+        let spans = span::spans(site, situation, &rates, &reserve);
         let windows = windows(situation.movable, now, &spans)?;
         let day = &rates[rates.len().saturating_sub(HORIZON / 2)..];
         let cheapest = day
@@ -272,10 +278,9 @@ impl<'a> Draft<'a> {
             .map(|rate| yuan(rate.buy))
             .fold(f64::INFINITY, f64::min);
         Ok(Draft {
-            limit: site
-                .demand_charge
-                .filter(|charge| charge.0 > 0)
-                .map(|_| futures::import_limit(site, situation)),
+            limit: site.demand_charge.filter(|charge| charge.0 > 0).map(|_| {
+                futures::import_limit(site, situation).max(storm::import_limit(site, situation))
+            }),
             site,
             situation,
             rates,

@@ -1,5 +1,7 @@
 //! A site as an agent sees it: a battery behind a connection.
 
+mod options;
+
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 use tr::tr;
@@ -7,6 +9,8 @@ use wattle_market::units::{Money, Price, WattHours};
 
 use crate::series::watt_hours;
 use crate::setpoint::Setpoint;
+
+pub use options::{ServedMeter, SiteOptions, Supply, UsableRange, UsableRangeError};
 
 /// A battery. One of no capacity is allowed, and does nothing.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
@@ -46,9 +50,20 @@ impl Critical {
 pub struct Site {
     /// Its battery.
     pub battery: Battery,
+    /// The charge that always stays in the battery. Its capacity, its reserve and every charge in a
+    /// plan are counted above this floor.
+    #[serde(default)]
+    pub floor: WattHours,
+    /// The meter that the battery serves.
+    #[serde(default)]
+    pub serves: ServedMeter,
     /// What the connection should carry at most, in watts, either way. The battery keeps to it as
     /// far as it can.
     pub connection_watts: Option<u32>,
+    /// Whether that limit is only the highest import so far. The battery then charges within it,
+    /// but keeps no energy back in case the load exceeds it.
+    #[serde(default)]
+    pub is_connection_assumed: bool,
     /// What the utility charges for each kilowatt of the month's greatest quarter hour, if it does.
     pub demand_charge: Option<Money>,
     /// Whether energy of the battery may be sold to the grid. Most grid companies forbid it.
@@ -112,7 +127,10 @@ impl Site {
     pub fn new(battery: Battery) -> Site {
         Site {
             battery,
+            floor: WattHours::ZERO,
+            serves: ServedMeter::Point,
             connection_watts: None,
+            is_connection_assumed: false,
             demand_charge: None,
             sells_stored: false,
             reserve: None,

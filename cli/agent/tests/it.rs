@@ -11,6 +11,8 @@ mod plans;
 mod price_tests;
 #[path = "it/savings.rs"]
 mod savings;
+#[path = "it/sites.rs"]
+mod sites;
 
 use proptest::prelude::ProptestConfig;
 use proptest::test_runner::RngSeed;

@@ -105,9 +105,13 @@ pub(super) fn setpoints(
         };
         let quarter = |span: &Span, later: usize| {
             let mut hour = Hour::quarter(site, (span.buy, span.sell), net(later), connection);
+            if site.is_connection_assumed {
+                hour.excess_price = span.buy;
+            }
             if let Some(charge) = charge
                 && site
                     .connection()
+                    .filter(|_| !site.is_connection_assumed)
                     .is_none_or(|most| net(later) <= most + stress * range(later))
             {
                 hour.excess_price = span.buy + volatility * penalty * yuan_of(charge);

@@ -280,7 +280,10 @@ impl Program<'_> {
         };
         for (place, (choice, span)) in choices.iter().zip(self.spans).enumerate() {
             let most = connection * span.quarters as f64;
-            let need = span.need_most * span.quarters as f64;
+            let need = match self.site.is_connection_assumed {
+                true => span.need,
+                false => span.need_most * span.quarters as f64,
+            };
             if self.bought_most(span, place) > most {
                 let beyond = sheet.add(need / unit + BEYOND_MOST, CONNECTION_PENALTY);
                 let mut row = Program::bought(choice);
@@ -288,7 +291,7 @@ impl Program<'_> {
                 sheet.rows.push(row.leq((most - need) / unit));
             }
             let power = self.site.battery.power() * span.quarters as f64;
-            if span.surplus + power > most {
+            if span.surplus + power > most && !self.site.is_connection_assumed {
                 let beyond = sheet.add(span.surplus / unit + BEYOND_MOST, CONNECTION_PENALTY);
                 let row = sum([(-1.0, choice.stored), (1.0, choice.sold), (-1.0, beyond)]);
                 sheet.rows.push(row.leq((most - span.surplus) / unit));

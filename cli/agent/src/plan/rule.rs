@@ -36,6 +36,9 @@ pub(super) fn plan(draft: &Draft, trouble: Trouble) -> Plan {
         let kept = watt_hours(span.map_or(0.0, |span| span.reserve));
         let setpoint = situation.clock.setpoint(site, situation.prices, interval);
         let mut setpoint = setpoint.keeping(kept);
+        if situation.full_until.is_some_and(|end| interval < end) {
+            setpoint.fill_up_to = site.battery.capacity;
+        }
         let limit = draft.limit.map(watt_hours);
         setpoint.import_most = setpoint.import_most.into_iter().chain(limit).min();
         let flow = site.follow(&setpoint, held, load, sun);

@@ -1,5 +1,6 @@
 //! The hours of a plan: the next ones by quarter hour, the later ones together.
 
+use super::{Situation, storm};
 use crate::forecast::Forecast;
 use crate::prices::{Rate, yuan};
 use crate::site::Site;
@@ -33,15 +34,14 @@ pub(super) struct Span {
     pub(super) reserve: f64,
 }
 
-/// The spans of a plan that begins with the first quarter hour of `load` and knows as many `rates`.
+/// The spans of a plan that begins with its load forecast and knows as many `rates`.
 pub(super) fn spans(
     site: &Site,
-    load: &Forecast,
-    sun: Option<&Forecast>,
+    situation: &Situation,
     rates: &[Rate],
     reserve: &[f64],
 ) -> Vec<Span> {
-    let power = site.battery.power();
+    let (load, sun, power) = (situation.load, situation.sun, site.battery.power());
     let single = |from: usize| {
         let (need, surplus) = expected(load, sun, from);
         let usual_sun = sun.map_or(0.0, |sun| sun.quarters()[from].middle);
@@ -67,6 +67,7 @@ pub(super) fn spans(
     let hour_is_even = |from: usize| (load.first().0 + from as u64).is_multiple_of(8);
     let begins = |from: usize| match from {
         ..=SINGLE => true,
+        _ if from == storm::quarters(situation) => true,
         HOURS_TOGETHER.. => hour_is_even(from),
         _ => hour_begins(from),
     };
