@@ -6,11 +6,12 @@ use tr::tr;
 use wattle_client::api::{InstalledMeter, Registry};
 use wattle_formats::event::Action;
 use wattle_formats::metering::{Amendment, MeterSetup};
-use wattle_formats::registration::{Meter, MeterId, Ratio};
+use wattle_formats::registration::{Meter, MeterId, MeterKind, Ratio};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_office::plan::Plan;
 use wattle_office::plan::demand::after_amendment;
+use wattle_office::plan::pool::landlords_battery_warning;
 
 use crate::client::billing_rules::{installed, rules};
 use crate::client::failure::Failure;
@@ -30,6 +31,7 @@ pub(crate) fn install(
 ) -> Result<(), Failure> {
     let meter = meter(args, park.next_open(args.from)?, registry);
     let named = tr!("meter {0} at point {1}", meter.id, meter.point.0);
+    let (point, kind) = (meter.point, meter.kind);
     let action = if *args.setup == SetupArgs::default() {
         Action::RegisterMeter(meter)
     } else {
@@ -44,8 +46,19 @@ pub(crate) fn install(
     review::submit(action, &args.review, (park, registry), output)?;
     if !args.review.consent.dry_run {
         eprintln!("{named}");
+        if matches!(kind, MeterKind::Charge | MeterKind::Discharge)
+            && is_landlords_in_pool(point, &park.registry()?)
+        {
+            eprintln!("{}", tr!("warning: {}", landlords_battery_warning(point)));
+        }
     }
     Ok(())
+}
+
+fn is_landlords_in_pool(point: PointId, registry: &Registry) -> bool {
+    let landlord = registry.month_terms.last().map(|it| it.terms.residue_owner);
+    let row = registry.points.iter().find(|it| it.point.id == point);
+    row.is_some_and(|it| it.enrolled && Some(it.point.participant) == landlord)
 }
 
 /// `registrar meter-ratio`: a new transformer at a known register, or else a correction.

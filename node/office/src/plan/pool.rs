@@ -8,6 +8,7 @@ use wattle_client::api::{RegisteredPoint, SettledLine};
 use wattle_formats::event::{Action, ScheduleEntry};
 use wattle_market::interval::{DeliveryInterval, LocalQuarter};
 use wattle_market::order::Side;
+use wattle_market::point::PointId;
 use wattle_market::settlement::PostingKind;
 use wattle_market::units::Price;
 use wattle_reports::trading::with_uplift;
@@ -199,6 +200,16 @@ impl Participation {
             parts.iter().map(|it| it.0 * it.1).sum(),
         ))
     }
+}
+
+/// What the landlord should know about a battery of their own whose point is in the pool.
+pub fn landlords_battery_warning(point: PointId) -> String {
+    tr!(
+        "the landlord's battery at point {0} is in the surplus pool, so tenants get part of its \
+         saving; to keep all of it, run with the landlord's key: wattle pool set --point {0} \
+         --leave",
+        point.0
+    )
 }
 
 fn wheeling(at: DeliveryInterval, park: Park<'_>) -> Price {
