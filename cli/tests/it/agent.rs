@@ -161,6 +161,42 @@ fn a_weather_forecast_tells_which_days_are_bright() {
     .failed(1, "none.csv");
 }
 
+#[test]
+fn a_backtest_serves_the_main_meter_within_its_peak_and_the_usable_charge() {
+    let folder = tempfile::tempdir().unwrap();
+    // The park takes 80 kW by day and 60 kW at night. An existing battery adds 40 kW at noon.
+    let mut text =
+        "time,M1 import kWh,mill load kWh,shop load kWh,park-operator charge kWh\n".to_owned();
+    for (day, quarter) in (2..=6).flat_map(|day| (0..96).map(move |it| (day, it))) {
+        let (hour, minute) = (quarter / 4, quarter % 4 * 15);
+        let (load, charge) = (
+            if hour < 8 { 15 } else { 20 },
+            if hour == 12 { 10 } else { 0 },
+        );
+        let time = format!("2026-03-{day:02} {hour:02}:{minute:02}");
+        writeln!(text, "{time},{},{},5,{charge}", load + charge, load - 6).unwrap();
+    }
+    let file = folder.path().join("park.csv");
+    std::fs::write(&file, text).unwrap();
+    let run = |more: &str| {
+        let more =
+            format!("--published shanghai-2026-10/10kV --learn 3 --demand-charge 0 --json {more}");
+        backtest(folder.path(), file.to_str().unwrap(), &more)
+    };
+    let peaks = |report: &Value| {
+        let ways = report["ways"].as_array().unwrap().iter();
+        Vec::from_iter(ways.map(|way| way["months"][0]["greatest"].as_i64().unwrap()))
+    };
+    let report = run("--as main=M1 --usable 10-95").succeeded().json();
+    assert_eq!(report["site"]["serves"], "main");
+    assert_eq!(report["site"]["battery"]["capacity"], 170_000);
+    assert_eq!(peaks(&report), [20_000; 5]);
+    let wider = run("--as main=M1 --connection 100kW").succeeded().json();
+    assert_eq!(peaks(&wider).into_iter().max(), Some(25_000));
+    assert!(run("").succeeded().stderr.contains("--as main=NAME"));
+    run("--as main=M2").failed(2, "M2");
+}
+
 /// 4 to 7 October are national holidays, but have ordinary prices in Zhejiang.
 #[test]
 fn a_backtest_uses_the_holidays_of_its_tariff() {

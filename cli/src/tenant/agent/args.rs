@@ -2,13 +2,15 @@
 
 use std::path::PathBuf;
 
-use clap::{Args as ClapArgs, Subcommand};
+use clap::{Args as ClapArgs, Subcommand, ValueEnum};
+use wattle_agent::site::{ServedMeter, UsableRange};
 use wattle_market::units::{Money, Price, WattHours};
 use wattle_words::amount;
 
 use super::movable::MovableLoad;
 use crate::client::output::PageFormat;
 use crate::client::park::WhoArgs;
+use crate::client::time_argument::Moment;
 
 /// `wattle agent …`.
 #[derive(Debug, Subcommand)]
@@ -30,6 +32,8 @@ pub(crate) enum AgentCommand {
         point: PointArgs,
         #[command(flatten)]
         battery: BatteryArgs,
+        #[command(flatten)]
+        operation: OperationArgs,
         #[command(flatten)]
         gateway: GatewayArgs,
         /// Also place orders for the net demand or surplus expected with 90% confidence, never at a
@@ -68,6 +72,8 @@ pub(crate) struct PlanArgs {
     pub(crate) point: PointArgs,
     #[command(flatten)]
     pub(crate) battery: BatteryArgs,
+    #[command(flatten)]
+    pub(crate) operation: OperationArgs,
     /// Energy stored now, such as 400kWh [default: from the gateway, or half the capacity]
     #[arg(long, value_name = "ENERGY", value_parser = amount::energy,
         conflicts_with = "gateway")]
@@ -83,6 +89,34 @@ pub(crate) struct PlanArgs {
     /// Output format
     #[arg(long, value_enum, default_value_t = PageFormat::Text)]
     pub(crate) format: PageFormat,
+}
+
+/// What applies only to a battery in a running park.
+#[derive(Debug, Clone, ClapArgs)]
+pub(crate) struct OperationArgs {
+    /// Meter whose bill the battery lowers [default: the main meter for the landlord, and the
+    /// battery's point for a tenant]
+    #[arg(long, value_enum, value_name = "METER")]
+    pub(crate) serves: Option<ServedMeterArg>,
+
+    /// Fill the battery now and keep it full until this time, as for a storm warning
+    #[arg(long, value_name = "TIME")]
+    pub(crate) full_until: Option<Moment>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub(crate) enum ServedMeterArg {
+    Point,
+    Main,
+}
+
+impl From<ServedMeterArg> for ServedMeter {
+    fn from(meter: ServedMeterArg) -> ServedMeter {
+        match meter {
+            ServedMeterArg::Point => ServedMeter::Point,
+            ServedMeterArg::Main => ServedMeter::Main,
+        }
+    }
 }
 
 /// `wattle agent report`.
@@ -126,6 +160,10 @@ pub(crate) struct BatteryArgs {
     #[arg(long, value_name = "POWER", value_parser = amount::power)]
     pub(crate) power: u32,
 
+    /// Lowest and highest state of charge, such as 10%-95% [default: the whole capacity]
+    #[arg(long, value_name = "RANGE")]
+    pub(crate) usable: Option<UsableRange>,
+
     /// Round-trip efficiency
     #[arg(long = "yield", value_name = "SHARE", value_parser = amount::share, default_value = "0.9",
         visible_alias = "efficiency", id = "battery_yield")]
@@ -136,7 +174,8 @@ pub(crate) struct BatteryArgs {
         visible_alias = "degradation-cost")]
     pub(crate) wear: Price,
 
-    /// Power limit of the grid connection, such as 2MW
+    /// Power limit of the grid connection, such as 2MW [default: a tenant's registered limit, or
+    /// the highest import so far]
     #[arg(long, value_name = "POWER", value_parser = amount::power)]
     pub(crate) connection: Option<u32>,
 
@@ -157,7 +196,8 @@ pub(crate) struct BacktestArgs {
     /// Meter readings file
     pub(crate) file: PathBuf,
 
-    /// File format hint, such as kWh, end or zone=Europe/Vienna; repeatable
+    /// File format hint, such as kWh, end or zone=Europe/Vienna, or main=NAME for the park's main
+    /// meter; repeatable
     #[arg(long = "as", value_name = "WORD")]
     pub(crate) words: Vec<String>,
 

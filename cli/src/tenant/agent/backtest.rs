@@ -4,7 +4,9 @@ use serde::Serialize;
 use tr::tr;
 use wattle_agent::limits::HORIZON;
 use wattle_agent::prelude::*;
-use wattle_files::{MeterFile, Series as MeterSeries};
+use wattle_agent::site::{ServedMeter, Supply};
+use wattle_defaults::park::OPERATOR_NAMES;
+use wattle_files::{MeterFile, Placement, ReadOptions, Series as MeterSeries};
 use wattle_formats::registration::MeterKind;
 use wattle_market::calendar::{Calendar, DayKind};
 use wattle_market::tariff::CalendarTariff;
@@ -12,6 +14,7 @@ use wattle_words::terminal::paragraph;
 
 use super::args::BacktestArgs;
 use super::months::{self, Way};
+use super::site;
 use crate::client::failure::{Exit, Failure};
 use crate::client::output::Output;
 use crate::client::{meter_file, published, tariff_file};
@@ -32,17 +35,17 @@ struct Report {
 }
 
 pub(super) fn run(args: &BacktestArgs, output: &mut Output<'_>) -> Result<(), Failure> {
-    let mut site = super::site(&args.battery)?;
+    let options = site::options(&args.battery)?;
     let (tariff, holidays, demand) = tariff(args)?;
-    let published = demand.map(|price| Money(price.0 * 1_000));
-    site.demand_charge = site
-        .demand_charge
-        .or(published)
-        .filter(|charge| charge.0 > 0);
     // Inverters report nothing at night, which must not remove the night's load.
     let words = [&["nights=zero".to_owned()], &args.words[..]].concat();
-    let file = meter_file::read(&args.file, &meter_file::options(&words)?)?;
-    let (load, sun) = site_series(&file)?;
+    let reading = meter_file::options(&words)?;
+    let file = meter_file::read(&args.file, &reading)?;
+    let meters = Meters::of(&file, &reading)?;
+    let (load, sun) = meters.series(&file)?;
+    let mut supply = Supply::new(meters.served, site::peak(&load, sun.as_ref()));
+    supply.demand_price = demand;
+    let site = site::at(&options, &supply)?;
     let period = file.period();
     let from = period
         .start
@@ -94,6 +97,7 @@ pub(super) fn run(args: &BacktestArgs, output: &mut Output<'_>) -> Result<(), Fa
     }
     meter_file::show(&file.how);
     meter_file::show(&file.warnings());
+    meters.warning().iter().for_each(|text| site::warn(text));
     let report = Report {
         how: file.how.clone(),
         from,
@@ -107,6 +111,7 @@ pub(super) fn run(args: &BacktestArgs, output: &mut Output<'_>) -> Result<(), Fa
         months::peaks(&report.ways).write(writer, "")?;
         writeln!(writer)?;
         let mut sentences = months::sums(&report.ways, "agent");
+        sentences.push(site::text(&site));
         sentences.push(months::demand_text(&site));
         sentences.extend(months::partial_text(&site, &days, [from, period.end]));
         for sentence in sentences {
@@ -142,27 +147,105 @@ fn days() -> Result<Days, Failure> {
     Days::new(CHINA_MINUTES, known).map_err(|error| super::told(&error))
 }
 
-/// Load and sun of all meters together. What a meter at the grid took and gave is all that matters
-/// to a battery there, if no meter of the load is known.
-fn site_series(file: &MeterFile) -> Result<(Series, Option<Series>), Failure> {
-    let has = |kind| file.series.iter().any(|series| series.kind == Some(kind));
-    let (used, given) = match has(MeterKind::Import) && !has(MeterKind::Load) {
-        true => (MeterKind::Import, MeterKind::Export),
-        false => (MeterKind::Load, MeterKind::Generation),
-    };
-    let of = |kind: MeterKind| {
-        let series = file.series.iter();
-        series.filter(move |series| series.kind.unwrap_or(MeterKind::Load) == kind)
-    };
-    let load = sum(file, of(used))?;
-    let load = load.ok_or_else(|| {
-        Failure::new(
-            Exit::Usage,
-            tr!("the file has no load meter"),
-            tr!("specify what the meter measures with --as"),
-        )
-    })?;
-    Ok((load, sum(file, of(given))?))
+/// The meters of a file that make up the battery's site.
+struct Meters<'a> {
+    served: ServedMeter,
+    used: Vec<&'a MeterSeries>,
+    given: Vec<&'a MeterSeries>,
+}
+
+impl<'a> Meters<'a> {
+    /// The main meters if any are named, or else all meters. What a meter at the grid took and gave
+    /// is all that matters to a battery there, if no meter of the load is known.
+    fn of(file: &'a MeterFile, options: &ReadOptions) -> Result<Meters<'a>, Failure> {
+        let is_named =
+            |series: &MeterSeries, name: &str| series.point().0 == name || series.is_named(name);
+        let placement = |series: &MeterSeries| {
+            let stated = options
+                .placements
+                .iter()
+                .rfind(|(name, _)| is_named(series, name));
+            let is_own = OPERATOR_NAMES.contains(&series.point().0);
+            stated
+                .map(|it| it.1)
+                .or(is_own.then_some(Placement::Landlord))
+        };
+        let mut names = options.placements.iter().map(|(name, _)| name);
+        if let Some(name) = names.find(|name| !file.series.iter().any(|it| is_named(it, name))) {
+            return Err(Failure::usage(
+                tr!("the file has no meter {}", format!("{name:?}")),
+                tr!("correct the name after --as"),
+            ));
+        }
+        let of = |place: Option<Placement>, kinds: &[MeterKind]| {
+            let placed = file
+                .series
+                .iter()
+                .filter(|it| place.is_none() || placement(it) == place);
+            Vec::from_iter(placed.filter(|it| kinds.contains(&it.kind.unwrap_or(MeterKind::Load))))
+        };
+        let (main, landlord) = (Some(Placement::Main), Some(Placement::Landlord));
+        let imports = of(main, &[MeterKind::Load, MeterKind::Import]);
+        if !imports.is_empty() {
+            // The main meter includes the flows of a battery that the landlord already has.
+            return Ok(Meters {
+                served: ServedMeter::Main,
+                used: [imports, of(landlord, &[MeterKind::Discharge])].concat(),
+                given: [
+                    of(main, &[MeterKind::Export]),
+                    of(landlord, &[MeterKind::Charge]),
+                ]
+                .concat(),
+            });
+        }
+        let has = |kind| file.series.iter().any(|series| series.kind == Some(kind));
+        let (used, given) = match has(MeterKind::Import) && !has(MeterKind::Load) {
+            true => (MeterKind::Import, MeterKind::Export),
+            false => (MeterKind::Load, MeterKind::Generation),
+        };
+        Ok(Meters {
+            served: ServedMeter::Point,
+            used: of(None, &[used]),
+            given: of(None, &[given]),
+        })
+    }
+
+    /// The load and the generation.
+    fn series(&self, file: &MeterFile) -> Result<(Series, Option<Series>), Failure> {
+        let load = sum(file, self.used.iter().copied())?.ok_or_else(|| {
+            Failure::new(
+                Exit::Usage,
+                tr!("the file has no load meter"),
+                tr!("specify what the meter measures with --as"),
+            )
+        })?;
+        let given = sum(file, self.given.iter().copied())?;
+        let (ServedMeter::Main, Some(given)) = (self.served, &given) else {
+            return Ok((load, given));
+        };
+        // Only the difference means anything, because charging is no generation.
+        let side = |sign: i64| {
+            let net = |at| {
+                Some(WattHours(
+                    (sign * (load.get(at)?.0 - given.get(at)?.0)).max(0),
+                ))
+            };
+            let all = (load.first().0..load.end().0).map(DeliveryInterval);
+            Series::new(load.first(), all.map(net).collect()).map_err(|error| super::told(&error))
+        };
+        Ok((side(1)?, Some(side(-1)?)))
+    }
+
+    /// A main meter beside the tenants' meters would count the park twice.
+    fn warning(&self) -> Option<String> {
+        (self.served == ServedMeter::Point && self.used.len() > 1).then(|| {
+            tr!(
+                "the battery serves the sum of {} meters; if one is the main meter, name it with \
+                 --as main=NAME",
+                self.used.len()
+            )
+        })
+    }
 }
 
 /// Meters together: a quarter of an hour without one of them is a gap.

@@ -1,12 +1,15 @@
-//! What a point used, gave and paid until now, from a node: all that an agent learns from.
+//! What a battery's meter used, gave and paid until now, from a node: all that an agent learns
+//! from.
 
 use tr::tr;
 use wattle_agent::controller::{History, history_start, month_start};
 use wattle_agent::limits::HORIZON;
 use wattle_agent::prelude::*;
+use wattle_agent::site::{self, ServedMeter};
 use wattle_checks::price::pool_forecast;
-use wattle_client::api::{Extent, MeasuredInterval, SettledLine};
-use wattle_formats::registration::{CarbonFactor, RuleSet, TariffId};
+use wattle_client::Client;
+use wattle_client::api::{Extent, MeasuredInterval, Registry, SettledLine};
+use wattle_formats::registration::{CarbonFactor, MeterKind, Point, RuleSet, TariffId};
 use wattle_market::interval::Timestamp;
 use wattle_market::point::PointId;
 use wattle_market::schedule::{PriceRecords, PriceSchedule};
@@ -14,6 +17,7 @@ use wattle_market::settlement::supply::Supply;
 use wattle_ordered::Map;
 
 use super::args::PointArgs as AgentPointArgs;
+use super::main_meter;
 use crate::client::accounts::lines;
 use crate::client::failure::Failure;
 use crate::client::park::Park;
@@ -26,7 +30,7 @@ pub(super) const LEARNS: u64 = 5 * DeliveryInterval::PER_WEEK;
 /// What is told for a quarter of an hour reaches its battery before it begins.
 const AHEAD_MS: u64 = 60_000;
 
-/// A point's past, and the prices that are known of its future.
+/// The served meter's past, and the prices that are known of its future.
 pub(super) struct Past {
     pub(super) point: PointId,
     pub(super) now: DeliveryInterval,
@@ -54,21 +58,24 @@ pub(super) struct Past {
     pub(super) rules: Vec<RuleSet>,
     /// The solar contracts that deliver in the next open interval.
     pub(super) supplies: Vec<Supply>,
-    /// The park's demand price per kW in this month, if it bills one.
-    demand_charge: Option<Money>,
-    /// The contracted power, where the park shares a capacity charge instead.
-    contract_w: Option<u32>,
+    /// The served meter, with its peak and the park's terms for it.
+    pub(super) meter: site::Supply,
+    /// Whether the battery's own flows are missing from the load, as they should be.
+    pub(super) excludes_battery: bool,
+    /// Why a plan may be poor.
+    pub(super) warnings: Vec<String>,
 }
 
 impl Past {
     /// Reads it from a node, from an interval on or as far back as the controller looks.
     pub(super) fn read(
         args: &AgentPointArgs,
+        serves: Option<ServedMeter>,
         since: Option<DeliveryInterval>,
         settings: &Settings,
     ) -> Result<Past, Failure> {
         let park = Park::open(settings)?;
-        let (client, participant) = park.private_of(&args.who)?;
+        let (client, participant) = park.reader_of(&args.who)?;
         let registry = park.registry()?;
         let point = point_of(args.point, &args.who, settings)?;
         let known = registry.points.iter().find(|known| known.point.id == point);
@@ -89,30 +96,26 @@ impl Past {
         let days = days.map_err(|error| super::told(&error))?;
         let learns = history_start(&days, now);
         let from = since.map_or(learns, |since| since.min(learns));
-        let from = from.max(known.point.from).min(now);
-        let mut lines = lines(&client, participant, (from, now))?;
+        let own_from = from.max(known.point.from).min(now);
+        let mut lines = lines(&client, participant, (own_from, now))?;
         lines.retain(|line| line.point == point);
-        let mut measured: Map<_, _> = lines
-            .iter()
-            .filter_map(MeasuredInterval::of)
-            .map(|own| (own.interval, own))
-            .collect();
-        // Settlements lack late readings and the last hour. Older nodes have nothing else.
-        for first in (from.0..now.0).step_by(28 * 96).map(DeliveryInterval) {
-            let profile = client.load_profile(
-                (participant, point),
-                first,
-                first.plus(28 * 96).min(now).minus(1),
-            )?;
-            measured.extend(
-                profile
-                    .into_iter()
-                    .flat_map(|profile| profile.intervals)
-                    .map(|own| (own.interval, own)),
-            );
+        let serves = serves.unwrap_or_else(|| usual_meter(&known.point, &registry));
+        let (from, measured, excludes_battery) = match serves {
+            ServedMeter::Main => {
+                let load = main_meter::read(&park, &registry, point, from, now)?;
+                (from, load.intervals, load.is_battery_metered)
+            }
+            _ => {
+                let own = point_load(&client, &known.point, &lines, own_from, now)?;
+                (own_from, own, true)
+            }
+        };
+        let mut warnings = load_warnings(&measured, now, offset);
+        if serves == ServedMeter::Main && known.enrolled {
+            warnings.push(wattle_office::plan::pool::landlords_battery_warning(point));
         }
         let read = measured
-            .values()
+            .iter()
             .map(|own| (own.interval, [own.load, own.generation, own.stored]));
         let (load, sun, stored) = series(&read.collect::<Vec<_>>())?;
         // A month is billed on the terms of its first invoiced interval.
@@ -129,9 +132,16 @@ impl Past {
             .iter()
             .filter(|row| Some(row.from) <= billed && shared.is_none());
         let lease = registry.lease(&known.point, now);
-        let demand = terms
-            .max_by_key(|row| row.from)
-            .map(|row| lease.prices(row.terms.prices).demand);
+        let park_prices = terms.max_by_key(|row| row.from).map(|row| row.terms.prices);
+        let mut meter = site::Supply::new(serves, super::site::peak(&load, sun.as_ref()));
+        if serves == ServedMeter::Main {
+            // The lease of the battery's point says nothing about the utility's connection.
+            meter.demand_price = park_prices.map(|it| Price(it.demand));
+        } else {
+            meter.demand_price = park_prices.map(|it| Price(lease.prices(it).demand));
+            let contract = shared.and_then(|capacity| capacity.contract(point, now));
+            meter.limit_watts = contract.or(Some(lease.connection_w.max(meter.peak_watts())));
+        }
         let schedule = registry.price_schedule(&park.genesis);
         let wheeling = horizon(now).map(|at| (at, schedule.terms(at).wheeling));
         let prices = prices(&schedule, lease.tariff, &lines, (from, now), &days)?;
@@ -160,8 +170,9 @@ impl Past {
             next_open: park.status.next_open(),
             pool_price: pool_forecast(park.status.next_open(), &registry, &park.genesis),
             wheeling: wheeling.collect(),
-            demand_charge: demand.map(|price| Money(price * 1_000)),
-            contract_w: shared.and_then(|capacity| capacity.contract(point, now)),
+            meter,
+            excludes_battery,
+            warnings,
         })
     }
 
@@ -173,17 +184,6 @@ impl Past {
             prices: &self.prices,
             days: &self.days,
         }
-    }
-
-    /// The site with the park's terms in place of options that were not given.
-    pub(super) fn site(&self, typed: &Site) -> Site {
-        let mut site = typed.clone();
-        site.demand_charge = site
-            .demand_charge
-            .or(self.demand_charge)
-            .filter(|charge| charge.0 > 0);
-        site.connection_watts = site.connection_watts.or(self.contract_w);
-        site
     }
 
     /// The month's highest interval import, given what a battery drew in each interval.
@@ -207,6 +207,59 @@ impl Past {
     pub(super) fn peak(&self) -> WattHours {
         self.peak_with(|at| self.stored.as_ref()?.get(at))
     }
+}
+
+/// The landlord's battery serves the main meter. In a park without one, it can serve only a load at
+/// its own point.
+fn usual_meter(point: &Point, registry: &Registry) -> ServedMeter {
+    let landlord = registry.month_terms.last().map(|it| it.terms.residue_owner);
+    let mut own = registry.meters.iter().filter(|it| it.point == point.id);
+    let has_load = own.any(|it| matches!(it.kind, MeterKind::Load | MeterKind::Import));
+    match landlord == Some(point.participant) && (!registry.boundary.is_empty() || !has_load) {
+        true => ServedMeter::Main,
+        false => ServedMeter::Point,
+    }
+}
+
+/// A point's measured intervals from `from` until `now`.
+fn point_load(
+    client: &Client,
+    point: &Point,
+    lines: &[SettledLine],
+    from: DeliveryInterval,
+    now: DeliveryInterval,
+) -> Result<Vec<MeasuredInterval>, Failure> {
+    let settled = lines.iter().filter_map(MeasuredInterval::of);
+    let mut measured: Map<_, _> = settled.map(|own| (own.interval, own)).collect();
+    // Settlements lack late readings and the last hour. Older nodes have nothing else.
+    for first in (from.0..now.0).step_by(28 * 96).map(DeliveryInterval) {
+        let last = first.plus(28 * 96).min(now).minus(1);
+        let profile = client.load_profile((point.participant, point.id), first, last)?;
+        let intervals = profile.into_iter().flat_map(|profile| profile.intervals);
+        measured.extend(intervals.map(|own| (own.interval, own)));
+    }
+    Ok(measured.values().copied().collect())
+}
+
+/// Says if the readings show no load, or have stopped. Without any, the forecast fails.
+fn load_warnings(measured: &[MeasuredInterval], now: DeliveryInterval, offset: i16) -> Vec<String> {
+    let Some(last) = measured.last() else {
+        return Vec::new();
+    };
+    let empty = measured.iter().all(|it| it.load.0 == 0).then(|| {
+        tr!(
+            "the agent sees no load, so the battery has nothing to supply; choose the point that \
+             meters your load with --point"
+        )
+    });
+    let stale = (last.interval.plus(DeliveryInterval::PER_DAY) < now).then(|| {
+        tr!(
+            "the agent has seen no load since {}, so its forecast and the month's peak may be \
+             outdated; check the meters",
+            wattle_words::moment::plain_text(last.interval.next(), offset)
+        )
+    });
+    empty.into_iter().chain(stale).collect()
 }
 
 /// What a point used, what it generated, and what its storages took.
@@ -291,8 +344,9 @@ impl Past {
                 source: String::new(),
             },
             rules,
-            demand_charge: None,
-            contract_w: None,
+            meter: site::Supply::new(ServedMeter::Point, WattHours(10_000)),
+            excludes_battery: true,
+            warnings: Vec::new(),
             supplies: Vec::new(),
         }
     }

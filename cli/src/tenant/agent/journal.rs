@@ -22,7 +22,7 @@ use crate::client::settings::Settings;
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(super) struct Note {
     pub(super) at: DeliveryInterval,
-    /// What the battery would hold at its beginning.
+    /// The usable charge at its beginning.
     pub(super) held: WattHours,
     pub(super) setpoint: Setpoint,
     pub(super) reason: Reason,
@@ -39,6 +39,9 @@ pub(super) struct Note {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) asked: Option<Asked>,
     pub(super) site: Site,
+    /// The end of the time in which the battery was to be kept full.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) full_until: Option<DeliveryInterval>,
 }
 
 /// The file of a point's notes: a line for each.

@@ -18,7 +18,7 @@ use super::args::PlanArgs;
 use super::history::Past;
 use super::shifting::{self, Loads, Wanted};
 use super::steer::Steered;
-use super::weather;
+use super::{site, weather};
 use crate::client::failure::{Exit, Failure};
 use crate::client::output::{Output, PageFormat};
 use crate::client::settings::Settings;
@@ -31,8 +31,14 @@ const TIME_MOST: Duration = Duration::from_secs(2);
 struct Report<'a> {
     point: u32,
     site: &'a Site,
-    /// What the battery holds at its beginning.
+    /// What the battery holds at its beginning. Like every charge here, it includes the floor.
     held: WattHours,
+    /// The end of the time in which the battery is kept full.
+    full_until: Option<DeliveryInterval>,
+    warnings: Vec<String>,
+    /// The sentences about the site and the time in which the battery is kept full.
+    #[serde(skip)]
+    notes: Vec<String>,
     peak: Peak,
     /// When the loads run that can move.
     runs: Vec<shifting::Run>,
@@ -98,21 +104,41 @@ pub(super) fn run(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     output.check_format(args.format != PageFormat::Text)?;
-    let site = &super::site(&args.battery)?;
-    let mut past = Past::read(&args.point, None, settings)?;
+    let options = site::options(&args.battery)?;
+    let full_until = site::full_until(&args.operation, settings)?;
+    let serves = args.operation.serves.map(Into::into);
+    let mut past = Past::read(&args.point, serves, None, settings)?;
     past.weather = weather::read_from(&args.weather, past.now, past.offset)?;
-    let site = &past.site(site);
-    let held = match Steered::new(&args.gateway) {
-        Some(steered) => steered.held(site)?,
-        None => args.held.unwrap_or(WattHours(site.battery.capacity.0 / 2)),
+    let steered = Steered::new(&args.gateway, options.capacity);
+    let observed = steered.map(|it| it.observe()).transpose()?;
+    let site = &site::at(&options, &past.meter)?;
+    let held = observed.as_ref().map(|it| it.stored).or(args.held);
+    let held = held.unwrap_or(WattHours(options.capacity.0 / 2));
+    let start = Start {
+        held: site::usable(site, held),
+        peak: past.peak(),
+        full_until,
     };
     let loads = Loads::new(&args.movable, &past);
-    let plan = make(&past, site, (held, past.peak()), &loads)?.0;
+    let (mut plan, load, sun) = make(&past, site, start, &loads)?;
+    let mut warnings = past.warnings.clone();
+    warnings.extend(
+        observed
+            .iter()
+            .flat_map(|it| it.warnings(&past, &load, sun.as_ref())),
+    );
+    warnings.iter().for_each(|text| site::warn(text));
+    let mut notes = vec![site::text(site)];
+    notes.extend(full_text(&plan, site, start, past.offset));
+    include_floor(&mut plan, site);
     let wanted = loads.wanted(&plan, &past);
     let report = Report {
         point: past.point.0,
         site,
         held,
+        full_until,
+        warnings,
+        notes,
         peak: Peak::of(&plan, &past),
         runs: loads.runs(&plan),
         plan,
@@ -124,18 +150,70 @@ pub(super) fn run(
     })
 }
 
+/// The state from which a plan starts.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Start {
+    /// The usable charge.
+    pub(super) held: WattHours,
+    /// The month's highest interval import.
+    pub(super) peak: WattHours,
+    pub(super) full_until: Option<DeliveryInterval>,
+}
+
+/// Says when a battery that is kept full will be full.
+pub(super) fn full_text(plan: &Plan, site: &Site, start: Start, offset: i16) -> Option<String> {
+    let first = plan.steps.first()?.from;
+    let end = start.full_until.filter(|end| first < *end)?;
+    let time = |at| wattle_words::moment::plain_text(at, offset);
+    let is_full =
+        |held: WattHours| 100 * i128::from(held.0) >= 99 * i128::from(site.battery.capacity.0);
+    let mut steps = plan.steps.iter().take_while(|step| step.from < end);
+    let filled = steps.find(|step| is_full(step.held));
+    Some(match filled {
+        _ if is_full(start.held) => tr!("The battery is kept full until {}.", time(end)),
+        Some(step) => tr!(
+            "The battery should be full by {0}, and is kept full until {1}.",
+            time(step.from.plus(step.quarters.into())),
+            time(end)
+        ),
+        None => tr!(
+            "The battery keeps its charge until {}, but its power or the connection limit does \
+             not let it fill by then.",
+            time(end)
+        ),
+    })
+}
+
+/// Turns usable charges into those that the battery's own display shows.
+fn include_floor(plan: &mut Plan, site: &Site) {
+    for step in &mut plan.steps {
+        let setpoint = &mut step.setpoint;
+        for charge in [
+            &mut step.held,
+            &mut setpoint.store_up_to,
+            &mut setpoint.fill_up_to,
+            &mut setpoint.give_down_to,
+            &mut setpoint.sell_down_to,
+            &mut setpoint.keep,
+        ] {
+            *charge = site::stored(site, *charge);
+        }
+    }
+}
+
 /// Plans from what is known now; also gives the forecasts of load and sun.
 pub(super) fn make(
     past: &Past,
     site: &Site,
-    (held, peak): (WattHours, WattHours),
+    start: Start,
     loads: &Loads,
 ) -> Result<(Plan, Forecast, Option<Forecast>), Failure> {
     let outlook = Controller::new(site, past.history()).outlook(past.now);
     let outlook = outlook.map_err(|error| super::told(&error))?;
     let mut fixed = outlook.load.clone();
     loads.existing.iter().for_each(|load| fixed.exclude(load));
-    let mut situation = outlook.situation(held, peak);
+    let mut situation = outlook.situation(start.held, start.peak);
+    situation.full_until = start.full_until;
     situation.load = &fixed;
     situation.movable = &loads.windows;
     situation.time_most = Some(TIME_MOST);
@@ -238,6 +316,9 @@ fn write(
     if let Some(trouble) = &report.plan.trouble {
         paragraph(writer, &trouble.to_string())?;
     }
+    for note in &report.notes {
+        paragraph(writer, note)?;
+    }
     paragraph(writer, &expected(&report.plan))?;
     paragraph(writer, &report.peak.text(report.site))
 }
@@ -263,9 +344,12 @@ fn html(writer: &mut dyn Write, report: &Report<'_>, offset: i16) -> io::Result<
     if let Some(trouble) = &report.plan.trouble {
         document.text(trouble.to_string());
     }
+    for text in report.warnings.iter().chain(&report.notes) {
+        document.text(text.clone());
+    }
     document.text(expected(&report.plan));
     document.text(report.peak.text(report.site));
-    let capacity = report.site.battery.capacity;
+    let capacity = site::stored(report.site, report.site.battery.capacity);
     document.push(Block::Html(chart(&report.plan, capacity)));
     let capacity = shown::short_kwh(capacity.0.into());
     document.notes([tr!("State of charge, 0 to {} kWh", capacity)]);

@@ -4,6 +4,7 @@ use serde::Serialize;
 use tr::tr;
 use wattle_agent::prelude::*;
 use wattle_agent::savings::Saving;
+use wattle_agent::site::ServedMeter;
 use wattle_efficiency::date::Date;
 use wattle_efficiency::report::EfficiencyReport;
 use wattle_formats::registration::CarbonFactor;
@@ -71,10 +72,12 @@ pub(super) fn report(
     let same = notes.all().iter().rev();
     let same = same.take_while(|note| {
         (note.site.battery, note.site.reserve) == (last.site.battery, last.site.reserve)
+            && note.site.serves == last.site.serves
     });
     let from = same.last().map_or(last.at, |note| note.at);
     let past = Past::read(
         &args.point,
+        Some(last.site.serves),
         Some(from.minus(4 * DeliveryInterval::PER_WEEK)),
         settings,
     )?;
@@ -119,7 +122,11 @@ fn unused(
     from: DeliveryInterval,
     settings: &Settings,
 ) -> Result<Option<Unused>, Failure> {
-    let (client, participant) = Park::open(settings)?.private_of(&args.point.who)?;
+    // The battery's own point says nothing about the park's consumption.
+    if past.meter.meter == ServedMeter::Main {
+        return Ok(None);
+    }
+    let (client, participant) = Park::open(settings)?.reader_of(&args.point.who)?;
     let since = Date::of(from, past.offset).to_string();
     let analysis =
         client.efficiency::<EfficiencyReport>((participant, past.point), Some(&since))?;

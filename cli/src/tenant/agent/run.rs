@@ -8,6 +8,7 @@ use tr::tr;
 use wattle_agent::order::Order;
 use wattle_agent::prelude::*;
 use wattle_agent::setpoint::Setpoint;
+use wattle_agent::site::{ServedMeter, SiteOptions};
 use wattle_market::interval::Timestamp;
 use wattle_words::shown;
 
@@ -15,10 +16,10 @@ use super::args::{PointArgs as AgentPointArgs, WeatherArgs};
 use super::history::Past;
 use super::journal::{Note, Notes};
 use super::movable::MovableLoad;
-use super::plan::{make, reason_text};
+use super::plan::{Start, full_text, make, reason_text};
 use super::shifting::{Asked, Loads, Wanted};
 use super::steer::Steered;
-use super::weather;
+use super::{site, weather};
 use crate::client::failure::Failure;
 use crate::client::point::point_of;
 use crate::client::settings::Settings;
@@ -36,6 +37,10 @@ const ASKS_BEFORE_MS: u64 = 2 * 3_600_000;
 pub(super) struct Way {
     /// The battery; without, what it would do stays on paper.
     pub(super) steered: Option<Steered>,
+    /// The stated meter, if any.
+    pub(super) serves: Option<ServedMeter>,
+    /// The end of the time in which the battery is kept full.
+    pub(super) full_until: Option<DeliveryInterval>,
     /// Whether orders are placed.
     pub(super) trades: bool,
     /// Loads that can move.
@@ -49,6 +54,10 @@ pub(super) struct Way {
 /// The last plan, and the park's clock when it was made.
 struct Made {
     plan: Plan,
+    site: Site,
+    full_until: Option<DeliveryInterval>,
+    /// What the log has said about the site and its problems, so that only changes are repeated.
+    remarks: Vec<String>,
     park_time: Timestamp,
     speed: u64,
     at: Instant,
@@ -73,7 +82,7 @@ impl Made {
 
 pub(super) fn run(
     args: &AgentPointArgs,
-    site: &Site,
+    options: &SiteOptions,
     mut way: Way,
     settings: &Settings,
 ) -> Result<(), Failure> {
@@ -84,9 +93,10 @@ pub(super) fn run(
         ..args.clone()
     };
     let mut notes = Notes::open(point, settings)?;
-    let mut last = None;
+    let mut last: Option<Made> = None;
     loop {
-        let wait = match step(args, site, &way, &mut notes, settings) {
+        let logged = last.as_ref().map_or(&[][..], |made| &made.remarks);
+        let wait = match step(args, *options, &way, &mut notes, logged, settings) {
             Ok(made) => last.insert(made).wait(),
             // What was typed does not become right by waiting.
             Err(failure) if way.once || failure.is_usage() => return Err(failure),
@@ -101,8 +111,9 @@ pub(super) fn run(
         let until = Instant::now() + wait;
         while let Some(left) = until.checked_duration_since(Instant::now()) {
             if let Some(steered) = &mut way.steered
-                && let Some(setpoint) = setpoint(&notes, last.as_ref())
-                && let Err(failure) = steered.follow(site, &setpoint)
+                && let Some(last) = &last
+                && let Some(setpoint) = setpoint(&notes, last)
+                && let Err(failure) = steered.follow(&last.site, &setpoint)
             {
                 // Without orders the battery follows its own device.
                 eprintln!("{failure}");
@@ -113,34 +124,59 @@ pub(super) fn run(
 }
 
 /// What the battery has to do now. While no node answers, that is what the last plan says.
-fn setpoint(notes: &Notes, last: Option<&Made>) -> Option<Setpoint> {
-    let last = last?;
+fn setpoint(notes: &Notes, last: &Made) -> Option<Setpoint> {
     let now = last.now();
-    let noted = notes.at(now).map(|note| note.setpoint);
+    // An agent that was restarted with other options does not follow its earlier plan.
+    let is_current = |note: &&Note| note.site == last.site && note.full_until == last.full_until;
+    let noted = notes.at(now).filter(is_current).map(|note| note.setpoint);
     noted.or_else(|| last.plan.setpoint(now))
 }
 
 /// Plans for the next quarter of an hour.
 fn step(
     args: &AgentPointArgs,
-    site: &Site,
+    options: SiteOptions,
     way: &Way,
     notes: &mut Notes,
+    logged: &[String],
     settings: &Settings,
 ) -> Result<Made, Failure> {
-    let mut past = Past::read(args, None, settings)?;
+    let mut past = Past::read(args, way.serves, None, settings)?;
+    if way.trades && past.meter.meter == ServedMeter::Main {
+        return Err(Failure::usage(
+            tr!("a battery that serves the main meter cannot trade"),
+            tr!("omit --trade, or plan for this point alone with --serves point"),
+        ));
+    }
     match weather::read_from(&way.weather, past.now, past.offset) {
         Ok(weather) => past.weather = weather,
         // The last weeks still say something of the sun.
         Err(failure) => eprintln!("{failure}"),
     }
-    let site = &past.site(site);
-    let (held, peak) = match &way.steered {
-        Some(steered) => (steered.held(site)?, past.peak()),
+    let observed = way.steered.as_ref().map(|it| it.observe()).transpose()?;
+    let site = &site::at(&options, &past.meter)?;
+    let (held, peak) = match &observed {
+        Some(observed) => (site::usable(site, observed.stored), past.peak()),
         None => notes.simulate(&past, site),
     };
+    let start = Start {
+        held,
+        peak,
+        full_until: way.full_until,
+    };
     let loads = Loads::new(&way.movable, &past);
-    let (plan, load, sun) = make(&past, site, (held, peak), &loads)?;
+    let (plan, load, sun) = make(&past, site, start, &loads)?;
+    let warnings = observed
+        .iter()
+        .flat_map(|it| it.warnings(&past, &load, sun.as_ref()));
+    let warnings = past.warnings.iter().cloned().chain(warnings);
+    let mut remarks = Vec::from_iter(warnings.map(|text| tr!("warning: {}", text)));
+    remarks.push(site::text(site));
+    remarks.push(super::months::demand_text(site));
+    remarks.extend(full_text(&plan, site, start, past.offset));
+    for remark in remarks.iter().filter(|it| !logged.contains(it)) {
+        eprintln!("{remark}");
+    }
     if notes.at(past.now).is_none() {
         let asked = notes.all().iter().filter_map(|note| note.asked.as_ref());
         let asked: Vec<&Asked> = asked.collect();
@@ -168,6 +204,7 @@ fn step(
             order,
             asked: wanted.as_ref().map(|wanted| wanted.asked.clone()),
             site: site.clone(),
+            full_until: way.full_until,
         });
         if let Some(note) = note {
             eprintln!(
@@ -176,7 +213,7 @@ fn step(
                     "{0}: {1}; state of charge {2} kWh",
                     wattle_words::moment::plain_text(note.at, past.offset),
                     reason_text(note.reason),
-                    shown::short_kwh(note.held.0.into())
+                    shown::short_kwh(site::stored(site, note.held).0.into())
                 )
             );
             // Written down first: what is signed twice would be ordered twice.
@@ -193,6 +230,9 @@ fn step(
     }
     Ok(Made {
         plan,
+        site: site.clone(),
+        full_until: way.full_until,
+        remarks,
         park_time: past.park_time,
         speed: past.speed,
         at: Instant::now(),

@@ -5,10 +5,13 @@ use std::path::PathBuf;
 use tr::tr;
 use wattle_agent::prelude::*;
 use wattle_agent::setpoint::Setpoint;
+use wattle_agent::site::ServedMeter;
 use wattle_client::battery::{self, BatteryError, BatteryState, Order, Question};
 use wattle_words::shown;
 
 use super::args::GatewayArgs;
+use super::history::Past;
+use super::site;
 use crate::client::failure::{Exit, Failure};
 
 /// How long the battery holds a power before it follows its own device again. The next one comes
@@ -22,18 +25,60 @@ const EXPLICIT_ROUNDS: u32 = 60;
 pub(super) struct Steered {
     folder: PathBuf,
     name: Option<String>,
+    /// The energy at a state of charge of 100%.
+    capacity: WattHours,
     /// What it was told last.
     told: Option<Order>,
     /// Remaining rounds in which self-consumption is commanded too.
     explicit_rounds: u32,
 }
 
+/// What the gateway reports before a plan is made.
+pub(super) struct Observation {
+    /// The battery's whole charge, including the part below its floor.
+    pub(super) stored: WattHours,
+    /// The power at the gateway's grid meter without the battery, if it has both.
+    net_w: Option<i64>,
+}
+
+impl Observation {
+    /// Says if the gateway or the park's meters hide the load that the battery should serve.
+    pub(super) fn warnings(
+        &self,
+        past: &Past,
+        load: &Forecast,
+        sun: Option<&Forecast>,
+    ) -> Vec<String> {
+        let unmetered = (!past.excludes_battery).then(|| {
+            tr!(
+                "point {} has no charge and discharge readings, so the agent takes the battery's \
+                 own flows for load; register both meters",
+                past.point.0
+            )
+        });
+        let sun = sun.map_or(0.0, |sun| sun.quarters()[0].high);
+        let least_w = (4.0 * (load.quarters()[0].low - sun)) as i64;
+        let is_main = past.meter.meter == ServedMeter::Main;
+        let other_meter = self
+            .net_w
+            .filter(|net| is_main && least_w > 0 && *net < least_w / 3);
+        let other_meter = other_meter.map(|_| {
+            tr!(
+                "the gateway's grid meter shows far less than the park's usual load; set the \
+                 battery's `grid` in gateway.toml to the main meter"
+            )
+        });
+        unmetered.into_iter().chain(other_meter).collect()
+    }
+}
+
 impl Steered {
     /// The battery that was typed, if one was.
-    pub(super) fn new(args: &GatewayArgs) -> Option<Steered> {
+    pub(super) fn new(args: &GatewayArgs, capacity: WattHours) -> Option<Steered> {
         Some(Steered {
             folder: args.gateway.clone()?,
             name: args.at_gateway.clone(),
+            capacity,
             told: None,
             explicit_rounds: 0,
         })
@@ -55,11 +100,22 @@ impl Steered {
         })
     }
 
-    /// What it holds.
-    pub(super) fn held(&self, site: &Site) -> Result<WattHours, Failure> {
+    /// Reads the battery.
+    pub(super) fn observe(&self) -> Result<Observation, Failure> {
         let state = self.ask(None)?;
         let level = state.level.ok_or_else(|| unknown(&state.battery))?;
-        Ok(WattHours(site.battery.capacity.0 * i64::from(level) / 100))
+        let power = state.power_w.or(state.told_w);
+        Ok(Observation {
+            stored: self.stored(level),
+            net_w: state
+                .grid_w
+                .zip(power)
+                .map(|(grid, power)| grid.saturating_sub(power)),
+        })
+    }
+
+    fn stored(&self, level: u8) -> WattHours {
+        WattHours(self.capacity.0 * i64::from(level) / 100)
     }
 
     /// Tells it what a plan wants of it at this moment.
@@ -67,14 +123,23 @@ impl Steered {
         let state = self.ask(None)?;
         let known = state.level.zip(state.grid_w);
         let (level, grid) = known.ok_or_else(|| unknown(&state.battery))?;
-        let held = WattHours(site.battery.capacity.0 * i64::from(level) / 100);
+        let held = site::usable(site, self.stored(level));
+        let top = site::stored(site, site.battery.capacity);
         let watts = match state.power_w.or(state.told_w) {
             // Without a measured power, the load is known only while the battery is commanded.
             None => Some(0),
             Some(power) => {
                 let net = grid.saturating_sub(power);
                 let planned = site.planned_power(setpoint, held, net);
-                let needed = site.power_now(setpoint, held, net);
+                // The device itself knows neither the usable range nor the main meter.
+                let is_at_limit = match net > 0 {
+                    true => held == WattHours::ZERO && site.floor > WattHours::ZERO,
+                    false => self.stored(level) >= top && top < self.capacity,
+                };
+                let needed = match is_at_limit || site.serves == ServedMeter::Main {
+                    true => Some(planned),
+                    false => site.power_now(setpoint, held, net),
+                };
                 let is_local = needed.is_none() && state.told_w.is_none();
                 let is_idle =
                     planned.abs() >= 1_000 && power * planned.signum() < planned.abs() / 4;
