@@ -9,6 +9,8 @@ mod accounts;
 mod appraisal;
 pub(crate) mod args;
 mod battery;
+mod connection;
+mod coverage;
 mod finance;
 mod investment;
 mod locality;
@@ -40,6 +42,7 @@ use crate::client::settings::Settings;
 use accounts::Accounts;
 use appraisal::Invested;
 use args::StudyArgs;
+use coverage::Coverage;
 use investment::Investment;
 use locality::Locality;
 use pathway::{Baseline, Pathway};
@@ -100,7 +103,7 @@ fn calculate(
 ) -> Result<Study, Failure> {
     let modeled = park.whole_years(prices);
     let year = modeled.as_ref().unwrap_or(park);
-    let investment = Investment::of(&args.investment, local, year, prices)?;
+    let investment = Investment::of(&args.investment, local, park, year, prices)?;
     let measured = Accounts::settle(park, None, prices)?;
     let annual = modeled
         .as_ref()
@@ -108,22 +111,23 @@ fn calculate(
         .transpose()?;
     let base = Baseline {
         park: year,
+        measured: park,
+        coverage: Coverage::of(park, prices),
         accounts: annual.as_ref().unwrap_or(&measured),
         prices,
         local,
     };
     let invested = match investment {
-        Some((investment, point)) => Some(Invested {
-            accounts: Accounts::settle(year, Some(&point), prices)?,
+        Some((investment, equipment)) => Some(Invested {
+            accounts: Accounts::settle(year, Some(&equipment), prices)?,
             investment,
-            point,
+            equipment,
         }),
         None => None,
     };
     let pathway = Pathway::new(args, invested.as_ref().map(|it| &it.investment), &base)?;
     Ok(Study::new(
         args,
-        park,
         &measured,
         &base,
         invested.as_ref(),

@@ -1,5 +1,6 @@
 //! `wattle study`, on small files whose results can be calculated by hand.
 
+mod coverage;
 mod investments;
 mod landlord_files;
 
@@ -221,7 +222,8 @@ fn a_battery_earns_the_spread_of_the_tariff_less_its_losses() {
     let expected = 0.8 * 365.0 * (90.0 - 0.3 * 100.0 / 0.9);
     for (at, owner) in [("mill", 1), ("park-operator", 0)] {
         let battery = "--battery 100kWh --power 50kW --efficiency 0.81 --cost 90000";
-        let ended = desk.run(&format!("--days tariff.toml {battery} --at {at} --json"));
+        let site = format!("--at {at} --connection 450kW");
+        let ended = desk.run(&format!("--days tariff.toml {battery} {site} --json"));
         assert!(ended.stderr.contains(" 50%\n"), "{ended:?}");
         let investment = &ended.succeeded().json()["investment"];
         assert_eq!(investment["owner"], owner);

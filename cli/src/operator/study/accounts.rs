@@ -8,6 +8,7 @@ use std::ops::{AddAssign, Range};
 
 use serde::Serialize;
 use tr::tr;
+use wattle_formats::books::average_price;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::settlement::{
     ForwardPosition, MeteredEnergy, ParkTerms, PointInput, PointSettlement, PointTerms,
@@ -15,6 +16,7 @@ use wattle_market::settlement::{
 use wattle_market::units::{Money, Price, WattHours};
 use wattle_market::{BuildingId, PointId, Points, PoolRule, Settlement, settle_by};
 
+use super::investment::Equipment;
 use super::park::{LANDLORD, Park};
 use super::point::{Point, Reading};
 use super::prices::Prices;
@@ -24,7 +26,8 @@ use crate::client::failure::{Exit, Failure};
 
 /// A smaller gain or loss does not show on a bill.
 pub(super) const NOTICEABLE: i128 = Money::FEN.0 as i128;
-/// The pool of a default park with a main meter, in which every point takes part.
+/// The pool of a default park with a main meter, in which all but the landlord's new battery take
+/// part.
 const POOL: PoolRule = PoolRule::Metered {
     has_one_connection: true,
 };
@@ -93,15 +96,17 @@ struct Settler<'a> {
     prices: &'a Prices,
     charges: Vec<Price>,
     points: Vec<&'a Point>,
+    /// The one of them that stays outside the pool.
+    outside: Option<&'a Point>,
     /// Runs of points that have the same readings throughout.
     twins: Vec<Range<usize>>,
 }
 
 impl Accounts {
-    /// Settles the park, in which `changed` replaces its owner's point in the same building.
+    /// Settles the park. A `changed` point replaces its owner's point in the same building.
     pub(super) fn settle(
         park: &Park,
-        changed: Option<&Point>,
+        changed: Option<&Equipment>,
         prices: &Prices,
     ) -> Result<Accounts, Failure> {
         let settler = Settler::new(park, changed, prices);
@@ -134,6 +139,18 @@ impl Accounts {
         self.utility.iter().map(|month| month.bill).sum()
     }
 
+    /// The part of the utility's bill that is a payment for exports.
+    pub(super) fn export_revenue(&self) -> i128 {
+        self.utility.iter().map(|month| month.export_revenue).sum()
+    }
+
+    /// What the utility charges per kWh of import, demand charge included, in micro-yuan.
+    pub(super) fn average_price(&self) -> Option<Price> {
+        let charges = self.utility_bill() + self.export_revenue();
+        let price = average_price(charges, self.imported().into())?;
+        i64::try_from(price).ok().map(Price)
+    }
+
     pub(super) fn energy(&self) -> Energy {
         self.parties.iter().flat_map(|it| it.hours).sum()
     }
@@ -154,11 +171,18 @@ impl Account {
 }
 
 impl<'a> Settler<'a> {
-    fn new(park: &'a Park, changed: Option<&'a Point>, prices: &'a Prices) -> Settler<'a> {
+    fn new(park: &'a Park, equipment: Option<&'a Equipment>, prices: &'a Prices) -> Settler<'a> {
+        let changed = equipment.map(|it| &it.point);
+        let outside = equipment.and_then(|it| it.main_battery.as_ref());
         let is_kept = |point: &&Point| {
             changed.is_none_or(|new| (new.party, &new.building) != (point.party, &point.building))
         };
-        let points = park.points.iter().filter(is_kept).chain(changed);
+        let points = park
+            .points
+            .iter()
+            .filter(is_kept)
+            .chain(changed)
+            .chain(outside);
         let mut points = Vec::from_iter(points.map(|it| (Reverse(it.consumption(park.len())), it)));
         // The order decides who gets an odd watt-hour, so it must not depend on names.
         let order = |a: &(Reverse<i64>, &Point), b: &(Reverse<i64>, &Point)| {
@@ -174,6 +198,7 @@ impl<'a> Settler<'a> {
         Settler {
             park,
             prices,
+            outside,
             charges: prices.wheeling_charges(),
             twins: runs.filter(|run| run.len() > 1).collect(),
             points: points.iter().map(|it| it.1).collect(),
@@ -206,7 +231,7 @@ impl<'a> Settler<'a> {
             let readings = self
                 .points
                 .iter()
-                .map(|it| input(it.reading(index), retail));
+                .map(|it| input(it.reading(index), retail, self.is_enrolled(it)));
             let inputs: Points<PointInput> = (1..).map(PointId).zip(readings).collect();
             let settled = settle(&terms, &inputs)?;
             let shares = self.shares(&settled);
@@ -247,6 +272,10 @@ impl<'a> Settler<'a> {
         close_month(parties, utility.bill);
         accounts.utility.push(utility);
         Ok(())
+    }
+
+    fn is_enrolled(&self, point: &Point) -> bool {
+        self.outside.is_none_or(|it| !std::ptr::eq(it, point))
     }
 
     /// Adds how each other wheeling charge would change the interval's costs.
@@ -316,13 +345,13 @@ fn settle(terms: &ParkTerms, inputs: &Points<PointInput>) -> Result<Settlement, 
     })
 }
 
-fn input(reading: Reading, retail: Price) -> PointInput {
+fn input(reading: Reading, retail: Price, enrolled: bool) -> PointInput {
     PointInput {
         terms: PointTerms {
             // Buildings only affect the pairing of certificates.
             building: BuildingId(1),
             retail,
-            enrolled: true,
+            enrolled,
             ask_limit: Price::ZERO,
             bid_limit: None,
         },

@@ -4,18 +4,21 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 use wattle_market::interval::DeliveryInterval;
+use wattle_market::units::Price;
 
 use super::accounts::{Accounts, NOTICEABLE};
+use super::connection::Peaks;
 use super::finance::Return;
-use super::investment::Investment;
+use super::investment::{Equipment, Investment};
+use super::park::LANDLORD;
 use super::pathway::Baseline;
-use super::point::{DAY, Point};
+use super::point::DAY;
 use super::utility::UtilityMonth;
 
 /// The baseline's year with the new equipment.
 pub(super) struct Invested {
     pub(super) investment: Investment,
-    pub(super) point: Point,
+    pub(super) equipment: Equipment,
     pub(super) accounts: Accounts,
 }
 
@@ -40,6 +43,13 @@ pub(super) struct Appraisal {
     pub(super) annual_export: i128,
     /// Null if the battery needs a curve.
     pub(super) returns: Option<Returns>,
+    /// The same if exports earn nothing. Null also if the investment does not change their revenue.
+    pub(super) returns_without_exports: Option<Returns>,
+    /// Who gets the gain of an investment with a battery.
+    pub(super) division: Option<Division>,
+    /// The main meter's peaks without and with the investment.
+    pub(super) main_peaks_before: Peaks,
+    pub(super) main_peaks: Peaks,
     /// The main meter's months with the investment.
     pub(super) utility: Vec<UtilityMonth>,
     /// The mean watts of each hour of the day, and the watt-hours of each of those months.
@@ -53,6 +63,18 @@ pub(super) struct Returns {
     pub(super) park: Return,
     pub(super) owner_with_resale: Return,
     pub(super) owner_with_trading: Return,
+}
+
+/// The annual gain by who gets it, with trading and with leases at the tariff's prices.
+#[derive(Debug, Clone, Copy, Serialize)]
+pub(super) struct Division {
+    pub(super) landlord: i128,
+    pub(super) tenants: i128,
+    /// The utility's average price, on which leases and legal limits can depend.
+    pub(super) average_price_before: Option<Price>,
+    pub(super) average_price: Option<Price>,
+    /// The fall in that price times the tenants' grid energy: what average-price leases pass on.
+    pub(super) passed_on_at_average_price: i128,
 }
 
 /// The main meter and the new equipment.
@@ -83,6 +105,15 @@ impl Appraisal {
         let payback =
             |gain: i128| (is_known && gain >= NOTICEABLE).then(|| (12 * cost + gain - 1) / gain);
         let value = |gain| investment.terms.evaluate(cost, gain);
+        let resale_gain = fall(&|it| owner(it).resale);
+        // The owner bears the loss of new exports. A fall in exports is not their gain.
+        let returns = |lost: i128| Returns {
+            park: value(annual_gain - lost),
+            owner_with_resale: value(resale_gain - lost.max(0)),
+            owner_with_trading: value(owner_annual_gain - lost.max(0)),
+        };
+        let export_revenue = -fall(&Accounts::export_revenue);
+        let peaks = |it: &Accounts| Peaks::of(it.exchanges.iter().map(|it| it.import));
         let (days, first) = (&base.prices.days, with.utility[0].month);
         Appraisal {
             annual_cost: investment.annual_cost(),
@@ -101,17 +132,44 @@ impl Appraisal {
                     .map(|month| i128::from(month.exported))
                     .sum()
             }),
-            returns: is_known.then(|| Returns {
-                park: value(annual_gain),
-                owner_with_resale: value(fall(&|it| owner(it).resale)),
-                owner_with_trading: value(owner_annual_gain),
-            }),
+            returns: is_known.then(|| returns(0)),
+            returns_without_exports: (is_known && export_revenue != 0)
+                .then(|| returns(export_revenue)),
+            division: (is_known && investment.battery.is_some()).then(|| Division::new(with, base)),
+            main_peaks_before: peaks(base.accounts),
+            main_peaks: peaks(with),
             hours: invested.supply(base, (base.park.len() / DAY).max(1), |at| {
                 days.quarter(at) / 4
             }),
             months: invested.supply(base, 1, |at| (days.month(at).0 - first.0) as usize),
             utility: with.utility.clone(),
             investment: investment.clone(),
+        }
+    }
+}
+
+impl Division {
+    fn new(with: &Accounts, base: &Baseline<'_>) -> Division {
+        let gain = |party: usize| {
+            base.accounts.parties[party].costs().wattle - with.parties[party].costs().wattle
+        };
+        let tenants = LANDLORD + 1..with.parties.len();
+        let months = with.parties[tenants.clone()]
+            .iter()
+            .flat_map(|it| &it.months);
+        let from_grid: i64 = months.map(|it| it.energy.from_grid).sum();
+        let (before, after) = (base.accounts.average_price(), with.average_price());
+        let fall = before
+            .zip(after)
+            .map_or(0, |(before, after)| before.0 - after.0);
+        Division {
+            landlord: base.park.per_year(gain(LANDLORD)),
+            tenants: base.park.per_year(tenants.map(gain).sum::<i128>()),
+            average_price_before: before,
+            average_price: after,
+            passed_on_at_average_price: base
+                .park
+                .per_year(i128::from(fall) * i128::from(from_grid)),
         }
     }
 }
@@ -128,7 +186,7 @@ impl Invested {
         for (index, at) in base.park.intervals().enumerate() {
             let (import, added) = (
                 self.accounts.exchanges[index].import,
-                self.point.added[index],
+                self.equipment.added(index),
             );
             let parts = [
                 base.accounts.exchanges[index].import,

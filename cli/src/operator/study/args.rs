@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use clap::{ArgGroup, Args as ClapArgs};
 use tr::tr;
+use wattle_agent::site::UsableRange;
 use wattle_defaults::park;
 use wattle_formats::metering::LoadProfile;
 use wattle_market::units::{Money, Price, WattHours};
@@ -88,13 +89,20 @@ pub(crate) struct InvestmentArgs {
     /// Annual output of new solar, in kWh per kW [default: 1050, Shanghai's]
     #[arg(long, value_name = "KWH", value_parser = solar_yield)]
     pub(crate) solar_yield: Option<u16>,
-    /// Add a battery of this usable capacity, such as 400kWh
+    /// Add a battery of this capacity, such as 400kWh
     #[arg(long, value_name = "ENERGY", value_parser = amount::energy, group = "equipment",
         requires = "power")]
     pub(crate) battery: Option<WattHours>,
     /// Maximum charge and discharge power, such as 500kW
     #[arg(long, value_name = "POWER", value_parser = amount::power, requires = "battery")]
     pub(crate) power: Option<u32>,
+    /// Lowest and highest state of charge, such as 10%-95% [default: the whole capacity]
+    #[arg(long, value_name = "RANGE", requires = "battery")]
+    pub(crate) usable: Option<UsableRange>,
+    /// Power limit of the owner's grid connection, such as 2MW; solar exports above it are
+    /// curtailed [default for charging: today's peak]
+    #[arg(long, value_name = "POWER", value_parser = amount::power, requires = "equipment")]
+    pub(crate) connection: Option<u32>,
     /// Round-trip efficiency
     #[arg(long, value_name = "SHARE", value_parser = amount::share, default_value = "0.9",
         requires = "battery")]

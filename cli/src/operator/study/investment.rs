@@ -7,7 +7,8 @@ use wattle_office::plan::Doubt;
 use wattle_office::plan::prices::review_cost;
 
 use super::args::InvestmentArgs;
-use super::battery::{self, Battery};
+use super::battery::{Battery, Dispatch};
+use super::connection::{Connection, Peaks, served};
 use super::finance::Terms;
 use super::locality::Locality;
 use super::park::{self, COMMON, LANDLORD, Park};
@@ -32,6 +33,30 @@ pub(super) struct Investment {
     /// Whether the battery was left idle, because its meter has no curve.
     pub(super) needs_curve: bool,
     pub(super) backup: Option<Backup>,
+    pub(super) connection: Connection,
+    /// The peaks at that connection with the investment. Null if it has no curve.
+    pub(super) peaks: Option<Peaks>,
+    /// The new plant's output that a stated connection limit cuts off, in Wh.
+    pub(super) annual_curtailed: i128,
+}
+
+/// The points whose readings an investment changes.
+pub(super) struct Equipment {
+    /// The owner's point with the new flows.
+    pub(super) point: Point,
+    /// The landlord's battery has a point of its own, outside the pool.
+    pub(super) main_battery: Option<Point>,
+}
+
+impl Equipment {
+    /// The flows of all new equipment in an interval.
+    pub(super) fn added(&self, index: usize) -> Reading {
+        let own = self.point.added[index];
+        self.main_battery.as_ref().map_or(own, |battery| Reading {
+            generation: own.generation,
+            ..battery.added[index]
+        })
+    }
 }
 
 /// How long the battery alone supplies a critical load, if it can run as an island.
@@ -52,16 +77,19 @@ pub(super) struct Plant {
 }
 
 impl Investment {
-    /// The investment that the arguments describe, if any, and its point.
+    /// The investment that the arguments describe, if any, and its equipment in the year `park`.
     pub(super) fn of(
         args: &InvestmentArgs,
         local: &Locality,
+        measured: &Park,
         park: &Park,
         prices: &Prices,
-    ) -> Result<Option<(Investment, Point)>, Failure> {
+    ) -> Result<Option<(Investment, Equipment)>, Failure> {
         let Some(cost) = args.cost else {
             return Ok(None);
         };
+        let today = site(args.at.as_deref(), measured)?;
+        let connection = Connection::of(&today, args.connection, measured, prices);
         let mut point = site(args.at.as_deref(), park)?;
         point.added = vec![Reading::default(); park.len()];
         let solar = args.solar.map(|power_w| {
@@ -77,39 +105,29 @@ impl Investment {
                 modeled_months: plant.modeled_months,
             }
         });
-        let battery = args.battery.zip(args.power);
-        let battery = battery.map(|(capacity, power_w)| Battery {
-            capacity,
-            power_w,
-            efficiency_bp: args.efficiency,
-        });
-        let (has_curve, demand) = match point.party {
-            LANDLORD => (park.has_curve, prices.demand),
-            _ => (point.has_curve(), prices.tenant_demand),
+        let has_curve = match point.party {
+            LANDLORD => park.has_curve,
+            _ => point.has_curve(),
         };
-        let mut backup = None;
-        if let Some(battery) = battery {
-            let served = served(&point, park);
-            let dispatch = has_curve
-                .then(|| battery::run(battery, &served, demand, park, prices))
-                .transpose()?;
-            for (reading, flow) in point
-                .added
-                .iter_mut()
-                .zip(dispatch.iter().flat_map(|it| &it.flows))
-            {
-                (reading.charge, reading.discharge) = (*flow.max(&0), -flow.min(&0));
-            }
-            let mean_w = 4 * served.iter().map(|it| it.load).sum::<i64>() / park.len() as i64;
-            let critical_w = args
-                .critical_load
-                .unwrap_or((mean_w / 5_000).max(1) as u32 * 1_000);
-            backup = Some(Backup {
-                critical_w,
-                minutes_when_full: battery.minutes(battery.capacity, critical_w),
-                minutes_at_mean_charge: dispatch
-                    .map(|it| battery.minutes(it.mean_charge, critical_w)),
-            });
+        let (battery, served) = (Battery::of(args), served(&point, park));
+        let dispatch = battery
+            .filter(|_| has_curve)
+            .map(|it| it.run(&connection, &served, park, prices))
+            .transpose()?;
+        let mut main_battery = battery.filter(|_| point.party == LANDLORD).map(|_| Point {
+            added: vec![Reading::default(); park.len()],
+            ..Point::default()
+        });
+        let (mut imports, mut curtailed) = (Vec::new(), 0);
+        for (index, reading) in served.iter().enumerate() {
+            let flow = dispatch.as_ref().map_or(0, |it| it.flows[index]);
+            let output = &mut point.added[index].generation;
+            let lost = connection.curtailed(reading.net() + flow, *output);
+            *output -= lost;
+            curtailed += lost;
+            imports.push(reading.net() + flow + lost);
+            let own = &mut main_battery.as_mut().unwrap_or(&mut point).added[index];
+            (own.charge, own.discharge) = (flow.max(0), -flow.min(0));
         }
         let investment = Investment {
             owner: point.party,
@@ -118,9 +136,18 @@ impl Investment {
             cost,
             terms: Terms::new(args, battery_share(args)),
             needs_curve: battery.is_some() && !has_curve,
-            backup,
+            backup: battery.map(|it| Backup::of(it, dispatch.as_ref(), &served, args)),
+            connection,
+            peaks: has_curve.then(|| Peaks::of(imports.into_iter())),
+            annual_curtailed: park.per_year(curtailed),
         };
-        Ok(Some((investment, point)))
+        Ok(Some((
+            investment,
+            Equipment {
+                point,
+                main_battery,
+            },
+        )))
     }
 
     /// The cost spread evenly over the service life, in nano-yuan.
@@ -130,33 +157,29 @@ impl Investment {
     }
 }
 
+impl Backup {
+    fn of(
+        battery: Battery,
+        dispatch: Option<&Dispatch>,
+        served: &[Reading],
+        args: &InvestmentArgs,
+    ) -> Backup {
+        let mean_w = 4 * served.iter().map(|it| it.load).sum::<i64>() / served.len() as i64;
+        let critical_w = args
+            .critical_load
+            .unwrap_or((mean_w / 5_000).max(1) as u32 * 1_000);
+        Backup {
+            critical_w,
+            minutes_when_full: battery.minutes(battery.usable_energy(), critical_w),
+            minutes_at_mean_charge: dispatch.map(|it| battery.minutes(it.mean_charge, critical_w)),
+        }
+    }
+}
+
 /// The part of the cost that is the battery's.
 pub(super) fn battery_share(args: &InvestmentArgs) -> f64 {
     let battery = BATTERY_PRICE * args.battery.unwrap_or_default().0 as f64;
     battery / (battery + SOLAR_PRICE * f64::from(args.solar.unwrap_or(0))).max(f64::MIN_POSITIVE)
-}
-
-/// The energy behind the meter that a battery at this point serves. The landlord's is the main one.
-pub(super) fn served(point: &Point, park: &Park) -> Vec<Reading> {
-    let mut sums = Vec::from_iter(point.readings(park.len()));
-    let is_other = |it: &&Point| (it.party, &it.building) != (point.party, &point.building);
-    for (index, sum) in sums
-        .iter_mut()
-        .enumerate()
-        .filter(|_| point.party == LANDLORD)
-    {
-        for reading in park
-            .points
-            .iter()
-            .filter(is_other)
-            .map(|it| it.reading(index))
-        {
-            sum.load += reading.taken();
-            sum.generation += reading.given();
-        }
-        sum.load = (sum.load - park.excess.reading(index).load).max(0);
-    }
-    sums
 }
 
 /// Checks the cost against the size of the equipment.

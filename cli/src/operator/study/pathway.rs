@@ -9,14 +9,16 @@ use wattle_words::shown::share;
 
 use super::accounts::Accounts;
 use super::args::StudyArgs;
+use super::connection::{Connection, served};
+use super::coverage::Coverage;
 use super::finance::Terms;
 use super::investment::{self, Investment, SOLAR_PRICE};
 use super::locality::Locality;
-use super::park::Park;
+use super::park::{LANDLORD, Park};
 use super::point::Point;
 use super::prices::Prices;
+use super::solar;
 use super::utility::{self, Exchange};
-use super::{battery, solar};
 use crate::client::failure::Failure;
 
 #[derive(Debug, Serialize)]
@@ -37,10 +39,12 @@ pub(super) struct Scenario {
     pub(super) new_solar_w: u32,
     pub(super) has_battery: bool,
     pub(super) bill: i128,
+    pub(super) export_revenue: i128,
     /// The grid's energy, which would have to be bought as green power.
     pub(super) imported: i128,
     pub(super) co2_kg: i128,
-    /// The share of the park's use that it generates itself.
+    /// The share of the park's use that it generates itself. Null, like the indicators, if the
+    /// generation of an existing plant is unknown.
     pub(super) green_share_bp: Option<i128>,
     pub(super) indicators: [Figure; 4],
 }
@@ -50,8 +54,10 @@ pub(super) struct Step {
     #[serde(flatten)]
     pub(super) kind: StepKind,
     pub(super) removed_kg: i128,
-    /// Discounted over its life, and negative if the step pays. Null if it removes nothing.
-    pub(super) cost_per_tonne: Option<i128>,
+    /// Over its life. That of green power covers the life of solar.
+    pub(super) net_present_value: i128,
+    /// The same if exports earn nothing.
+    pub(super) net_present_value_without_exports: i128,
 }
 
 #[derive(Debug, Clone, Copy, Serialize)]
@@ -65,6 +71,9 @@ pub(super) enum StepKind {
 /// The year against which new equipment is judged.
 pub(super) struct Baseline<'a> {
     pub(super) park: &'a Park,
+    /// The files' own period, from which that year is made.
+    pub(super) measured: &'a Park,
+    pub(super) coverage: Coverage,
     pub(super) accounts: &'a Accounts,
     pub(super) prices: &'a Prices,
     pub(super) local: &'a Locality,
@@ -105,11 +114,6 @@ impl Pathway {
                 .iter()
                 .filter(|it| !it.has_battery || it.new_solar_w == last.new_solar_w),
         );
-        let step = |kind, removed_kg: i128, annual_cost: i128| Step {
-            kind,
-            removed_kg,
-            cost_per_tonne: (removed_kg > 0).then(|| 1_000 * annual_cost / removed_kg),
-        };
         let built = stages.iter().zip(&stages[1..]).map(|(before, after)| {
             let added = i128::from(after.new_solar_w - before.new_solar_w);
             let (kind, cost, terms) = match after.has_battery {
@@ -122,19 +126,26 @@ impl Pathway {
                     self.solar_terms,
                 ),
             };
-            let value = terms
-                .evaluate(cost, before.bill - after.bill)
-                .net_present_value;
-            step(
+            let gain = before.bill - after.bill;
+            let export_revenue = after.export_revenue - before.export_revenue;
+            let value = |gain| terms.evaluate(cost, gain).net_present_value;
+            Step {
                 kind,
-                before.co2_kg - after.co2_kg,
-                (-value as f64 / terms.lifetime_output()) as i128,
-            )
+                removed_kg: before.co2_kg - after.co2_kg,
+                net_present_value: value(gain),
+                net_present_value_without_exports: value(gain - export_revenue),
+            }
         });
-        let premium = last.imported * i128::from(self.green_premium.0);
-        built
-            .chain([step(StepKind::GreenPower, last.co2_kg, premium)])
-            .collect()
+        let premium = self
+            .solar_terms
+            .annuity(last.imported * i128::from(self.green_premium.0));
+        let green_power = Step {
+            kind: StepKind::GreenPower,
+            removed_kg: last.co2_kg,
+            net_present_value: -premium,
+            net_present_value_without_exports: -premium,
+        };
+        built.chain([green_power]).collect()
     }
 }
 
@@ -158,46 +169,45 @@ impl Baseline<'_> {
         let battery = proposed
             .and_then(|it| it.battery)
             .filter(|_| park.has_curve);
-        let battery = battery.map(|it| (it, investment::served(&Point::default(), park)));
+        // A tenant's connection limit is not the park's.
+        let stated_w = proposed
+            .filter(|it| it.owner == LANDLORD)
+            .and_then(|it| it.connection.stated_w);
+        let connection = Connection::of(&Point::default(), stated_w, self.measured, prices);
+        let battery = battery.map(|it| (it, served(&Point::default(), park)));
         let mut all = Vec::new();
         for watts in [0, middle_w / 2, middle_w, middle_w.saturating_mul(2)] {
-            let with_plant = |(it, energy): (&Exchange, i64)| Exchange {
-                import: it.import - energy,
-                solar: it.solar + energy,
-            };
-            let mut exchanges = Vec::from_iter(
-                self.accounts
-                    .exchanges
-                    .iter()
-                    .zip(plant.of(watts))
-                    .map(with_plant),
-            );
-            let generated = self.accounts.energy().generated + plant.of(watts).sum::<i64>();
-            all.push(self.scenario(watts, generated, &exchanges));
+            let outputs = Vec::from_iter(plant.of(watts));
+            all.push(self.scenario(watts, &outputs, None, &connection));
             if let Some((battery, mut served)) = battery.clone().filter(|_| watts > 0) {
-                served
-                    .iter_mut()
-                    .zip(plant.of(watts))
-                    .for_each(|(it, energy)| it.generation += energy);
-                let flows = battery::run(battery, &served, prices.demand, park, prices)?.flows;
-                exchanges
-                    .iter_mut()
-                    .zip(flows)
-                    .for_each(|(it, flow)| it.import += flow);
-                all.push(Scenario {
-                    has_battery: true,
-                    ..self.scenario(watts, generated, &exchanges)
-                });
+                for (reading, output) in served.iter_mut().zip(&outputs) {
+                    reading.generation += output;
+                }
+                let flows = battery.run(&connection, &served, park, prices)?.flows;
+                all.push(self.scenario(watts, &outputs, Some(&flows), &connection));
             }
         }
         Ok(all)
     }
 
-    fn scenario(&self, new_solar_w: u32, generated: i64, exchanges: &[Exchange]) -> Scenario {
-        let (park, months) = (
-            self.park,
-            utility::months(exchanges, self.park, self.prices),
-        );
+    /// The year with a new plant's `outputs` and a battery's `flows` in each interval.
+    fn scenario(
+        &self,
+        new_solar_w: u32,
+        outputs: &[i64],
+        flows: Option<&[i64]>,
+        connection: &Connection,
+    ) -> Scenario {
+        let (park, mut generated) = (self.park, self.accounts.energy().generated);
+        let mut exchanges: Vec<Exchange> = self.accounts.exchanges.clone();
+        for (index, (exchange, output)) in exchanges.iter_mut().zip(outputs).enumerate() {
+            exchange.import += flows.map_or(0, |it| it[index]);
+            let output = output - connection.curtailed(exchange.import - output, *output);
+            exchange.import -= output;
+            exchange.solar += output;
+            generated += output;
+        }
+        let months = utility::months(&exchanges, park, self.prices);
         let imported = park.per_year(months.iter().map(|it| it.imported).sum::<i64>());
         let exported = park.per_year(
             months
@@ -211,6 +221,7 @@ impl Baseline<'_> {
             LocalQuarter::of(park.period.end, self.prices.offset()).year,
         );
         let used = generated - exported;
+        let share = |part, whole| share(part, whole).filter(|_| !self.coverage.has_unmetered_solar);
         let green_share_bp = share(used, used + imported);
         let indicators = [
             ("physical_share", green_share_bp),
@@ -220,8 +231,9 @@ impl Baseline<'_> {
         ];
         Scenario {
             new_solar_w,
-            has_battery: false,
+            has_battery: flows.is_some(),
             bill: park.per_year(months.iter().map(|it| it.bill).sum::<i128>()),
+            export_revenue: park.per_year(months.iter().map(|it| it.export_revenue).sum::<i128>()),
             imported,
             co2_kg: self.local.kilograms(imported),
             green_share_bp,

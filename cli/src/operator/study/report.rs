@@ -2,6 +2,7 @@
 
 mod assumptions;
 mod charts;
+mod connection;
 mod decision;
 mod details;
 mod figures;
@@ -38,7 +39,8 @@ pub(super) fn answer(study: &Study) -> Document {
         Some(appraisal) => decision::add_answer(&mut document, study, appraisal),
         None => {
             overview::add_answer(&mut document, study);
-            document.push(zero_carbon::today(study));
+            zero_carbon::add_today(&mut document, study);
+            document.notes(zero_carbon::unmetered_solar(study));
         }
     }
     let mut gaps = super::notes::merged(&study.notes);

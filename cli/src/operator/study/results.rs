@@ -10,9 +10,10 @@ use wattle_market::units::Price;
 use super::accounts::{Account, Accounts, Costs, Energy, Month, NOTICEABLE};
 use super::appraisal::{Appraisal, Invested};
 use super::args::StudyArgs;
+use super::coverage::Coverage;
 use super::locality::Locality;
 use super::notes::{Note, NoteKind};
-use super::park::{LANDLORD, Park};
+use super::park::LANDLORD;
 use super::pathway::{Baseline, Pathway};
 use super::prices::Prices;
 use super::utility::UtilityMonth;
@@ -40,7 +41,14 @@ pub(super) struct Study {
     pub(super) has_main_meter: bool,
     #[serde(skip)]
     pub(super) has_trades: bool,
+    #[serde(flatten)]
+    pub(super) coverage: Coverage,
+    /// The parties' waste together, or the main meter's if that covers more of the park.
     pub(super) waste: Waste,
+    /// Null unless the main meter's curve was examined.
+    pub(super) main_meter_waste: Option<Waste>,
+    #[serde(skip)]
+    pub(super) is_waste_of_main_meter: bool,
     pub(super) notes: Vec<Note>,
     /// The reader's warnings, which are translated, with the participant that each concerns.
     #[serde(skip)]
@@ -71,7 +79,8 @@ pub(super) struct PointName {
 #[derive(Debug, Clone, Copy, Serialize)]
 pub(super) struct Gain {
     pub(super) against_resale: i128,
-    pub(super) against_separate_accounts: i128,
+    /// Null without the tenants' curves.
+    pub(super) against_separate_accounts: Option<i128>,
 }
 
 /// The outcomes at one wheeling charge.
@@ -79,7 +88,7 @@ pub(super) struct Gain {
 pub(super) struct WheelingCase {
     pub(super) wheeling: Price,
     pub(super) against_resale: Outcome,
-    pub(super) against_separate_accounts: Outcome,
+    pub(super) against_separate_accounts: Option<Outcome>,
     /// Wattle and the investment against resale without it, per year and after its annual cost.
     pub(super) with_investment: Option<Outcome>,
 }
@@ -96,19 +105,25 @@ pub(super) struct Outcome {
 impl Study {
     pub(super) fn new(
         args: &StudyArgs,
-        park: &Park,
         measured: &Accounts,
         base: &Baseline<'_>,
         invested: Option<&Invested>,
         zero_carbon: Pathway,
     ) -> Study {
-        let prices = base.prices;
+        let (park, prices, coverage) = (base.measured, base.prices, base.coverage);
         let waste = Waste::of_parties(park, prices);
+        let of_parties: Waste = waste.iter().copied().sum();
+        let main_meter_waste = (coverage.has_main_curve && !coverage.has_unmetered_solar)
+            .then(|| Waste::of_main_meter(park, prices))
+            .filter(|it| it.examined_points > 0);
+        // The tenants' own curves show more, if they make up nine tenths of the park.
+        let wider = main_meter_waste
+            .filter(|it| 10 * of_parties.goal_wh_per_year < 9 * it.goal_wh_per_year);
         let party = |(index, account): (usize, &Account)| Party {
             name: park.parties[index].clone(),
             energy: account.months.iter().map(|month| month.energy).sum(),
             costs: account.costs(),
-            gain: Gain::of(account.costs()),
+            gain: Gain::of(account.costs(), coverage),
             investment_gain: invested.map(|it| {
                 base.park.per_year(
                     base.accounts.parties[index].costs().wattle
@@ -147,10 +162,13 @@ impl Study {
             days: (until.0 - from.0 + DeliveryInterval::PER_DAY / 2) / DeliveryInterval::PER_DAY,
             prices: prices.clone(),
             points: measured.points.iter().map(point).collect(),
-            real_gain: Gain::of(parties.iter().map(|party| party.costs).sum()),
+            real_gain: Gain::of(parties.iter().map(|party| party.costs).sum(), coverage),
             wheeling: wheeling_cases(measured, base, invested),
             investment: invested.map(|invested| Appraisal::new(invested, base)),
-            waste: waste.iter().copied().sum(),
+            coverage,
+            waste: wider.unwrap_or(of_parties),
+            main_meter_waste,
+            is_waste_of_main_meter: wider.is_some(),
             notes: calendars.chain(park.notes.iter().cloned()).collect(),
             warnings: park.warnings.clone(),
             utility: measured.utility.clone(),
@@ -164,10 +182,12 @@ impl Study {
 }
 
 impl Gain {
-    pub(super) fn of(costs: Costs) -> Gain {
+    pub(super) fn of(costs: Costs, coverage: Coverage) -> Gain {
         Gain {
             against_resale: costs.resale - costs.wattle,
-            against_separate_accounts: costs.separate_accounts - costs.wattle,
+            against_separate_accounts: coverage
+                .has_tenant_curves
+                .then_some(costs.separate_accounts - costs.wattle),
         }
     }
 }
@@ -211,7 +231,10 @@ fn wheeling_cases(
         WheelingCase {
             wheeling,
             against_resale: against(|costs| costs.resale),
-            against_separate_accounts: against(|costs| costs.separate_accounts),
+            against_separate_accounts: base
+                .coverage
+                .has_tenant_curves
+                .then(|| against(|costs| costs.separate_accounts)),
             with_investment,
         }
     };

@@ -24,6 +24,7 @@ pub(super) struct UtilityMonth {
     pub(super) imported: i64,
     pub(super) exported: i64,
     pub(super) demand_charge: i128,
+    pub(super) export_revenue: i128,
     /// Energy and demand charges, less the revenue of exports.
     pub(super) bill: i128,
 }
@@ -45,7 +46,8 @@ pub(super) fn month(
     exchanges: &[Exchange],
     prices: &Prices,
 ) -> UtilityMonth {
-    let (mut imported, mut exported, mut bill, mut peak) = (0, 0, 0, 0);
+    let (mut imported, mut exported, mut peak) = (0, 0, 0);
+    let (mut purchases, mut export_revenue) = (0, 0);
     for (at, exchange) in intervals.iter().zip(exchanges) {
         let (import, export, retail) = (
             exchange.import.max(0),
@@ -57,8 +59,8 @@ pub(super) fn month(
             export.min(exchange.solar),
         );
         (imported, exported, peak) = (imported + import, exported + export, peak.max(import));
-        bill +=
-            cost(import, retail) - cost(solar, terms.feed_in) - cost(export - solar, terms.export);
+        purchases += cost(import, retail);
+        export_revenue += cost(solar, terms.feed_in) + cost(export - solar, terms.export);
     }
     let demand_charge = demand_charge(prices.demand, peak, intervals, prices.offset());
     UtilityMonth {
@@ -66,7 +68,8 @@ pub(super) fn month(
         imported,
         exported,
         demand_charge,
-        bill: bill + demand_charge,
+        export_revenue,
+        bill: purchases + demand_charge - export_revenue,
     }
 }
 

@@ -1,4 +1,5 @@
-//! The waste that `wattle efficiency report` identifies at each party's points.
+//! The waste that `wattle efficiency report` identifies at each party's points, and in the whole
+//! park.
 
 use std::iter::Sum;
 
@@ -35,13 +36,7 @@ pub(super) struct Waste {
 impl Waste {
     /// The waste of each party.
     pub(super) fn of_parties(park: &Park, prices: &Prices) -> Vec<Waste> {
-        let blank = |at| Sample {
-            date: Date::of(at, prices.offset()),
-            hour: prices.days.quarter(at) / 4,
-            kwh: 0.0,
-            price: prices.retail(at).0 as f64 / 1e6,
-        };
-        let blanks: Vec<Sample> = park.intervals().map(blank).collect();
+        let blanks = blanks(park, prices);
         let of_party = |party| {
             let points = park
                 .points
@@ -52,13 +47,33 @@ impl Waste {
         (0..park.parties.len()).map(of_party).collect()
     }
 
+    /// The waste of everything behind the main meter, as one site.
+    pub(super) fn of_main_meter(park: &Park, prices: &Prices) -> Waste {
+        let load = |index| {
+            let points = park.points.iter().map(|it| it.reading(index).load);
+            (points.sum::<i64>() - park.excess.reading(index).load).max(0)
+        };
+        let samples = blanks(park, prices)
+            .into_iter()
+            .enumerate()
+            .map(|(index, blank)| Sample {
+                kwh: load(index) as f64 / 1e3,
+                ..blank
+            });
+        Waste::of_samples(&Vec::from_iter(samples), prices)
+    }
+
     fn of_point(point: &Point, blanks: &[Sample], prices: &Prices) -> Waste {
         let measured = (0..blanks.len()).filter(|index| point.has_load(*index));
         let samples = measured.map(|index| Sample {
             kwh: point.reading(index).load as f64 / 1e3,
             ..blanks[index]
         });
-        let mut days = Day::complete(&samples.collect::<Vec<_>>());
+        Waste::of_samples(&Vec::from_iter(samples), prices)
+    }
+
+    fn of_samples(samples: &[Sample], prices: &Prices) -> Waste {
+        let mut days = Day::complete(samples);
         for day in &mut days {
             day.is_workday = prices.is_workday(day.date.first(prices.offset()));
         }
@@ -101,6 +116,17 @@ impl Sum for Waste {
             goal_wh_per_year: sum.goal_wh_per_year + part.goal_wh_per_year,
         })
     }
+}
+
+/// Each interval's time and price, without any energy.
+fn blanks(park: &Park, prices: &Prices) -> Vec<Sample> {
+    let blank = |at| Sample {
+        date: Date::of(at, prices.offset()),
+        hour: prices.days.quarter(at) / 4,
+        kwh: 0.0,
+        price: prices.retail(at).0 as f64 / 1e6,
+    };
+    park.intervals().map(blank).collect()
 }
 
 /// A site whose load hardly falls, such as a cold store, has no closed hours to infer.

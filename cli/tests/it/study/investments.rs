@@ -1,6 +1,11 @@
 //! The verdict, the way to zero carbon and the backup, for a mill that uses 400 kW.
 
-use super::{Desk, FLAT, yuan};
+use std::fs;
+
+use super::{Desk, FLAT, ROOF_AND_MILL, of_parties, yuan};
+
+const BATTERY: &str = "--days tariff.toml --feed-in 0.2 --demand 0 \
+                       --battery 1000kWh --power 500kW --efficiency 0.81 --cost 900000";
 
 fn mill(days: usize) -> Desk {
     Desk::new(days, &[("mill load", |_, _| 100.0)])
@@ -40,8 +45,110 @@ fn the_steps_remove_all_of_todays_emissions() {
             .sum::<i64>(),
         400 * 8_760 / 2
     );
-    assert_eq!(yuan(&steps[4]["cost_per_tonne"]), 0.03 * 2_000.0);
+    // The annuity factor for twenty years is 11.46992 at 6%.
+    let premium = 0.03 * scenarios[6]["imported"].as_f64().unwrap() / 1e3;
+    assert!((yuan(&steps[4]["net_present_value"]) + 11.46992 * premium).abs() < 1.0);
     assert_eq!(study["investment"]["backup"]["minutes_when_full"], 180);
+}
+
+/// Energy costs 0.30 until 08:00, and 1.00 afterward.
+fn with_valley(desk: Desk) -> Desk {
+    let tariff = "[[days]]\n[days.prices]\n\"00:00\" = \"0.3\"\n\"08:00\" = \"1.0\"\n";
+    fs::write(desk.0.path().join("tariff.toml"), tariff).unwrap();
+    desk
+}
+
+#[test]
+fn a_battery_keeps_to_the_connection_and_its_usable_charge() {
+    // Below today's peak of 400 kW, the valley has room for 40 kW.
+    let mill = |_, hour| if hour < 8 { 90.0 } else { 100.0 };
+    let desk = with_valley(Desk::new(5, &[("mill load", mill)]));
+    for (options, limit_w, daily_kwh) in [
+        ("", 400_000, 320.0),
+        ("--at mill", 400_000, 320.0),
+        ("--connection 440kW", 440_000, 640.0),
+        ("--connection 1MW --usable 10%-90%", 1_000_000, 800.0 / 0.9),
+    ] {
+        let investment = &desk.json(&format!("{BATTERY} {options}"))["investment"];
+        assert!(investment["main_peaks"]["import_w"].as_i64().unwrap() <= limit_w);
+        // It is idle on the first of the five days.
+        let expected = 0.8 * 365.0 * daily_kwh * (0.81 - 0.3);
+        let gain = yuan(&investment["annual_gain"]);
+        assert!(
+            (gain / expected - 1.0).abs() < 0.01,
+            "{options}: {gain} and {expected}"
+        );
+    }
+}
+
+#[test]
+fn a_tenants_battery_that_raises_the_parks_peak_is_reported() {
+    let desk = with_valley(Desk::new(
+        3,
+        &[
+            ("mill load", |_, hour| if hour < 8 { 10.0 } else { 100.0 }),
+            ("bakery load", |_, hour| if hour < 8 { 100.0 } else { 5.0 }),
+        ],
+    ));
+    desk.run(&format!("{BATTERY} --at mill")).succeeded();
+    assert!(
+        desk.read("study.html")
+            .contains("park's peak from 440 to 800 kW")
+    );
+}
+
+#[test]
+fn the_landlords_battery_changes_no_tenants_bill_but_lowers_the_average_price() {
+    // Inside the pool, the mill would buy the battery's energy below the tariff.
+    let desk = with_valley(Desk::new(4, &ROOF_AND_MILL));
+    let study = desk.json(&format!("{BATTERY} --connection 1MW"));
+    let (investment, division) = (&study["investment"], &study["investment"]["division"]);
+    let gain = yuan(&investment["annual_gain"]);
+    assert!(gain > 100_000.0);
+    assert_eq!(of_parties(&study, "/investment_gain"), [gain, 0.0, 0.0]);
+    assert_eq!(
+        [yuan(&division["landlord"]), yuan(&division["tenants"])],
+        [gain, 0.0]
+    );
+    // Each day, the mill takes 800 kWh at 0.30 and 1,200 kWh at 1.00 from the grid.
+    assert_eq!(division["average_price_before"], 720_000);
+    let fall = 0.72 - division["average_price"].as_f64().unwrap() / 1e6;
+    let passed_on = yuan(&division["passed_on_at_average_price"]);
+    assert!(fall > 0.05 && (passed_on - fall * 2_000.0 * 365.0).abs() < 1.0);
+    assert!(desk.read("study.html").contains("the resale cap"));
+}
+
+#[test]
+fn present_values_are_also_given_without_export_revenue() {
+    let (desk, annuity) = (mill(7), 11.46992);
+    let plant = format!("{FLAT} --solar 8MW --cost 24000000 --aging 0");
+    let study = desk.json(&plant);
+    let investment = &study["investment"];
+    let kwh = |amount: &serde_json::Value| amount.as_f64().unwrap() / 1e3;
+    let used = kwh(&investment["annual_generation"]) - kwh(&investment["annual_export"]);
+    let value = |key: &str| yuan(&investment[key]["park"]["net_present_value"]);
+    let expected = (0.8 * used - 240_000.0) * annuity - 24e6;
+    assert!(value("returns") > 0.0 && expected < 0.0);
+    assert!((value("returns_without_exports") - expected).abs() < 100.0);
+    // Two steps lead to the proposed plant.
+    let steps = &study["zero_carbon"]["steps"];
+    for (step, whole) in [
+        ("net_present_value", "returns"),
+        (
+            "net_present_value_without_exports",
+            "returns_without_exports",
+        ),
+    ] {
+        let sum = yuan(&steps[0][step]) + yuan(&steps[1][step]);
+        assert!((sum - value(whole)).abs() < 1_000.0, "{step}: {sum}");
+    }
+    let report = desk.read("study.html");
+    assert!(report.contains("only as long as exports") && report.contains("Exports reach"));
+
+    let limited = &desk.json(&format!("{plant} --connection 1MW"))["investment"];
+    assert_eq!(limited["main_peaks"]["export_w"], 1_000_000);
+    let output = kwh(&limited["annual_generation"]) + kwh(&limited["annual_curtailed"]);
+    assert!((output - kwh(&investment["annual_generation"])).abs() < 1.0);
 }
 
 #[test]

@@ -130,8 +130,9 @@ pub(super) fn add_basis(document: &mut Document, study: &Study) {
     let investment = study.investment.as_ref().map(|it| &it.investment);
     let efficiency = investment.and_then(|it| it.battery).map(|it| {
         tr!(
-            "The battery's round-trip efficiency is {}.",
-            rate(it.efficiency_bp.into())
+            "The battery's round-trip efficiency is {0}, and {1} kWh of it are usable (--usable).",
+            rate(it.efficiency_bp.into()),
+            kilo(it.usable_energy().0)
         )
     });
     let sentences = investment

@@ -6,8 +6,8 @@ use wattle_words::shown;
 use wattle_words::table::Table;
 
 use super::figures::{self, header, kilo, money, payback, rate, signed, yuan};
-use super::{assumptions, charts};
-use crate::operator::study::appraisal::{Appraisal, Returns};
+use super::{assumptions, charts, connection, zero_carbon};
+use crate::operator::study::appraisal::{Appraisal, Division, Returns};
 use crate::operator::study::finance::Return;
 use crate::operator::study::investment::Backup;
 use crate::operator::study::park::LANDLORD;
@@ -36,12 +36,25 @@ pub(super) fn add_answer(document: &mut Document, study: &Study, appraisal: &App
         Some(returns) => {
             document.push(verdict(returns, &rate(investment.terms.discount_bp)));
             document.table(table(returns));
+            if let Some(without) = appraisal.returns_without_exports {
+                document.text(without_exports(returns, without));
+            }
             document.notes([tr!(
                 "With resale, tenants pay the tariff, and the landlord keeps what the shared \
                  connection saves. With trading, the pool shares the gain with the buyers."
             )]);
             document.push(Block::Figures(effects(appraisal)));
+            let limits = connection::sentences(appraisal);
+            if !limits.is_empty() {
+                document.text(limits.join(" "));
+            }
+            if let Some(text) = zero_carbon::unmetered_solar(study) {
+                document.text(text);
+            }
             document.push(charts::with_investment(appraisal));
+            if let Some(division) = appraisal.division {
+                add_division(document, division, investment.owner);
+            }
         }
         None => document.push(Block::Banner(
             tr!(
@@ -50,6 +63,31 @@ pub(super) fn add_answer(document: &mut Document, study: &Study, appraisal: &App
             ),
             false,
         )),
+    }
+}
+
+fn add_division(document: &mut Document, division: Division, owner: usize) {
+    document.heading(tr!("Who gets the saving"));
+    let mut sentences = vec![tr!(
+        "Per year and before upkeep, the landlord gains {0} and the tenants {1}, if leases follow \
+         the tariff.",
+        money(division.landlord),
+        money(division.tenants)
+    )];
+    sentences.extend((owner == LANDLORD).then(|| {
+        tr!("The landlord's battery has its own meters, and stays outside the surplus pool.")
+    }));
+    document.text(sentences.join(" "));
+    let prices = division.average_price_before.zip(division.average_price);
+    if let Some((before, after)) = prices.filter(|(before, after)| after < before) {
+        document.text(tr!(
+            "The utility's average price falls from {0} to {1} CNY/kWh. That also lowers \
+             average-price leases, the resale cap and the highest lawful fixed price. If all \
+             tenants pay the average price, {2} a year pass from the landlord to them.",
+            shown::average(before),
+            shown::average(after),
+            money(division.passed_on_at_average_price)
+        ));
     }
 }
 
@@ -78,6 +116,27 @@ fn verdict(returns: Returns, rate: &str) -> Block {
         ),
         pays == [true; 3],
     )
+}
+
+fn without_exports(with: Returns, without: Returns) -> String {
+    let values = tr!(
+        "Without export revenue, the net present value in CNY is {0} with resale, {1} with \
+         trading and {2} for the park.",
+        signed(without.owner_with_resale.net_present_value),
+        signed(without.owner_with_trading.net_present_value),
+        signed(without.park.net_present_value)
+    );
+    match with.park.net_present_value > 0 && without.park.net_present_value <= 0 {
+        true => {
+            values
+                + " "
+                + &tr!(
+                    "It pays only as long as exports are allowed and paid for, so ask the utility \
+                     first."
+                )
+        }
+        false => values,
+    }
 }
 
 fn table(returns: Returns) -> Table {

@@ -18,7 +18,7 @@ pub(super) fn details(study: &Study) -> Document {
     )]);
     document.heading(tr!("Each party, in CNY and kWh"));
     document.table(parties(study));
-    if study.waste.examined_points > 0 {
+    if study.parties.iter().any(|it| it.waste.examined_points > 0) {
         document.heading(tr!("Closed hours per year, in CNY and kWh"));
         document.table(closed_hours(study));
     }
@@ -72,13 +72,14 @@ fn parties(study: &Study) -> Table {
 }
 
 fn wheeling(study: &Study) -> Table {
-    let gains = [
-        tr!("Landlord's gain against resale"),
-        tr!("Landlord's gain against separate accounts"),
-    ];
+    let separate = (study.coverage.has_tenant_curves)
+        .then(|| tr!("Landlord's gain against separate accounts"));
     let invested = study.investment.as_ref();
     let invested = invested.map(|_| tr!("Landlord's gain with the investment"));
-    let headings = gains.into_iter().chain(invested);
+    let headings = [tr!("Landlord's gain against resale")]
+        .into_iter()
+        .chain(separate)
+        .chain(invested);
     let headings = headings.flat_map(|gain| [gain, tr!("Parties that lose")]);
     let mut table = Table::of(header(tr!("Charge per kWh"), headings));
     for case in &study.wheeling {
@@ -86,8 +87,12 @@ fn wheeling(study: &Study) -> Table {
         if case.wheeling == study.prices.terms.wheeling {
             label = tr!("{} (assumed)", label);
         }
-        let outcomes = [case.against_resale, case.against_separate_accounts];
-        let outcomes = outcomes.into_iter().chain(case.with_investment);
+        let outcomes = [
+            Some(case.against_resale),
+            case.against_separate_accounts,
+            case.with_investment,
+        ];
+        let outcomes = outcomes.into_iter().flatten();
         let cells = |it: Outcome| [signed(it.landlord_gain), it.losers.to_string()];
         table.labeled(label, outcomes.flat_map(cells));
     }
@@ -95,7 +100,10 @@ fn wheeling(study: &Study) -> Table {
 }
 
 fn closed_hours(study: &Study) -> Table {
-    let has_waste = study.waste.identified_wh_per_year > 0;
+    let has_waste = study
+        .parties
+        .iter()
+        .any(|it| it.waste.identified_wh_per_year > 0);
     let headings = [
         Measure::Used.label(),
         tr!("Cost"),

@@ -85,13 +85,13 @@ pub(super) fn cost_headings(study: &Study) -> Vec<String> {
 }
 
 pub(super) fn cost_cells(study: &Study, costs: Costs) -> Vec<String> {
-    let gain = Gain::of(costs);
+    let gain = Gain::of(costs, study.coverage);
     relevant(
         study,
         [
             yuan(costs.wattle),
             signed(gain.against_resale),
-            signed(gain.against_separate_accounts),
+            signed(gain.against_separate_accounts.unwrap_or_default()),
         ],
     )
 }
@@ -105,13 +105,13 @@ pub(super) fn header(
     [label].into_iter().chain(numbers)
 }
 
-/// Drops the gain against resale where nobody trades.
+/// Drops the gain against resale where nobody trades, and the other gain where it is unknown.
 pub(super) fn relevant(study: &Study, cells: [String; 3]) -> Vec<String> {
     let [cost, resale, separate] = cells;
     [
         Some(cost),
         study.has_trades.then_some(resale),
-        Some(separate),
+        study.coverage.has_tenant_curves.then_some(separate),
     ]
     .into_iter()
     .flatten()

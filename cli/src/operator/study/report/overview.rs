@@ -28,17 +28,22 @@ pub(super) fn overview(study: &Study) -> Document {
     table.rule();
     table.labeled(tr!("Whole park"), cost_cells(study, total));
     document.table(table);
-    document.notes([
-        assumptions::baselines(),
-        tr!(
+    let real_gain = match study.coverage.has_tenant_curves {
+        true => tr!(
             "Only the last row is a real gain, and the rest is transfers. It comes from the shared \
              connection, with or without Wattle. The landlord's cost is the utility bill less the \
              tenants' payments, so a negative cost is income."
         ),
-    ]);
+        false => tr!(
+            "The gain against separate accounts is unknown, because it depends on each tenant's \
+             load curve. The landlord's cost is the utility bill less the tenants' payments, so a \
+             negative cost is income."
+        ),
+    };
+    document.notes([assumptions::baselines(), real_gain]);
     document.push(charts::charts(study, &study.parties));
 
-    if study.parties.iter().any(|it| it.energy.from_park > 0) {
+    if study.coverage.has_tenant_curves && study.parties.iter().any(|it| it.energy.from_park > 0) {
         add_wheeling(&mut document, study);
     }
     add_waste(&mut document, study);
@@ -55,7 +60,9 @@ pub(super) fn add_answer(document: &mut Document, study: &Study) {
         Some((tr!("Utility bill"), money(total.wattle))),
         (traded > 0).then(|| (tr!("Traded within the park"), tr!("{} kWh", kilo(traded)))),
         (traded > 0).then(|| (tr!("Transfer to tenants"), money(transfer))),
-        (shared != 0).then(|| (tr!("Real gain of sharing one connection"), money(shared))),
+        shared
+            .filter(|it| *it != 0)
+            .map(|it| (tr!("Real gain of sharing one connection"), money(it))),
     ];
     document.push(Block::Figures(figures.into_iter().flatten().collect()));
 }
@@ -82,7 +89,7 @@ fn add_wheeling(document: &mut Document, study: &Study) {
     document.heading(tr!(
         "Wheeling charges at which the park gains and nobody loses"
     ));
-    let separate = charges(&study.wheeling, |case| Some(case.against_separate_accounts));
+    let separate = charges(&study.wheeling, |case| case.against_separate_accounts);
     document.push(Block::Fields(vec![
         (
             tr!("Against resale"),
@@ -115,7 +122,22 @@ fn charges(cases: &[WheelingCase], outcome: fn(&WheelingCase) -> Option<Outcome>
 
 fn add_waste(document: &mut Document, study: &Study) {
     document.heading(tr!("Waste and the 10% goal"));
+    if study.waste.examined_points == 0 && study.coverage.has_unmetered_solar {
+        document.text(tr!(
+            "Waste was not examined, because solar power that is not in the files hides the load."
+        ));
+        return;
+    }
     document.text(assumptions::waste(study.waste));
+    if study.is_waste_of_main_meter {
+        document.notes([tr!(
+            "This covers the whole park, from the main meter's curve."
+        )]);
+        return;
+    }
+    if let Some(waste) = study.main_meter_waste {
+        document.text(tr!("At the main meter: {}", assumptions::waste(waste)));
+    }
     let (examined, all) = (study.waste.examined_points, study.points.len());
     document.notes((1..all).contains(&examined).then(|| {
         tr!(

@@ -17,7 +17,7 @@ pub(in crate::operator::study) fn tenant(study: &Study, index: usize) -> Documen
     let gains = [
         party.costs.wattle,
         party.gain.against_resale,
-        party.gain.against_separate_accounts,
+        party.gain.against_separate_accounts.unwrap_or_default(),
     ];
     let labeled = cost_headings(study)
         .into_iter()

@@ -8,18 +8,15 @@ use wattle_words::table::Table;
 
 use super::assumptions::of_terms;
 use super::figures::{header, kilo, money, price, signed};
-use crate::operator::study::pathway::{Pathway, Scenario, Step, StepKind};
+use crate::operator::study::pathway::{Scenario, Step, StepKind};
 use crate::operator::study::results::Study;
 
 pub(super) fn add(document: &mut Document, study: &Study) {
     let (pathway, today) = (&study.zero_carbon, &study.zero_carbon.scenarios[0]);
-    document.push(self::today(study));
-    document.heading(tr!("What each step removes, and its cost"));
+    add_today(document, study);
+    document.heading(tr!("What each step removes, and its present value in CNY"));
     document.push(Block::Html(chart(&pathway.steps)));
-    let mut steps = Table::of(header(
-        tr!("Step"),
-        [tr!("t of CO₂ a year"), tr!("CNY per t")],
-    ));
+    let mut steps = Table::of(header(tr!("Step"), step_headings()));
     pathway.steps.iter().map(cells).for_each(|it| steps.row(it));
     document.push(Block::Terminal(Box::new(Block::Table(steps))));
     let battery = match pathway.scenarios.iter().any(|it| it.has_battery) {
@@ -31,15 +28,17 @@ pub(super) fn add(document: &mut Document, study: &Study) {
         false => tr!("With a load curve, --battery adds a battery to each size."),
     };
     document.notes([tr!(
-        "A step with a negative cost pays for itself. Green power costs {0} CNY/kWh extra, and \
-         solar {1} per kW. {2} {3}",
+        "A step with a positive present value pays for itself. The last column applies if exports \
+         are not paid or not allowed. Green power costs {0} CNY/kWh extra, and solar {1} per kW. \
+         {2} {3}",
         price(pathway.green_premium),
         money(pathway.solar_cost_per_kw),
         of_terms(pathway.solar_terms),
         battery
     )]);
     document.heading(tr!("Against the zero-carbon indicators"));
-    document.table(scenarios(pathway));
+    document.table(scenarios(study));
+    document.notes(unmetered_solar(study));
     let limits = today
         .indicators
         .iter()
@@ -52,25 +51,51 @@ pub(super) fn add(document: &mut Document, study: &Study) {
     )]);
 }
 
-pub(super) fn today(study: &Study) -> Block {
+/// Asks for the file without which the green shares are unknown.
+pub(super) fn unmetered_solar(study: &Study) -> Option<String> {
+    study.coverage.has_unmetered_solar.then(|| {
+        tr!(
+            "The meters show solar power whose generation is not in the files. Green shares are \
+             therefore unknown, and the gain of more solar may be too high. Add the inverter's or \
+             the generation meter's file."
+        )
+    })
+}
+
+pub(super) fn add_today(document: &mut Document, study: &Study) {
     let today = &study.zero_carbon.scenarios[0];
-    Block::Figures(vec![
+    document.push(Block::Figures(vec![
         (
             tr!("Annual CO₂ from electricity today"),
             tr!("{} t", kilo(today.co2_kg)),
         ),
         (
             tr!("Green share today"),
-            shown::percent(today.green_share_bp),
+            unless_unknown(shown::percent(today.green_share_bp), study),
         ),
         (
             tr!("Annual grid import today"),
             tr!("{} kWh", kilo(today.imported)),
         ),
-    ])
+    ]));
 }
 
-fn cells(step: &Step) -> [String; 3] {
+fn unless_unknown(share: String, study: &Study) -> String {
+    match study.coverage.has_unmetered_solar {
+        true => tr!("unknown"),
+        false => share,
+    }
+}
+
+fn step_headings() -> [String; 3] {
+    [
+        tr!("t of CO₂ a year"),
+        tr!("Present value"),
+        tr!("No export revenue"),
+    ]
+}
+
+fn cells(step: &Step) -> [String; 4] {
     let name = match step.kind {
         StepKind::Solar { total_w } => tr!("New solar up to {} kW", kilo(total_w)),
         StepKind::Battery => tr!("Then the battery"),
@@ -79,7 +104,8 @@ fn cells(step: &Step) -> [String; 3] {
     [
         name,
         kilo(step.removed_kg),
-        step.cost_per_tonne.map_or("–".to_owned(), signed),
+        signed(step.net_present_value),
+        signed(step.net_present_value_without_exports),
     ]
 }
 
@@ -100,24 +126,25 @@ fn chart(steps: &[Step]) -> Markup {
         table.steps {
             thead { tr {
                 th { (tr!("Step")) } th { (tr!("From today's emissions to zero")) }
-                th { (tr!("t of CO₂ a year")) } th { (tr!("CNY per t")) }
+                @for heading in step_headings() { th { (heading) } }
             } }
             @for (step, start) in steps.iter().zip(starts) {
-                @let [name, tonnes, cost] = cells(step);
+                @let [name, figures @ ..] = cells(step);
                 tr {
                     td { (name) }
                     td { svg aria-hidden="true" {
                         rect.(color(step.kind)) x=(percent(start)) height="100%"
                             width=(percent(step.removed_kg.abs())) {}
                     } }
-                    td { (tonnes) } td { (cost) }
+                    @for figure in figures { td { (figure) } }
                 }
             }
         }
     }
 }
 
-fn scenarios(pathway: &Pathway) -> Table {
+fn scenarios(study: &Study) -> Table {
+    let pathway = &study.zero_carbon;
     let titles = pathway.scenarios[0].indicators.iter().map(|it| it.title());
     let headings = [tr!("t of CO₂ a year"), tr!("Green power to buy, kWh")]
         .into_iter()
@@ -140,7 +167,7 @@ fn scenarios(pathway: &Pathway) -> Table {
         let mark = |is_met| if is_met { " ✓" } else { " ✗" };
         let marked = indicators
             .iter()
-            .map(|it| it.text() + it.is_met.map_or("", mark));
+            .map(|it| unless_unknown(it.text(), study) + it.is_met.map_or("", mark));
         table.labeled(
             name,
             [kilo(*co2_kg), kilo(*imported)].into_iter().chain(marked),

@@ -1,0 +1,73 @@
+//! Figures that the files cannot support are unknown, and those that they can are not lost.
+
+use std::fs;
+
+use super::{Column, Desk, FLAT, noon};
+
+const MILL: Column = ("mill load", |_, _| 25.0);
+const IMPORT: Column = ("M1 import", |_, hour| 25.0 - noon(hour, 25.0));
+const EXPORT: Column = ("M1 export", |_, hour| noon(hour, 15.0));
+
+#[test]
+fn solar_that_is_not_in_the_files_makes_the_green_share_unknown() {
+    let main = "--as main=M1";
+    let used_on_site: Column = ("M1 import", |_, hour| 25.0 - noon(hour, 15.0));
+    for (columns, roles) in [
+        (vec![IMPORT, EXPORT], ""),
+        (vec![IMPORT, EXPORT], main),
+        (vec![IMPORT], ""),
+        (vec![IMPORT, EXPORT, MILL], main),
+        (vec![used_on_site, MILL], main),
+    ] {
+        let desk = Desk::new(2, &columns);
+        let study = desk.json(&format!("{FLAT} {roles}"));
+        for scenario in study["zero_carbon"]["scenarios"].as_array().unwrap() {
+            assert!(scenario["green_share_bp"].is_null(), "{columns:?} {roles}");
+            let indicators = scenario["indicators"].as_array().unwrap();
+            assert!(indicators.iter().all(|it| it["value"].is_null()));
+        }
+        assert!(desk.read("study.html").contains("generation meter's file"));
+    }
+}
+
+#[test]
+fn metered_solar_and_no_solar_give_a_green_share() {
+    let roof: Column = ("roof pv", |_, hour| noon(hour, 40.0));
+    let with_losses: Column = ("M1 import", |_, _| 26.0);
+    for (columns, share_bp) in [
+        (vec![IMPORT, EXPORT, MILL, roof], 1_666..=1_667),
+        (vec![IMPORT, EXPORT, roof], 1_666..=1_667),
+        (vec![with_losses, MILL], 0..=0),
+    ] {
+        let study = Desk::new(2, &columns).json(&format!("{FLAT} --as main=M1"));
+        let share = study["zero_carbon"]["scenarios"][0]["green_share_bp"].as_i64();
+        assert!(
+            share.is_some_and(|it| share_bp.contains(&it)),
+            "{columns:?}: {share:?}"
+        );
+    }
+}
+
+#[test]
+fn the_main_meter_is_examined_for_waste_beside_monthly_totals() {
+    let park = |day: usize, hour| match day % 7 < 5 && (8..18).contains(&hour) {
+        true => 200.0,
+        false => 80.0,
+    };
+    let desk = Desk::new(30, &[("M1 load", park)]);
+    let alone = desk.json(FLAT)["waste"].take();
+    assert!(alone["closed_wh_per_year"].as_i64().unwrap() > 1_000_000_000);
+    assert_eq!(desk.json(&format!("{FLAT} --as main=M1"))["waste"], alone);
+
+    let totals = "月份,甲(kWh),乙(kWh)\n2026年6月,200000,100000";
+    fs::write(desk.0.path().join("tenants.csv"), totals).unwrap();
+    let study = desk.json(&format!("tenants.csv {FLAT} --as main=M1 --demand 40"));
+    assert_eq!(study["waste"], alone);
+    // Tenants that are shaped alike would seem to gain nothing from one connection.
+    assert!(study["real_gain"]["against_separate_accounts"].is_null());
+    assert!(
+        !desk
+            .read("study.html")
+            .contains("Gain against separate accounts")
+    );
+}
