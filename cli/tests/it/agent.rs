@@ -10,7 +10,7 @@ use crate::wording;
 
 const BATTERY: &str = "--battery 200kWh --power 60kW --feed-in 0.4155";
 
-/// Six weeks of a site that uses 10 kWh in each quarter of an hour, and 20 from 18 to 21 o'clock.
+/// Some days of a site that uses 10 kWh in each quarter of an hour, and 20 from 18 to 21 o'clock.
 fn readings(folder: &Path, days: usize) -> String {
     let mut text = "time,load kWh,pv kWh\n".to_owned();
     for day in 0..days {
@@ -42,7 +42,8 @@ fn backtest(folder: &Path, file: &str, more: &str) -> Ended {
 #[test]
 fn a_battery_is_judged_by_the_weeks_that_it_did_not_see() {
     let folder = tempfile::tempdir().unwrap();
-    let file = readings(folder.path(), 42);
+    // The agent plans for whole billing months, so the readings end with April.
+    let file = readings(folder.path(), 60);
     let tariff = "--published shanghai-2026-10/10kV";
     let ended = backtest(
         folder.path(),
@@ -68,8 +69,7 @@ fn a_battery_is_judged_by_the_weeks_that_it_did_not_see() {
         "reserve",
     ]
     .map(cost);
-    // Two weeks are judged. 24 of the 48 kWh that noon leaves come back in the evening, and more is
-    // filled at night.
+    // 24 of the 48 kWh that noon leaves come back in the evening, and more is filled at night.
     assert!(
         clock < greedy && greedy < nothing,
         "{nothing} {greedy} {clock}"
