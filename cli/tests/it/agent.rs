@@ -10,7 +10,7 @@ use crate::wording;
 
 const BATTERY: &str = "--battery 200kWh --power 60kW --feed-in 0.4155";
 
-/// Six weeks of a site that uses 10 kWh in each quarter of an hour, and 20 from 18 to 21 o'clock.
+/// Some days of a site that uses 10 kWh in each quarter of an hour, and 20 from 18 to 21 o'clock.
 fn readings(folder: &Path, days: usize) -> String {
     let mut text = "time,load kWh,pv kWh\n".to_owned();
     for day in 0..days {
@@ -42,7 +42,8 @@ fn backtest(folder: &Path, file: &str, more: &str) -> Ended {
 #[test]
 fn a_battery_is_judged_by_the_weeks_that_it_did_not_see() {
     let folder = tempfile::tempdir().unwrap();
-    let file = readings(folder.path(), 42);
+    // The agent plans for whole billing months, so the readings end with April.
+    let file = readings(folder.path(), 60);
     let tariff = "--published shanghai-2026-10/10kV";
     let ended = backtest(
         folder.path(),
@@ -68,8 +69,7 @@ fn a_battery_is_judged_by_the_weeks_that_it_did_not_see() {
         "reserve",
     ]
     .map(cost);
-    // Two weeks are judged. 24 of the 48 kWh that noon leaves come back in the evening, and more is
-    // filled at night.
+    // 24 of the 48 kWh that noon leaves come back in the evening, and more is filled at night.
     assert!(
         clock < greedy && greedy < nothing,
         "{nothing} {greedy} {clock}"
@@ -159,6 +159,42 @@ fn a_weather_forecast_tells_which_days_are_bright() {
         &format!("{tariff} --weather none.csv"),
     )
     .failed(1, "none.csv");
+}
+
+#[test]
+fn a_backtest_serves_the_main_meter_within_its_peak_and_the_usable_charge() {
+    let folder = tempfile::tempdir().unwrap();
+    // The park takes 80 kW by day and 60 kW at night. An existing battery adds 40 kW at noon.
+    let mut text =
+        "time,M1 import kWh,mill load kWh,shop load kWh,park-operator charge kWh\n".to_owned();
+    for (day, quarter) in (2..=6).flat_map(|day| (0..96).map(move |it| (day, it))) {
+        let (hour, minute) = (quarter / 4, quarter % 4 * 15);
+        let (load, charge) = (
+            if hour < 8 { 15 } else { 20 },
+            if hour == 12 { 10 } else { 0 },
+        );
+        let time = format!("2026-03-{day:02} {hour:02}:{minute:02}");
+        writeln!(text, "{time},{},{},5,{charge}", load + charge, load - 6).unwrap();
+    }
+    let file = folder.path().join("park.csv");
+    std::fs::write(&file, text).unwrap();
+    let run = |more: &str| {
+        let more =
+            format!("--published shanghai-2026-10/10kV --learn 3 --demand-charge 0 --json {more}");
+        backtest(folder.path(), file.to_str().unwrap(), &more)
+    };
+    let peaks = |report: &Value| {
+        let ways = report["ways"].as_array().unwrap().iter();
+        Vec::from_iter(ways.map(|way| way["months"][0]["greatest"].as_i64().unwrap()))
+    };
+    let report = run("--as main=M1 --usable 10-95").succeeded().json();
+    assert_eq!(report["site"]["serves"], "main");
+    assert_eq!(report["site"]["battery"]["capacity"], 170_000);
+    assert_eq!(peaks(&report), [20_000; 5]);
+    let wider = run("--as main=M1 --connection 100kW").succeeded().json();
+    assert_eq!(peaks(&wider).into_iter().max(), Some(25_000));
+    assert!(run("").succeeded().stderr.contains("--as main=NAME"));
+    run("--as main=M2").failed(2, "M2");
 }
 
 /// 4 to 7 October are national holidays, but have ordinary prices in Zhejiang.
