@@ -53,6 +53,12 @@ pub struct BatteryState {
     pub battery: String,
     /// The state of charge in percent, or `None` without a recent reading.
     pub level: Option<u8>,
+    /// The state of charge at which the gateway stops discharging. Older gateways omit it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub least: Option<u8>,
+    /// The state of charge at which the gateway stops charging. Older gateways omit it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub most: Option<u8>,
     /// Its capacity, if reported.
     pub capacity: Option<WattHours>,
     /// Its power in watts, if reported. Positive while charging.
@@ -80,6 +86,8 @@ impl BatteryState {
         BatteryState {
             battery: battery.to_owned(),
             level: None,
+            least: None,
+            most: None,
             capacity: None,
             power_w: None,
             grid_w: None,

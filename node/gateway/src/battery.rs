@@ -157,6 +157,7 @@ impl Battery {
 
     pub(crate) fn state(&self) -> BatteryState {
         let mut state = BatteryState::new(&self.config.name);
+        (state.least, state.most) = (Some(self.config.least), Some(self.config.most));
         let age =
             |shown: &Shown| shown.received.elapsed().as_millis() as u64 + shown.snapshot.age_ms;
         if let Some(shown) = last(&self.said) {

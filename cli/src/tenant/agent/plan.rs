@@ -104,13 +104,13 @@ pub(super) fn run(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     output.check_format(args.format != PageFormat::Text)?;
-    let options = site::options(&args.battery)?;
+    let mut options = site::options(&args.battery)?;
     let full_until = site::full_until(&args.operation, settings)?;
     let serves = args.operation.serves.map(Into::into);
     let mut past = Past::read(&args.point, serves, None, settings)?;
     past.weather = weather::read_from(&args.weather, past.now, past.offset)?;
     let steered = Steered::new(&args.gateway, options.capacity);
-    let observed = steered.map(|it| it.observe()).transpose()?;
+    let observed = steered.map(|it| it.observe(&mut options)).transpose()?;
     let site = &site::at(&options, &past.meter)?;
     let held = observed.as_ref().map(|it| it.stored).or(args.held);
     let held = held.unwrap_or(WattHours(options.capacity.0 / 2));

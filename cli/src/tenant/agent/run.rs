@@ -135,7 +135,7 @@ fn setpoint(notes: &Notes, last: &Made) -> Option<Setpoint> {
 /// Plans for the next quarter of an hour.
 fn step(
     args: &AgentPointArgs,
-    options: SiteOptions,
+    mut options: SiteOptions,
     way: &Way,
     notes: &mut Notes,
     logged: &[String],
@@ -153,7 +153,11 @@ fn step(
         // The last weeks still say something of the sun.
         Err(failure) => eprintln!("{failure}"),
     }
-    let observed = way.steered.as_ref().map(|it| it.observe()).transpose()?;
+    let observed = way
+        .steered
+        .as_ref()
+        .map(|it| it.observe(&mut options))
+        .transpose()?;
     let site = &site::at(&options, &past.meter)?;
     let (held, peak) = match &observed {
         Some(observed) => (site::usable(site, observed.stored), past.peak()),

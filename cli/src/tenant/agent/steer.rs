@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use tr::tr;
 use wattle_agent::prelude::*;
 use wattle_agent::setpoint::Setpoint;
-use wattle_agent::site::ServedMeter;
+use wattle_agent::site::{ServedMeter, SiteOptions};
 use wattle_client::battery::{self, BatteryError, BatteryState, Order, Question};
 use wattle_words::shown;
 
@@ -100,10 +100,22 @@ impl Steered {
         })
     }
 
-    /// Reads the battery.
-    pub(super) fn observe(&self) -> Result<Observation, Failure> {
+    /// Reads the battery, and narrows the options to what the gateway allows.
+    pub(super) fn observe(&self, options: &mut SiteOptions) -> Result<Observation, Failure> {
         let state = self.ask(None)?;
         let level = state.level.ok_or_else(|| unknown(&state.battery))?;
+        if let Some(range) = state
+            .least
+            .zip(state.most)
+            .and_then(|(least, most)| wattle_agent::site::UsableRange::new(least, most))
+        {
+            options.usable = options.usable.within(range).ok_or_else(|| {
+                Failure::usage(
+                    tr!("--usable lies outside the gateway's `least` and `most`"),
+                    tr!("check the battery parameters"),
+                )
+            })?;
+        }
         let power = state.power_w.or(state.told_w);
         Ok(Observation {
             stored: self.stored(level),
