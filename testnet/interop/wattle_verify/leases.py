@@ -67,8 +67,10 @@ class Leases(LedgerPart):
         if not (self.is_amended(at) and point and terms and point.participant == terms.owner):
             return False
         meters = self.state.rows[f.T_METERS].values()
-        kinds = (it.kind for it in meters if it.point == number)
-        return point.generation > 0 or f.GENERATION in kinds
+        kinds = {it.kind for it in meters if it.point == number}
+        start = self.state.get(f.T_REGISTERS_FROM)
+        has_battery = f.DISCHARGE in kinds and start is not None and start <= at
+        return point.generation > 0 or f.GENERATION in kinds or has_battery
 
     def starts_billing_month(self, at: int) -> bool:
         return at in (self.month_first(at - 1), self.state.get(f.T_BILLING).start)

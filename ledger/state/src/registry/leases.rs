@@ -174,13 +174,17 @@ impl State {
             || self.is_landlords_plant(point, last)
     }
 
-    /// Whether a point generates for the landlord, who enters the surplus pool only by choice.
+    /// Whether a point generates or discharges for the landlord, who enters the surplus pool only
+    /// by choice.
     pub fn is_landlords_plant(&self, id: PointId, at: DeliveryInterval) -> bool {
         let registry = &self.registry;
+        let is_source = |kind| match kind {
+            MeterKind::Discharge => registry.leases.keeps_registers(at),
+            kind => kind == MeterKind::Generation,
+        };
         let is_plant = |point: &Point| {
             let mut meters = registry.meters.iter().map(|(_, meter)| meter);
-            point.generation_w > 0
-                || meters.any(|it| it.point == id && it.kind == MeterKind::Generation)
+            point.generation_w > 0 || meters.any(|it| it.point == id && is_source(it.kind))
         };
         let landlord = self.months.terms_at(at).map(|terms| terms.residue_owner);
         registry.leases.is_amended(at)
