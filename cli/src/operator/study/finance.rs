@@ -84,6 +84,11 @@ impl Terms {
         }
     }
 
+    /// The present value of an output that is one in the first year, and ages.
+    pub(super) fn lifetime_output(self) -> f64 {
+        discounted(self.aging(), fraction(self.discount_bp))
+    }
+
     /// The present value of an amount that is paid in each year of the life.
     pub(super) fn annuity(self, amount: i128) -> i128 {
         let flows = (0..self.life_years).map(|_| amount as f64);

@@ -58,6 +58,8 @@ pub(super) struct Step {
     pub(super) net_present_value: i128,
     /// The same if exports earn nothing.
     pub(super) net_present_value_without_exports: i128,
+    /// Only the JSON has it. It is negative if the step pays, and null if it removes nothing.
+    cost_per_tonne: Option<i128>,
 }
 
 #[derive(Debug, Clone, Copy, Serialize)]
@@ -114,6 +116,9 @@ impl Pathway {
                 .iter()
                 .filter(|it| !it.has_battery || it.new_solar_w == last.new_solar_w),
         );
+        let per_tonne = |annual_cost: i128, removed_kg: i128| {
+            (removed_kg > 0).then(|| 1_000 * annual_cost / removed_kg)
+        };
         let built = stages.iter().zip(&stages[1..]).map(|(before, after)| {
             let added = i128::from(after.new_solar_w - before.new_solar_w);
             let (kind, cost, terms) = match after.has_battery {
@@ -129,19 +134,22 @@ impl Pathway {
             let gain = before.bill - after.bill;
             let export_revenue = after.export_revenue - before.export_revenue;
             let value = |gain| terms.evaluate(cost, gain).net_present_value;
+            let removed_kg = before.co2_kg - after.co2_kg;
+            let annual_cost = (-value(gain) as f64 / terms.lifetime_output()) as i128;
             Step {
                 kind,
-                removed_kg: before.co2_kg - after.co2_kg,
+                removed_kg,
+                cost_per_tonne: per_tonne(annual_cost, removed_kg),
                 net_present_value: value(gain),
                 net_present_value_without_exports: value(gain - export_revenue),
             }
         });
-        let premium = self
-            .solar_terms
-            .annuity(last.imported * i128::from(self.green_premium.0));
+        let annual_premium = last.imported * i128::from(self.green_premium.0);
+        let premium = self.solar_terms.annuity(annual_premium);
         let green_power = Step {
             kind: StepKind::GreenPower,
             removed_kg: last.co2_kg,
+            cost_per_tonne: per_tonne(annual_premium, last.co2_kg),
             net_present_value: -premium,
             net_present_value_without_exports: -premium,
         };

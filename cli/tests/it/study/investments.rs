@@ -45,6 +45,7 @@ fn the_steps_remove_all_of_todays_emissions() {
             .sum::<i64>(),
         400 * 8_760 / 2
     );
+    assert_eq!(yuan(&steps[4]["cost_per_tonne"]), 0.03 * 2_000.0);
     // The annuity factor for twenty years is 11.46992 at 6%.
     let premium = 0.03 * scenarios[6]["imported"].as_f64().unwrap() / 1e3;
     assert!((yuan(&steps[4]["net_present_value"]) + 11.46992 * premium).abs() < 1.0);
