@@ -325,7 +325,7 @@ impl Office {
             edition: 8,
         };
         let unsigned = approval::Unsigned::new(&[], &[]);
-        let all = approval::problems(draft, review, unsigned, self.park());
+        let all = self.at_counter(|park, _| approval::problems(draft, review, unsigned, park));
         Vec::from_iter(all.into_iter().filter(|it| it.stops).map(|it| it.key))
     }
 
