@@ -302,10 +302,9 @@ impl Park {
         (1e4 * shared / self.consumed(month)).floor() / 1e4
     }
 
-    /// Whether all meters count the same days. In December, one that starts or ends does not.
+    /// Whether all meters count the same days. Those that the upgrade adds in December do not.
     pub(super) fn has_one_period(&self, month: usize) -> bool {
-        let changes = self.has(Upgrade) || self.tenants.iter().any(|it| it.has(MoveOut));
-        !(self.has(ReadingDay) && month == 1 && changes)
+        !(self.has(ReadingDay) && month == 1 && self.has(Upgrade))
     }
 
     /// The landlord's roof covers a tenth of the tenants' use. Before edition 7, it is not built.
