@@ -187,7 +187,8 @@ fn log_tells_elections_gates_and_settlements_once_as_json() {
     assert!(settled[0]["substituted"].is_u64(), "{settled:?}");
     let leads = wait_for("the leader", || records(&file, "leadership", "node"));
     assert_eq!((leads.len(), &leads[0]["node"]), (1, &Value::from("1")));
-    let gates = records(&file, "market", "filled").unwrap();
+    // A gate is logged at the end of its batch, which can follow that batch's settlement.
+    let gates = wait_for("the gate", || records(&file, "market", "filled"));
     for records in [&settled, &leads, &gates] {
         wording::check(records[0]["message"].as_str().unwrap());
     }
