@@ -62,6 +62,9 @@ async function round(tab, time, registers) {
   }
   await tab.click(".round-bar button");
   await tab.waitForSelector("[data-review]");
+  // The meters are new, so their first readings count from zero.
+  const firsts = tab.locator("li:has([data-doubt=opening_at_zero]) [type=checkbox]");
+  for (const it of await firsts.all()) await it.check();
   await submit(tab, "[data-save-round] button");
 }
 
