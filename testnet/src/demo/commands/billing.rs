@@ -32,6 +32,7 @@ const SCRIPTS: &[(&str, &str)] = scripts!(
     "office.py",
     "quarter.py",
     "small_parks.py",
+    "solar_park.py",
     "truth.py"
 );
 
