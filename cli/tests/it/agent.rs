@@ -10,7 +10,7 @@ use crate::wording;
 
 const BATTERY: &str = "--battery 200kWh --power 60kW --feed-in 0.4155";
 
-/// Some days of a site that uses 10 kWh in each quarter of an hour, and 20 from 18 to 21 o'clock.
+/// Readings of a site that uses 10 kWh per 15-minute interval, and 20 kWh from 18:00 to 21:00.
 fn readings(folder: &Path, days: usize) -> String {
     let mut text = "time,load kWh,pv kWh\n".to_owned();
     for day in 0..days {

@@ -177,7 +177,7 @@ pub(super) fn silent(url: &str, error: &ClientError) -> Problem {
         _ => error.to_string(),
     };
     let (why, mend) = match error {
-        // Whatever is wrong with TLS is told with what mends it.
+        // A TLS error includes its own remedy.
         ClientError::Tls { reason, .. } => cause_and_remedy(reason).unwrap_or((reason, &start)),
         _ => (text.as_str(), start.as_str()),
     };
