@@ -1,4 +1,4 @@
-//! What a node is started with: [`RawConfig`] as it is written, [`Config`] as it is meant.
+//! Node configuration: [`RawConfig`] is the file as written, and [`Config`] its validated form.
 
 use crate::clock::{ClockSettings, SPEED_MAX};
 use crate::setup::{self, NodeSecrets, SetupError};
@@ -24,10 +24,10 @@ use wattle_ordered::Map;
 use wattle_replica::config::SnapshotRule;
 use wattle_words::display_name;
 
-/// The most that the configuration or a file that it names may have.
+/// Size limit for the configuration file and each file that it names.
 pub(crate) const FILE_BYTES_MAX: u64 = 1 << 24;
 
-/// The configuration file, TOML. Paths are relative to the folder it lies in.
+/// The TOML configuration file. Paths are relative to its directory.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct RawConfig {
@@ -45,14 +45,14 @@ pub struct RawConfig {
     /// A file whose first line is the passphrase of the node's keys, where they are encrypted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub passphrase_file: Option<PathBuf>,
-    /// A key that the registrar has added for this node, for what it finds out by itself.
+    /// A key that the registrar has added for this node, which signs the node's own events.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub event_key: Option<PathBuf>,
     /// Where the HTTP API listens; port 0 takes a free one.
     pub api_listen: String,
-    /// Where peers are listened for; port 0 takes a free one.
+    /// The listen address for peers; port 0 picks a free port.
     pub p2p_listen: String,
-    /// With what the API speaks TLS; without, it speaks plain HTTP.
+    /// The API's TLS settings. Without them, it serves plain HTTP.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tls: Option<RawTls>,
     /// Whether a node that has served TLS may start with plain HTTP.
@@ -73,10 +73,10 @@ pub struct RawConfig {
     /// Where the other nodes listen for peers.
     #[serde(default)]
     pub peers: Vec<RawPeer>,
-    /// Park time; without, it is the wall clock.
+    /// Park time settings. The default is the wall clock.
     #[serde(default)]
     pub clock: ClockSettings,
-    /// Raft's pace and bounds.
+    /// Raft timing and limits.
     #[serde(default)]
     pub raft: RaftSettings,
     /// Witnesses that are asked to cosign what the park has sealed.
@@ -93,20 +93,20 @@ pub struct RawConfig {
 pub struct RawWitness {
     /// The witness's submission prefix, like `http://10.0.0.9:7070`.
     pub url: String,
-    /// The authorities that may have signed his certificate; without, those of the machine.
+    /// The CAs trusted for its certificate. The default is the system's trust store.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ca: Option<PathBuf>,
     /// Its verifier key, as `wattle witness init` prints it.
     pub vkey: String,
 }
 
-/// A log that this node looks at.
+/// Another park's log that this node follows.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct RawFollow {
     /// A node of the other park, like `https://10.1.0.2:8080`.
     pub url: String,
-    /// The authorities that may have signed its certificate; without, those of the machine.
+    /// The CAs trusted for its certificate. The default is the system's trust store.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ca: Option<PathBuf>,
 }
@@ -121,28 +121,28 @@ pub struct RawPeer {
     pub address: String,
 }
 
-/// Raft's pace and bounds.
+/// Raft timing and limits.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct RaftSettings {
     /// Milliseconds of real time in a tick.
     pub tick_ms: u64,
-    /// Ticks without a leader after which a node campaigns, and up to twice as many.
+    /// The election timeout in ticks, randomized up to twice this value.
     pub election_ticks: usize,
-    /// Ticks between a leader's signs of life.
+    /// Ticks between a leader's heartbeats.
     pub heartbeat_ticks: usize,
     /// How far a leader's batch time may be ahead of this node's clock, in milliseconds of real
     /// time.
     pub clock_ahead_max_ms: u64,
-    /// Within how many milliseconds of real time a promised event stands in the log; the receipts
-    /// say so. A park should elect another leader well within it.
+    /// The deadline that receipts promise for recording an event, in milliseconds of real time. It
+    /// should be well above the time needed to elect a new leader.
     pub promise_ms: u64,
-    /// Bytes of Raft entries that are kept; past it the park takes no events.
+    /// The most bytes of Raft entries to retain. Beyond this, the park accepts no events.
     pub window_bytes_max: u64,
-    /// Bytes of Raft entries after which a snapshot is taken, so that a start replays no more than
-    /// that; at the latest a quarter of `window_bytes_max`.
+    /// Bytes of Raft entries that trigger a snapshot, which bounds the replay at startup. Capped at
+    /// a quarter of `window_bytes_max`.
     pub snapshot_bytes: u64,
-    /// Raft entries after which a snapshot is taken at the latest.
+    /// The most Raft entries between two snapshots.
     pub snapshot_entries: u64,
 }
 
@@ -165,19 +165,20 @@ impl RaftSettings {
     /// When a snapshot is taken.
     pub fn snapshot_rule(&self) -> SnapshotRule {
         SnapshotRule {
-            // Two of them, one being written, and what comes meanwhile fit the window.
+            // The window must hold two snapshot periods, a third whose snapshot is being written,
+            // and the entries that arrive meanwhile.
             bytes: self.snapshot_bytes.min(self.window_bytes_max / 4),
             entries: self.snapshot_entries,
         }
     }
 }
 
-/// Somebody whom the node asks over HTTP.
+/// A remote HTTP endpoint that the node calls.
 #[derive(Debug, Clone)]
 pub struct Place {
     /// The address.
     pub url: String,
-    /// Whose certificates it may show.
+    /// The CAs trusted for its certificate.
     pub trust: Trust,
 }
 
@@ -198,7 +199,7 @@ pub struct Config {
     pub genesis: Genesis,
     /// The park's display name, if one is configured.
     pub display_name: Option<String>,
-    /// This node's record, in it or in the registration.
+    /// This node's record, from the genesis or its registration.
     pub record: NodeRecord,
     /// The registrar's signed registration, of a node that is not in the genesis.
     pub registration: Option<Vec<u8>>,
@@ -210,7 +211,7 @@ pub struct Config {
     pub data_dir: PathBuf,
     /// Where the API listens.
     pub api_listen: SocketAddr,
-    /// With what it speaks TLS.
+    /// The API's TLS settings. Without them, it serves plain HTTP.
     pub tls: Option<Tls>,
     /// The address at which browsers reach this node, without a trailing slash.
     pub public_url: Option<String>,
@@ -218,7 +219,7 @@ pub struct Config {
     pub hide_names: bool,
     /// Destinations for alerts.
     pub webhooks: Vec<Arc<Webhook>>,
-    /// Where peers are listened for.
+    /// The listen address for peers.
     pub p2p_listen: SocketAddr,
     /// Where the other nodes listen.
     pub peers: Map<NodeId, SocketAddr>,
@@ -226,9 +227,9 @@ pub struct Config {
     pub peer_names: Map<NodeId, String>,
     /// Park time.
     pub clock: ClockSettings,
-    /// Raft's pace and bounds.
+    /// Raft timing and limits.
     pub raft: RaftSettings,
-    /// The key for what the node finds out by itself.
+    /// The key that signs the node's own events.
     pub event_key: Option<SigningKey>,
     /// Witnesses, each with its address and key.
     pub witnesses: Vec<(Place, VerifierKey)>,
@@ -244,7 +245,7 @@ pub enum ConfigError {
     Read {
         /// The file.
         path: PathBuf,
-        /// What the system said.
+        /// The underlying I/O error.
         #[source]
         source: io::Error,
     },
@@ -266,7 +267,7 @@ pub enum ConfigError {
         /// What is wrong and what would be right.
         reason: String,
     },
-    /// The genesis is not one.
+    /// The genesis file is invalid.
     #[error("{path} is not a valid genesis file; get a new copy from the park's registrar")]
     Genesis {
         /// The file.
@@ -275,7 +276,7 @@ pub enum ConfigError {
         #[source]
         source: GenesisError,
     },
-    /// The registration is not one.
+    /// The registration file is invalid.
     #[error(
         "{path} is not a valid node registration for this park; use the file created by `wattle \
          node register`"
@@ -472,8 +473,8 @@ impl RawConfig {
         Ok(Some((url, host.ok_or_else(invalid)?)))
     }
 
-    /// Witnesses with a key of a cosigner and a name of their own, so few that a checkpoint stays
-    /// within the lines that every reader of notes must take.
+    /// Requires distinct cosigner keys, and few enough witnesses that a checkpoint stays within the
+    /// number of signature lines that every note reader must accept.
     fn check_witnesses(
         &self,
         genesis: &Genesis,
@@ -569,8 +570,8 @@ impl RawConfig {
         Ok(())
     }
 
-    /// Nodes have one address each, and a founding node has those of all others of the genesis. Who
-    /// came later need not be named: he dials.
+    /// Each node may be listed once, and a founding node must list all other genesis nodes. Nodes
+    /// that joined later are optional, because they dial in.
     fn check_peers(
         &self,
         genesis: &Genesis,

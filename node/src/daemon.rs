@@ -1,4 +1,4 @@
-//! The process: from a configuration file to a running node, and back to an exit code.
+//! The node process: argument parsing, startup, shutdown and exit code.
 
 mod allocator;
 mod exit;
@@ -110,10 +110,9 @@ enum Command {
     },
 }
 
-/// Runs the program with its arguments, of which the first is its name: 0 after a stop that was
-/// asked for, 2 for wrong usage, 1 after a failure that may be over at the next start, 3 and 4
-/// after one that only people can mend (docs/reference/exit-codes.md). `version` is what
-/// `--version` tells.
+/// Runs the program. `arguments` starts with the program name, and `version` is printed by
+/// `--version`. Returns 0 after a requested stop, 2 for a usage error, 1 for a failure that a
+/// restart may fix, and 3 or 4 for one that needs an operator (docs/reference/exit-codes.md).
 pub fn main(version: &'static str, arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
     let arguments: Vec<_> = arguments.into_iter().collect();
     upload_parser::remember_invocation(arguments.len());
@@ -167,13 +166,13 @@ fn run(path: &Path, version: &'static str, stall_timeout_s: u32) -> anyhow::Resu
         .build()
         .context("cannot start the runtime")?;
     let result = runtime.block_on(node(config, version));
-    // A handler that hangs must not keep the process.
+    // A hung handler must not block the exit.
     runtime.shutdown_timeout(Duration::from_secs(1));
     result
 }
 
-/// Says that others of this machine may read what every tenant uses and trades. Some let a web
-/// server read the history, so that it is no error.
+/// Warns if other local users can read tenants' usage and trades. This is not an error, because
+/// some operators let a web server read the history.
 fn warn_of_readers(data_dir: &Path) {
     let mode = std::fs::metadata(data_dir).map_or(0, |metadata| metadata.permissions().mode());
     if mode & 0o077 != 0 {
@@ -186,9 +185,8 @@ fn warn_of_readers(data_dir: &Path) {
     }
 }
 
-/// Waits until the process is told to stop. A hang-up stops only a node that was started at a
-/// terminal, which is closed then: log rotation and service managers send it to services that are
-/// meant to go on.
+/// The shutdown signals. SIGHUP stops only a node started from a terminal, because log rotation and
+/// service managers also send it to services that should keep running.
 struct Stop {
     terminate: Signal,
     interrupt: Signal,
@@ -329,7 +327,7 @@ async fn node(config: Config, version: &'static str) -> anyhow::Result<()> {
         Some(result) => result,
         None => {
             tracing::info!("stopping");
-            // Requests first, so that what is answered is true when the loop ends.
+            // Finish requests first, so that their responses still hold when the loop ends.
             let _ = stop.send(true);
             let _ = server.await;
             handle.stop().await;
@@ -346,7 +344,7 @@ async fn node(config: Config, version: &'static str) -> anyhow::Result<()> {
     })
 }
 
-/// Opens store and history and performs what a replica wants done at its start.
+/// Opens the store and history, and performs the replica's startup outputs.
 fn recover(config: &Config, clock: SharedClock) -> anyhow::Result<EventLoop> {
     let began = Instant::now();
     restore::check_done(config)?;
@@ -448,7 +446,7 @@ fn recover(config: &Config, clock: SharedClock) -> anyhow::Result<EventLoop> {
     Ok(event_loop)
 }
 
-/// A node that its own log has removed has nobody to speak with.
+/// Refuses to start a node that its own log lists as removed, since no peer would accept it.
 fn refuse_removed(replica: &Replica) -> Result<(), exit::Removed> {
     let (node, members) = (replica.node(), replica.ledger().members());
     match members.node(node).is_some() && !members.is_in(node) {
@@ -457,7 +455,7 @@ fn refuse_removed(replica: &Replica) -> Result<(), exit::Removed> {
     }
 }
 
-/// Reads the newest whole snapshot, and opens the history where it ends.
+/// Loads the newest intact snapshot, and opens the history at its position.
 fn resume(
     config: &Config,
     durable: &mut Durable,
@@ -486,7 +484,7 @@ fn resume(
     Ok((history, Snapshots::start(&folder, last)?, loaded))
 }
 
-/// A snapshot made again from the node's own history, where it had one that cannot be read.
+/// Rebuilds an unreadable snapshot from the local history.
 fn rebuilt(
     config: &Config,
     folder: &Path,
@@ -517,7 +515,7 @@ fn rebuilt(
     Ok(None)
 }
 
-/// Opens the store, which is there already where the node has run before.
+/// Opens the store, which must already exist if the node has run before.
 fn open_store(config: &Config) -> anyhow::Result<(Storage, Durable)> {
     let identity = Identity {
         park: config.genesis.park(),
@@ -537,8 +535,8 @@ fn open_store(config: &Config) -> anyhow::Result<(Storage, Durable)> {
     Ok(opened)
 }
 
-/// Leaves a mark beside the keys that they were in use: whoever empties the rest of the data
-/// folder, or moves the keys to another disk, does not make a node that forgot its votes.
+/// Writes a marker beside the keys, so that emptying the rest of the data directory or moving the
+/// keys to another disk cannot produce a node that has forgotten its votes.
 fn mark_used(mark: &Path) -> anyhow::Result<()> {
     if mark.exists() {
         return Ok(());
@@ -562,7 +560,7 @@ fn deliver_to(
     }
 }
 
-/// Starts the loop's thread; what is returned resolves when it has ended.
+/// Starts the event loop's thread. The returned future resolves when it ends.
 fn start_loop(
     event_loop: EventLoop,
     receiver: Receiver,
@@ -573,7 +571,7 @@ fn start_loop(
         .name("replica".to_owned())
         .spawn(move || {
             let result: Result<(), LoopError> = event_loop.run(&receiver, network);
-            // Where the process is ending anyway, nobody asks for the result.
+            // The receiver is gone if the process is already exiting.
             let _ = sender.send(result.map_err(anyhow::Error::from));
         })
         .context("cannot start the node's thread")?;

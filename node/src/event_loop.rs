@@ -186,7 +186,7 @@ impl EventLoop {
         self.catch_up_saver = Some(saver);
     }
 
-    /// Reads the history's files without asking the loop.
+    /// A reader for the history's files that bypasses the event loop.
     pub fn history_reader(&self) -> HistoryReader {
         self.history.reader()
     }

@@ -1,4 +1,4 @@
-//! Files and folders that survive a power cut whole or not at all.
+//! Atomic and durable file and directory operations.
 
 use crate::watchdog;
 use rustix::io::Errno;
@@ -7,32 +7,32 @@ use std::io::{self, Write as _};
 use std::os::unix::fs::DirBuilderExt as _;
 use std::path::{Path, PathBuf};
 
-/// What is added to the name of a damaged file.
+/// The suffix for damaged files.
 const SET_ASIDE: &str = ".damaged";
 
 /// Makes the entries of a folder durable.
 ///
 /// # Errors
-/// Whatever the system says; after a failed sync nothing is known of what is on the disk.
+/// Any I/O error. After a failed sync, the state on disk is unknown.
 pub(crate) fn sync(folder: &Path) -> io::Result<()> {
     let _watched = watchdog::watch();
     File::open(folder)?.sync_all()
 }
 
-/// Free bytes where a folder lies; none where the system does not say.
+/// Free bytes on the directory's file system, if available.
 pub(crate) fn free_bytes(folder: &Path) -> Option<u64> {
     let _watched = watchdog::watch();
     let space = rustix::fs::statvfs(folder).ok()?;
     Some(space.f_bavail.saturating_mul(space.f_frsize))
 }
 
-/// Makes a folder that only its owner can look into, and those above it, durably. One that is there
-/// stays as it is.
+/// Durably creates a directory with owner-only access, and its parents. An existing directory is
+/// left unchanged.
 pub(crate) fn create_private(folder: &Path) -> io::Result<()> {
     create_with(folder, 0o700)
 }
 
-/// Makes a folder and those above it, durably.
+/// Durably creates a directory and its parents.
 pub(crate) fn create(folder: &Path) -> io::Result<()> {
     create_with(folder, 0o777)
 }
@@ -68,8 +68,8 @@ pub(crate) fn stream_durably(path: &Path, fill: &mut Fill) -> io::Result<()> {
     write_by_rename(path, fill, true)
 }
 
-/// Writes or replaces a file by rename, so that readers see it whole. It may be lost in a power
-/// cut, so this is for what is made again at the next start.
+/// Writes or replaces a file atomically but without syncing. Use it only for files that are
+/// recreated at startup.
 pub(crate) fn write_whole(path: &Path, bytes: &[u8]) -> io::Result<()> {
     write_by_rename(path, &mut |file| file.write_all(bytes), false)
 }
@@ -103,9 +103,8 @@ pub(crate) fn read_if_there(path: &Path) -> io::Result<Option<Vec<u8>>> {
     }
 }
 
-/// Whether an error of reading says that the file is damaged: the disk, or a file system that
-/// checks what it reads, does not give its bytes. A file that is missing or forbidden is not, nor
-/// is one for which the process has no memory or may open no more files.
+/// Whether a read error indicates damage reported by the disk or a checksumming file system.
+/// Missing files, denied access and exhausted memory or descriptors do not count.
 pub(crate) fn is_damage(error: &io::Error) -> bool {
     const OTHERS: [Errno; 7] = [
         Errno::NOENT,
@@ -119,8 +118,8 @@ pub(crate) fn is_damage(error: &io::Error) -> bool {
     Errno::from_io_error(error).is_some_and(|errno| !OTHERS.contains(&errno))
 }
 
-/// Renames a damaged file, so that a person can look at it and nobody takes it for whole. One that
-/// is gone is no error.
+/// Renames a damaged file, so that it can be inspected but is never used. A missing file is not an
+/// error.
 pub(crate) fn set_aside(path: &Path) -> io::Result<()> {
     let _watched = watchdog::watch();
     let mut aside = path.as_os_str().to_owned();

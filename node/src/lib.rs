@@ -1,19 +1,19 @@
-//! A building's node: network, storage, API and clock around one replica.
+//! A building's node: the network, storage, HTTP API and clock around one replica.
 //!
 //! # Layout
 //! - [`daemon`]: the process, which `wattled` and the testnet run
-//! - [`config`], [`setup`]: what a node is started with, and what stands before its first start
+//! - [`config`], [`setup`]: the configuration file, and key generation before the first start
 //! - [`event_loop`]: the one thread that owns the replica, the store and the history
-//! - [`storage`]: what a node must never lose, [`history`]: what never changes (C2SP tile files),
-//!   [`snapshots`]: what lets the log be short
-//! - [`evidence`]: what was signed twice, as files that convince others
-//! - [`network`]: bytes between nodes (libp2p)
-//! - [`api`]: HTTP, [`index`]: where in the log a participant finds his own
-//! - [`tls`]: the API's certificate; [`sessions`]: browsers that were let in
-//! - [`scrub`]: finds and repairs history files that the disk has changed
-//! - [`witnesses`]: asks witnesses to cosign; `recorder`: signs what the node finds out by itself,
-//!   which is evidence, and for `following` checkpoints of other logs
-//! - [`watch`]: what the operator is told; [`notices`]: what gateways say of their meters
+//! - [`storage`]: the write-ahead log; [`history`]: the immutable leaves (C2SP tile files);
+//!   [`snapshots`]: saved states that allow the Raft log to be compacted
+//! - [`evidence`]: self-contained proofs of double-signing
+//! - [`network`]: transport between nodes (libp2p)
+//! - [`api`]: HTTP; [`index`]: leaf positions by participant, interval, time and hash
+//! - [`tls`]: the API's certificate; [`sessions`]: browser sessions
+//! - [`scrub`]: finds and repairs corrupt history files
+//! - [`witnesses`]: asks witnesses to cosign; `recorder`: submits the node's own events, which are
+//!   evidence and the checkpoints of followed logs (`following`)
+//! - [`watch`]: operator log messages; [`notices`]: meter fault notices from gateways
 //! - [`webhooks`]: delivers alerts to chat groups and other systems
 //! - [`clock`]: park time; `safeguards`: wrong clocks and lost data; `watchdog`: hanging disks
 //!
@@ -34,8 +34,8 @@
 //! ```
 //!
 //! # What this crate does not do
-//! It decides nothing: what is true is the ledger's, and what a node says and when is the
-//! replica's. It holds no tenant's key, and it signs no certificate: the command line does.
+//! It contains no ledger rules or consensus logic, which belong to the ledger and the replica. It
+//! holds no tenant's key, and TLS certificates are signed by the CLI.
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 pub mod api;

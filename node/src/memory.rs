@@ -1,9 +1,9 @@
-//! Whether a node's `wal/` still knows what the node has signed.
+//! Detects a write-ahead log that is older than what the node has signed.
 //!
-//! A checkpoint is published in the history only after the store remembers its signature. So a
-//! published one with this node's own signature that is newer than the last one that the store
-//! knows of proves that the store is an old copy, and that votes are forgotten with it. Where the
-//! history was put back as well, the leader's next sign of life may tell (`safeguards`).
+//! A checkpoint is published only after its signature is durable in `wal/`. If the history has a
+//! checkpoint signed by this node that is newer than the store's last one, the store is an old copy
+//! and has lost votes. If the history was rolled back too, the leader's next heartbeat may reveal
+//! it (`safeguards`).
 
 use crate::folder;
 use std::path::Path;
@@ -12,8 +12,8 @@ use wattle_formats::keys::PublicKey;
 use wattle_formats::log::checkpoint::Checkpoint;
 use wattle_formats::log::note::{Note, SignatureType, VerifierKey};
 
-/// Size of the published checkpoint, if the node has signed it with its log key and the store does
-/// not know that: its last one has `known` leaves. One that cannot be read proves nothing.
+/// The size of the published checkpoint, if this node signed it and it exceeds `known`, the last
+/// signed size in the store. An unreadable checkpoint proves nothing.
 pub(crate) fn forgotten(
     history: &Path,
     genesis: &Genesis,

@@ -1,5 +1,5 @@
-//! Ports for the nodes of a test. They lie below those that a system gives to outgoing connections,
-//! so that no node's own connection takes the port of one that starts later.
+//! Ports for test nodes. They are below the ephemeral range, so that an outgoing connection cannot
+//! take the port of a node that starts later.
 
 use std::collections::VecDeque;
 use std::net::{Ipv4Addr, TcpListener, UdpSocket};
@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicU16, Ordering};
 /// Above the ports that `wattle-testnet devices` always uses.
 const FIRST: u16 = 16_000;
 const COUNT: u16 = 16_000;
-/// How far apart processes begin that start one after the other: more than a park takes.
+/// The distance between the first ports of consecutive process IDs, which exceeds one park's needs.
 const PER_PROCESS: u32 = 64;
 /// How many of its most recent ports a process keeps reserved.
 const RESERVED_MAX: usize = 256;

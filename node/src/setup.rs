@@ -1,4 +1,4 @@
-//! What stands before a node's first start: its keys, the network's key, its configuration.
+//! Creates and loads a node's keys, the network key and the configuration file.
 
 use crate::config::RawConfig;
 use crate::folder;
@@ -43,11 +43,11 @@ pub enum SetupError {
     File {
         /// The file.
         path: PathBuf,
-        /// What the system said.
+        /// The underlying I/O error.
         #[source]
         source: io::Error,
     },
-    /// Others than the owner may read a secret.
+    /// A secret file is accessible to other users.
     #[error("{path} is accessible to other users (mode {mode:03o}); run: chmod 600 {path}")]
     TooOpen {
         /// The file.
@@ -131,8 +131,8 @@ impl NodeSecrets {
     }
 }
 
-/// Makes a node's five keys in `DATA/keys` and returns its record for the genesis. A data folder
-/// that is not there yet is made for its owner alone.
+/// Generates a node's five keys in `DATA/keys` and returns its record for the genesis. A new data
+/// directory is created with owner-only access.
 ///
 /// # Errors
 /// [`SetupError`]; keys that exist are never overwritten.

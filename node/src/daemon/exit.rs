@@ -1,4 +1,4 @@
-//! What the exit code tells whoever may start the process again: a service manager, mostly.
+//! Exit codes, which tell a service manager whether a restart can help.
 
 use crate::config::ConfigError;
 use crate::event_loop::LoopError;
@@ -8,22 +8,21 @@ use crate::storage::StorageError;
 use wattle_formats::registration::NodeId;
 use wattle_replica::config::StartError;
 
-/// Something failed that may be over at the next start: a port in use, a full disk.
+/// A failure that a restart may fix, such as a port in use or a full disk.
 const FAILED: u8 = 1;
-/// Somebody must mend what the message names, and then start the node: its configuration, its
-/// keys, a file that is damaged.
+/// An operator must fix the configuration, keys or damaged file before restarting.
 const NEEDS_MENDING: u8 = 3;
-/// The node must not run again with this data, or not before it is known what happened.
+/// The node must not run with this data again until the cause is understood.
 const MUST_NOT_RUN: u8 = 4;
 
-/// The node's own log says that it is no member any more.
+/// The node's own log lists it as removed.
 #[derive(Debug, thiserror::Error)]
 #[error(
     "node {0} was removed from the park; disable its service, or rejoin with a new ID and new keys"
 )]
 pub(super) struct Removed(pub(super) NodeId);
 
-/// The exit code for what ended the process.
+/// The exit code for a fatal error.
 pub(super) fn code(error: &anyhow::Error) -> u8 {
     if error.is::<ConfigError>() || error.is::<crate::restore::NotRestored>() {
         NEEDS_MENDING
@@ -86,7 +85,7 @@ fn of_history(error: &HistoryError) -> u8 {
 fn of_index(error: &IndexError) -> u8 {
     match error {
         IndexError::History(error) => of_history(error),
-        // A damaged file is gone, and the next start makes it again.
+        // A damaged file has been removed, and the next start rebuilds it.
         IndexError::File { .. } | IndexError::Damaged { .. } | IndexError::Thread => FAILED,
     }
 }

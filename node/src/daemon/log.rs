@@ -32,7 +32,7 @@ pub(super) fn start(format: LogFormat) {
     };
 }
 
-/// Says why the process ends.
+/// Reports the fatal error.
 pub(super) fn last_words(format: LogFormat, error: &anyhow::Error) {
     match format {
         LogFormat::Text => eprintln!("wattled: {error:#}"),

@@ -1,4 +1,4 @@
-//! The way into the loop: one queue, in which each kind of message has its own places.
+//! The event loop's input queue, with separate capacity for each kind of message.
 
 use super::View;
 use crate::evidence::Recorded;
@@ -15,13 +15,13 @@ use wattle_market::interval::Timestamp;
 use wattle_replica::input::Ahead;
 use wattle_replica::output::Response;
 
-/// Messages of peers that wait; a further one is dropped, and Raft sends it again.
+/// Capacity for peer messages. Further ones are dropped, and Raft resends them.
 const PEER_PLACES: usize = 4_096;
-/// Submissions that wait; a further client is told that the node is busy.
+/// Capacity for submissions. Further clients are told that the node is busy.
 const SUBMIT_PLACES: usize = 1_024;
-/// Queries that wait; a further client waits outside for a place.
+/// Capacity for queries. Further callers wait for a slot.
 const QUERY_PLACES: usize = 256;
-/// Connections that broke, strangers, and the request to stop.
+/// Capacity for broken connections, messages from unknown peers and the stop request.
 const OTHER_PLACES: usize = 256;
 
 pub(super) type Query = Box<dyn FnOnce(&View) + Send>;
@@ -38,7 +38,7 @@ pub(super) enum Message {
 }
 
 impl Message {
-    /// What the replica may look at before it is handed over.
+    /// The part that the replica may inspect ahead of handling the message.
     pub(super) fn ahead(&self) -> Option<Ahead<'_>> {
         match self {
             Message::Peer { bytes, .. } => Some(Ahead::PeerMessage(bytes)),
@@ -47,7 +47,7 @@ impl Message {
         }
     }
 
-    /// Bytes that it brings.
+    /// The payload size in bytes.
     pub(super) fn bytes(&self) -> usize {
         match self {
             Message::Peer { bytes, .. } | Message::Submit { event: bytes, .. } => bytes.len(),
@@ -56,19 +56,19 @@ impl Message {
     }
 }
 
-/// A piece of evidence that somebody brings, and where he hears what became of it.
+/// Evidence submitted by a client, with the channel for the reply.
 pub(super) struct Gift {
     pub(super) evidence: Evidence,
     pub(super) reply: oneshot::Sender<Result<Recorded, Rejection>>,
 }
 
-/// What a client learns of his submission.
+/// A status update on a submission.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Progress {
     /// The event is stored, and will be sent to each new leader until it is applied; the node's
-    /// receipt says by when.
+    /// receipt states the deadline.
     Promised(Vec<u8>),
-    /// The answer, and how far the log was then; nothing follows.
+    /// The final response, with the log's extent at that time.
     Answered(Response, Extent),
 }
 
@@ -79,18 +79,18 @@ pub struct Submission {
 }
 
 impl Submission {
-    /// What happened next; none if the node ends.
+    /// The next update, or `None` if the node is shutting down.
     pub async fn next(&mut self) -> Option<Progress> {
         self.progress.recv().await
     }
 }
 
-/// The loop's end of a submission. There is room for all that can be told.
+/// The loop's end of a submission. The channel has room for both possible updates.
 pub(super) struct Waiter(tokio::sync::mpsc::Sender<Progress>);
 
 impl Waiter {
     pub(super) fn tell(&self, progress: Progress) {
-        // A client that hung up is not told.
+        // The client may have disconnected.
         let _ = self.0.try_send(progress);
     }
 
@@ -101,11 +101,11 @@ impl Waiter {
 
 struct Queued {
     message: Message,
-    /// Given back when the loop takes the message.
+    /// Released when the loop takes the message.
     _place: OwnedSemaphorePermit,
 }
 
-/// The way into the loop; cheap to clone.
+/// A handle for sending to the event loop; cheap to clone.
 #[derive(Clone)]
 pub struct Handle {
     queue: SyncSender<Queued>,
@@ -125,7 +125,7 @@ pub struct LoopClosed;
 /// Why a submission was not taken.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum SubmitError {
-    /// All places are taken.
+    /// The queue is full.
     #[error("the submission queue is full")]
     Busy,
     /// The loop has ended.
@@ -179,12 +179,12 @@ impl Receiver {
         match self.queue.recv_timeout(timeout) {
             Ok(queued) => Some(queued.message),
             Err(RecvTimeoutError::Timeout) => None,
-            // Nobody can ask for anything any more.
+            // All handles have been dropped.
             Err(RecvTimeoutError::Disconnected) => Some(Message::Stop),
         }
     }
 
-    /// The next message that is there already.
+    /// The next queued message, without blocking.
     pub(super) fn next(&self) -> Option<Message> {
         self.queue.try_recv().ok().map(|queued| queued.message)
     }
@@ -201,28 +201,29 @@ impl Handle {
         *self.stale_since.borrow()
     }
 
-    /// A peer's message; dropped where there is no place.
+    /// Queues a peer's message, or drops it if the queue is full.
     pub fn peer_message(&self, from: NodeId, bytes: Vec<u8>) {
         if let Ok(place) = Arc::clone(&self.peers).try_acquire_owned() {
             let _ = self.put(Message::Peer { from, bytes }, place);
         }
     }
 
-    /// The first message of somebody unknown; dropped where there is no place.
+    /// Queues an unknown peer's first message, or drops it if the queue is full.
     pub fn stranger(&self, key: PublicKey, bytes: Vec<u8>) {
         if let Ok(place) = Arc::clone(&self.others).try_acquire_owned() {
             let _ = self.put(Message::Stranger { key, bytes }, place);
         }
     }
 
-    /// A connection broke; dropped where there is no place, since many such wait then.
+    /// Reports a broken connection. Dropped if the queue is full, since many such reports are then
+    /// waiting.
     pub fn unreachable(&self, peer: NodeId) {
         if let Ok(place) = Arc::clone(&self.others).try_acquire_owned() {
             let _ = self.put(Message::Unreachable(peer), place);
         }
     }
 
-    /// A client's event.
+    /// Queues a client's event.
     ///
     /// # Errors
     /// [`SubmitError`].
@@ -240,8 +241,8 @@ impl Handle {
         Ok(Submission { progress })
     }
 
-    /// Asks something of the node's state between two rounds. The question should be short: the
-    /// whole node waits for it.
+    /// Runs a query on the node's state between two rounds. It blocks the event loop, so it should
+    /// be short.
     ///
     /// # Errors
     /// [`LoopClosed`].
@@ -253,17 +254,18 @@ impl Handle {
         let place = place.acquire_owned().await.map_err(|_| LoopClosed)?;
         let (sender, answer) = oneshot::channel();
         let query: Query = Box::new(move |view| {
-            // Whoever asked may have hung up.
+            // The caller may have disconnected.
             let _ = sender.send(question(view));
         });
         self.put(Message::Query(query), place)?;
         answer.await.map_err(|_| LoopClosed)
     }
 
-    /// Keeps a piece of evidence that somebody brings, if the ledger would record it.
+    /// Stores submitted evidence if the ledger would accept it.
     ///
     /// # Errors
-    /// [`LoopClosed`]; within it, why the ledger would refuse it, unless it only knows of it.
+    /// [`LoopClosed`]. The inner error is the ledger's rejection; already known evidence is not an
+    /// error.
     pub async fn give(
         &self,
         evidence: Evidence,
@@ -294,7 +296,7 @@ impl Handle {
     }
 
     fn put(&self, message: Message, place: OwnedSemaphorePermit) -> Result<(), LoopClosed> {
-        // The queue has a place for each permit, so it is never full; only its end can fail.
+        // The queue has a slot for each permit, so this fails only if the receiver is gone.
         self.queue
             .try_send(Queued {
                 message,

@@ -5,14 +5,15 @@ use rustix::time::{ClockId, clock_gettime};
 use std::time::{Duration, Instant};
 use wattle_replica::output::Output;
 
-/// Inputs that are handled before their outputs are performed.
+/// The most inputs handled before their outputs are performed.
 const ROUND_INPUTS_MAX: usize = 512;
-/// Their bytes: a node that catches up gets megabytes at once, and others wait for its answers.
+/// The byte limit per round. A node that is catching up receives megabytes at once, while others
+/// wait for its replies.
 const ROUND_BYTES_MAX: usize = 1024 * 1024;
 /// After this time, the remaining inputs wait for the next round, so that heartbeats go out.
 const ROUND_TIME_MAX: Duration = Duration::from_millis(25);
 
-/// What is there for one round; waits for the first message until a time.
+/// Collects the messages for one round, waiting until `until` for the first.
 pub(super) fn gather(receiver: &Receiver, until: Instant) -> Vec<Message> {
     let mut messages: Vec<Message> = receiver.wait(until).into_iter().collect();
     let mut bytes = messages.first().map_or(0, Message::bytes);
@@ -35,7 +36,7 @@ pub struct Pause {
     pub cpu: Duration,
 }
 
-/// What one round has taken in.
+/// The outputs and deferred requests collected in one round.
 pub(super) struct Round {
     pub(super) outputs: Vec<Output>,
     pub(super) queries: Vec<Query>,

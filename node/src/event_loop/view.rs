@@ -1,4 +1,4 @@
-//! What a query sees.
+//! The read-only view of the node that queries receive.
 
 use crate::evidence::EvidenceStore;
 use crate::history::History;
@@ -10,25 +10,25 @@ use wattle_market::interval::Timestamp;
 use wattle_replica::replica::Replica;
 use wattle_state::ledger::Ledger;
 
-/// The node between two rounds: everything in it fits together.
+/// A consistent view of the node between two rounds.
 pub struct View<'a> {
     /// The replica.
     pub replica: &'a Replica,
-    /// Places of leaves.
+    /// The index of leaf positions.
     pub index: &'a Index,
     /// The leaves.
     pub history: &'a History,
-    /// What is durable beside them.
+    /// The write-ahead log.
     pub storage: &'a Storage,
-    /// What was found signed twice.
+    /// Stored evidence of double-signing.
     pub evidence: &'a EvidenceStore,
     /// Its snapshots.
     pub snapshots: &'a Snapshots,
-    /// What the operator was told.
+    /// The monitoring state behind operator messages.
     pub watch: &'a Watch,
     /// Park time.
     pub now: Timestamp,
-    /// What happened since the start.
+    /// Counters since startup.
     pub counters: Counters,
 }
 
@@ -42,7 +42,7 @@ impl View<'_> {
 /// Counts since the start.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Counters {
-    /// Events that clients brought.
+    /// Events submitted by clients.
     pub submissions: u64,
     /// Answers to them.
     pub replies: u64,
@@ -54,7 +54,7 @@ pub struct Counters {
     pub alarms: u64,
     /// Pieces of evidence that were kept, or extended.
     pub evidence: u64,
-    /// Times that the disk was waited for.
+    /// Disk syncs.
     pub syncs: u64,
     /// The longest round.
     pub pause: super::Pause,
