@@ -1,8 +1,8 @@
-//! Evidence on disk: `DATA/evidence`, one file for each contradiction that this node found.
+//! Stores evidence of double-signing in `DATA/evidence`, one file per contradiction.
 //!
-//! A file is named by its hash and written once: temporary, sync, rename, sync of the folder. The
-//! oldest stay, since a liar who is found out could otherwise push out his first lie with the
-//! hundredth; a head's file is replaced only by one about the same heads with more signatures.
+//! Each file is named by its hash and written once, atomically and durably. A full store keeps the
+//! oldest files, so that an offender cannot evict the first evidence by producing more. A file
+//! about two heads is replaced only by one about the same heads with more signatures.
 
 mod find;
 pub(crate) mod record;
@@ -15,13 +15,13 @@ use wattle_formats::hash::Hash;
 use wattle_formats::keys::PublicKey;
 use wattle_ordered::Map;
 
-/// Files about events; a further one is not kept.
+/// The most files about conflicting events.
 const EVENT_FILES_MAX: usize = 256;
-/// Files about events of one key, which the first convicts already; a further one is not kept.
+/// The most such files per key. The first already convicts the key.
 const EVENT_FILES_PER_KEY_MAX: usize = 2;
-/// Files about heads; a further one is not kept.
+/// The most files about conflicting heads.
 const HEAD_FILES_MAX: usize = 64;
-/// Bytes of all files; one that would exceed them is not kept.
+/// The limit on the total size of all files.
 const BYTES_MAX: u64 = 32 * 1024 * 1024;
 
 /// The evidence that a node keeps.
@@ -32,7 +32,7 @@ pub struct EvidenceStore {
     bytes: u64,
 }
 
-/// A file.
+/// A stored evidence file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Kept {
     /// Its name.
@@ -42,16 +42,16 @@ pub struct Kept {
     lines: usize,
 }
 
-/// What became of a piece of evidence.
+/// The result of storing evidence.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Recorded {
-    /// It is on disk now.
+    /// It was newly stored.
     New,
     /// It replaced one about the same heads with fewer signatures.
     Extended,
-    /// As much is there already.
+    /// Equivalent or stronger evidence is already stored.
     Known,
-    /// The folder holds as much of this kind as it may.
+    /// A storage limit has been reached.
     Full,
 }
 
@@ -67,8 +67,8 @@ pub struct EvidenceFolderError {
 }
 
 impl EvidenceStore {
-    /// What is in a folder, which is made. A file that is no evidence stays where it is and is not
-    /// counted: it may be damaged, and somebody may want to look at it.
+    /// Opens the directory, creating it if needed. Invalid files are left in place for inspection
+    /// and are not counted.
     ///
     /// # Errors
     /// [`EvidenceFolderError`].
@@ -103,7 +103,7 @@ impl EvidenceStore {
         Ok(store)
     }
 
-    /// Keeps a piece of evidence durably, if it is news and there is room.
+    /// Stores evidence durably, if it is new and there is room.
     ///
     /// # Errors
     /// [`EvidenceFolderError`].
@@ -123,7 +123,7 @@ impl EvidenceStore {
             .map_err(|source| EvidenceFolderError { path, source })?;
         if let Some(before) = before {
             self.bytes -= before.bytes;
-            // Where it stays behind, the next start finds it and keeps the better of the two.
+            // If removal fails, the next start uses the file with more signatures.
             let _ = fs::remove_file(self.path(&before.id));
         }
         self.insert(evidence);
@@ -133,7 +133,7 @@ impl EvidenceStore {
         })
     }
 
-    /// Whether a piece of evidence about this would be kept; it spares making one.
+    /// Whether evidence on this subject would be stored, so that callers can avoid building it.
     pub fn wants(&self, subject: &Subject) -> bool {
         let is_complete = matches!(subject, Subject::Events { .. });
         match self.kept.get(subject) {
@@ -142,7 +142,7 @@ impl EvidenceStore {
         }
     }
 
-    /// All that is kept.
+    /// All stored evidence.
     pub fn list(&self) -> impl Iterator<Item = (&Subject, &Kept)> {
         self.kept.iter()
     }
@@ -164,7 +164,7 @@ impl EvidenceStore {
             .map(|(subject, _)| *subject)
     }
 
-    /// Where the file of this name is.
+    /// The path of the file with this ID.
     pub fn path(&self, id: &Hash) -> PathBuf {
         self.folder.join(id.to_string())
     }

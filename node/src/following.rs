@@ -1,8 +1,8 @@
 //! Records checkpoints of the logs that the park follows.
 //!
-//! A thread for each configured address asks it for its checkpoint, proves from its tiles that it
-//! continues what is recorded, and lets the node's own key sign that ([`crate::recorder`]). Nothing
-//! of the node waits for it.
+//! One thread fetches the checkpoint from each configured address, proves from its tiles that it
+//! extends the recorded one, and submits it under the node's own key ([`crate::recorder`]). It
+//! never blocks the rest of the node.
 
 use crate::config::Place;
 use crate::recorder::{RecordError, Recorder};
@@ -12,9 +12,9 @@ use std::time::Duration;
 use wattle_client::follow::{FollowError, Found, look};
 use wattle_client::{Client, ClientError};
 
-/// How often it is looked whether something is due.
+/// The polling interval.
 const LOOK: Duration = Duration::from_secs(2);
-/// After a failure.
+/// The delay after a failure.
 const PAUSE: Duration = Duration::from_secs(30);
 /// A log's checkpoint is recorded at most once in this much park time, whichever node did it.
 const EVERY_MS: u64 = 3_600_000;
@@ -30,11 +30,10 @@ enum Trouble {
     Record(#[from] RecordError),
 }
 
-/// Starts the thread that looks at all configured logs, if there are any. It ends with the
-/// process.
+/// Starts the thread that polls the followed logs, if there are any. It ends with the process.
 ///
 /// # Errors
-/// Where it cannot be started.
+/// If the thread cannot be started.
 pub(crate) fn start(places: &[Place], recorder: Arc<Recorder>) -> anyhow::Result<()> {
     if places.is_empty() {
         return Ok(());
@@ -48,7 +47,7 @@ pub(crate) fn start(places: &[Place], recorder: Arc<Recorder>) -> anyhow::Result
     Ok(())
 }
 
-/// One address, as far as it is known what stands there.
+/// A followed node, with its log's origin once that is known.
 struct Followed {
     client: Client,
     url: String,

@@ -1,12 +1,12 @@
-//! What never changes: the leaves as C2SP tile files, and the published checkpoint.
+//! The immutable history: the leaves as C2SP tile files, and the published checkpoint.
 //!
-//! `DATA/history` is at every moment a log that the regulator can copy as it is: full tiles and
-//! bundles are written once and durably, each seal then writes the partial files of its size, and
-//! the checkpoint by rename after them. Who takes `checkpoint` first and everything else after it
-//! has whole files of that size, however many seals come meanwhile, up to a bound: partial files
-//! of older checkpoints stay for a while (`partials`). Partial files and the checkpoint are made
-//! again when the node starts, so they are not waited for; nothing acknowledged depends on them.
-//! The copies in `checkpoints/` are synced, because their signers may be gone by then.
+//! `DATA/history` is a valid log at all times, so a regulator can copy it while the node runs. Full
+//! tiles and bundles are written once, durably. Each seal writes the partial files for its size and
+//! then replaces the checkpoint atomically. A copy that takes `checkpoint` first is complete,
+//! because partial files of older checkpoints are retained for a while (`partials`). Partial files
+//! and the checkpoint are not synced: they are recreated at startup, and nothing acknowledged
+//! depends on them. The copies in `checkpoints/` are synced, because their signers may be gone by
+//! then.
 
 mod leaf;
 mod months;
@@ -34,8 +34,8 @@ use wattle_formats::log::tiles::{
 use wattle_market::interval::Timestamp;
 use wattle_ordered::Set;
 
-/// Published checkpoints that are kept by their size: about three days of a park that seals each
-/// minute. Older ones go, one for each new one; whoever needs an older one has his own copy.
+/// The number of published checkpoints to retain: about three days at one seal per minute. Clients
+/// that need an older one keep their own copy.
 pub(crate) const CHECKPOINTS_KEPT_MAX: usize = 4_096;
 
 /// Entry bundles that are written at the same time, each with its hash tile.
@@ -48,13 +48,13 @@ pub struct History {
     builder: TileBuilder,
     partials: KeptPartials,
     published: u64,
-    /// Sizes of the checkpoints that are kept until others take their place.
+    /// Sizes of the retained checkpoints that are subject to eviction.
     kept: Set<u64>,
     months: MonthEnds,
     repairs: Repairs,
 }
 
-/// Why the history cannot go on; the node stops.
+/// A history error, which stops the node.
 #[derive(Debug, thiserror::Error)]
 pub enum HistoryError {
     /// A file cannot be read or written.
@@ -65,7 +65,7 @@ pub enum HistoryError {
     File {
         /// The file or folder.
         path: PathBuf,
-        /// What the system said.
+        /// The underlying I/O error.
         #[source]
         source: io::Error,
     },
@@ -87,11 +87,10 @@ pub enum HistoryError {
     Snapshot {
         /// Leaves.
         size: u64,
-        /// What does not fit.
+        /// The inconsistency.
         reason: String,
     },
-    /// A file that should be in the history is not, is not what its path says, or cannot be read
-    /// any more.
+    /// A history file is missing, corrupt or unreadable.
     #[error(
         "history file {path} is missing or damaged; start a node that has it, or copy it from a \
          backup, and unpack it with gunzip if its name ends in .gz"
@@ -99,19 +98,19 @@ pub enum HistoryError {
     Damaged {
         /// The file.
         path: PathBuf,
-        /// What the system said, where it does not give the file's bytes.
+        /// The I/O error, if the file is unreadable.
         #[source]
         source: Option<io::Error>,
     },
 }
 
 impl HistoryError {
-    /// A file that is missing or is not what its path says.
+    /// The error for a missing or corrupt file.
     fn damaged(path: PathBuf) -> HistoryError {
         HistoryError::Damaged { path, source: None }
     }
 
-    /// Why a file could not be read: a disk that does not give its bytes has damaged it.
+    /// Classifies a read error as damage or as an access problem.
     fn unread(path: PathBuf, source: io::Error) -> HistoryError {
         match folder::is_damage(&source) {
             true => HistoryError::Damaged {
@@ -124,8 +123,8 @@ impl HistoryError {
 }
 
 impl History {
-    /// The history in a folder, from its first leaf on: all leaves are appended again at start,
-    /// and compared with the files that are there.
+    /// Opens the history at its first leaf. At startup, all leaves are appended again and compared
+    /// with the existing files.
     ///
     /// # Errors
     /// [`HistoryError::File`].
@@ -133,11 +132,12 @@ impl History {
         History::open_with(folder, TileBuilder::new())
     }
 
-    /// The history in a folder, from a snapshot on: it has `size` leaves with this root, and
-    /// `partials` are what was open of it then. Leaves after it are appended again and compared.
+    /// Opens the history at a snapshot with `size` leaves, this root and these partial files. Later
+    /// leaves are appended again and compared.
     ///
     /// # Errors
-    /// [`HistoryError::File`], and [`HistoryError::Snapshot`] where the parts do not fit together.
+    /// [`HistoryError::File`], and [`HistoryError::Snapshot`] if the partial files do not match the
+    /// size and root.
     pub fn resume(
         folder: &Path,
         (size, root): (u64, Hash),
@@ -176,13 +176,13 @@ impl History {
         })
     }
 
-    /// Writes the partial files of checkpoints that were published before the start, once their
-    /// leaves are appended again: they need not have survived a power cut.
+    /// Rewrites the partial files of checkpoints published before startup, which a power cut may
+    /// have lost. Call it after their leaves have been appended again.
     ///
     /// # Errors
     /// [`HistoryError::File`] and [`HistoryError::Damaged`].
     pub fn restore_partials(&self) -> Result<(), HistoryError> {
-        // What is committed beyond this is only learned from the leader.
+        // Later committed entries have yet to arrive from the leader.
         let there = self
             .partials
             .sizes()
@@ -236,8 +236,8 @@ impl History {
         })
     }
 
-    /// Writes the partial files of a size, then the signed note as `checkpoint`; partial files that
-    /// only checkpoints of long ago need are removed.
+    /// Writes the partial files for `size`, then the signed note as `checkpoint`. Removes partial
+    /// files that only expired checkpoints need.
     ///
     /// # Errors
     /// [`HistoryError::File`] and [`HistoryError::Damaged`].
@@ -273,17 +273,17 @@ impl History {
         Ok(())
     }
 
-    /// Keeps the checkpoint that was just published for good, if a month is complete with it. That
-    /// it could not be noted does no harm: another one is kept.
-    /// `final_due` is when the next interval gets its final run, where there are such runs.
+    /// Retains the latest checkpoint permanently if it completes a month. A failure is harmless,
+    /// because a later one is retained instead. `final_due` is the time of the next interval's
+    /// final settlement, in parks that have one.
     pub fn keep_for_month(&mut self, clock: (Timestamp, i16), final_due: Option<Timestamp>) {
         let (published, size) = (self.published, self.builder.size());
         let is_kept = self.months.published(published, clock, size, final_due);
         self.note_kept(is_kept);
     }
 
-    /// The same for a closed month under the billing rules, which has no fixed closing day. It is
-    /// named by its end. Returns false if it already has its checkpoint.
+    /// Like `keep_for_month`, for a month closed under the billing rules, which have no fixed
+    /// closing day. `end` identifies the month. Returns false if it already has its checkpoint.
     pub fn keep_for_close(&mut self, end: Timestamp) -> bool {
         let is_new = !self.months.has(end);
         let is_kept = self.months.keep(end.0, self.published, self.builder.size());
@@ -338,18 +338,18 @@ impl History {
         (first, bundle.map_or_else(Vec::new, |file| file.bytes))
     }
 
-    /// The open tiles and the open bundle: with the full ones, all that the history has.
+    /// The partial tiles and the partial bundle, which follow the full files.
     pub fn open_files(&self) -> Vec<TileFile> {
         self.builder.partials()
     }
 
-    /// Reads files of the history without asking its writer.
+    /// A reader for the history's files that is independent of the writer.
     pub fn reader(&self) -> HistoryReader {
         HistoryReader::new(&self.folder)
     }
 
-    /// Writes the partial files of a size; their bytes. One that would be cut from a damaged file
-    /// is left out: nobody is given it then, and the node goes on.
+    /// Writes the partial files for `size` and returns their total length. One that derives from a
+    /// damaged file is skipped and not served, and the node keeps running.
     fn write_partials(&self, size: u64) -> Result<u64, HistoryError> {
         let mut written = 0;
         for path in partials_of(size) {
@@ -371,7 +371,7 @@ impl History {
         Ok(written)
     }
 
-    /// What a partial file of an earlier size holds: the beginning of what is there now.
+    /// The content of an earlier partial file, which is a prefix of the current tile.
     fn content(&self, path: &TilePath) -> Result<Vec<u8>, HistoryError> {
         let same = |file: &TileFile| {
             file.path.kind() == path.kind()
@@ -393,8 +393,8 @@ impl History {
             .ok_or_else(|| HistoryError::damaged(source))
     }
 
-    /// Removes an outdated partial file, and its folder with the last one. What is left behind
-    /// where this fails is never read, since its width is in no checkpoint that is served.
+    /// Removes an outdated partial file, and its directory if empty. A failure is harmless, because
+    /// no served checkpoint refers to that width.
     fn remove_partial(&self, path: &TilePath) {
         let path = self.folder.join(path.to_string());
         let _ = fs::remove_file(&path);
@@ -404,8 +404,8 @@ impl History {
     }
 }
 
-/// Size of the checkpoint that is in a folder. One that a power cut left behind half is removed,
-/// and one that the disk does not give is set aside: the next seal writes another.
+/// The size of the checkpoint in a directory. A truncated checkpoint is removed and an unreadable
+/// one is set aside; the next seal writes another.
 fn published_size(folder: &Path) -> Result<Option<u64>, HistoryError> {
     let path = folder.join("checkpoint");
     let failed = |source| HistoryError::File {
@@ -535,7 +535,7 @@ mod tests {
             history.publish(size, "note").unwrap();
         }
         assert!(!at("tile/0/000.p") && !at("tile/0/001.p/44") && at("tile/0/001.p/45"));
-        // A restart knows them still.
+        // They are still tracked after a restart.
         drop(history);
         let mut history = History::open(folder.path()).unwrap();
         history.append(0, &leaves(0..500)).unwrap();
@@ -547,7 +547,7 @@ mod tests {
         assert_eq!(parse_bundle(&bytes, 20).unwrap().len(), 20);
     }
 
-    /// Files of a folder, relative, as a copier's one look at each folder lists them.
+    /// The relative paths of all files, listing each directory once as a copy tool would.
     fn listed(folder: &Path) -> Vec<PathBuf> {
         let mut paths = Vec::new();
         let mut folders = vec![folder.to_owned()];
@@ -742,7 +742,7 @@ mod tests {
         assert_eq!(history.piece(900, 1_000).unwrap().leaves.len(), 100);
     }
 
-    /// A folder in a file's place is read as a bad sector is: with an error of the system.
+    /// A directory in place of a file causes an I/O error, as a bad sector does.
     fn make_unreadable(path: &Path) {
         fs::remove_file(path).unwrap();
         fs::create_dir(path).unwrap();

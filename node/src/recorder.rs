@@ -1,8 +1,7 @@
-//! Signs what the node finds out by itself, with the key that the registrar has added for it.
+//! Signs and submits the node's own events, with the key that the registrar has added for it.
 //!
-//! It goes through the node's own API: to everyone else the node is one more author. An event waits
-//! on disk until it has an outcome, and a key's events go out one after the other, whichever thread
-//! found something.
+//! Events go through the node's own API, like any other author's. Each stays in an outbox on disk
+//! until it has an outcome, and they are sent one at a time across all threads.
 
 use crate::config::Config;
 use anyhow::Context as _;
@@ -17,7 +16,7 @@ use wattle_formats::hash::Hash;
 use wattle_formats::keys::SigningKey;
 use wattle_formats::rejection::Rejection;
 
-/// An event has its outcome within this time, or waits for the next one.
+/// How long to wait for an outcome. After that, the event is resent before the next one.
 const OUTCOME_WAIT: Duration = Duration::from_secs(15);
 
 /// The node as an author.
@@ -29,7 +28,7 @@ pub(crate) struct Recorder {
     key: SigningKey,
 }
 
-/// Where events are sent from.
+/// The client and outbox used for submissions.
 struct Desk {
     own: Client,
     outbox: Outbox,
@@ -44,17 +43,17 @@ pub(crate) enum RecordError {
     Unsent(#[from] SendError),
     #[error("rejected by the ledger: {sentence}")]
     Refused {
-        /// By which rule; none where this program does not know the code.
+        /// The rejection, or `None` if this version does not know its code.
         rule: Option<Rejection>,
         sentence: String,
     },
 }
 
 impl Recorder {
-    /// The author of a node whose configuration has an `event_key`; none without.
+    /// Returns `None` if the configuration has no `event_key`.
     ///
     /// # Errors
-    /// Where its outbox cannot be used.
+    /// If the outbox cannot be opened.
     pub(crate) fn open(config: &Config, api: SocketAddr) -> anyhow::Result<Option<Recorder>> {
         let Some(key) = config.event_key.clone() else {
             return Ok(None);
@@ -74,7 +73,7 @@ impl Recorder {
     /// A client of the node itself.
     ///
     /// # Errors
-    /// Where its address is none, which the start has found out.
+    /// If the node's address is invalid, which `open` has already ruled out.
     pub(crate) fn client(&self) -> anyhow::Result<Client> {
         client_of(&self.url)
     }
@@ -84,11 +83,11 @@ impl Recorder {
     /// # Errors
     /// [`RecordError`].
     pub(crate) fn record(&self, action: Action) -> Result<(), RecordError> {
-        // The outbox is whole between two calls, whatever became of another thread.
+        // The outbox is consistent between calls, even if another thread panicked.
         let desk = self.desk.lock().unwrap_or_else(PoisonError::into_inner);
         let Desk { own, outbox } = &*desk;
         let sender = Sender::new(own, outbox, self.park).with_patience(OUTCOME_WAIT);
-        // Without an outcome of what waits from before nothing else is signed.
+        // Earlier events must have an outcome before a new one is signed.
         sender.send_waiting(&self.key)?;
         let now = own.status()?.park_time_ms;
         let sent = sender.submit(&self.key, action, now)?;

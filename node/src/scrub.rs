@@ -1,10 +1,10 @@
-//! Checks the history in the background, and repairs the files that the disk has changed. A start
-//! reads only the end of the log.
+//! Checks the history in the background and repairs corrupt files, since startup reads only the end
+//! of the log.
 //!
-//! A thread of its own checks one bundle after the other, with the tiles above it, against the open
-//! tiles of the node's own log, and then the files of the index; slowly, and again and again. A
-//! bundle that a request could not read goes first. A damaged file is set aside under another name,
-//! so that nobody is given it, and is fetched from the peers until one of them has it.
+//! A thread slowly and repeatedly checks each bundle and the tiles above it against the node's open
+//! tiles, and then checks the index files. A bundle that a request could not read goes first. A
+//! damaged file is renamed, so that it is not served, and is requested from the peers until one of
+//! them supplies it.
 
 mod peers;
 mod startup;
@@ -38,7 +38,7 @@ const RETRY: Duration = Duration::from_secs(5);
 /// Further bundles that requests report wait for the next pass.
 const SUSPECTS_MAX: usize = 256;
 
-/// What the scrub has found; shared with whoever tells it.
+/// The scrub's findings, shared with the code that reports them.
 #[derive(Debug, Default)]
 pub struct Scrub {
     checked: AtomicU64,
@@ -70,7 +70,7 @@ impl Scrub {
         self.is_index_damaged.load(Ordering::Relaxed)
     }
 
-    /// Has a bundle and its tiles checked at once.
+    /// Schedules an immediate check of a bundle and its tiles.
     pub(crate) fn suspect(&self, bundle: u64) {
         let mut suspects = lock(&self.suspects);
         if suspects.len() < SUSPECTS_MAX {
@@ -87,7 +87,7 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 /// loop that it asks.
 ///
 /// # Errors
-/// Where it cannot be started.
+/// If the thread cannot be started.
 pub fn start(handle: Handle) -> anyhow::Result<Arc<Scrub>> {
     start_with(handle, None)
 }
@@ -145,7 +145,7 @@ impl Worker {
         }
     }
 
-    /// Waits, and meanwhile attends to what cannot wait for the next pass.
+    /// Waits, while handling the checks and repairs that cannot wait for the next pass.
     fn pause(&mut self, time: Duration) -> Result<(), LoopClosed> {
         let end = Instant::now() + time;
         while Instant::now() < end {
@@ -218,7 +218,7 @@ impl Checker {
     /// Checks a bundle and the tiles above it. Files that are known to be damaged wait for a retry.
     fn check(&mut self, files: &mut FullFiles, bundle: u64) {
         let mut seen = lock(&self.scrub.damaged).clone();
-        // A second look, since it need not have been the disk.
+        // Check twice, because the error may be transient.
         while let Err(error) = files.check(bundle).or_else(|_| files.check(bundle)) {
             let HistoryError::Damaged { path: file, source } = &error else {
                 return tracing::error!(%error, "cannot check a history bundle");

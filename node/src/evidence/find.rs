@@ -1,4 +1,4 @@
-//! From what the replica found to a file that stands alone.
+//! Turns the replica's findings into self-contained evidence files.
 
 use super::EvidenceStore;
 use crate::history::History;
@@ -16,8 +16,8 @@ use wattle_replica::output::Finding;
 use wattle_state::ledger::Ledger;
 
 impl EvidenceStore {
-    /// The evidence that a finding comes to, if it is worth keeping. The first event of a sequence
-    /// is read from the log, and so are the registrations that name the key.
+    /// Builds the evidence for a finding, if it is worth storing. The first event with that
+    /// sequence number and the key's registrations are read from the log.
     ///
     /// # Errors
     /// If the history cannot be read.
@@ -42,7 +42,7 @@ impl EvidenceStore {
         };
         let registrations = registrations(ledger, history, &event.body().author)?;
         let genesis = ledger.genesis();
-        // Two signatures over one body are no contradiction, and nothing else fails here.
+        // This fails only for two signatures over the same body, which is not a contradiction.
         Ok(Evidence::two_events(genesis, registrations, first, event).ok())
     }
 }
@@ -65,8 +65,8 @@ fn event_at(history: &History, leaf: u64) -> io::Result<Option<SignedEvent>> {
     }))
 }
 
-/// The same heads with the registrations of those nodes under them that are not in the genesis, so
-/// that it alone vouches for them. Where that cannot be done, the evidence as it is.
+/// Adds the registrations of signers that are not in the genesis, so that the evidence can be
+/// checked against the genesis alone. If that is impossible, returns the evidence unchanged.
 fn with_newcomers(evidence: Evidence, ledger: &Ledger, history: &History) -> io::Result<Evidence> {
     let members = ledger.members();
     let nodes: Vec<NodeRecord> = members.records().cloned().collect();
@@ -103,8 +103,8 @@ fn with_newcomers(evidence: Evidence, ledger: &Ledger, history: &History) -> io:
     Ok(whole.unwrap_or(evidence))
 }
 
-/// The events that registered an author, from a key of the genesis on. Where they cannot
-/// be told there are none: the evidence then convicts a key without a name.
+/// The chain of registration events from a genesis key to the author. It is empty if it cannot be
+/// established, and the evidence then convicts an anonymous key.
 fn registrations(
     ledger: &Ledger,
     history: &History,

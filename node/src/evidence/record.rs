@@ -1,8 +1,8 @@
-//! Lets the log record what the node keeps.
+//! Records stored evidence in the ledger.
 //!
-//! A thread asks the loop what is kept, judges each file once as the ledger of the moment would,
-//! and has the node's own key sign what is news ([`crate::recorder`]). All nodes of a park may find
-//! the same; each waits for those that vote before it, so that mostly one of them records it.
+//! A thread polls the evidence store, checks each file once against the current ledger, and submits
+//! new evidence under the node's own key ([`crate::recorder`]). All nodes may find the same
+//! evidence, so each waits for the voters listed before it, and usually only one records it.
 
 use crate::event_loop::{Handle, LoopClosed, View};
 use crate::folder;
@@ -16,14 +16,14 @@ use wattle_formats::hash::Hash;
 use wattle_formats::rejection::Rejection;
 use wattle_ordered::Map;
 
-/// How often it is looked whether something is kept.
+/// The polling interval.
 const LOOK: Duration = Duration::from_secs(2);
-/// After a failure.
+/// The delay after a failure.
 const PAUSE: Duration = Duration::from_secs(30);
 
-/// A file on its way into the log.
+/// The recording status of an evidence file.
 enum Progress {
-    /// Looks that are left to the nodes before this one.
+    /// The number of polls left before this node's turn.
     Waits(usize),
     /// It is recorded, or the ledger would refuse it.
     Done,
@@ -54,7 +54,7 @@ enum Trouble {
 /// Starts the thread. It ends with the process, or when the loop does.
 ///
 /// # Errors
-/// Where it cannot be started.
+/// If the thread cannot be started.
 pub(crate) fn start(handle: Handle, recorder: Arc<Recorder>) -> anyhow::Result<()> {
     let mut records = Records {
         handle,
@@ -114,7 +114,7 @@ impl Records {
             }
             file => file.map_err(|source| Trouble::Read { path, source })?,
         };
-        // One that is gone was replaced by a better one, with another name.
+        // A missing file was replaced by one with more signatures, under another name.
         let refused = match file {
             Some(file) => self.judge_and_record(file)?,
             None => None,
@@ -130,7 +130,7 @@ impl Records {
         Ok(())
     }
 
-    /// The rule by which the ledger refuses a file, if one does.
+    /// Submits a file, and returns the ledger's rejection, if any.
     fn judge_and_record(&self, file: Vec<u8>) -> Result<Option<Rejection>, Trouble> {
         let bytes = file.clone();
         let judged = self.ask(move |view| {
@@ -142,7 +142,7 @@ impl Records {
         }
         match self.recorder.record(Action::RecordEvidence { file }) {
             Ok(()) => Ok(None),
-            // Another node was faster, or what the ledger knows has changed.
+            // Another node was faster, or the ledger's state has changed.
             Err(RecordError::Refused {
                 rule: Some(rule), ..
             }) if is_about_evidence(rule) => Ok(Some(rule)),
@@ -158,7 +158,7 @@ impl Records {
     }
 }
 
-/// Whether it is the evidence that is refused, for good, and not the key that signs.
+/// Whether the rejection is a permanent one of the evidence, rather than of the signing key.
 fn is_about_evidence(rule: Rejection) -> bool {
     matches!(
         rule,
@@ -170,7 +170,7 @@ fn is_about_evidence(rule: Rejection) -> bool {
     )
 }
 
-/// How many nodes this one lets go first: those that vote before it, or all that vote.
+/// The number of voters listed before this node, or of all voters if it is a learner.
 fn place(view: &View) -> usize {
     let voters = view.ledger().members().membership().voters;
     let own = view.replica.node();

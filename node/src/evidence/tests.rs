@@ -141,7 +141,7 @@ fn heads_with_more_signatures_replace_those_with_fewer() {
     assert_eq!(names(folder.path()), [more.id().to_string()]);
     assert_eq!(store.bytes, more.bytes().len() as u64);
 
-    // A power cut between the two steps leaves both; the better one is told of.
+    // A power cut between the two steps leaves both files; the one with more signatures is listed.
     fs::write(store.path(&few.id()), few.bytes()).unwrap();
     let store = EvidenceStore::open(folder.path()).unwrap();
     assert_eq!(store.subject_of(&more.id()), Some(more.subject()));
@@ -172,7 +172,7 @@ fn the_oldest_stay_and_no_key_takes_all_places() {
     assert_eq!(store.len(), EVENT_FILES_MAX + HEAD_FILES_MAX);
 }
 
-/// A ledger in which node 4 came after the founding, and its history.
+/// A ledger in which node 4 joined after the genesis, and its history.
 fn with_newcomer(folder: &Path) -> (Ledger, History) {
     let genesis = genesis();
     let mut ledger = Ledger::found(&genesis);
@@ -234,7 +234,7 @@ fn a_file_that_cannot_be_read_stays_and_does_not_stop_a_start() {
     let folder = tempfile::tempdir().unwrap();
     let mut store = EvidenceStore::open(folder.path()).unwrap();
     assert_eq!(store.record(&events(0, 1)).unwrap(), Recorded::New);
-    // A folder in a file's place is read as a bad sector is: with an error of the system.
+    // A directory in place of a file causes an I/O error, as a bad sector does.
     let unreadable = store.path(&events(1, 1).id());
     fs::create_dir(&unreadable).unwrap();
     let store = EvidenceStore::open(folder.path()).unwrap();

@@ -1,4 +1,4 @@
-//! Single leaves, out of the bundle that is open or one that is full.
+//! Reads single leaves from the open bundle or a full one.
 
 use super::History;
 use crate::folder;
@@ -6,7 +6,7 @@ use std::io;
 use wattle_formats::log::tiles::{TILE_WIDTH, TileKind, TilePath, parse_bundle};
 
 impl History {
-    /// A leaf's bytes; none where the history does not reach it.
+    /// A leaf's bytes, or `None` beyond the end of the history.
     ///
     /// # Errors
     /// If its bundle cannot be read or is damaged.

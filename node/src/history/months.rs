@@ -1,5 +1,5 @@
-//! Checkpoints with which months are complete. A regulator cuts a month out of an export with them,
-//! so they stay for good: two a month.
+//! Tracks the checkpoints that complete a month. Regulators use them to cut a month out of an
+//! export, so they are retained permanently, two per month.
 
 use crate::folder;
 use std::io;
@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_ordered::{Map, Set};
 
-/// Lines of a moment and a size.
+/// Each line has a timestamp and a checkpoint size.
 const FILE: &str = "months";
 
 /// The checkpoints that are kept for months.
@@ -16,12 +16,12 @@ pub(super) struct MonthEnds {
     path: PathBuf,
     /// Sizes of checkpoints by the moment in ms at which a month's figures were complete.
     sizes: Map<u64, u64>,
-    /// The last such moment, and the size that the log had when it had passed.
+    /// The latest such moment, and the log's size when it was first observed.
     passed: Option<(u64, u64)>,
 }
 
 impl MonthEnds {
-    /// Those of a history. A line that is none is passed over: at worst a checkpoint is kept twice.
+    /// Loads the list. Invalid lines are skipped; at worst, an extra checkpoint is retained.
     pub(super) fn open(history: &Path) -> io::Result<MonthEnds> {
         let path = history.join(FILE);
         let text = folder::read_if_there(&path)?.unwrap_or_default();
@@ -44,19 +44,19 @@ impl MonthEnds {
         folder::write_durably(&self.path, lines.concat().as_bytes())
     }
 
-    /// Sizes whose checkpoints stay.
+    /// The sizes of the retained checkpoints.
     pub(super) fn kept(&self) -> Set<u64> {
         self.sizes.values().copied().collect()
     }
 
-    /// Whether the checkpoint of a size stays.
+    /// Whether the checkpoint of this size is retained.
     pub(super) fn keeps(&self, size: u64) -> bool {
         self.sizes.values().any(|kept| *kept == size)
     }
 
-    /// Looks at the park's clock and the log's size when a checkpoint was published. Whether that
-    /// one is to stay: the first with everything that the end of a month brought. `final_due` is
-    /// when the next interval gets its final run: that of a whole month takes its time.
+    /// Called when a checkpoint is published. Returns whether to retain it, as the first that
+    /// covers all of a month's closing entries. `final_due` is the time of the next interval's
+    /// final settlement, which shows whether a month's settlement is still in progress.
     pub(super) fn published(
         &mut self,
         size: u64,

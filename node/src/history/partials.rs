@@ -1,15 +1,16 @@
-//! Which partial files are still in the folder, and for how long.
+//! Retention of partial tile files.
 //!
-//! Somebody who copies the folder takes `checkpoint` first, and then needs the partial files of
-//! that checkpoint. Taking it last would not help: a copy's list of files is older than its end.
+//! A copy of the directory takes `checkpoint` first, and then needs that checkpoint's partial
+//! files. Taking it last would not work, because the copy's file list would be older than it.
 
 use std::collections::{BTreeSet, VecDeque};
 use wattle_formats::log::tiles::{TilePath, partials_of};
 
-/// Published checkpoints whose partial files stay, the last one's among them. A park that seals
-/// each minute gives a copy that took `checkpoint` first an hour for the rest.
+/// The number of checkpoints, including the latest, whose partial files are retained. At one seal
+/// per minute, a copy has an hour to finish.
 pub(super) const SETS_MAX: usize = 60;
-/// Bytes of these files; beyond them the oldest go sooner. The last two checkpoints' always stay.
+/// The size limit for these files. Beyond it, the oldest are removed early, except those of the
+/// last two checkpoints.
 const BYTES_MAX: u64 = 64 * 1024 * 1024;
 /// A copy that took the checkpoint just before another is published must find its files.
 const SETS_MIN: usize = 2;
@@ -27,8 +28,8 @@ struct Set {
 }
 
 impl KeptPartials {
-    /// Those of checkpoints that were published before the start, by their sizes in order. What
-    /// they take on the disk is not known any more, and counts as nothing until they go.
+    /// Starts from the ascending sizes of checkpoints published before startup. Their disk usage is
+    /// unknown and counts as zero.
     pub(super) fn of(sizes: impl DoubleEndedIterator<Item = u64>) -> KeptPartials {
         let mut sets: VecDeque<Set> = sizes
             .rev()
@@ -44,8 +45,8 @@ impl KeptPartials {
         self.sets.iter().map(|set| set.size)
     }
 
-    /// Takes in a checkpoint with the bytes of its partial files. What no checkpoint that stays
-    /// needs any more comes back, to be removed.
+    /// Adds a checkpoint whose partial files take `bytes`. Returns the files that no retained
+    /// checkpoint needs.
     pub(super) fn publish(&mut self, size: u64, bytes: u64) -> Vec<TilePath> {
         self.sets.retain(|set| set.size != size);
         self.sets.push_back(Set { size, bytes });

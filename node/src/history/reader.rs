@@ -6,8 +6,7 @@ use std::{fs, io};
 use wattle_formats::export::{FILE_BYTES_MAX, gzip};
 use wattle_formats::log::tiles::{TILE_WIDTH, TileKind, TilePath, beginning};
 
-/// Times that a folder of partial files is looked at again, because the file that was chosen in
-/// it was replaced by a wider one before it could be read.
+/// Attempts to read a partial file, which a wider one may replace between listing and reading.
 const LOOKS_MAX: usize = 4;
 
 /// Reads checkpoints and tiles from the folder; cheap to clone.
@@ -42,9 +41,8 @@ impl HistoryReader {
         fs::File::open(self.folder.join(path.to_string()))
     }
 
-    /// A tile or bundle of any width that the history reaches: a partial file is cut from the
-    /// full one or from a wider partial one, so that who copies an older checkpoint is not left
-    /// without its files.
+    /// A tile or bundle of any width within the history. A missing partial file is cut from the
+    /// full file or a wider partial one, so that older checkpoints can still be copied.
     pub fn tile(&self, path: &TilePath) -> io::Result<Option<Vec<u8>>> {
         if let Some(bytes) = folder::read_if_there(&self.folder.join(path.to_string()))? {
             return Ok(Some(bytes));

@@ -161,7 +161,7 @@ fn stored(history: &Path, path: &TilePath) -> Option<Vec<u8>> {
     read(history, path).ok().flatten()
 }
 
-/// Whether a stored bundle and the stored tile of its hashes agree, which damage does not achieve.
+/// Whether a stored bundle matches its stored hash tile, which rules out accidental damage.
 fn is_self_consistent(history: &Path, path: &TilePath) -> bool {
     let file = |kind| {
         stored(

@@ -1,5 +1,4 @@
-//! What the history has already, read again: full files checked against the open tiles, whose root
-//! the node knows.
+//! Rereads stored history, checking full files against the open tiles, whose root is trusted.
 
 use super::{History, HistoryError, Repairs, TILE_WIDTH, TileKind, TilePath};
 use crate::folder;
@@ -9,12 +8,12 @@ use wattle_formats::hash::Hash;
 use wattle_formats::log::tiles::{BoundError, BoundTiles, TileFile, parse_bundle};
 
 impl History {
-    /// Hands out the leaves from `from` on, bundle by bundle, each with the index of its first
-    /// leaf. They are hashed on the way and must lie under the history's root, so that a bundle
-    /// that the disk has changed is found before anybody is given it.
+    /// Passes the leaves starting at `from` to `take`, one bundle at a time, with the index of its
+    /// first leaf. Each bundle is first checked against the history's root, so that a corrupt one
+    /// is never passed on.
     ///
     /// # Errors
-    /// [`HistoryError::File`] and [`HistoryError::Damaged`], and what `take` gives.
+    /// [`HistoryError::File`] and [`HistoryError::Damaged`], and any error from `take`.
     ///
     /// # Panics
     /// If `from` is not the first leaf of a bundle.
@@ -53,9 +52,9 @@ impl History {
         Ok(bundle.leaves().nth(within).map(<[u8]>::to_vec))
     }
 
-    /// The first leaf of the bundle from which on to read so that a batch's header and a seal come
-    /// before the leaf `before`: what follows then has a time, and a seal to follow. The beginning
-    /// of the log where there is none.
+    /// The first leaf of the latest bundle from which reading meets both a batch header and a seal
+    /// before leaf `before`, so that later leaves have a known time and seal. Returns 0 if there is
+    /// none.
     ///
     /// # Errors
     /// [`HistoryError::File`] and [`HistoryError::Damaged`].
@@ -99,8 +98,8 @@ impl History {
         }
     }
 
-    /// The leaves of the bundle that begins with a leaf, as far as there are any. Those of a full
-    /// one are as the file has them.
+    /// The leaves of the bundle that starts at `first`. A full bundle is not checked against the
+    /// root.
     pub(super) fn bundle(&self, first: u64) -> Result<Vec<Vec<u8>>, HistoryError> {
         let (open_first, open) = self.open_bundle();
         let width = u64::from(TILE_WIDTH).min(self.size() - first);
@@ -123,7 +122,7 @@ impl History {
     }
 }
 
-/// The full files of a history at some time, to be checked by whoever has time for it.
+/// The history's full files at one point in time, for checking in the background.
 pub struct FullFiles {
     pub(super) folder: PathBuf,
     pub(super) size: u64,
@@ -169,7 +168,7 @@ impl FullFiles {
     }
 }
 
-/// A reader of a history's full files that hands out only what lies under its open tiles.
+/// A reader of full files that returns only content verified against the open tiles.
 pub(super) fn bound(
     folder: &Path,
     size: u64,
@@ -178,7 +177,7 @@ pub(super) fn bound(
     BoundTiles::new(size, open, |path: &TilePath| read(folder, path))
 }
 
-/// What a file that is not handed out means to the history.
+/// Converts a verification failure into a history error.
 pub(super) fn damaged(folder: &Path, error: BoundError<HistoryError>) -> HistoryError {
     match error {
         BoundError::Damaged { path } => HistoryError::damaged(folder.join(path.to_string())),

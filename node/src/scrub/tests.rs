@@ -62,7 +62,7 @@ fn every_kind_of_damage_is_repaired_from_a_peer() {
         &|| flip(&path("entries/001")),
         &|| fs::write(path("entries/258"), "").unwrap(),
         &|| ["0/007", "entries/007"].map(|it| flip(&path(it)))[0],
-        // A directory in a file's place gives an error of the system, as a bad sector does.
+        // A directory in place of a file causes an I/O error, as a bad sector does.
         &|| {
             fs::remove_file(path("entries/009")).unwrap();
             fs::create_dir(path("entries/009")).unwrap();
