@@ -1,9 +1,9 @@
-//! Where in the log a participant finds his own.
+//! Indexes the log by participant, interval, time and hash.
 //!
-//! It holds places, and of prices the figures; whoever asks reads the leaves from the history.
-//! Rows of the latest leaves are in memory, all others in `DATA/index`, in sorted files that are
-//! written once (`run`) and searched where they lie, so that neither memory nor the time of a start
-//! grows with the log. All of it follows from the history and is made again where it is missing.
+//! The index holds leaf positions and clearing results; callers read the leaves from the history.
+//! Rows for the latest leaves are in memory. The rest are in `DATA/index`, in immutable sorted
+//! files (`run`) that are searched on disk, so that neither memory nor startup time grows with the
+//! log. Missing parts are rebuilt from the history.
 //!
 //! The rows are not in sled. Five million of them took sled 0.34 190 s to insert, eight times their
 //! bytes on disk, and 21 MB of memory for each further million, whatever its cache's bound.
@@ -44,18 +44,18 @@ use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
 use wattle_market::units::WattHours;
 use wattle_ordered::Map;
 
-/// Places of leaves by what they are asked for.
+/// Maps query keys to leaf positions.
 #[derive(Debug)]
 pub struct Index {
     runs: Runs,
-    /// Rows of leaves that no run has.
+    /// Rows for leaves that are not in a run yet.
     open: Segment,
     /// The last interval of each closed month.
     last_of: Map<LocalMonth, DeliveryInterval>,
     time: Timestamp,
     state_root: Option<Hash>,
     last_seal: Option<u64>,
-    /// The last event, which the facts after it follow from.
+    /// The last event, which caused the facts that follow it.
     last_event: Vec<u8>,
     /// The records for everyone, by entry.
     public_records: Map<u64, Record>,
@@ -66,7 +66,7 @@ pub struct Index {
     revised: u64,
 }
 
-/// What a record's row has in the place of a participant.
+/// A record's row stores one of these tags in its participant field.
 const OTHER_RECORD: u32 = 0;
 const PUBLIC_RECORD: u32 = 1;
 const CORRECTION_RECORD: u32 = 2;
@@ -81,7 +81,7 @@ const CHANGE: u32 = 5;
 /// The contact details that browsers recorded, by participant.
 const CONTACT_RECORD: u32 = 6;
 
-/// Why the index cannot go on; the node stops.
+/// An index error, which stops the node.
 #[derive(Debug, thiserror::Error)]
 pub enum IndexError {
     /// A file cannot be read or written.
@@ -91,11 +91,11 @@ pub enum IndexError {
     File {
         /// The file or folder.
         path: PathBuf,
-        /// What the system said.
+        /// The underlying I/O error.
         #[source]
         source: io::Error,
     },
-    /// A file is not what was written. It was removed.
+    /// A file was corrupt and has been removed.
     #[error(
         "damaged index file {path} was removed; check the disk and restart the node to rebuild it"
     )]
@@ -103,7 +103,7 @@ pub enum IndexError {
         /// The file.
         path: PathBuf,
     },
-    /// The history that it follows from cannot be read.
+    /// The history cannot be read.
     #[error(transparent)]
     History(#[from] HistoryError),
     /// The thread that writes it could not be started, or has ended.
@@ -121,7 +121,7 @@ impl IndexError {
 }
 
 impl Index {
-    /// Opens the index of a history in a folder, and makes what it lacks from the history's leaves.
+    /// Opens the index in a directory, and rebuilds any missing part from the history.
     ///
     /// # Errors
     /// Any [`IndexError`].
@@ -129,7 +129,7 @@ impl Index {
         let mut runs = Runs::open(folder)?;
         let mut last_of = months(&runs);
         if last_of.as_ref().is_err_and(folder::is_damage) {
-            // Whichever file it is, it is taken away and made again.
+            // The check removes the damaged file, which is then rebuilt.
             for file in runs.files() {
                 let _ = runs::check(&file);
             }
@@ -177,7 +177,7 @@ impl Index {
         Ok(index)
     }
 
-    /// Takes in leaves, of which the first has the given index.
+    /// Indexes leaves, starting at position `first`.
     ///
     /// # Errors
     /// Any [`IndexError`].
@@ -188,7 +188,7 @@ impl Index {
         self.append_and_show(first, leaves, |_| {})
     }
 
-    /// The same, and shows each leaf to somebody else, so that it is decoded once.
+    /// Like `append`, and also passes each entry to `show`, so that it is decoded only once.
     ///
     /// # Errors
     /// As [`Self::append`].
@@ -258,8 +258,8 @@ impl Index {
         self.find(Span::new(Kind::Funds, of.0, from.0, to.0))
     }
 
-    /// What closed months brought a participant, by the last interval of the month; residue by the
-    /// time of its batch.
+    /// A participant's facts for closed months, by the month's last interval. Residue is indexed by
+    /// the time of its batch.
     pub fn months_of(
         &self,
         of: ParticipantId,
@@ -269,12 +269,12 @@ impl Index {
         self.find(Span::new(Kind::Month, of.0, from.0, to.0))
     }
 
-    /// Leaves of events whose hash begins as this one does; whoever reads them compares the rest.
+    /// Events whose hash has the same prefix. The caller must compare the full hash.
     pub fn event(&self, hash: &Hash) -> Found {
         self.find(Span::hash(Kind::Event, hash))
     }
 
-    /// Deposits and withdrawals whose reference has a hash that begins as this one does.
+    /// Deposits and withdrawals whose reference hash has the same prefix.
     pub fn reference(&self, hash: &Hash) -> Found {
         self.find(Span::hash(Kind::Reference, hash))
     }
@@ -353,13 +353,13 @@ impl Index {
         self.state_root
     }
 
-    /// The size that ends with the log's last seal.
+    /// The log's size at its last seal.
     pub fn last_seal(&self) -> Option<u64> {
         self.last_seal
     }
 
-    /// The time of the first seal beyond a size. It is looked for in files only where nothing has
-    /// sealed for long; one that cannot be read is as good as none.
+    /// The time of the first seal beyond `size`. Files are searched only if nothing has been sealed
+    /// for a long time, and unreadable ones are skipped.
     pub fn seal_after(&self, size: u64) -> Option<Timestamp> {
         self.last_seal.filter(|last| *last > size)?;
         self.seals(size).after(size)
@@ -421,7 +421,7 @@ impl Index {
     }
 
     fn put_key(&mut self, key: row::Key, place: u64) {
-        // After a start from an older snapshot, runs know leaves that are applied again.
+        // After a start from an older snapshot, the runs already cover some replayed leaves.
         if place >= self.open.first {
             self.open.places.insert(key);
         }
@@ -673,7 +673,7 @@ pub(crate) fn reference(signed: &[u8]) -> Option<String> {
     }
 }
 
-/// The last interval of each closed month that runs know.
+/// The last interval of each closed month in the runs.
 fn months(runs: &Runs) -> io::Result<Map<LocalMonth, DeliveryInterval>> {
     let span = Span::all(Kind::MonthEnd);
     let mut found = Vec::new();
@@ -692,7 +692,7 @@ fn months(runs: &Runs) -> io::Result<Map<LocalMonth, DeliveryInterval>> {
 pub(crate) struct IndexFile(Arc<Run>);
 
 impl IndexFile {
-    /// Reads all of it. A damaged one is removed.
+    /// Verifies the file's digest, and removes the file if it is damaged.
     ///
     /// # Errors
     /// [`IndexError::File`] and [`IndexError::Damaged`].

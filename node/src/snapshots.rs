@@ -1,21 +1,20 @@
-//! Snapshots on disk: `DATA/snapshots`, a file each, the last two.
+//! Stores the last two snapshots in `DATA/snapshots`, one file each.
 //!
-//! A file is written as temporary, synced, renamed, and its folder synced, by a thread of its own:
-//! the node goes on meanwhile, and compacts its log only when it is told that the file is durable.
-//! At start the newest file that is whole is used; a broken one is set aside with an alarm.
+//! A background thread writes each file atomically and durably. The node keeps running, and
+//! compacts its log only once the file is durable. Startup uses the newest intact file, and sets
+//! damaged ones aside with an alarm.
 //!
 //! ```text
 //! "wattle/node-snapshot/v0\n" ‖ SHA-256 of the rest ‖ head ‖ parts ‖ ledger
 //! ```
 //!
-//! Head and each part have their length (u32, little-endian) before them; the parts, with their
-//! number before them, are the partial tiles and the partial bundle of the head's size, each as its
-//! path (with its length), and then its bytes. The ledger takes up what is left.
+//! The head and each part are prefixed with their length (u32, little-endian). The parts, preceded
+//! by their count, are the partial tiles and the partial bundle at the head's size, each as a
+//! length-prefixed path followed by its bytes. The ledger fills the rest of the file.
 //!
-//! Beside each lies its *place*, a file of the same form without the ledger and with a domain of
-//! its own, `"wattle/node-snapshot-place/v0\n"`: should no snapshot be whole, or none be of a form
-//! that the program knows, the ledger is made again from the node's own history up to there
-//! ([`rebuild`]).
+//! Each snapshot has a position file (`Place`) in the same format, without the ledger and with the
+//! domain `"wattle/node-snapshot-place/v0\n"`. If no snapshot is intact and in a known format, the
+//! ledger is rebuilt from the local history up to that position ([`rebuild`]).
 
 mod file;
 pub(crate) mod progress;
@@ -35,7 +34,7 @@ use wattle_replica::snapshot::{Frozen, Snapshot};
 use wattle_state::ledger::{Ledger, SignatureCheck};
 use wattle_state::snapshot::Restoring;
 
-/// Snapshots that are kept: should the newest be broken, the one before it leads on.
+/// The number of snapshots to keep, so that there is a fallback if the newest is damaged.
 const KEPT: usize = 2;
 /// Snapshots that may wait for the one that is being written.
 const WAITING_MAX: usize = 2;
@@ -53,7 +52,7 @@ pub enum SnapshotError {
     File {
         /// The file or folder.
         path: PathBuf,
-        /// What the system said.
+        /// The underlying I/O error.
         #[source]
         source: io::Error,
     },
@@ -65,7 +64,7 @@ pub enum SnapshotError {
 /// Writes one snapshot into a directory.
 type Job = Box<dyn FnOnce(&Path) -> Result<Written, SnapshotError> + Send>;
 
-/// The way to the thread that writes snapshots.
+/// A handle to the snapshot writer thread.
 #[derive(Debug)]
 pub struct Snapshots {
     files: SyncSender<Job>,
@@ -87,14 +86,14 @@ pub struct Written {
 /// What a folder of snapshots holds.
 #[derive(Debug)]
 pub struct Found {
-    /// The newest that is whole, with its size on the disk.
+    /// The newest intact snapshot, with its size on disk.
     pub newest: Option<(SnapshotFile, Written)>,
-    /// Files that are not whole; each is worth an alarm.
+    /// Damaged files, each of which warrants an alarm.
     pub broken: Vec<PathBuf>,
 }
 
-/// Reads the newest whole snapshot of a folder. Broken ones are renamed, so that they are looked at
-/// by a person and never again by a start.
+/// Reads the newest intact snapshot in a directory. Damaged ones are renamed, so that they can be
+/// inspected and later starts skip them.
 ///
 /// # Errors
 /// [`SnapshotError::File`].
@@ -206,8 +205,8 @@ impl Snapshots {
         })
     }
 
-    /// Hands a snapshot to the thread. The replica takes no other before this one is durable, but
-    /// for the one that ends its catching up.
+    /// Hands a snapshot to the thread. The replica takes no other before this one is durable,
+    /// except at the end of a catch-up.
     ///
     /// # Errors
     /// [`SnapshotError::Thread`].
@@ -235,7 +234,7 @@ impl Snapshots {
     /// The next snapshot that has become durable since the last call, if any.
     ///
     /// # Errors
-    /// What the writing failed with.
+    /// The writer thread's error.
     pub fn next_written(&mut self) -> Result<Option<Written>, SnapshotError> {
         match self.written.try_recv() {
             Ok(written) => {
@@ -284,8 +283,7 @@ fn paths(folder: &Path, extension: &str) -> Result<Vec<PathBuf>, SnapshotError> 
     folder::with_extension(folder, extension).map_err(|source| failed(folder, source))
 }
 
-/// The places of the snapshots that were kept, the newest first. One that cannot be read is passed
-/// over.
+/// The positions of the retained snapshots, newest first. Unreadable ones are skipped.
 ///
 /// # Errors
 /// [`SnapshotError::File`].
@@ -304,8 +302,8 @@ pub fn read_places(folder: &Path) -> Result<Vec<Place>, SnapshotError> {
     Ok(places)
 }
 
-/// Writes a snapshot durably, and lets the oldest go. The place comes first, so that there is none
-/// without.
+/// Writes a snapshot durably and removes the oldest. The position file is written first, so that
+/// every snapshot has one.
 ///
 /// # Errors
 /// [`SnapshotError::File`].
@@ -326,7 +324,7 @@ fn store(folder: &Path, place: &Place, fill: &mut folder::Fill) -> Result<Writte
         let mut all = paths(folder, extension)?;
         all.truncate(all.len().saturating_sub(KEPT));
         for old in all {
-            // One that stays does no harm; it is tried again with the next.
+            // A failure is harmless, and removal is retried after the next snapshot.
             let _ = fs::remove_file(&old);
         }
     }

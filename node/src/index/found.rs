@@ -1,5 +1,5 @@
-//! What was found: rows in memory at the time of the question, and the files that have the others.
-//! Files are read by whoever asked, not by the node's loop.
+//! Index cursors: the matching rows in memory at query time, and the files that hold the rest. The
+//! caller reads the files, so that the event loop does not.
 
 use super::result::{self, Cleared, Outcome};
 use super::row::{Key, Kind, Span, leaf_of, time_of_seal, when_of};
@@ -10,7 +10,7 @@ use wattle_client::api::{ClearedInterval, IndexedDay};
 use wattle_formats::codec;
 use wattle_market::interval::{DeliveryInterval, Timestamp};
 
-/// Places that were asked for.
+/// A cursor over matching leaf positions.
 #[derive(Debug)]
 pub struct Found {
     pub(super) span: Span,
@@ -54,7 +54,7 @@ impl Found {
 pub(crate) struct Seals(pub(super) Found);
 
 impl Seals {
-    /// The time of the first seal beyond a size. A file that cannot be read is as good as none.
+    /// The time of the first seal beyond `size`. Unreadable files are skipped.
     pub(crate) fn after(&self, size: u64) -> Option<Timestamp> {
         let Found { runs, recent, .. } = &self.0;
         let span = Span::new(Kind::Seal, 0, size + 1, u64::MAX);
@@ -66,7 +66,7 @@ impl Seals {
     }
 }
 
-/// Rows with values that were asked for.
+/// A cursor over matching rows with values.
 #[derive(Debug)]
 pub(super) struct Results {
     pub(super) span: Span,
@@ -93,7 +93,7 @@ impl Results {
     }
 }
 
-/// Cleared intervals that were asked for.
+/// A cursor over cleared intervals.
 #[derive(Debug)]
 pub struct FoundIntervals(pub(super) Results);
 
@@ -117,7 +117,7 @@ impl FoundIntervals {
     }
 }
 
-/// Days of the price index that were asked for.
+/// A cursor over days of the price index.
 #[derive(Debug)]
 pub struct Days(pub(super) Results);
 

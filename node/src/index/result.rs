@@ -1,4 +1,4 @@
-//! What is kept of results themselves, so that prices are told without reading their leaves.
+//! Clearing results stored in the index, so that price queries need not read leaves.
 
 use super::row::VALUE_BYTES;
 use wattle_client::api::{ClearedInterval, IndexedDay, JointPrice};
@@ -12,7 +12,7 @@ use wattle_ordered::Map;
 /// The value of a row.
 #[derive(Debug, Clone, PartialEq, Eq, bincode::Encode, bincode::Decode)]
 pub(super) enum Outcome {
-    /// Orders met before delivery.
+    /// The result of an auction or of continuous trading.
     Traded {
         mode: MarketMode,
         price: Option<Price>,
@@ -25,7 +25,7 @@ pub(super) enum Outcome {
         pool_price: Option<Price>,
         pool_volume: WattHours,
     },
-    /// The joint auction of the day before.
+    /// The day-ahead auction.
     Joint {
         price: Price,
         volume: WattHours,
@@ -47,7 +47,7 @@ impl Outcome {
         bytes
     }
 
-    /// What a fact says of intervals, one by one.
+    /// The outcomes in a fact, one per interval.
     pub(super) fn of(fact: &Fact) -> Vec<(DeliveryInterval, Outcome)> {
         match fact {
             Fact::IntervalCleared {
@@ -117,7 +117,7 @@ impl Outcome {
     }
 }
 
-/// Intervals out of outcomes in the order of their leaves: a later run's figures count.
+/// Builds intervals from outcomes in log order. A later settlement overrides an earlier one.
 #[derive(Debug, Default)]
 pub(super) struct Cleared {
     intervals: Map<DeliveryInterval, ClearedInterval>,

@@ -1,4 +1,4 @@
-//! Rows of the index: what is asked for, and the leaf that has it, in one sortable key.
+//! Index rows. Each combines the query fields and the leaf position in one sortable key.
 //!
 //! ```text
 //! kind u8 ‖ whose u32 ‖ when u64 ‖ more (11 bytes) ‖ leaf u64        big-endian
@@ -9,15 +9,15 @@ use wattle_formats::hash::Hash;
 
 /// Bytes of a key.
 pub(super) const KEY_BYTES: usize = 32;
-/// Bytes of a value with its length before it; only results have one.
+/// The size of a value, including its length prefix. Only results have values.
 pub(super) const VALUE_BYTES: usize = 64;
-/// Bytes of a hash that are kept. Whoever finds a leaf by them compares the whole hash.
+/// The length of the stored hash prefix. Readers compare the full hash.
 const HASH_BYTES: usize = 23;
 
 /// A row without a value.
 pub(super) type Key = [u8; KEY_BYTES];
 
-/// What a row is about. Numbers are never given again.
+/// The type of a row. Numbers are never reused.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[repr(u8)]
 pub(super) enum Kind {
@@ -31,7 +31,7 @@ pub(super) enum Kind {
     Settled = 4,
     /// A participant's deposit or withdrawal, by the time of its batch.
     Funds = 5,
-    /// What a closed month brought a participant, by its last interval.
+    /// A participant's fact for a closed month, by the month's last interval.
     Month = 6,
     /// What cleared in an interval; has a value.
     Cleared = 7,
@@ -41,7 +41,7 @@ pub(super) enum Kind {
     ParkMonth = 9,
     /// A seal, by the size that ends with it; `more` begins with the time of its batch.
     Seal = 10,
-    /// The last interval of a closed month, whose number is in the place of `whose`.
+    /// The last interval of a closed month. `whose` holds the month's number.
     MonthEnd = 11,
     /// A deposit or withdrawal, by the hash of its bank reference.
     Reference = 12,
@@ -68,7 +68,7 @@ pub(super) fn seal_key(size: u64, time: u64, leaf: u64) -> Key {
     key
 }
 
-/// The key of what is found by a hash: an event or a reference.
+/// The key of an event or a reference, which is looked up by hash.
 pub(super) fn hash_key(kind: Kind, hash: &Hash, leaf: u64) -> Key {
     let mut key = [0; KEY_BYTES];
     key[0] = kind as u8;
@@ -103,7 +103,7 @@ pub(super) fn whose_of(key: &Key) -> u32 {
     u32::from_be_bytes(bytes.expect("four bytes are four bytes"))
 }
 
-/// The keys between two, both included.
+/// An inclusive range of keys.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Span {
     pub(super) low: Key,
@@ -129,7 +129,7 @@ impl Span {
         }
     }
 
-    /// Events or references whose hash begins as this one does.
+    /// Events or references with the same hash prefix.
     pub(super) fn hash(kind: Kind, hash: &Hash) -> Span {
         Span {
             low: hash_key(kind, hash, 0),

@@ -1,4 +1,4 @@
-//! A run: the sorted rows of a stretch of the log, in a file that is written once.
+//! A run: an immutable file with the sorted rows for a range of the log.
 //!
 //! ```text
 //! "wattle/index/v2\n" ‖ first u64 ‖ end u64 ‖ places u64 ‖ results u64 ‖ SHA-256 of these
@@ -27,7 +27,7 @@ const RESULT_BYTES: usize = KEY_BYTES + VALUE_BYTES;
 const OFFSET_BYTES: u64 = 4;
 /// Rows that are read at a time where several follow each other.
 const ROWS_TOGETHER: u64 = 64;
-/// What the names of runs end with.
+/// The file extension.
 const EXTENSION: &str = "run";
 
 /// An open run.
@@ -47,7 +47,7 @@ pub(super) struct Run {
 type Row<const N: usize> = [u8; N];
 
 impl Run {
-    /// Opens the run in a file; none where the file is no whole run. Its rows are not read.
+    /// Opens a run without reading its rows. Returns `None` if its header or length is invalid.
     pub(super) fn open(path: &Path) -> io::Result<Option<Run>> {
         let _watched = crate::watchdog::watch();
         let file = File::open(path)?;
@@ -92,8 +92,8 @@ impl Run {
         writing.end()
     }
 
-    /// Writes the run of several that follow each other, durably. An error of the kind
-    /// `InvalidData` means that one of them is damaged.
+    /// Durably merges consecutive runs. An error of the kind `InvalidData` means that one of them
+    /// is damaged.
     pub(super) fn merge(folder: &Path, runs: &[Arc<Run>]) -> io::Result<Run> {
         let (first, last) = (&runs[0], &runs[runs.len() - 1]);
         let sum = |count: fn(&Run) -> u64| runs.iter().map(|run| count(run)).sum();
@@ -194,7 +194,7 @@ impl Run {
         })
     }
 
-    /// Hands out rows within a span until it is enough.
+    /// Passes the rows within a span to `take` until it returns false.
     fn scan<const N: usize>(
         &self,
         (at, count): (u64, u64),
@@ -221,7 +221,7 @@ impl Run {
         Ok(())
     }
 
-    /// The place of the first row that is not below a key.
+    /// The position of the first row that is not less than `low`.
     fn lower_bound<const N: usize>(&self, (at, count): (u64, u64), low: &Key) -> io::Result<u64> {
         let _watched = crate::watchdog::watch();
         let (mut from, mut to) = (0, count);
@@ -274,7 +274,7 @@ fn result_row(key: &Key, value: &[u8]) -> Row<RESULT_BYTES> {
     row
 }
 
-/// Reads the rows of several runs in one order.
+/// Merges the rows of several runs in key order.
 fn merge_rows<const N: usize>(
     runs: &[Arc<Run>],
     at: fn(&Run) -> u64,
@@ -376,7 +376,7 @@ impl Writing {
     }
 }
 
-/// Files of a folder that are named as runs are, in the order of their names.
+/// The run files in a directory, sorted by name.
 pub(super) fn paths(folder: &Path) -> io::Result<Vec<PathBuf>> {
     folder::with_extension(folder, EXTENSION)
 }

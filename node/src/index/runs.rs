@@ -19,10 +19,10 @@ use std::sync::mpsc::{self, Receiver, SyncSender, TryRecvError};
 pub(super) const SEGMENT_LEAVES: u64 = if cfg!(test) { 2_048 } else { 16_384 };
 /// Runs of one length that become one.
 const MERGED: usize = 8;
-/// Segments that may wait for the one that is being written; the loop waits for more.
+/// The most segments queued for writing. Beyond this, the event loop blocks.
 const WAITING_MAX: usize = 4;
 
-/// The runs, and segments on their way to become some.
+/// The runs, and the segments that are being written as runs.
 #[derive(Debug)]
 pub(super) struct Runs {
     /// In the order of the log, without a gap from leaf 0 on.
@@ -33,8 +33,7 @@ pub(super) struct Runs {
 }
 
 impl Runs {
-    /// Opens the runs of a folder as far as they reach without a gap. What lies behind a gap is
-    /// removed; it is made again.
+    /// Opens the contiguous runs in a directory. Runs after a gap are removed and rebuilt.
     pub(super) fn open(folder: &Path) -> Result<Runs, IndexError> {
         let runs = open_all(folder).map_err(|source| IndexError::file(folder, source))?;
         let (segments, to_write) = mpsc::sync_channel::<(Arc<Segment>, u64)>(WAITING_MAX);
@@ -49,7 +48,7 @@ impl Runs {
             .spawn(move || {
                 for (segment, end) in to_write {
                     let written = writer.write(&segment, end, &mut |run| {
-                        // Nobody asks any more where the node is ending.
+                        // The receiver is gone if the node is shutting down.
                         let _ = report.send(Ok(run));
                     });
                     if let Err(error) = written {
@@ -67,7 +66,7 @@ impl Runs {
         })
     }
 
-    /// The leaf after the last one that has its rows in a run or on its way there.
+    /// The index after the last leaf in a written run.
     pub(super) fn end(&self) -> u64 {
         self.runs.last().map_or(0, |run| run.end)
     }
@@ -99,7 +98,7 @@ impl Runs {
         self.done.iter().for_each(drop);
     }
 
-    /// Takes over what the thread has done.
+    /// Collects the runs that the writer thread has finished.
     pub(super) fn poll(&mut self) -> Result<(), IndexError> {
         loop {
             match self.done.try_recv() {
@@ -121,12 +120,12 @@ impl Runs {
     }
 }
 
-/// What the thread owns.
+/// The writer thread's state.
 struct Writer {
     folder: PathBuf,
     runs: Vec<Arc<Run>>,
-    /// Until a run is found damaged. The node goes on with more runs than it needs, and the next
-    /// start makes the damaged one again.
+    /// Cleared when a run is found damaged. The node continues without merging, and the next start
+    /// rebuilds that run.
     may_merge: bool,
 }
 
@@ -156,7 +155,7 @@ impl Writer {
         Ok(())
     }
 
-    /// Where the last runs begin that are of one length and enough to be merged.
+    /// The index of the first of the last `MERGED` runs, if they have equal lengths.
     fn mergeable(&self) -> Option<usize> {
         let from = self.runs.len().checked_sub(MERGED)?;
         let length = |run: &Arc<Run>| run.end - run.first;
@@ -172,7 +171,7 @@ impl Writer {
         let merged = Run::merge(&self.folder, &self.runs[from..]);
         let merged = Arc::new(merged.map_err(|source| IndexError::file(&self.folder, source))?);
         for old in self.runs.drain(from..) {
-            // One that stays is removed at the next start. Whoever reads it has it open.
+            // If removal fails, the next start removes it. Current readers already have it open.
             let _ = fs::remove_file(old.path());
         }
         self.runs.push(Arc::clone(&merged));
@@ -180,7 +179,7 @@ impl Writer {
     }
 }
 
-/// Reads a run and takes it away where it is damaged, so that the next start makes it again.
+/// Verifies a run and removes it if it is damaged, so that the next start rebuilds it.
 pub(super) fn check(run: &Run) -> Result<(), IndexError> {
     let path = run.path().to_owned();
     match run.check() {
@@ -193,7 +192,7 @@ pub(super) fn check(run: &Run) -> Result<(), IndexError> {
     }
 }
 
-/// Whether a run that was to be merged is damaged, or was and is taken away since.
+/// Whether a merge failed on a run that is damaged, or was already removed as damaged.
 fn is_about_a_damaged_run(error: &IndexError) -> bool {
     match error {
         IndexError::Damaged { .. } => true,
@@ -202,7 +201,7 @@ fn is_about_a_damaged_run(error: &IndexError) -> bool {
     }
 }
 
-/// Takes a file away that is no whole run: it is made again from the history.
+/// Removes an invalid run file, which is then rebuilt from the history.
 fn remove(path: &Path) -> io::Result<()> {
     fs::remove_file(path).or_else(|_| folder::set_aside(path))
 }
@@ -221,7 +220,7 @@ fn open_all(folder: &Path) -> io::Result<Vec<Arc<Run>>> {
             Err(error) => return Err(error),
         }
     }
-    // Of runs that begin together the longest was merged from the others.
+    // Among runs with the same start, the longest was merged from the others.
     found.sort_by_key(|run| (run.first, u64::MAX - run.end));
     let mut runs: Vec<Arc<Run>> = Vec::new();
     for run in found {

@@ -4,12 +4,12 @@ use super::offsets::BundleEnds;
 use super::row::{Key, Span, leaf_of};
 use wattle_ordered::{Map, Set};
 
-/// A stretch of the log: its rows, sorted.
+/// The sorted rows for a range of the log.
 #[derive(Debug, Default, Clone)]
 pub(super) struct Segment {
     /// Index of its first leaf.
     pub(super) first: u64,
-    /// Rows that are places alone.
+    /// Rows without a value.
     pub(super) places: Set<Key>,
     /// Rows with a value.
     pub(super) results: Map<Key, Vec<u8>>,

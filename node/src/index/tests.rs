@@ -83,7 +83,7 @@ impl Log {
     }
 }
 
-/// What a participant's deposits must be found at.
+/// The expected positions of a participant's deposits.
 fn deposits(size: u64, of: u32) -> Vec<u64> {
     (0..size)
         .filter(|index| index % 4 == 2 && index / 4 % 3 == u64::from(of))
@@ -159,7 +159,7 @@ fn rows_are_found_in_memory_in_files_and_after_a_merge() {
     let mut history = History::open(&history_folder).unwrap();
     let mut index = Index::open(&index_folder, &history).unwrap();
     let s = SEGMENT_LEAVES;
-    // Memory alone; the border of a segment and one beyond it; seven files; eight become one.
+    // In memory only; at a segment boundary and one past it; seven files; eight merged into one.
     for (size, runs) in [
         (100, 0),
         (s, 1),
@@ -209,7 +209,7 @@ fn files_that_are_gone_or_no_runs_are_made_again() {
         match damage {
             "gone" => std::fs::remove_file(&middle).unwrap(),
             "cut" => std::fs::write(&middle, &bytes[..bytes.len() - 1]).unwrap(),
-            // A folder in a file's place is read as a bad sector is: with an error of the system.
+            // A directory in place of a file causes an I/O error, as a bad sector does.
             "unreadable" => {
                 std::fs::remove_file(&middle).unwrap();
                 std::fs::create_dir(&middle).unwrap();
@@ -293,7 +293,7 @@ fn a_damaged_file_is_not_merged_and_the_node_goes_on() {
     let third = names(&index_folder).swap_remove(2);
     std::fs::remove_file(&third).unwrap();
     std::fs::create_dir(&third).unwrap();
-    // The scrub may find it first, and takes it away.
+    // The scrub may find and remove it first.
     assert!(index.files()[2].check().is_err());
     let size = 9 * SEGMENT_LEAVES + 1;
     grow(&mut history, &mut index, &log, size);

@@ -17,33 +17,33 @@ const PLACE_DOMAIN: &[u8] = b"wattle/node-snapshot-place/v0\n";
 /// A snapshot is synced in steps, so that the write-ahead log never waits behind all of it.
 const SYNC_BYTES: usize = 8 * 1024 * 1024;
 
-/// What is written: the replica's snapshot, and where the history goes on.
+/// The contents of a snapshot file: the replica's snapshot and the history's partial files.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SnapshotFile {
-    /// The replica's.
+    /// The replica's snapshot.
     pub snapshot: Snapshot,
     /// Partial tiles and bundle of its size.
     pub partials: Vec<TileFile>,
 }
 
-/// Why a file is no whole snapshot, or no whole place of one.
+/// Why a snapshot or position file is invalid.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum SnapshotFileError {
-    /// It does not begin as one.
+    /// The domain prefix is wrong.
     #[error("unrecognized node snapshot format")]
     NoSnapshot,
-    /// It does not hash to what it says.
+    /// The checksum does not match.
     #[error("checksum mismatch: the file is truncated or damaged")]
     Digest,
-    /// It hashes to what it says, and still cannot be read.
+    /// The checksum matches, but the content cannot be decoded.
     #[error("unsupported snapshot layout")]
     Form,
 }
 
-/// Where a snapshot stands: all that is written of it but the ledger.
+/// A snapshot's position: its file's contents without the ledger.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Place {
-    /// What the snapshot stands for.
+    /// The Raft entry and ledger head that the snapshot covers.
     pub head: SnapshotHead,
     /// Partial tiles and bundle of its size.
     pub partials: Vec<TileFile>,
@@ -69,7 +69,7 @@ impl SnapshotFile {
         })
     }
 
-    /// Where it stands.
+    /// The snapshot's position.
     pub fn place(&self) -> Place {
         Place {
             head: self.snapshot.head.clone(),
@@ -111,7 +111,7 @@ fn encode(domain: &[u8], head: &SnapshotHead, partials: &[TileFile], ledger: &[u
     bytes
 }
 
-/// The place, and the bytes after it.
+/// Returns the position and the remaining bytes.
 fn decode<'a>(domain: &[u8], bytes: &'a [u8]) -> Result<(Place, &'a [u8]), SnapshotFileError> {
     let rest = bytes
         .strip_prefix(domain)

@@ -1,7 +1,7 @@
-//! A ledger made again from the node's own history, where no snapshot of it can be read.
+//! Rebuilds the ledger from the local history when no snapshot is readable.
 //!
-//! Up to the last seal before the snapshot's place, which the node has signed, the history is
-//! replayed as an own log ([`OwnHead`]); the leaves after it are applied and compared one by one.
+//! Up to the last seal before the snapshot's position, which the node has signed, the history is
+//! replayed as its own log ([`OwnHead`]). Later leaves are applied and compared one by one.
 
 use super::{Place, SnapshotFile};
 use crate::history::HistoryReader;
@@ -17,10 +17,10 @@ use wattle_replica::output::SignedHead;
 use wattle_replica::snapshot::Snapshot;
 use wattle_state::ledger::{Ledger, OwnHead, begins_batch};
 
-/// Makes the snapshot of a place again. `log` is the node's own log key.
+/// Rebuilds the snapshot at a position. `log` is the node's own log key.
 ///
 /// # Errors
-/// Where the history lacks a file or has a damaged one, or the place is not of this log.
+/// If a history file is missing or damaged, or the position belongs to another log.
 pub fn rebuild(
     place: &Place,
     history: &HistoryReader,
@@ -52,7 +52,7 @@ pub fn rebuild(
     })
 }
 
-/// The seal as the node signs it, which it does again at each start.
+/// Signs the seal's checkpoint again, as the node does at each start.
 fn own_head(seal: &SignedHead, genesis: &Genesis, log: &SigningKey) -> anyhow::Result<OwnHead> {
     let checkpoint = Checkpoint::new(genesis.origin(), seal.size, seal.root)?;
     let mut note = checkpoint.to_note();
@@ -60,8 +60,8 @@ fn own_head(seal: &SignedHead, genesis: &Genesis, log: &SigningKey) -> anyhow::R
     Ok(OwnHead::check::<io::Error>(&note, log)?)
 }
 
-/// The partial files of a size: cut from those of the place, where that is in the same files, or
-/// from what the history has there.
+/// The partial files for `size`, cut from the position's partial files if they cover the same
+/// tiles, and otherwise from the history.
 fn open_files(place: &Place, history: &HistoryReader, size: u64) -> anyhow::Result<Vec<TileFile>> {
     let file = |path: TilePath| {
         let wider = place.partials.iter().find(|file| {
@@ -78,7 +78,7 @@ fn open_files(place: &Place, history: &HistoryReader, size: u64) -> anyhow::Resu
     partials_of(size).map(file).collect()
 }
 
-/// Applies the leaves from the ledger's end up to the place, each of them compared.
+/// Applies and compares the leaves from the ledger's end up to the position.
 fn apply_rest(ledger: &mut Ledger, place: &Place, history: &HistoryReader) -> anyhow::Result<()> {
     let (from, size) = (ledger.size(), place.head.size);
     let width = u64::from(TILE_WIDTH);

@@ -90,7 +90,7 @@ fn the_last_two_are_kept_and_a_broken_one_gives_way_to_the_one_before_it() {
     let found = read_newest(folder.path()).unwrap();
     assert_eq!(newest(&found), Some(&file(90)));
     assert_eq!(found.broken.len(), 1);
-    // It is kept for whoever looks at the disk, and passed over from now on.
+    // It is kept for inspection and skipped by later reads.
     assert!(found.broken[0].exists());
     assert!(read_newest(folder.path()).unwrap().broken.is_empty());
 }
@@ -114,7 +114,7 @@ fn a_file_that_cannot_be_read_gives_way_to_the_one_before_it() {
     for index in [5, 90] {
         write(folder.path(), &file(index)).unwrap();
     }
-    // A folder in a file's place is read as a bad sector is: with an error of the system.
+    // A directory in place of a file causes an I/O error, as a bad sector does.
     for extension in [EXTENSION, PLACE_EXTENSION] {
         let path = paths(folder.path(), extension).unwrap().pop().unwrap();
         fs::remove_file(&path).unwrap();
