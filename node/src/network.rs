@@ -1,10 +1,10 @@
-//! Bytes between the park's nodes: the only place that knows libp2p.
+//! Transport between the park's nodes. This is the only module that uses libp2p.
 //!
-//! TCP, a private-network key that a stranger cannot get past, Noise, Yamux. Who is let in is what
-//! the replica says of the registry, and what comes from a connection is handed on under the node
-//! that the connection's key names. Who has the network's key and is not known yet may show one
-//! message, his registration, and is let in or cut off. Messages are opaque here; they may be
-//! lost, and what arrives from one peer arrives in the order in which it was sent.
+//! The stack is TCP, a private-network key, Noise and Yamux. The replica supplies the accepted
+//! peers from the registry, and each message is attributed to the node that owns the connection's
+//! key. An unknown peer with the network key may send one message, its registration, and is then
+//! accepted or disconnected. Messages are opaque here. They may be lost, but those from one peer
+//! arrive in order.
 
 mod addresses;
 mod calls;
@@ -36,21 +36,21 @@ pub const MESSAGE_BYTES_MAX: usize = 256 * 1024;
 /// A frame that a peer has not read within this time is lost, and the connection is renewed.
 const FRAME_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// What the network tells the node.
+/// An event that the network delivers to the node.
 #[derive(Debug, PartialEq, Eq)]
 pub enum NetworkEvent {
     /// A peer's message.
     Message {
         /// The node that the connection is bound to.
         from: NodeId,
-        /// As it was sent.
+        /// The message.
         bytes: Vec<u8>,
     },
-    /// The first message of somebody who is not let in.
+    /// The first message from an unknown peer.
     Stranger {
         /// The key of the connection.
         key: PublicKey,
-        /// As it was sent.
+        /// The message.
         bytes: Vec<u8>,
     },
     /// The connection to a peer broke, or a message to it was lost.
@@ -68,7 +68,7 @@ pub enum NetworkError {
     Listen {
         /// The address.
         address: SocketAddr,
-        /// What the system said.
+        /// The underlying I/O error.
         #[source]
         source: io::Error,
     },
@@ -77,8 +77,8 @@ pub enum NetworkError {
     Start(String),
 }
 
-/// Starts the network on the present tokio runtime. `deliver` must not block; what it cannot take
-/// it drops. The network ends when `stop` becomes true.
+/// Starts the network on the present tokio runtime. `deliver` must not block; it drops what it
+/// cannot queue. The network ends when `stop` becomes true.
 ///
 /// # Errors
 /// Any [`NetworkError`].
@@ -109,7 +109,7 @@ pub async fn start(
     Ok((outbound, address))
 }
 
-/// libp2p lets two processes listen on one port; this node wants it for itself.
+/// libp2p lets two processes share a port, so check that no other process has it.
 fn check_free(address: SocketAddr) -> Result<(), NetworkError> {
     match TcpListener::bind(address) {
         Ok(_) => Ok(()),

@@ -1,5 +1,5 @@
-//! What gateways say of their meters. It is kept in memory alone: a gateway repeats it every hour,
-//! and after two hours without a word it is forgotten.
+//! Meter fault notices from gateways. They are kept only in memory: a gateway repeats them hourly,
+//! and they expire after two hours.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use wattle_client::api::MeterNotice;
@@ -15,7 +15,7 @@ const KEPT_MS: u64 = 2 * 3_600_000;
 pub struct Notices(Mutex<Map<MeterId, (MeterNotice, Timestamp)>>);
 
 impl Notices {
-    /// Takes a meter's notice. An empty one says that all is well.
+    /// Stores a meter's notice. An empty text clears it.
     pub fn put(&self, meter: MeterId, now: Timestamp, text: String) {
         let mut notices = self.notices();
         if text.is_empty() {

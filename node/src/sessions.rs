@@ -1,7 +1,7 @@
-//! Browsers that were let in: each for an hour, to read what its key may read.
+//! Browser sessions. Each lasts an hour and has the read access of its key.
 //!
-//! A signed request gets a ticket, which is good for one minute and once. A browser that opens the
-//! page with it gets a cookie. Both are random; the node keeps their hashes, in memory alone.
+//! A signed request obtains a single-use ticket that is valid for one minute, and a browser
+//! exchanges it for a cookie. Both are random, and the node keeps only their hashes, in memory.
 //! Only the session of a tenant's browser key is also stored, and lasts as long as that key.
 
 mod lasting;
@@ -17,11 +17,11 @@ use wattle_formats::registration::NodeId;
 use wattle_market::interval::Timestamp;
 use wattle_ordered::Map;
 
-/// A ticket is used within this time or never.
+/// The lifetime of a ticket.
 const TICKET: Duration = Duration::from_secs(60);
-/// How long a browser reads.
+/// The lifetime of a session.
 pub const SESSION: Duration = Duration::from_secs(3_600);
-/// Tickets and sessions of one key; the oldest goes for a new one.
+/// The most tickets and sessions per key. Beyond this, the one that expires first is evicted.
 const OF_ONE_KEY_MAX: usize = 16;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -37,7 +37,7 @@ struct Given {
     ends: Instant,
 }
 
-/// All that are good.
+/// The valid tickets and sessions.
 #[derive(Debug)]
 pub struct Sessions {
     /// The cookie's name: a browser keeps one for each node, though several may share a machine.
@@ -47,7 +47,7 @@ pub struct Sessions {
 }
 
 impl Sessions {
-    /// None yet, at a node of a park.
+    /// Creates an empty session store for a node.
     pub fn new(park: &Hash, node: NodeId) -> Sessions {
         let park = park.to_string();
         Sessions {
@@ -80,7 +80,7 @@ impl Sessions {
         self.give(Kind::Ticket, key, Instant::now() + TICKET)
     }
 
-    /// A session for a ticket, which is used up by it.
+    /// Redeems a ticket for a session.
     pub fn open(&self, ticket: &str) -> Option<String> {
         let (ticket, now) = (hash(ticket), Instant::now());
         let key = {
@@ -128,7 +128,7 @@ impl Sessions {
     }
 
     fn lock(&self) -> MutexGuard<'_, Map<Hash, Given>> {
-        // The map is whole after each change.
+        // The map is consistent after each change, so a poisoned lock is safe to use.
         self.given.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

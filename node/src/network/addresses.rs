@@ -86,7 +86,7 @@ impl AddressBook {
         self.entries().get(&node)?.resolved
     }
 
-    /// Takes the registrar's word, until the node signs another record.
+    /// Uses an address from the registrar until the node signs a new record.
     pub(crate) fn hint(&self, address: NodeAddress) {
         let old = self.get(address.node).p2p;
         let beside = address

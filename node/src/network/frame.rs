@@ -1,10 +1,10 @@
-//! A frame of several messages, and the protocol of the first release, in which each frame is a
-//! request that is answered by one byte.
+//! Message framing, and the first release's protocol, in which each frame is a request acknowledged
+//! by one byte.
 //!
-//! `length of all (u32, little-endian) ‖ for each message: its length (u32) ‖ its bytes`. The
-//! answer says only that the frame arrived, so that the next one may follow: frames do not
-//! overtake each other, and a peer that does not read is noticed. Nodes of this release use it
-//! for what must be said before a stream is kept (`kept`), and with older ones.
+//! `length of all (u32, little-endian) ‖ for each message: its length (u32) ‖ its bytes`. The next
+//! frame is sent only after the acknowledgment, which keeps frames in order and detects a peer that
+//! has stopped reading. This protocol is used with older nodes, and for messages that must precede
+//! a persistent stream (`kept`).
 
 use super::MESSAGE_BYTES_MAX;
 use futures::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
@@ -12,7 +12,7 @@ use libp2p::StreamProtocol;
 use libp2p::request_response;
 use std::io;
 
-/// What a message takes up in a frame beside its bytes.
+/// The framing overhead per message.
 pub(super) const FRAME_OVERHEAD_BYTES: usize = 4;
 /// One message of the greatest length always fits.
 const FRAME_BYTES_MAX: usize = MESSAGE_BYTES_MAX + FRAME_OVERHEAD_BYTES;
@@ -23,7 +23,7 @@ pub(super) const PROTOCOL: StreamProtocol = StreamProtocol::new("/wattle/peer/0"
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct FrameCodec;
 
-/// That a frame arrived.
+/// The acknowledgment of a frame.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Arrived;
 

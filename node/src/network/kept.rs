@@ -1,8 +1,8 @@
-//! One kept stream each way, on which frames follow each other.
+//! Persistent streams of frames, one in each direction.
 //!
-//! A request for each frame, as nodes of the first release send them, costs a stream of its own and
-//! waits for the answer before the next. Here a frame goes out at once. The other end says from
-//! time to time how many it has read, so that one that is gone without a word is noticed.
+//! The first release's protocol opens a stream per frame and waits for each response. Here frames
+//! are sent at once. The receiver periodically acknowledges how many it has read, so that a
+//! silently failed peer is detected.
 
 use super::frame::{encode, read_frame};
 use super::outbound::Outbound;
@@ -22,21 +22,21 @@ use wattle_formats::registration::NodeId;
 
 /// The protocol's name.
 pub(super) const KEPT: StreamProtocol = StreamProtocol::new("/wattle/stream/0");
-/// Frames on their way that the other end has not spoken of; the next one then waits.
+/// The most unacknowledged frames in flight.
 const FRAMES_UNREAD_MAX: usize = 64;
-/// The other end speaks of a frame after this time, or of so many at once.
+/// The receiver acknowledges after this delay, or after `SAY_FRAMES` frames.
 const SAY_AFTER: Duration = Duration::from_millis(100);
 const SAY_FRAMES: u8 = 16;
-/// Before a stream that broke is opened again: the peer may not have let this node in yet.
+/// The delay before reopening a broken stream. The peer may not have accepted this node yet.
 const AGAIN_AFTER: Duration = Duration::from_millis(200);
 
-/// Is told what the network hears; it must not block.
+/// The callback for network events. It must not block.
 pub(super) type Deliver = Arc<dyn Fn(NetworkEvent) + Send + Sync>;
 
-/// Why no frame goes over a stream any more.
+/// Why a stream stopped sending.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Ended {
-    /// The peer's program knows no such streams.
+    /// The peer's version does not support persistent streams.
     OldPeer,
     /// The peer has not read a frame in time.
     Silent,
@@ -69,7 +69,7 @@ pub(super) async fn send(
 async fn send_over(stream: Stream, node: NodeId, outbound: &Outbound) -> io::Result<Ended> {
     let (mut reader, mut writer) = stream.split();
     let wake = outbound.keep(node);
-    // When each of the frames was sent that the other end has not spoken of.
+    // The send time of each unacknowledged frame.
     let mut unread: VecDeque<Instant> = VecDeque::new();
     let mut said = [0; 64];
     loop {
@@ -108,7 +108,7 @@ async fn send_over(stream: Stream, node: NodeId, outbound: &Outbound) -> io::Res
     }
 }
 
-/// Hands on what a peer sends over its stream, until that ends.
+/// Delivers and acknowledges a peer's frames until its stream ends.
 pub(super) async fn receive(stream: Stream, from: NodeId, deliver: Deliver) {
     let (mut reader, mut writer) = stream.split();
     let (unsaid, some, many) = (AtomicU8::new(0), Notify::new(), Notify::new());

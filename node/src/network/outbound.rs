@@ -1,4 +1,4 @@
-//! Messages on their way out: one bounded queue for each peer.
+//! Outgoing messages, in one bounded queue per peer.
 
 use super::addresses::AddressBook;
 use super::calls::Calls;
@@ -12,20 +12,20 @@ use wattle_formats::nodes::NodeRecord;
 use wattle_formats::registration::NodeId;
 use wattle_ordered::Map;
 
-/// Messages that wait for one peer; the oldest goes when another comes.
+/// The most messages queued per peer. Beyond this, the oldest is dropped.
 const QUEUE_MESSAGES_MAX: usize = 1_024;
-/// Their bytes; the oldest go when it is passed.
+/// The most bytes queued per peer. Beyond this, the oldest messages are dropped.
 const QUEUE_BYTES_MAX: usize = 8 * 1024 * 1024;
 
-/// The way to the peers, from the node's loop.
+/// The event loop's handle for sending to peers.
 #[derive(Debug, Clone)]
 pub struct Outbound {
     queues: Arc<Mutex<Map<NodeId, Queue>>>,
-    /// What was on its way to nodes that are no longer let in: it tells them so.
+    /// The last queued messages for removed nodes, which tell them of their removal.
     farewells: Arc<Mutex<Map<NodeId, Vec<Vec<u8>>>>>,
     /// What removed nodes are told when they connect, by their transport keys.
     dismissals: Arc<Mutex<Map<PublicKey, Vec<u8>>>>,
-    /// Whom to let in, until the network has taken it over.
+    /// A new peer list that the driver has not applied yet.
     peers: Arc<Mutex<Option<Vec<NodeRecord>>>>,
     wake: Arc<Notify>,
     calls: Arc<Calls>,
@@ -38,15 +38,15 @@ struct Queue {
     messages: VecDeque<Vec<u8>>,
     bytes: usize,
     connected: bool,
-    /// Who sends its messages over a kept stream; without one it is the network's driver.
+    /// Wakes the task that sends over a persistent stream. Without one, the driver sends.
     sender: Option<Arc<Notify>>,
-    /// Why it was not reached the last time.
+    /// Why the last dial failed.
     unreached: Option<Cause>,
     dropped: u64,
 }
 
 impl Outbound {
-    /// The way to nobody yet.
+    /// Creates a handle without peers.
     pub(super) fn new() -> Outbound {
         Outbound {
             queues: Arc::default(),
@@ -72,7 +72,7 @@ impl Outbound {
         &self.addresses
     }
 
-    /// Lets these nodes in from now on, and nobody else.
+    /// Replaces the list of accepted peers.
     pub fn set_peers(&self, peers: Vec<NodeRecord>) {
         let mut queues = self.lock();
         let mut farewells = self.farewells();
@@ -108,15 +108,15 @@ impl Outbound {
             .cloned()
     }
 
-    /// Whom to let in, if that has changed.
+    /// Takes the new peer list, if it has changed.
     pub(super) fn take_peers(&self) -> Option<Vec<NodeRecord>> {
         let mut peers = self.peers.lock().unwrap_or_else(PoisonError::into_inner);
         peers.take()
     }
 
-    /// Queues a message; `false` if it or an older one to the same peer is lost by that, so that
-    /// the peer counts as unreachable. Nothing waits for a peer that is not connected: it would
-    /// be out of date when it arrives.
+    /// Queues a message. Returns `false` if it or an older one was dropped, in which case the peer
+    /// counts as unreachable. Nothing is queued for a disconnected peer, because it would be stale
+    /// on arrival.
     pub fn send(&self, to: NodeId, bytes: Vec<u8>) -> bool {
         let mut queues = self.lock();
         let Some(queue) = queues.get_mut(&to) else {
@@ -138,7 +138,7 @@ impl Outbound {
         complete
     }
 
-    /// From now on a peer's messages are taken by who is told of them here.
+    /// Hands a peer's queue to a stream task, which the returned `Notify` wakes.
     pub(super) fn keep(&self, peer: NodeId) -> Arc<Notify> {
         let sender = Arc::new(Notify::new());
         if let Some(queue) = self.lock().get_mut(&peer) {
@@ -181,7 +181,7 @@ impl Outbound {
         }
     }
 
-    /// The last frame for a node that is no longer let in.
+    /// The last frame for a removed node.
     pub(super) fn take_farewell(&self, node: NodeId) -> Vec<Vec<u8>> {
         self.farewells().remove(&node).unwrap_or_default()
     }
@@ -197,7 +197,7 @@ impl Outbound {
         queues.get_mut(&peer).map(Queue::frame).unwrap_or_default()
     }
 
-    /// A connection came or went; with it goes what waited.
+    /// Records a connect or disconnect, and drops the peer's queued messages.
     pub(super) fn set_connected(&self, peer: NodeId, connected: bool) {
         if let Some(queue) = self.lock().get_mut(&peer) {
             let dropped = queue.dropped + queue.messages.len() as u64;
@@ -300,7 +300,7 @@ mod tests {
         assert!(!outbound.send(PEER, vec![1]));
         assert!(outbound.take_frame(PEER).is_empty());
         assert_eq!(outbound.connected(), []);
-        // What was said before still goes, once.
+        // Messages queued before the removal are still sent, once.
         assert_eq!(outbound.take_farewell(PEER), [vec![1]]);
         assert!(outbound.take_farewell(PEER).is_empty());
     }

@@ -1,4 +1,4 @@
-//! How the last attempt to reach another node failed, and how its connections come and go.
+//! Classifies dial failures and detects repeated disconnects.
 
 use libp2p::core::transport::TransportError;
 use libp2p::swarm::DialError;
@@ -9,11 +9,11 @@ use std::time::{Duration, Instant};
 /// How a dial failed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Cause {
-    /// The machine answers, and nobody listens on the port.
+    /// The connection was refused.
     NobodyThere,
     /// Nothing answers.
     NoAnswer,
-    /// The machine cannot be reached at all.
+    /// There is no route to the host.
     NoWay,
     /// No longer reported, because a wrong network key looks like any other failed handshake.
     WrongKey,
@@ -21,7 +21,7 @@ pub enum Cause {
     AnotherNode,
     /// This node itself listens there.
     Itself,
-    /// No address is known, and it has not called.
+    /// No address is known, and the peer has not connected.
     NoAddress,
 }
 
@@ -40,7 +40,7 @@ impl Cause {
         }
     }
 
-    /// What a failed dial says; none where it says nothing of the other end.
+    /// Classifies a dial error. Returns `None` if it says nothing about the remote end.
     pub(super) fn of(error: &DialError) -> Option<Cause> {
         match error {
             DialError::LocalPeerId { .. } => Some(Cause::Itself),
@@ -74,43 +74,44 @@ fn of_transport(error: &io::Error) -> Cause {
     Cause::NoAnswer
 }
 
-/// What the system said of a connection. libp2p wraps errors in such a way that only the source of
-/// each can be asked for.
+/// A connection's I/O error. libp2p's wrappers expose only each error's source, so this makes the
+/// I/O error a source.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
 pub(super) struct NoConnection(#[source] pub(super) io::Error);
 
-/// Who is not let in is cut off after a few seconds, and calls again.
+/// A shorter connection suggests that the peer does not accept this node, since unknown peers are
+/// disconnected after a few seconds.
 const CUT_OFF: Duration = Duration::from_secs(20);
-/// Connections in a row that end so soon, until it is told what that means.
+/// The number of consecutive short connections that triggers a warning.
 const CUT_OFF_TIMES: u32 = 3;
 
-/// How connections to one node come and go.
+/// Counts consecutive short connections to one node.
 #[derive(Debug, Default)]
 pub(super) struct Visits {
     since: Option<Instant>,
     cut_off: u32,
 }
 
-/// What to say of a connection that ended.
+/// How to log a disconnect.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Ended {
-    /// That it did.
+    /// Log an ordinary disconnect.
     Once,
-    /// That the other node seems not to let this one in.
+    /// Warn that the peer seems not to accept this node.
     AgainAndAgain,
-    /// Nothing new.
+    /// Log nothing, because the warning was already given.
     AsBefore,
 }
 
 impl Visits {
-    /// It is connected. Whether that is worth a line.
+    /// Records a connection, and returns whether to log it.
     pub(super) fn begin(&mut self, now: Instant) -> bool {
         self.since = Some(now);
         self.cut_off < CUT_OFF_TIMES
     }
 
-    /// It is not connected any more.
+    /// Records a disconnect.
     pub(super) fn end(&mut self, now: Instant) -> Ended {
         let since = self.since.take();
         let is_short = since.is_some_and(|since| now.duration_since(since) < CUT_OFF);

@@ -31,26 +31,25 @@ use zeroize::Zeroizing;
 
 /// Handshakes that may be under way; more are closed unanswered.
 const PENDING_INCOMING_MAX: u32 = 16;
-/// Connections to one peer: each side may have dialled, and an old one may still be closing.
+/// Connections to one peer: each side may have dialed, and an old one may still be closing.
 const ESTABLISHED_PER_PEER_MAX: u32 = 4;
-/// Connections in all: to members and to strangers.
+/// The total connection limit, for members and unknown peers.
 const ESTABLISHED_MAX: u32 = (MEMBERS_MAX + STRANGERS_MAX) as u32 * ESTABLISHED_PER_PEER_MAX;
-/// Who is connected and not known; a further one is cut off.
+/// The most unknown peers connected at once.
 const STRANGERS_MAX: usize = 8;
-/// Who is not known within this time is cut off.
+/// A peer that is still unknown after this time is disconnected.
 const STRANGER_TIME: Duration = Duration::from_secs(10);
 /// A stranger's message is at most this long; a registration is far shorter.
 const STRANGER_BYTES_MAX: usize = 4 * 1024;
 /// Handshakes take at most this long.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(5);
-/// First pause before a peer is dialled again; it doubles up to the second.
+/// The redial delay starts at the minimum and doubles up to the maximum.
 const DIAL_PAUSE_MIN: Duration = Duration::from_millis(100);
 const DIAL_PAUSE_MAX: Duration = Duration::from_secs(3);
-/// The higher of two ids waits this long before it dials as well, so that mostly one connection
-/// is made.
+/// The node with the higher ID delays its dial, so that usually only one connection is made.
 const HIGHER_ID_WAITS: Duration = Duration::from_secs(1);
-/// Between two dials of a node of which only the address is known; it doubles up to the second.
-/// Longer than such a connection lasts if the other end shows no registration.
+/// The redial delay for a node known only by its address, which doubles up to the maximum. It
+/// outlasts a connection on which no registration arrives.
 const UNKNOWN_PAUSE_MIN: Duration = Duration::from_secs(15);
 const UNKNOWN_PAUSE_MAX: Duration = Duration::from_secs(60);
 
@@ -66,23 +65,23 @@ struct Behaviour {
 /// How a connected peer gets its messages.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Way {
-    /// Not yet: it is shown something first.
+    /// None are sent until this node's introduction has been answered.
     Introduction,
-    /// Over a kept stream, by a task of its own.
+    /// Over a persistent stream, by a separate task.
     Kept,
-    /// As requests; its program is of the first release.
+    /// As requests, because the peer runs the first release.
     Requests,
 }
 
 /// One other node of the park.
 struct Peer {
     node: NodeId,
-    /// Where it listens; none: it dials.
+    /// Its listen address. Without one, the peer has to dial this node.
     address: Option<Multiaddr>,
     way: Way,
     /// The request that is on its way.
     in_flight: Option<OutboundRequestId>,
-    /// What sends to it and hears it over kept streams; it ends with the peer.
+    /// The stream tasks for this peer, which are aborted when it is dropped.
     sender: JoinSet<()>,
     receivers: JoinSet<()>,
     dial_at: Instant,
@@ -92,34 +91,33 @@ struct Peer {
     visits: Visits,
 }
 
-/// A kept stream to a peer that ended.
+/// A peer whose persistent stream ended, and the reason.
 type Over = (PeerId, kept::Ended);
 
 struct Driver {
     swarm: Swarm<Behaviour>,
     own: NodeId,
-    /// What is shown to each peer first: that the registrar has registered this node.
+    /// This node's registration, which is sent to each peer first.
     introduction: Option<Vec<u8>>,
     /// Where nodes listen, by the configuration.
     addresses: Map<NodeId, Multiaddr>,
     resolved: mpsc::Receiver<(NodeId, SocketAddr)>,
     peers: Map<PeerId, Peer>,
-    /// When nodes are dialled of which only the address is known; none before the node has said
-    /// whom it knows.
+    /// When to dial nodes known only by their address. `None` until the first peer list arrives.
     unknown_at: Option<Instant>,
     unknown_pause: Duration,
     /// The last dials of such nodes.
     unknown_dials: Vec<ConnectionId>,
-    /// Who is connected and not known, and until when that may stay so.
+    /// Connected unknown peers, with their disconnect deadlines.
     strangers: Map<PeerId, Instant>,
     outbound: Outbound,
     deliver: Deliver,
     control: Control,
     calls: InFlight,
     gossip: InFlight,
-    /// Streams that peers keep to this node; none where it keeps none itself.
+    /// Incoming persistent streams, or `None` if they are disabled.
     incoming: Option<IncomingStreams>,
-    /// Kept streams that ended, and why.
+    /// Reports persistent streams that have ended.
     say_ended: UnboundedSender<Over>,
     ended: UnboundedReceiver<Over>,
 }
@@ -130,13 +128,13 @@ pub(super) struct Settings {
     pub(super) network_key: [u8; 32],
     pub(super) listen: SocketAddr,
     pub(super) own: NodeId,
-    /// What is shown to each peer first.
+    /// This node's registration, which is sent to each peer first.
     pub(super) introduction: Option<Vec<u8>>,
     /// Where nodes listen.
     pub(super) addresses: Map<NodeId, SocketAddr>,
     /// The host names and ports of the others.
     pub(super) names: Map<NodeId, String>,
-    /// Programs of the first release do not; tests play one.
+    /// Whether to use persistent streams. Tests disable them to emulate the first release.
     pub(super) keeps_streams: bool,
 }
 
@@ -164,7 +162,7 @@ pub(super) async fn start(
     let address = socket_address(&address)
         .ok_or_else(|| listen(format!("{address} is not a TCP address")))?;
     if settings.listen.ip() == Ipv6Addr::UNSPECIFIED {
-        // libp2p's sockets of IPv6 hear nothing else, as those of the API do.
+        // libp2p's IPv6 sockets are IPv6-only, unlike the API's, so listen on IPv4 too.
         let all = SocketAddr::from((Ipv4Addr::UNSPECIFIED, address.port()));
         swarm
             .listen_on(multiaddr(all))
@@ -243,7 +241,8 @@ fn build(settings: &Settings) -> Result<Swarm<Behaviour>, NetworkError> {
         .with_behaviour(|_| behaviour)
         .map_err(|error| failed(&error))?
         .with_swarm_config(|swarm| {
-            // A leader's signs of life keep connections busy; an hour without any is the end.
+            // The leader's heartbeats keep connections busy, so one that is idle for an hour is
+            // dead.
             swarm.with_idle_connection_timeout(Duration::from_secs(3_600))
         })
         .build();
@@ -276,7 +275,7 @@ impl Driver {
         }
     }
 
-    /// Lets in whom the node knows, and nobody else.
+    /// Applies the latest list of accepted peers.
     fn follow_peers(&mut self) {
         let Some(records) = self.outbound.take_peers() else {
             return;
@@ -311,7 +310,8 @@ impl Driver {
         }
     }
 
-    /// A removed node gets what was on its way, which tells it so, and is then a stranger.
+    /// Sends a removed node its queued messages, which tell it of the removal, and then treats it
+    /// as unknown.
     fn part_from(&mut self, id: &PeerId) {
         let Some(peer) = self.peers.remove(id) else {
             return;
@@ -389,17 +389,18 @@ impl Driver {
             let options = DialOpts::peer_id(*id)
                 .condition(PeerCondition::DisconnectedAndNotDialing)
                 .addresses(vec![address])
-                // From the port that it listens on a node would reach itself where another node has
-                // the same port on another address of this machine.
+                // Dialing from the listen port would connect the node to itself if another node
+                // uses the same port on another address of this machine.
                 .allocate_new_port()
                 .build();
-            // An error here means that it is being dialled; one of the connection comes as event.
+            // An error here means that a dial is in progress. Connection errors arrive as events.
             peer.prefers_learned ^= self.swarm.dial(options).is_ok();
         }
     }
 
-    /// Who joined after the founding shows his registration once he is connected. Where nobody else
-    /// leads the park, a new node has to go to him first, and knows no more than his address.
+    /// Dials nodes known only by their address. A node that joined after the genesis sends its
+    /// registration once connected. If only such nodes lead the park, a new node must dial them
+    /// first.
     fn dial_unknown(&mut self) {
         let now = Instant::now();
         if self.unknown_at.is_none_or(|at| now < at) {
@@ -414,7 +415,7 @@ impl Driver {
                 let options = DialOpts::unknown_peer_id().address(address.clone());
                 let options = options.allocate_new_port().build();
                 self.unknown_dials.push(options.connection_id());
-                // What fails is tried again.
+                // Failed dials are retried.
                 let _ = self.swarm.dial(options);
             }
         }
@@ -514,7 +515,7 @@ impl Driver {
         }
     }
 
-    /// Lets a task send what waits for a peer, if the peer's program knows kept streams.
+    /// Starts a task that sends a peer's queue over a persistent stream, if those are enabled.
     fn keep(&mut self, id: &PeerId) {
         let Some(peer) = self.peers.get_mut(id) else {
             return;
@@ -529,13 +530,13 @@ impl Driver {
         let (id, ended) = (*id, self.say_ended.clone());
         peer.sender.abort_all();
         peer.sender.spawn(async move {
-            // Nobody hears it where the network ends.
+            // The receiver is gone if the network is shutting down.
             let _ = ended.send((id, sending.await));
         });
     }
 
     fn on_stream(&mut self, id: &PeerId, stream: Stream) {
-        // A stranger's ends here; he opens it again when he is let in.
+        // An unknown peer's stream is dropped, and the peer reopens it once accepted.
         if let Some(peer) = self.peers.get_mut(id) {
             while peer.receivers.try_join_next().is_some() {}
             let receiving = kept::receive(stream, peer.node, self.deliver.clone());
@@ -555,7 +556,7 @@ impl Driver {
             }
             kept::Ended::Silent => {
                 tracing::debug!(node = %peer.node, "peer is not reading messages");
-                // It may be gone without a word: only a new connection tells.
+                // The peer may have failed silently, which only reconnecting can reveal.
                 let _ = self.swarm.disconnect_peer_id(*id);
             }
         }
@@ -631,8 +632,8 @@ impl Driver {
             && peer.in_flight == Some(request)
         {
             peer.in_flight = None;
-            // Only now has the other end let this node in: whoever dials is told of a connection
-            // before the listener looks at his allow list.
+            // Only a response shows that the peer accepted this node: the dialer sees a connection
+            // before the listener checks its allow list.
             peer.dial_pause = DIAL_PAUSE_MIN;
             if peer.way == Way::Introduction {
                 return self.keep(id);
@@ -659,7 +660,7 @@ impl Driver {
             }
         }
         if matches!(error, request_response::OutboundFailure::Timeout) {
-            // The other end may be gone without a word: only a new connection tells.
+            // The peer may have failed silently, which only reconnecting can reveal.
             let _ = self.swarm.disconnect_peer_id(*id);
         } else {
             self.send(id);
@@ -688,7 +689,7 @@ impl Driver {
     }
 }
 
-/// The next stream that a peer keeps to this node.
+/// The next incoming persistent stream.
 async fn next(incoming: &mut Option<IncomingStreams>) -> Option<(PeerId, Stream)> {
     match incoming {
         Some(incoming) => incoming.next().await,
@@ -702,7 +703,7 @@ fn peer_id(key: &PublicKey) -> Result<PeerId, String> {
         .map_err(|error| error.to_string())
 }
 
-/// The key that an id has in itself, as those of this kind do.
+/// The Ed25519 public key embedded in a peer ID.
 pub(super) fn key_of(id: &PeerId) -> Option<PublicKey> {
     let key = identity::PublicKey::try_decode_protobuf(id.as_ref().digest()).ok()?;
     Some(PublicKey(key.try_into_ed25519().ok()?.to_bytes()))

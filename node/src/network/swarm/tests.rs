@@ -8,7 +8,7 @@ use wattle_market::point::BuildingId;
 /// Messages, each with the node that it came from.
 type Messages = Arc<Mutex<Vec<(NodeId, Vec<u8>)>>>;
 
-/// A node's network, and what it hears.
+/// A node's network, and the messages that it has received.
 struct Heard {
     outbound: Outbound,
     address: SocketAddr,
@@ -80,7 +80,7 @@ async fn wait_until(condition: impl Fn() -> bool) {
         .unwrap();
 }
 
-/// Whatever the programs of both, each gets what the other sends, in its order.
+/// Messages arrive in order for each combination of protocol versions.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn nodes_of_both_releases_understand_each_other() {
     for (first_keeps, second_keeps) in [(true, true), (true, false), (false, true)] {
@@ -106,7 +106,7 @@ async fn nodes_of_both_releases_understand_each_other() {
     }
 }
 
-/// Where only nodes lead that joined after the founding, a new one has their addresses alone.
+/// If only nodes that joined after the genesis lead, a new node knows nothing but their addresses.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_of_which_only_the_address_is_known_shows_who_it_is() {
     let (says, mut said) = mpsc::unbounded_channel();
@@ -140,7 +140,7 @@ async fn a_node_of_which_only_the_address_is_known_shows_who_it_is() {
     wait_until(|| newer.connected() == [NodeId(1)] && older.connected() == [NodeId(2)]).await;
 }
 
-/// As the API does with the same form.
+/// This matches the API's behavior for the same address.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn who_listens_on_all_of_ipv6_is_reached_over_ipv4() {
     let Ok(probe) = std::net::TcpListener::bind("[::]:0") else {
