@@ -1,4 +1,4 @@
-//! What a record of the write-ahead log says, and what follows from all of them.
+//! The changes stored in write-ahead log records, and the state that they add up to.
 
 use super::Identity;
 use std::collections::BTreeMap;
@@ -11,16 +11,16 @@ use wattle_replica::output::{
     WriteBatch,
 };
 
-/// One step. Its encoding is stored: variants are only ever appended.
+/// One state change. Its encoding is stored, so variants may only be appended.
 #[derive(Debug, Clone, PartialEq, Eq, bincode::Encode, bincode::Decode)]
 pub(super) enum Change {
-    /// The log is of this park and node. All that was known but for the entries follows.
+    /// Identifies the park and node. It is followed by the full state except for the entries.
     Begin(Identity),
-    /// All entries go, and the log goes on after this one.
+    /// Discards all entries; the log continues after this one.
     Restart(EntryId),
-    /// An entry, in place of the one with its index and of all after it.
+    /// An entry, which replaces any entries from its index on.
     Entry(StoredEntry),
-    /// Entries up to this one go.
+    /// Discards the entries up to this one.
     Compact(EntryId),
     /// The hard state.
     HardState(StoredHardState),
@@ -39,7 +39,7 @@ pub(super) enum Change {
 }
 
 impl Change {
-    /// The steps of a batch.
+    /// The changes in a batch.
     pub(super) fn all(batch: WriteBatch) -> impl Iterator<Item = Change> {
         let before = batch.restarted.map(Change::Restart);
         let entries = batch.entries.into_iter().map(Change::Entry);
@@ -56,7 +56,7 @@ impl Change {
         steps.chain(forgotten).chain(promises).chain(receipts)
     }
 
-    /// Adds the step to a payload: its length (u32), and its encoding.
+    /// Appends the change to a payload: its length (u32), then its encoding.
     pub(super) fn write(&self, payload: &mut Vec<u8>) {
         let start = payload.len();
         payload.extend([0; 4]);
@@ -65,7 +65,7 @@ impl Change {
         payload[start..start + 4].copy_from_slice(&length.to_le_bytes());
     }
 
-    /// The steps of a payload.
+    /// Decodes the changes in a payload.
     pub(super) fn read(mut payload: &[u8]) -> Result<Vec<Change>, String> {
         let mut changes = Vec::new();
         while !payload.is_empty() {
@@ -96,7 +96,7 @@ impl From<StoredReceipt> for Change {
     }
 }
 
-/// All that is known but for the entries themselves.
+/// The durable state, except for the Raft entries.
 #[derive(Debug, Default)]
 pub(super) struct Known {
     pub(super) identity: Option<Identity>,
@@ -111,7 +111,7 @@ pub(super) struct Known {
 }
 
 impl Known {
-    /// Nothing but whose the log is.
+    /// An empty state for this identity.
     pub(super) fn of(identity: Identity) -> Known {
         Known {
             identity: Some(identity),
@@ -119,10 +119,10 @@ impl Known {
         }
     }
 
-    /// Takes a step in.
+    /// Applies a change.
     ///
     /// # Panics
-    /// If an entry would leave a gap behind the last one, which Raft never does.
+    /// Never. Callers check for gaps with `may_follow`.
     pub(super) fn take(&mut self, change: &Change) {
         match change {
             Change::Begin(identity) => {
@@ -159,7 +159,7 @@ impl Known {
         (self.start.index + 1..=self.last + 1).contains(&entry.index)
     }
 
-    /// Up to where entries are gone.
+    /// The index of the last compacted entry.
     pub(super) fn start(&self) -> u64 {
         self.start.index
     }
@@ -169,7 +169,7 @@ impl Known {
         self.promises.contains_key(event)
     }
 
-    /// The steps that lead here, as a payload; entries are not among them.
+    /// Encodes this state as a payload of changes, without entries.
     pub(super) fn payload(&self) -> Vec<u8> {
         let mut payload = Vec::new();
         let identity = self.identity.expect("a log begins with whose it is");
@@ -200,7 +200,7 @@ impl Known {
     }
 }
 
-/// What a log comes to while it is read.
+/// The state accumulated while the log is replayed.
 #[derive(Debug, Default)]
 pub(super) struct Reading {
     pub(super) known: Known,
@@ -208,7 +208,7 @@ pub(super) struct Reading {
 }
 
 impl Reading {
-    /// Takes a record's steps in; the highest index of an entry among them.
+    /// Applies a record's changes, and returns the highest entry index among them.
     pub(super) fn take(&mut self, payload: &[u8]) -> Result<u64, String> {
         let mut highest = 0;
         for change in Change::read(payload)? {
@@ -239,7 +239,7 @@ impl Reading {
         Ok(highest)
     }
 
-    /// What is durable, and what is known of it from now on.
+    /// Validates and returns the recovered state.
     pub(super) fn finish(mut self) -> Result<(Known, Durable), String> {
         let start = self.known.start;
         let entries = self.entries.split_off(&(start.index + 1));
@@ -264,7 +264,7 @@ impl Reading {
     }
 }
 
-/// Whether what was read fits together; the index of the last entry.
+/// Checks that the recovered state is consistent, and returns the last entry's index.
 pub(super) fn check(durable: &Durable) -> Result<u64, String> {
     let (mut index, mut term) = (durable.start.index, durable.start.term);
     for entry in &durable.entries {

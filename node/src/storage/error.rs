@@ -4,7 +4,7 @@ use super::Identity;
 use std::io;
 use std::path::PathBuf;
 
-/// What to do with a store that lost something.
+/// The remedy for a store that has lost data.
 const REJOIN: &str = "keep the directory for inspection and rejoin under a new id, because a \
      node that has lost its voting record cannot restart safely";
 
@@ -19,7 +19,7 @@ pub enum StorageError {
     Folder {
         /// The folder or a file in it.
         path: PathBuf,
-        /// What the system said.
+        /// The underlying I/O error.
         #[source]
         source: io::Error,
     },
@@ -49,17 +49,17 @@ pub enum StorageError {
     OtherIdentity {
         /// The folder.
         path: PathBuf,
-        /// Whose it is.
+        /// The identity in the store.
         found: Identity,
-        /// Who wants it.
+        /// The identity in the configuration.
         expected: Identity,
     },
-    /// What is in it does not fit together.
+    /// Its contents are inconsistent.
     #[error("the store in {path} is damaged: {reason}; {REJOIN}")]
     Corrupt {
         /// The folder.
         path: PathBuf,
-        /// What does not fit.
+        /// The inconsistency.
         reason: String,
     },
     /// The node has run before, and its store is empty.
@@ -72,12 +72,12 @@ pub enum StorageError {
         /// The folder.
         path: PathBuf,
     },
-    /// The disk did not take or did not confirm what was written.
+    /// A write or sync failed.
     #[error("cannot write to {path}; free up space or replace the disk, then restart")]
     Write {
         /// The file.
         path: PathBuf,
-        /// What the system said.
+        /// The underlying I/O error.
         #[source]
         source: io::Error,
     },

@@ -1,32 +1,32 @@
-//! One record of the write-ahead log, laid out so that a power cut and a bad disk look different.
+//! The framing of write-ahead log records, which distinguishes torn writes from corruption.
 //!
-//! A record begins at a sector of 512 bytes and takes up whole sectors. The last byte of each is a
-//! mark, and a file is full of zeros before records are written to it. A sector with a zero there
-//! was therefore never written: the record was cut off, which only a write that nobody had waited
-//! for can be. A record with all its marks and a wrong checksum was changed by the disk.
+//! A record starts at a 512-byte sector boundary and fills whole sectors. The last byte of each
+//! sector is a nonzero mark, and files are zero-filled in advance. A sector without its mark was
+//! therefore never written: the record is torn, which can happen only to an unacknowledged write. A
+//! record with all its marks and a wrong checksum is corrupt.
 //!
 //! `MAGIC (8) ‖ number (u64) ‖ length (u32) ‖ check of these (4) ‖ checksum (16) ‖ payload`, all
 //! little-endian, cut into pieces of 511 bytes with a mark behind each.
 
 use wattle_formats::hash::sha256;
 
-/// What a disk writes whole or not at all.
+/// The unit that a disk writes atomically.
 pub(super) const SECTOR: usize = 512;
 const PIECE: usize = SECTOR - 1;
-/// Four of its bits are set, so that no single changed one makes it zero.
+/// Four bits are set, so that a single bit flip cannot make it zero.
 const MARK: u8 = 0xa5;
 /// The last two digits are the format's version; 0 was the store of sled.
 const MAGIC: [u8; 8] = *b"wattle01";
 const HEAD: usize = 40;
 
-/// What stands at a place of a file.
+/// The result of reading a record.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Found {
     /// A whole record.
     Record(Record),
-    /// A record that was not written to its end.
+    /// A torn write.
     CutOff,
-    /// A record that was written and has changed since.
+    /// A completely written record that is corrupt.
     Changed,
     /// A record of another format's version.
     OtherFormat(u32),
@@ -70,7 +70,7 @@ pub(super) fn encode(number: u64, payload: &[u8]) -> Vec<u8> {
     }
 }
 
-/// Reads what stands at a sector of a file.
+/// Reads the record at a sector offset.
 pub(super) fn read(file: &[u8], place: usize) -> Found {
     let Some(first) = sector(file, place).filter(|sector| is_marked(sector)) else {
         return Found::CutOff;
@@ -108,7 +108,7 @@ pub(super) fn read(file: &[u8], place: usize) -> Found {
     })
 }
 
-/// Whether a whole record begins behind a place that has none.
+/// Whether an intact record follows the invalid one at this offset.
 pub(super) fn is_followed(file: &[u8], place: usize) -> bool {
     let behind = (place..file.len()).step_by(SECTOR).skip(1);
     behind
@@ -116,7 +116,7 @@ pub(super) fn is_followed(file: &[u8], place: usize) -> bool {
         .any(|place| matches!(read(file, place), Found::Record(_)))
 }
 
-/// Whether nothing was ever written from a place on.
+/// Whether the file is all zeros from this offset on.
 pub(super) fn is_unwritten(file: &[u8], place: usize) -> bool {
     let rest = file.get(place..).unwrap_or_default();
     rest.iter().all(|byte| *byte == 0)

@@ -1,12 +1,12 @@
-//! The store of the first release: what is in it moves to the write-ahead log, once.
+//! Migrates the first release's store to the write-ahead log.
 //!
 //! It was one tree of sled 0.34 in `DATA/store`; the first byte of a key is its kind. sled takes
 //! `sync_file_range` for durable, so that a power cut could leave its file empty.
 //!
-//! Names say how far the move is, so that a power cut may come at any time: `store` is renamed to
-//! `store.moving` before anything else, an older program then finds no store and refuses the
-//! folder, and to `store.moved` when all of it is in the new log. Only after that does the node
-//! vote.
+//! The directory name records the progress, so the migration survives a power cut at any point.
+//! `store` is first renamed to `store.moving`, so that an older version finds no store and refuses
+//! to start. It becomes `store.moved` once everything is in the new log, and only then does the
+//! node vote.
 
 use super::{Identity, StorageError, change, lock};
 use crate::folder;
@@ -18,9 +18,9 @@ use wattle_formats::hash::{Hash, sha256};
 use wattle_formats::registration::NodeId;
 use wattle_replica::output::{Durable, PendingEvent, StoredEntry, StoredReceipt};
 
-/// The version of what sled held.
+/// The format version of the sled store.
 const FORMAT: u32 = 0;
-/// sled's page cache; what it needs is read once.
+/// sled's page cache, which is small because everything is read once.
 const CACHE_BYTES: u64 = 8 * 1024 * 1024;
 /// How long sled's threads may take to let go of a folder that was closed.
 const LOCK_PATIENCE: Duration = Duration::from_secs(20);
@@ -35,7 +35,7 @@ const ENTRY_PREFIX: u8 = b'e';
 const PENDING_PREFIX: u8 = b'p';
 const RECEIPT_PREFIX: u8 = b'r';
 
-/// Where the old store of a data folder is on its way.
+/// The old store's paths at each stage of the migration.
 #[derive(Debug)]
 pub(super) struct Move {
     store: PathBuf,
@@ -52,8 +52,8 @@ impl Move {
         }
     }
 
-    /// What an old store holds that is still to be moved, if there is one. `has_log` says that the
-    /// new log is there.
+    /// Returns the contents of an old store that still needs migrating, if any. `has_log` is
+    /// whether the write-ahead log exists.
     pub(super) fn begin(
         &self,
         identity: Identity,
@@ -66,7 +66,7 @@ impl Move {
             return Ok(None);
         }
         let Some(durable) = read(&self.store, identity)? else {
-            // An older program that was refused leaves an empty one.
+            // An older version that refused to start leaves an empty store.
             fs::remove_dir_all(&self.store).map_err(|error| failed(&self.store, error))?;
             return Ok(None);
         };
@@ -78,7 +78,7 @@ impl Move {
         Ok(Some(durable))
     }
 
-    /// All of it is durable elsewhere.
+    /// Removes the old store. Call it once its contents are durable in the write-ahead log.
     pub(super) fn end(&self) -> Result<(), StorageError> {
         if self.moving.exists() {
             self.rename(&self.moving, &self.moved)?;
@@ -241,7 +241,7 @@ fn open(folder: &Path) -> Result<sled::Db, sled::Error> {
     }
 }
 
-/// A kill while sled opened has left them, and it cannot read them.
+/// sled leaves these behind if killed while opening, and then cannot read them.
 fn remove_half_written_snapshots(folder: &Path) -> std::io::Result<()> {
     for path in folder::with_extension(folder, "generating")? {
         tracing::warn!(file = %path.display(), "removing an incomplete store snapshot");

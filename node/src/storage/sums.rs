@@ -1,8 +1,9 @@
-//! Sums that are asked for again and again, kept in sled.
+//! A cache of frequently requested totals, stored in sled.
 //!
-//! All of it can be computed from the log again, and nothing waits for it for long. sled may panic,
-//! also in its own threads, and may not open what a crash left. So it runs apart, a mark says
-//! whether it was closed, and without it sums are computed each time.
+//! Everything in it can be recomputed from the log, and callers wait only briefly. sled may panic,
+//! including in its own threads, and may fail to open after a crash. It therefore runs on a
+//! separate thread, a marker file detects unclean shutdowns, and totals are computed on each
+//! request if the cache is unavailable.
 
 use std::fs;
 use std::panic;
@@ -13,17 +14,17 @@ use std::time::Duration;
 
 /// sled's page cache.
 const CACHE_BYTES: u64 = 4 * 1024 * 1024;
-/// An asker waits no longer; computing a day again takes milliseconds.
+/// The lookup timeout. Recomputing a day takes only milliseconds.
 const PATIENCE: Duration = Duration::from_millis(200);
-/// When the node ends, sled has this long to write what it has.
+/// How long sled may take to flush at shutdown.
 const CLOSING: Duration = Duration::from_secs(2);
-/// What the names of threads begin with that may end without the node.
+/// The name prefix of threads whose panics must not end the node.
 const THREADS: &str = "sled";
 
 /// The keys of caches that earlier versions kept.
 const RETIRED: [&str; 4] = ["day3/", "usage1/", "usage3/", "profile1/"];
 
-/// The way to the sums; cheap to clone.
+/// A handle to the totals cache; cheap to clone.
 #[derive(Debug, Clone)]
 pub struct Sums(Sender<Request>);
 
@@ -35,11 +36,11 @@ enum Request {
 }
 
 impl Sums {
-    /// Opens the sums in a folder, which is made again where they were not closed.
+    /// Opens the cache in a directory, and recreates it after an unclean shutdown.
     pub fn open(folder: &Path) -> Sums {
         let (sender, requests) = mpsc::channel();
         let folder = folder.to_owned();
-        // Where there is no thread nobody answers, which is no fault.
+        // If the thread cannot start, every lookup is a miss.
         let _ = thread::Builder::new()
             .name(format!("{THREADS}-sums"))
             .spawn(move || {
@@ -69,7 +70,7 @@ impl Sums {
         let _ = self.0.send(Request::Put(values));
     }
 
-    /// Writes what is kept; to be called when the node ends.
+    /// Flushes and closes the cache. Call it at shutdown.
     pub fn close(&self) {
         let (sender, closed) = mpsc::sync_channel(1);
         if self.0.send(Request::Close(sender)).is_ok() {
@@ -101,7 +102,7 @@ fn serve(folder: &Path, requests: &Receiver<Request>) -> Result<(), String> {
         match request {
             Request::Get(keys, reply) => {
                 let value = |key: &Vec<u8>| Some(database.get(key).ok()??.to_vec());
-                // The asker may have gone on.
+                // The caller may have timed out.
                 let _ = reply.try_send(keys.iter().map(value).collect());
             }
             Request::Put(values) => {
@@ -128,8 +129,8 @@ fn mark(folder: &Path) -> PathBuf {
     folder.join("open")
 }
 
-/// Lets a panic of sled's threads end only the thread: the program is built to end at a panic, so
-/// the thread stands still instead of going on to that.
+/// Keeps a panic in a sled thread from ending the node. The program aborts on panic, so the hook
+/// parks that thread forever instead of returning.
 pub fn outlive_panics() {
     let usual = panic::take_hook();
     panic::set_hook(Box::new(move |panic| {

@@ -194,7 +194,7 @@ fn a_store_without_its_data_is_refused_where_the_node_has_run_before() {
     assert!(Storage::reopen(folder.path(), IDENTITY).is_ok());
 }
 
-/// What a store reads back is what its writes say, whatever came, went and was replaced.
+/// Compares the store with a model under random appends, truncations and compactions.
 #[test]
 fn compaction_conflicts_and_new_beginnings_read_back_as_the_model_has_them() {
     let folder = tempfile::tempdir().unwrap();
@@ -327,7 +327,7 @@ fn a_missing_or_changed_file_is_named_and_not_repaired() {
     assert_eq!(open(folder.path()).1, model);
 }
 
-/// The last record is cut off wherever a power cut may do so, and what follows it is whole again.
+/// Tears the last record as a power cut would, and checks that later records are intact.
 #[test]
 fn a_record_that_was_cut_off_goes_and_the_log_goes_on() {
     let folder = tempfile::tempdir().unwrap();

@@ -1,13 +1,13 @@
-//! The write-ahead log: numbered records in files that are made beforehand.
+//! The write-ahead log: numbered records in preallocated files.
 //!
-//! A record is one write and one `fdatasync`, and nothing is written behind it before that is done.
-//! So at most the last record can be cut off by a power cut; it was never relied on, and goes. Any
-//! other record that is not whole was changed by the disk, and the node ends.
+//! Each record is one write and one `fdatasync`, which completes before the next write. A power cut
+//! can therefore tear only the last record, which was never acknowledged and is discarded. Any
+//! other invalid record is corruption, and stops the node.
 //!
-//! Files are full of zeros before they are used: a sync then has no length to make durable, and
-//! what was never written can be told from what the disk has changed (`record`). The first record
-//! of each file begins with all that is known but for the entries, so that a file can go as soon as
-//! none of its entries is needed.
+//! Files are zero-filled in advance, so that a sync need not update the file length and unwritten
+//! space can be distinguished from corruption (`record`). Each file's first record starts with the
+//! full state except for the entries, so that a file can be deleted as soon as none of its entries
+//! is needed.
 
 use super::StorageError;
 use super::record::{self, Found, SECTOR};
@@ -25,7 +25,7 @@ use std::thread::{self, JoinHandle};
 const FIRST_FILE_BYTES: u64 = 512 * 1024;
 /// Length of the others. A record that is longer makes its file longer.
 const FILE_BYTES: u64 = 8 * 1024 * 1024;
-/// What the names of the files end with.
+/// The file extension.
 const EXTENSION: &str = "wal";
 
 /// The files, and where the next record goes.
@@ -35,7 +35,7 @@ pub(super) struct Wal {
     /// Number of the next record.
     next: u64,
     current: Segment,
-    /// Where it is written next, and where the prepared part ends.
+    /// The next write offset, and the end of the preallocated space.
     place: u64,
     end: u64,
     file: File,
@@ -74,8 +74,8 @@ impl Wal {
         })
     }
 
-    /// Reads a log: `take` gets the records in order, and says which is the highest index of an
-    /// entry in each. None if there is no whole record.
+    /// Replays the log. `take` receives the records in order, and returns the highest entry index
+    /// in each. Returns `None` if there is no intact record.
     pub(super) fn open(
         folder: &Path,
         mut take: impl FnMut(&[u8]) -> Result<u64, String>,
@@ -85,7 +85,7 @@ impl Wal {
             reason,
         };
         let mut next = None;
-        // Each with the place behind its last record and its length, unless the next was cut off.
+        // Each file with its next write offset and its length, unless it ends in a torn record.
         let mut used = VecDeque::new();
         let mut unused = Vec::new();
         for (number, path) in files(folder).map_err(|error| failed(folder, error))? {
@@ -151,7 +151,7 @@ impl Wal {
         };
         let path = path(folder, current.number);
         let file = File::options().write(true).open(&path);
-        // Behind a record that was cut off nothing can be written: the next one goes to a new file.
+        // Nothing may follow a torn record, so the next one goes to a new file.
         let (place, end) = rest.unwrap_or((u64::MAX, 0));
         Ok(Some(Wal {
             folder: folder.to_owned(),
@@ -165,11 +165,11 @@ impl Wal {
         }))
     }
 
-    /// Writes a record and waits for the disk. `all` is what a new file begins with; `last_entry`
-    /// is the highest index of an entry in the payload.
+    /// Writes and syncs a record. `all` supplies the state that starts a new file, and `last_entry`
+    /// is the highest entry index in the payload.
     ///
-    /// After an error the process must end: the system may have dropped what it could not write,
-    /// and a second try would say that all is well.
+    /// After an error the process must exit: the kernel may have dropped the unwritten pages, and a
+    /// retry would falsely report success.
     pub(super) fn append(
         &mut self,
         payload: &[u8],
@@ -207,8 +207,8 @@ impl Wal {
         Ok(())
     }
 
-    /// Removes files whose entries all have an index up to this one. Each is gone for good before
-    /// the next one goes, so that a power cut leaves no gap between files.
+    /// Removes files with no entry beyond `index`. Each removal is synced before the next, so that
+    /// a power cut leaves no gap between files.
     pub(super) fn forget(&mut self, index: u64) -> Result<(), StorageError> {
         let _watched = watchdog::watch();
         while let Some(oldest) = self.older.front().filter(|old| old.last_entry <= index) {
@@ -254,7 +254,7 @@ fn path(folder: &Path, number: u64) -> PathBuf {
     folder.join(format!("{number:010}.{EXTENSION}"))
 }
 
-/// The log's files in order. Half-made ones have another ending.
+/// The log's files in order. Incomplete ones have another extension.
 fn files(folder: &Path) -> io::Result<Vec<(u64, PathBuf)>> {
     let paths = folder::with_extension(folder, EXTENSION)?;
     let numbered = paths.into_iter().filter_map(|path| {
@@ -279,8 +279,8 @@ fn prepare(path: &Path, bytes: u64) -> io::Result<File> {
     Ok(file)
 }
 
-/// What the disk has of a file. After a sync that failed, the system's memory may have more, and
-/// would say that it is on the disk.
+/// Reads a file from the disk rather than the page cache, which after a failed sync may hold data
+/// that never reached the disk.
 fn read_from_disk(path: &Path) -> io::Result<Vec<u8>> {
     let _watched = watchdog::watch();
     let file = File::options().read(true).write(true).open(path)?;
