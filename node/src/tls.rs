@@ -1,5 +1,4 @@
-//! The API's certificate: read at the start, and again when its files have changed, so that a new
-//! one needs no restart.
+//! The API's TLS certificate, which is reloaded when its files change, without a restart.
 
 mod authorities;
 mod public;
@@ -30,9 +29,9 @@ use x509_parser::extensions::GeneralName;
 use x509_parser::prelude::{FromDer as _, X509Certificate};
 use zeroize::Zeroizing;
 
-/// How often it is looked whether the files have changed.
+/// How often to check the files for changes.
 const LOOK: Duration = Duration::from_secs(60);
-/// From so long before its end on a certificate needs a successor.
+/// How long before expiry a certificate is due for renewal.
 const SOON_MS: u64 = 60 * DAY_MS;
 const DAY_MS: u64 = 24 * 3_600_000;
 const RETIRED: &str = "clients reject the certificate because a retired registrar key signed its \
@@ -56,7 +55,7 @@ fn is_false(value: &bool) -> bool {
     !value
 }
 
-/// A certificate with its key, which the API speaks TLS with.
+/// The API's certificate and private key.
 pub struct Tls {
     certificate: PathBuf,
     key: PathBuf,
@@ -75,16 +74,16 @@ struct Served {
     lifetime_ms: u64,
     /// The certificates that follow the node's own.
     authorities: Vec<CertificateDer<'static>>,
-    /// The end of the certificate, in real time.
+    /// The certificate's expiry, in real time.
     ends: Timestamp,
-    /// What stood in the two files when they were looked at last, also where it was of no use.
+    /// A fingerprint of the two files at the last check, even if they were invalid.
     seen: Hash,
 }
 
-/// Why the API cannot speak TLS.
+/// Why the TLS certificate cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum TlsError {
-    /// Nobody has put a certificate there yet.
+    /// The certificate has not been installed.
     #[error(
         "tls.certificate: {path} is missing; get it from the park's administrator, who creates \
          it with `wattle park init`, `wattle node register` or `wattle node certificate`"
@@ -98,11 +97,11 @@ pub enum TlsError {
     Read {
         /// The file.
         path: PathBuf,
-        /// What the system said.
+        /// The underlying I/O error.
         #[source]
         source: io::Error,
     },
-    /// The file is no certificate.
+    /// The file is not a certificate.
     #[error("{path} is not a PEM certificate ({reason}); copy the file again")]
     Form {
         /// The file.
@@ -121,7 +120,7 @@ pub enum TlsError {
     /// The key cannot be used.
     #[error("cannot load tls.key")]
     Key(#[from] KeyFileError),
-    /// The two do not belong together.
+    /// The key does not match the certificate.
     #[error(
         "cannot use {certificate} with {key} ({reason}); specify the key that matches the \
          certificate"
@@ -143,7 +142,7 @@ impl fmt::Debug for Tls {
 }
 
 impl Tls {
-    /// The same as [`Tls::load`]; none where the certificate may be missing and is.
+    /// Like [`Tls::load`], but returns `None` if an optional certificate is missing.
     ///
     /// # Errors
     /// A [`TlsError`] that says what to do next.
@@ -190,7 +189,7 @@ impl Tls {
         })
     }
 
-    /// When the certificate ends, in real time.
+    /// The certificate's expiry, in real time.
     pub(crate) fn ends(&self) -> Timestamp {
         self.served().ends
     }
@@ -222,7 +221,7 @@ impl Tls {
             .collect()
     }
 
-    /// What is to be said of a certificate that ends soon or has ended.
+    /// A warning if the certificate has expired or expires soon.
     pub(crate) fn warning(&self) -> Option<String> {
         let served = self.served();
         match &self.public_host {
@@ -243,14 +242,14 @@ impl Tls {
     }
 
     fn served(&self) -> MutexGuard<'_, Served> {
-        // It is replaced whole; a panic cannot leave half of it.
+        // The value is replaced atomically, so a poisoned lock is safe to use.
         self.served.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Takes over a certificate that has changed. Whether there was one.
+    /// Reloads the certificate if its files have changed, and returns whether they had.
     ///
     /// # Errors
-    /// Once for each change that is of no use. The certificate of before goes on then.
+    /// Once for each invalid change. The previous certificate stays in use.
     fn renew(&self) -> Result<bool, TlsError> {
         let _watched = watchdog::watch();
         let seen = look(&self.certificate, &self.key);
@@ -278,7 +277,7 @@ impl Tls {
         Ok(())
     }
 
-    /// Takes over each new certificate until the node stops.
+    /// Reloads changed certificates until the node stops.
     pub(crate) async fn look_after(
         self: Arc<Tls>,
         handle: Handle,
@@ -333,7 +332,7 @@ fn look(certificate: &Path, key: &Path) -> Hash {
 }
 
 fn read(certificate: &Path, key: &Path, passphrase: Option<&str>) -> Result<Served, TlsError> {
-    // Before the files: what changes while they are read is read again.
+    // Take the fingerprint first, so that a concurrent change triggers another reload.
     let seen = look(certificate, key);
     let path = certificate.to_owned();
     let pem = match fs::read(certificate) {

@@ -1,9 +1,8 @@
-//! What the operator is told of events: lines of the log, each thing once, and what `/metrics` says
-//! of the market. Conditions that need the operator are faults, which the API lists and logs.
+//! Logs events for the operator, once each, and collects the market figures for `/metrics`.
+//! Conditions that need the operator are faults, which the API lists and logs.
 //!
-//! The ledger and the replica tell nobody anything. The node's loop shows the watch each leaf that
-//! is appended and each alarm, and once a second the node as a whole. It is not shown what a start
-//! replays.
+//! The ledger and the replica do no logging. The event loop passes in each appended leaf and each
+//! alarm, and the replica once a second. Leaves replayed at startup are not passed in.
 
 mod alarm;
 mod clock;
@@ -28,18 +27,18 @@ use wattle_replica::output::Alarm;
 use wattle_replica::replica::Replica;
 use wattle_state::registry::members::Members;
 
-/// What has happened longer ago is not told: a node that was away for long does not write months
-/// of lines when it catches up. In milliseconds of park time.
+/// Older events are not logged, so that a node catching up after a long absence does not write
+/// months of messages. In milliseconds of park time.
 const NEWS_MS: i64 = 24 * 3_600_000;
 
-/// What is told of a node whose `wal/` was put back.
+/// The advice for a node whose `wal/` was restored from an old copy.
 const FORGOTTEN: &str = "this node's wal/ is an old copy that is missing data it signed or \
      stored; remove the node from the park and add it under a new id (docs/guides/operator/cluster.md, Replace a \
      dead node)";
-/// So the replica's guard speaks of a leader who knows of more in this node's log than is there.
+/// Part of the guard's rejection reason when the leader knows of entries that this node has lost.
 const SHORT_LOG: &str = "restored from a copy";
 
-/// All that the operator is told of, and what was told so far.
+/// The monitoring state, including what has already been logged.
 #[derive(Debug)]
 pub struct Watch {
     market: Market,
@@ -50,8 +49,7 @@ pub struct Watch {
 }
 
 impl Watch {
-    /// Of a park whose clocks are so many minutes ahead of UTC, at a node whose park time runs so
-    /// many times as fast as real time.
+    /// Creates the state for a park with this UTC offset and clock speed.
     pub(crate) fn new(utc_offset_minutes: i16, speed: u32) -> Watch {
         Watch {
             market: Market::new(utc_offset_minutes),
@@ -62,12 +60,12 @@ impl Watch {
         }
     }
 
-    /// Intervals that cleared before this process listens, in order.
+    /// Loads the intervals that cleared before startup, in order.
     pub(crate) fn remember(&mut self, earlier: &[ClearedInterval]) {
         self.market.remember(earlier);
     }
 
-    /// A leaf that is appended.
+    /// Observes an appended leaf.
     pub(crate) fn hear(&mut self, entry: &Entry, now: Timestamp) {
         match entry {
             Entry::Batch { header, .. } => {
@@ -81,7 +79,7 @@ impl Watch {
         }
     }
 
-    /// The leaves that were shown end with a batch.
+    /// Marks the end of a batch.
     pub(crate) fn end_batch(&mut self) {
         self.market.end_batch();
     }
@@ -94,17 +92,17 @@ impl Watch {
         self.alarms.tell(alarm, Instant::now());
     }
 
-    /// What to do if the node has forgotten what it said; as long as it runs.
+    /// The advice for a node that has lost durable data. Once set, it stays until the node stops.
     pub fn advice_on_memory(&self) -> Option<&'static str> {
         self.has_forgotten.then_some(FORGOTTEN)
     }
 
-    /// Somebody whom the network does not let in has called with this key.
+    /// Observes a connection from an unknown peer with this key.
     pub(crate) fn stranger(&mut self, key: &PublicKey, members: &Members) {
         self.alarms.stranger(key, members, Instant::now());
     }
 
-    /// Looks at the node as a whole, about once a second.
+    /// Checks the replica. Call it about once a second.
     pub(crate) fn look(&mut self, replica: &Replica) {
         let at = Instant::now();
         self.leadership.look(replica.term(), replica.leader(), at);
@@ -114,18 +112,18 @@ impl Watch {
         }
     }
 
-    /// What the market came to.
+    /// The latest market figures.
     pub fn market(&self) -> &Figures {
         self.market.figures()
     }
 
-    /// By how many milliseconds of real time the node's clock is ahead of the log's; below zero:
-    /// behind it. None before enough was heard.
+    /// How far the node's clock is ahead of the log's, in milliseconds of real time; negative if it
+    /// is behind. `None` until enough batches have arrived.
     pub fn clock_ahead_ms(&self) -> Option<i64> {
         self.offset.ahead_ms()
     }
 
-    /// The same, as long as it is more than it may be.
+    /// The same offset, while it exceeds the limit.
     pub fn clock_off_ms(&self) -> Option<i64> {
         self.offset.off_ms()
     }

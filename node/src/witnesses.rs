@@ -1,10 +1,9 @@
 //! Asks witnesses to cosign what the park has sealed (C2SP tlog-witness).
 //!
-//! Each witness has a thread of its own that looks at the published checkpoint and, where it is
-//! news, posts it with the proof from the size that the witness has. Nothing else of the node waits
-//! for a witness: sealing and publishing go on without them, and a witness that is slow or gone
-//! only falls behind. What a witness has signed is kept in `DATA/witnesses/`, with the voters'
-//! lines that it was signed over.
+//! One thread per witness polls the published checkpoint and posts each new one, with a consistency
+//! proof from the witness's last size. Sealing and publishing never wait, so a slow or absent
+//! witness only falls behind. Cosignatures are stored in `DATA/witnesses/`, together with the
+//! voters' signatures.
 
 mod older;
 
@@ -25,18 +24,18 @@ use wattle_formats::log::proof::prove_consistency;
 use wattle_formats::log::tiles::{TileHashes, TilePath};
 use wattle_formats::log::witness::log_id;
 
-/// Signature lines that every reader of notes takes (C2SP signed-note).
+/// The number of signature lines that every note reader must accept (C2SP signed-note).
 pub(crate) const NOTE_LINES_MAX: usize = 16;
 /// A witness answers within this time or is asked again later.
 pub(crate) const WITNESS_TIMEOUT: Duration = Duration::from_secs(10);
-/// How often the published checkpoint is looked at.
+/// The polling interval for the published checkpoint.
 const LOOK: Duration = Duration::from_millis(500);
 /// The first pause after a failure; it doubles up to [`PAUSE_MAX`].
 const PAUSE_MIN: Duration = Duration::from_secs(1);
 /// The longest pause after failures.
 const PAUSE_MAX: Duration = Duration::from_secs(60);
-/// After so long the same checkpoint is cosigned again, so that its time says that it is still
-/// the largest.
+/// An unchanged checkpoint is cosigned again after this time, so that the timestamp shows that it
+/// is still the latest.
 const AGAIN: Duration = Duration::from_secs(3_600);
 
 /// The witnesses of a node; cheap to clone.
@@ -46,7 +45,7 @@ pub struct Witnesses {
     older: Arc<Older>,
 }
 
-/// One witness, and what is known of him.
+/// One configured witness and its status.
 struct Asked {
     place: Place,
     vkey: VerifierKey,
@@ -56,7 +55,7 @@ struct Asked {
 
 #[derive(Default)]
 struct Known {
-    /// The voters' note that he cosigned last, with his line at its end.
+    /// The voters' note that the witness last cosigned, ending with its signature line.
     cosigned: Option<Cosigned>,
     error: Option<String>,
 }
@@ -69,10 +68,10 @@ struct Cosigned {
 }
 
 impl Witnesses {
-    /// The witnesses of a configuration, with what they signed before.
+    /// Loads the configured witnesses and their stored cosignatures.
     ///
     /// # Errors
-    /// Where the folder cannot be used.
+    /// If the directory cannot be used.
     pub fn open(folder: &Path, witnesses: &[(Place, VerifierKey)]) -> anyhow::Result<Witnesses> {
         let mut asked = Vec::new();
         for (place, vkey) in witnesses {
@@ -83,7 +82,7 @@ impl Witnesses {
                 Err(error) if folder::is_damage(&error) => None,
                 bytes => bytes.with_context(|| format!("cannot read {}", file.display()))?,
             };
-            // What does not hold is made again by asking: the witness knows what he signed.
+            // An invalid file is ignored: the witness keeps its own state, and is asked again.
             let cosigned = bytes.and_then(|bytes| cosigned(Note::parse(&bytes).ok()?, vkey));
             asked.push(Asked {
                 place: place.clone(),
@@ -101,10 +100,10 @@ impl Witnesses {
         })
     }
 
-    /// Starts a thread for each. They end with the process, at any moment.
+    /// Starts a thread for each witness. They are safe to kill when the process exits.
     ///
     /// # Errors
-    /// Where a thread cannot be started.
+    /// If a thread cannot be started.
     pub fn start(&self, history: &HistoryReader, origin: &str) -> anyhow::Result<()> {
         for place in 0..self.asked.len() {
             let (witnesses, history) = (self.clone(), history.clone());
@@ -135,8 +134,7 @@ impl Witnesses {
         self.asked.iter().map(status).collect()
     }
 
-    /// A checkpoint of a size as the history has it, with the lines of witnesses that have cosigned
-    /// it.
+    /// Adds the stored witness cosignatures to the checkpoint of this size.
     pub fn with_lines(&self, size: u64, note: Vec<u8>) -> Vec<u8> {
         self.older.with_lines(size, note)
     }
@@ -153,7 +151,7 @@ impl Witnesses {
         let mut note = largest.note.clone();
         let same = |one: &&Cosigned| one.note.text() == largest.note.text();
         for other in all.iter().filter(same) {
-            // Voters that came later may have taken the room that there was.
+            // Voters added later may have used up the line limit.
             if note.signatures().len() >= NOTE_LINES_MAX {
                 break;
             }
@@ -202,7 +200,7 @@ impl Asked {
         }
     }
 
-    /// The published note, if the witness has not signed it yet or long ago.
+    /// The published note, if the witness has not cosigned it or `is_old` calls for a refresh.
     fn news(&self, history: &HistoryReader, is_old: bool) -> Option<Note> {
         let bytes = history.checkpoint().ok()??;
         let note = Note::parse(&bytes).ok()?;
@@ -229,7 +227,7 @@ impl Asked {
             .map_err(wattle_formats::log::witness::RequestError::from)?;
         let text = note.to_string();
         if let Err(error) = folder::write_durably(&self.file, text.as_bytes()) {
-            // Only this node's copy is missing; the witness has his.
+            // Only this node's copy is lost; the witness keeps its own.
             tracing::warn!(%error, file = %self.file.display(), "cannot store a cosignature");
         }
         let mut known = self.known();
@@ -259,7 +257,7 @@ impl Asked {
     }
 }
 
-/// A note whose last line is a cosignature of this witness that holds.
+/// Accepts a note whose last line is a valid cosignature by this witness.
 fn cosigned(note: Note, vkey: &VerifierKey) -> Option<Cosigned> {
     let size = Checkpoint::parse(note.text()).ok()?.size();
     let line = note.signatures().last()?;

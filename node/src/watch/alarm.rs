@@ -1,5 +1,5 @@
-//! The replica's alarms in words. Those that another node can cause again and again are told now
-//! and then; `wattle_alarms_total` counts them all.
+//! Logs the replica's alarms. Those that another node can trigger repeatedly are rate-limited;
+//! `wattle_alarms_total` counts them all.
 
 use super::pace::Pace;
 use std::time::{Duration, Instant};
@@ -8,20 +8,20 @@ use wattle_formats::registration::NodeId;
 use wattle_replica::output::Alarm;
 use wattle_state::registry::members::Members;
 
-/// Between two lines about messages of one node, or its clock.
+/// The minimum time between log lines about one node's messages or clock.
 const PAUSE: Duration = Duration::from_secs(600);
 /// Between two lines about a removed node that still runs.
 const REMOVED_PAUSE: Duration = Duration::from_secs(24 * 3_600);
 /// A removed node may need a moment to hear of it.
 const REMOVED_GRACE: Duration = Duration::from_secs(60);
 
-/// What was told of whom.
+/// Rate limits for alarms, by node.
 #[derive(Debug)]
 pub(super) struct Alarms {
     refused: Pace<NodeId>,
     ahead: Pace<NodeId>,
     removed: Pace<NodeId>,
-    /// The last removed node that called, and since when it does.
+    /// The last removed node that connected, and when it first did.
     calls: Option<(NodeId, Instant)>,
 }
 
@@ -87,8 +87,7 @@ impl Alarms {
         }
     }
 
-    /// Somebody whom the network does not let in has called with this key. It may be a node that
-    /// was removed and runs on.
+    /// Warns if an unknown peer is a removed node that is still running.
     pub(super) fn stranger(&mut self, key: &PublicKey, members: &Members, at: Instant) {
         let mut records = members.records();
         let known = records.find(|record| record.transport == *key);

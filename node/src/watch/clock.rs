@@ -1,18 +1,17 @@
-//! Whether the node's clock agrees with the log's.
+//! Estimates the offset between the node's clock and the log's.
 //!
-//! Each batch has the time at which its leader made it. It arrives later, never earlier, so the
-//! least that the node's clock is ahead of fresh batches is what the two clocks differ by, and a
-//! moment of delay.
+//! Each batch carries its leader's timestamp and arrives after some delay. The minimum age of
+//! recent batches is therefore the clock offset plus a small network delay.
 
 use std::time::{Duration, Instant};
 
-/// How long is listened before it is judged.
+/// The sampling period.
 const PERIOD: Duration = Duration::from_secs(60);
-/// Batches that are needed for it: one alone may have been on its way for long.
+/// The minimum sample size, since a single batch may have been delayed.
 const BATCHES_MIN: usize = 2;
 /// A difference that is a fault, in milliseconds. Raft's rule on leaders has the same bound.
 const DIFFERENCE_MAX_MS: i64 = 2_000;
-/// A clock that is off stays as much off, give or take this.
+/// A real offset varies by less than this between periods.
 const STEADY_MS: u64 = 1_000;
 
 /// The difference between the clocks.
@@ -50,12 +49,12 @@ impl Offset {
         self.judged_ms
     }
 
-    /// The same, as long as it is more than it may be.
+    /// The same offset, while it exceeds the limit.
     pub(super) fn off_ms(&self) -> Option<i64> {
         self.judged_ms.filter(|_| self.is_off)
     }
 
-    /// Judges the batches of a period once that is over.
+    /// Updates the estimate at the end of each period.
     pub(super) fn look(&mut self, at: Instant) {
         let began = *self.began.get_or_insert(at);
         if at.duration_since(began) < PERIOD || self.batches < BATCHES_MIN {
@@ -66,7 +65,7 @@ impl Offset {
             return;
         };
         let before = self.judged_ms.replace(ahead);
-        // Of a node that catches up only the age of batches shrinks from one period to the next.
+        // While a node catches up, the batches' age shrinks between periods; an offset is steady.
         let is_steady = before.is_some_and(|before| ahead.abs_diff(before) < STEADY_MS);
         self.is_off = ahead.abs() > DIFFERENCE_MAX_MS && (self.is_off || is_steady);
     }

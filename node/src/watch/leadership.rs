@@ -1,13 +1,13 @@
-//! Who leads, and that nobody does.
+//! Logs leader elections and losses.
 
 use std::time::{Duration, Instant};
 use wattle_formats::registration::NodeId;
 
-/// Changes that are told within [`PERIOD`]; a network that comes and goes fills no disk.
+/// The most changes logged per [`PERIOD`], so that a flapping network cannot fill the disk.
 const CHANGES_MAX: usize = 20;
 const PERIOD: Duration = Duration::from_secs(3_600);
 
-/// What was told so far.
+/// The leadership changes logged so far.
 #[derive(Debug, Default)]
 pub(super) struct Leadership {
     told: Option<(u64, NodeId)>,

@@ -1,7 +1,7 @@
-//! What the market does, as the log's facts tell it: a line for each gate and each settlement, one
-//! for each month, and figures.
+//! Logs each gate closure, settlement and month close from the ledger's facts, and collects market
+//! figures.
 //!
-//! A final run goes through a whole month at once, so its intervals are told as one.
+//! Final settlement processes a whole month at once, so it gets a single log line.
 
 use wattle_client::api::ClearedInterval;
 use wattle_formats::batch::SignedHeader;
@@ -11,7 +11,7 @@ use wattle_market::units::{Price, WattHours};
 use wattle_state::State;
 use wattle_words::moment;
 
-/// What an auction, or orders that met one by one, came to.
+/// The result of an auction or of continuous trading.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Cleared {
     /// The delivery interval.
@@ -22,7 +22,7 @@ pub struct Cleared {
     pub price: Option<Price>,
 }
 
-/// What `/metrics` says of the market. Counts begin with the process.
+/// The market figures in `/metrics`. Counters start at zero with the process.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Figures {
     /// The last gate that had orders.
@@ -31,26 +31,26 @@ pub struct Figures {
     pub pool: Option<Cleared>,
     /// Intervals settled.
     pub settled: u64,
-    /// Intervals that are held now, by either run.
+    /// Intervals on hold in initial or final settlement.
     pub held: u64,
-    /// Readings that were substituted in initial runs.
+    /// Readings estimated in initial settlement.
     pub substituted: u64,
 }
 
-/// What was heard so far.
+/// The state accumulated from market facts.
 #[derive(Debug)]
 pub(super) struct Market {
     utc_offset_minutes: i16,
     figures: Figures,
-    /// Whether the present batch is told of.
+    /// Whether the current batch is recent enough to log.
     is_news: bool,
     /// A gate whose orders follow.
     gate: Option<Gate>,
-    /// Points of the present settlement, and how many of their readings are substitutes.
+    /// The current settlement's number of points and of estimated readings.
     points: (u64, u64),
     /// The last interval that a final run held.
     held: Option<DeliveryInterval>,
-    /// The next interval whose state was not looked at yet.
+    /// The next settlement interval at the last check.
     looked: DeliveryInterval,
 }
 
@@ -85,7 +85,7 @@ impl Market {
         &self.figures
     }
 
-    /// What the log said before this process listened.
+    /// Initializes the figures from results before startup.
     pub(super) fn remember(&mut self, earlier: &[ClearedInterval]) {
         let traded = |cleared: &&ClearedInterval| cleared.volume.0 > 0 || cleared.bids > 0;
         self.figures.gate = earlier.iter().rev().find(traded).map(|cleared| Cleared {
@@ -101,7 +101,7 @@ impl Market {
         });
     }
 
-    /// Looks once for each settled interval at what is held.
+    /// Recounts the intervals on hold whenever settlement has advanced.
     pub(super) fn look(&mut self, state: &State) {
         let next = state.clock().next_settlement;
         if next > self.looked {
@@ -114,7 +114,7 @@ impl Market {
         self.is_news = is_news;
     }
 
-    /// Whatever belongs to the present gate was heard.
+    /// Logs the pending gate, all of whose orders have been seen.
     pub(super) fn end_batch(&mut self) {
         let Some(gate) = self.gate.take().filter(|_| self.is_news) else {
             return;
@@ -173,7 +173,7 @@ impl Market {
                     price: *price,
                 };
                 self.figures.gate = Some(cleared);
-                // Its orders follow, and `end_batch` tells of all together.
+                // Its orders follow, and `end_batch` logs the totals.
                 self.gate = Some(Gate {
                     cleared,
                     orders: bids + offers,
@@ -278,7 +278,7 @@ impl Market {
             Fact::RunHeld {
                 interval, reason, ..
             } => {
-                // Where one reason holds many, the first is told.
+                // Log only the first of consecutive held intervals.
                 let before = self.held.replace(*interval).map(DeliveryInterval::next);
                 if self.is_news && before != Some(*interval) {
                     tracing::warn!(

@@ -1,9 +1,9 @@
-//! What may happen again and again is told now and then.
+//! Rate-limits repeated log messages.
 
 use std::time::{Duration, Instant};
 use wattle_ordered::Map;
 
-/// When each thing was told the last time.
+/// When each key was last logged.
 #[derive(Debug)]
 pub(super) struct Pace<K> {
     pause: Duration,
@@ -11,7 +11,7 @@ pub(super) struct Pace<K> {
 }
 
 impl<K: Ord> Pace<K> {
-    /// One thing is told once in a pause.
+    /// Allows each key once per `pause`.
     pub(super) fn new(pause: Duration) -> Pace<K> {
         Pace {
             pause,
@@ -19,7 +19,7 @@ impl<K: Ord> Pace<K> {
         }
     }
 
-    /// Whether to tell it now, which then counts as told.
+    /// Whether the key may be logged now. If so, starts its next pause.
     pub(super) fn is_due(&mut self, thing: K, now: Instant) -> bool {
         let pause = self.pause;
         self.told

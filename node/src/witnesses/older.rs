@@ -1,7 +1,7 @@
-//! Witnesses' lines on older checkpoints, each size in a file of its own.
+//! Stores witness cosignatures on older checkpoints, one file per size.
 //!
-//! Who has a policy that asks for witnesses needs them on the last checkpoint from before the
-//! voters changed, long after that was the newest.
+//! A verifier whose policy requires witnesses needs their signatures on the last checkpoint before
+//! a change of voters, long after it was superseded.
 
 use crate::folder;
 use crate::history::CHECKPOINTS_KEPT_MAX;
@@ -12,7 +12,7 @@ use wattle_formats::log::note::{Note, NoteSignature};
 
 use super::NOTE_LINES_MAX;
 
-/// The lines kept, as notes.
+/// The stored cosignatures, as signed notes.
 pub(super) struct Older {
     folder: PathBuf,
     /// One witness's thread writes at a time.
@@ -27,16 +27,16 @@ impl Older {
         }
     }
 
-    /// Keeps a witness's line on a checkpoint, and lets go of the oldest beyond the bound.
+    /// Stores a witness's cosignature, and evicts the oldest checkpoints beyond the limit.
     ///
     /// # Errors
-    /// Whatever the system says; the line is then not kept.
+    /// Any I/O error. The cosignature may then not be stored.
     pub(super) fn keep(&self, size: u64, note: &Note, line: &NoteSignature) -> io::Result<()> {
         let _writing = self.writing.lock().unwrap_or_else(PoisonError::into_inner);
         let path = self.folder.join(size.to_string());
         let known = self.note(size)?.filter(|known| known.text() == note.text());
         let mut kept = known.unwrap_or_else(|| note.clone());
-        // A later line of the same witness only says that it is still so.
+        // A later cosignature by the same witness only has a newer timestamp.
         let is_there = |other: &&NoteSignature| other.name() == line.name();
         if kept.signatures().iter().find(is_there).is_some() || kept.add(line.clone()).is_err() {
             return Ok(());
@@ -45,7 +45,7 @@ impl Older {
         self.forget_oldest()
     }
 
-    /// A checkpoint as its node keeps it, with the witnesses' lines that are known of it.
+    /// Adds the stored witness cosignatures to a checkpoint.
     pub(super) fn with_lines(&self, size: u64, bytes: Vec<u8>) -> Vec<u8> {
         let Ok(mut note) = Note::parse(&bytes) else {
             return bytes;
@@ -69,7 +69,7 @@ impl Older {
 
     fn note(&self, size: u64) -> io::Result<Option<Note>> {
         let bytes = folder::read_if_there(&self.folder.join(size.to_string()))?;
-        // What does not hold any more is made again with the next line.
+        // An invalid file is replaced when the next cosignature arrives.
         Ok(bytes.and_then(|bytes| Note::parse(&bytes).ok()))
     }
 
