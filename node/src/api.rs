@@ -1,9 +1,8 @@
-//! The HTTP API: what anyone may ask, what only some may, and how events come in.
+//! The HTTP API: public queries, authorized queries and event submission.
 //!
-//! Handlers hold no state of their own. They ask the loop or read through `history`, and turn
-//! the answer into JSON or a problem document (RFC 9457). What each path answers is written with
-//! the types in `wattle_client::api`; which paths there are, in `paths`, which also describes them
-//! ([`description`], docs/reference/http-api.md).
+//! Handlers are stateless. They query the event loop or read through `history`, and return JSON or
+//! a problem document (RFC 9457). The response types are in `wattle_client::api`. `paths` lists and
+//! documents the routes ([`description`], docs/reference/http-api.md).
 
 mod access;
 mod addresses;
@@ -108,9 +107,9 @@ pub struct Api {
     invitations: invitations::Store,
 }
 
-/// What the API is made of.
+/// The node's components and settings that the API uses.
 pub struct Shared {
-    /// The way into the loop.
+    /// The handle to the event loop.
     pub handle: Handle,
     /// The log's files.
     pub history: HistoryReader,
@@ -136,23 +135,23 @@ pub struct Shared {
     pub data_dir: PathBuf,
     /// Bound of the Raft window.
     pub window_bytes_max: u64,
-    /// Who is asked to cosign, and what came of it.
+    /// The witnesses and their latest results.
     pub witnesses: Witnesses,
-    /// What was found damaged.
+    /// The scrub's findings.
     pub scrub: Arc<Scrub>,
-    /// What gateways say of their meters.
+    /// Meter fault notices from gateways.
     pub notices: Notices,
-    /// What participants' days came to.
+    /// The cache of participants' totals.
     pub sums: Sums,
-    /// Browsers that were let in.
+    /// Browser sessions.
     pub sessions: Sessions,
-    /// What everybody sees on the park's page.
+    /// The cached data of the public park page.
     pub live: Live,
     /// Green energy totals of the open months.
     pub green: GreenCache,
     /// Connections and requests.
     pub traffic: Arc<Traffic>,
-    /// What `--version` tells.
+    /// The version that `--version` prints.
     pub version: &'static str,
     /// When the process started, in milliseconds since 1970.
     pub started_ms: u64,
@@ -184,7 +183,7 @@ impl Api {
         }
     }
 
-    /// Asks the loop.
+    /// Runs a query on the event loop.
     async fn ask<T: Send + 'static>(
         &self,
         question: impl FnOnce(&View) -> T + Send + 'static,

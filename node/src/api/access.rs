@@ -13,12 +13,12 @@ use wattle_formats::nodes::NodeStanding;
 use wattle_formats::registration::{MeterId, ParticipantId, Role};
 use wattle_market::interval::{DeliveryInterval, Timestamp};
 
-/// Whoever signed a request, and what he may read.
+/// The read access of a request's key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Reader {
     /// A node, registrar, treasurer, regulator or office browser: everything.
     Office,
-    /// A tenant: his own.
+    /// A tenant: their own data.
     Tenant(ParticipantId),
     /// A meter: what it has reported.
     Meter(MeterId),
@@ -71,8 +71,7 @@ impl FromRequestParts<Api> for Reader {
     }
 }
 
-/// The reader with his key. He signed the request, or his browser has a session, which can only
-/// read.
+/// The authenticated key and its access, from a request signature or a read-only browser session.
 pub(super) struct Identified(pub(super) PublicKey, pub(super) Reader);
 
 impl FromRequestParts<Api> for Identified {
@@ -93,7 +92,7 @@ impl FromRequestParts<Api> for Identified {
     }
 }
 
-/// Whose session the browser has that asks.
+/// The key of the request's browser session.
 fn session(parts: &Parts, api: &Api) -> Option<PublicKey> {
     let token = cookie(&parts.headers, &api.sessions.cookie)?;
     api.sessions.key(token)

@@ -1,4 +1,4 @@
-//! Certificates of origin, as the state has them.
+//! Park certificate endpoints, served from the current state.
 
 use super::Api;
 use super::access::Reader;
@@ -19,7 +19,7 @@ use wattle_market::point::PointId;
 use wattle_market::units::WattHours;
 use wattle_state::ledger::Ledger;
 
-/// Certificates, and uses, of one answer; a longer one is cut.
+/// The most certificates, and the most uses, in one response. Longer lists are truncated.
 const ROWS_MAX: usize = 10_000;
 
 /// `GET /v1/certificates?participant=N&from=N&to=N`.
@@ -126,7 +126,7 @@ fn list(
         .map(|((id, _), quantity)| row(id, quantity, false))
         .take(ROWS_MAX + 1)
         .collect();
-    // What is not final yet: the bundles of one's own points.
+    // Add the provisional certificates of the participant's own points.
     let provisional = course.map_or(from, |course| course.next.max(from));
     let bundles = state.certificates.between(provisional, to);
     let own = bundles.filter(|((_, point), bundle)| bundle.held.0 > 0 && points.contains(point));

@@ -3,7 +3,7 @@
 use super::Api;
 use crate::folder;
 
-/// Free bytes where the data folder lies.
+/// Free bytes on the data directory's file system.
 pub(super) fn free_bytes(api: &Api) -> Option<u64> {
     folder::free_bytes(&api.data_dir)
 }

@@ -1,7 +1,7 @@
-//! What this node found signed twice.
+//! Endpoints for evidence of double-signing.
 //!
-//! Heads concern everybody who relies on the log. Events are private to who signed them: those
-//! are for offices, and for the tenant whose key it was.
+//! Conflicting heads concern everyone who relies on the log. Conflicting events are visible only to
+//! administrative roles and to the tenant whose key signed them.
 
 use super::access::Reader;
 use super::extent::extent;
@@ -45,8 +45,8 @@ pub(super) async fn list(
     Ok(Json(list.await?))
 }
 
-/// `POST /v1/evidence`: a file that the node shall keep, from whoever may read something here. It
-/// is judged as the ledger would judge it now, so that nobody fills the folder.
+/// `POST /v1/evidence`: stores a file from any authorized reader. It is first checked against the
+/// current ledger, so that invalid evidence cannot fill the store.
 pub(super) async fn give(
     State(api): State<Api>,
     _: Reader,
@@ -84,7 +84,7 @@ pub(super) async fn file(
         let seen = subject.filter(|subject| may_see(view, reader, subject));
         seen.map(|_| view.evidence.path(&id))
     });
-    // Who may not see a file is not told that there is one.
+    // Do not reveal that a file exists to a reader who may not see it.
     let none = || {
         Failure::not_found(format!(
             "evidence {id} was not found on this node, or your key cannot access it"
@@ -98,7 +98,7 @@ pub(super) async fn file(
     Ok((kind, bytes).into_response())
 }
 
-/// Where evidence about this stands in the log.
+/// Where the log records evidence on this subject.
 fn recorded(view: &View, subject: &Subject) -> Option<EvidencePlace> {
     let row = view.ledger().state().convictions.recorded(subject)?;
     Some(EvidencePlace {
@@ -109,7 +109,7 @@ fn recorded(view: &View, subject: &Subject) -> Option<EvidencePlace> {
     })
 }
 
-/// How much there is, for everybody: whom it is about is not said but of nodes.
+/// Public counts. They identify convicted nodes, but no other keys.
 pub(super) fn counts(view: &View) -> EvidenceCounts {
     let convictions = &view.ledger().state().convictions;
     let kept = view.evidence.list();

@@ -1,11 +1,11 @@
-//! How far the log is committed and sealed, for every answer that is read from it.
+//! How far the log is committed and sealed, which responses report.
 
 use crate::event_loop::View;
 use wattle_client::api::{Extent, Sealing};
 use wattle_formats::nodes::seal_quorum;
 
-/// The log as it stands between two rounds. What was published before a restart stays sealed,
-/// though the node has to hear its cosigners again.
+/// The log's current extent. A checkpoint published before a restart counts as sealed, even though
+/// the node has yet to collect its cosignatures again.
 pub(crate) fn extent(view: &View) -> Extent {
     let committed = view.ledger().size();
     let sealed = view.replica.sealed();
@@ -16,7 +16,7 @@ pub(crate) fn extent(view: &View) -> Extent {
     }
 }
 
-/// Whether the park seals.
+/// The progress of sealing.
 pub(crate) fn sealing(view: &View) -> Sealing {
     let Extent { committed, sealed } = extent(view);
     let voters = view.ledger().members().membership().voters.len();

@@ -1,4 +1,4 @@
-//! Whatever is not an answer: problem documents.
+//! Error responses, as problem documents.
 
 use super::{Api, REQUEST_TIMEOUT, pages};
 use axum::extract::{Request, State};
@@ -8,11 +8,11 @@ use axum::response::{IntoResponse, Response};
 use wattle_client::api::{OVERLOADED, Problem, TLS_ONLY};
 use wattle_formats::rejection::Rejection;
 
-/// Closing the connection gives its place to another client.
+/// Closing the connection frees its slot for another client.
 pub(super) const RETRY_LATER: [(header::HeaderName, &str); 2] =
     [(header::RETRY_AFTER, "2"), (header::CONNECTION, "close")];
 
-/// A problem on its way to the client.
+/// An error response.
 #[derive(Debug, Clone)]
 pub(super) struct Failure(Box<Problem>);
 
@@ -26,7 +26,7 @@ impl Failure {
         Failure::new(StatusCode::BAD_REQUEST, "malformed_request", detail)
     }
 
-    /// A rule's refusal, with more than the rule's own sentence says.
+    /// A ledger rejection with a more specific detail message.
     pub(super) fn refused(rejection: Rejection, detail: String) -> Failure {
         Failure(Box::new(Problem {
             detail,
@@ -34,12 +34,12 @@ impl Failure {
         }))
     }
 
-    /// What was asked for is not there.
+    /// The resource does not exist.
     pub(super) fn not_found(detail: impl Into<String>) -> Failure {
         Failure::new(StatusCode::NOT_FOUND, "not_found", detail)
     }
 
-    /// Who asks may not have it.
+    /// Access is denied.
     pub(super) fn forbidden(detail: impl Into<String>) -> Failure {
         Failure::new(StatusCode::FORBIDDEN, "forbidden", detail)
     }
@@ -49,7 +49,7 @@ impl Failure {
         matches!(self.0.status, 401 | 403)
     }
 
-    /// The node ends.
+    /// The node is shutting down.
     pub(super) fn stopping() -> Failure {
         let detail = "the node is shutting down; try another node";
         Failure::new(StatusCode::SERVICE_UNAVAILABLE, "stopping", detail)
@@ -61,7 +61,7 @@ impl Failure {
         Failure::new(StatusCode::TOO_MANY_REQUESTS, OVERLOADED, detail)
     }
 
-    /// All clients together have.
+    /// The node has too many requests in progress.
     pub(super) fn overloaded() -> Failure {
         let detail = "the node is serving too many requests; try again in a few seconds";
         Failure::new(StatusCode::SERVICE_UNAVAILABLE, OVERLOADED, detail)
@@ -74,7 +74,7 @@ impl Failure {
         Failure::new(StatusCode::INTERNAL_SERVER_ERROR, "internal", detail)
     }
 
-    /// The node cannot read its own files; what exactly goes to its log, not to the client.
+    /// An internal error. The cause is logged, but not sent to the client.
     pub(super) fn internal(what: &str, error: &dyn std::fmt::Display) -> Failure {
         tracing::error!(%error, "cannot {what}");
         let detail = format!("the node cannot {what}; ask the operator to check its log");
@@ -120,8 +120,7 @@ pub(super) async fn wrong_method(request: Request) -> Failure {
     Failure::new(StatusCode::METHOD_NOT_ALLOWED, "method_not_allowed", detail)
 }
 
-/// Answers whatever comes without TLS where the node speaks TLS. A browser is sent to the right
-/// address.
+/// Rejects plain HTTP on a TLS port. Browsers are redirected to HTTPS.
 pub(super) async fn tls_only(request: Request) -> Response {
     if let Some(address) = pages::over_tls(&request) {
         let to = [

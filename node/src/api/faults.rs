@@ -22,7 +22,7 @@ use super::access::Reader;
 use super::failure::Failure;
 use super::{Api, backup};
 
-/// What the detection and the log remember between two looks.
+/// The state that fault detection and logging keep between checks.
 #[derive(Default)]
 pub(super) struct FaultState {
     detection: detect::Memory,

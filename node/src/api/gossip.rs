@@ -1,4 +1,4 @@
-//! Tells the other nodes this node's faults and the addresses that it knows, and hears theirs.
+//! Exchanges faults and known addresses with the other nodes.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;

@@ -1,9 +1,9 @@
-//! Who used the park's green energy (rules.md, section 26): a tenant can show his own part without
-//! an export of everybody's. An office with an export finds the same figures.
+//! Allocates the park's green energy (rules.md, section 26), so that a tenant can show their own
+//! share without a full export. An export yields the same figures.
 //!
-//! Storages carry energy from one month into the next, so that months are worked out in their
-//! order. What a final month came to is kept with the other sums, and open months are continued
-//! from where the last request left them. A background task keeps both up to date.
+//! Batteries carry energy into the next month, so months are calculated in order. Final months are
+//! stored in the totals cache, and open months continue from the last request's progress. A
+//! background task keeps both up to date.
 
 use super::Api;
 use super::access::Reader;
@@ -39,7 +39,7 @@ use wattle_market::trace::Stock;
 use wattle_market::units::WattHours;
 use wattle_reports::park::Ratio;
 
-/// After so long an answer says how far the node has come.
+/// After this time, the response reports only the calculation's progress.
 const PATIENCE: Duration = Duration::from_secs(5);
 /// A page waits this long for the annual ratios, and then omits them.
 const PAGE_WAIT: Duration = Duration::from_millis(750);
@@ -71,10 +71,10 @@ struct Progress {
     stocks: Points<Stock>,
 }
 
-/// What is known of the park when somebody asks.
+/// The park's state at the time of a request.
 struct Known {
     participants: Vec<ParticipantId>,
-    /// Whose each point is.
+    /// The owner of each point.
     points: BTreeMap<PointId, ParticipantId>,
     settings: BTreeMap<DeliveryInterval, TraceTerms>,
     offset: i16,
@@ -93,14 +93,14 @@ struct Known {
     log: Extent,
 }
 
-/// A month that was worked out.
+/// A month's calculated totals.
 #[derive(Default, Clone, Serialize, Deserialize)]
 struct Month {
     settled: Option<(DeliveryInterval, DeliveryInterval)>,
     intervals: u64,
     park: GreenPark,
     points: Vec<GreenPoint>,
-    /// What storages hold at its end: all, and the green part.
+    /// Each battery's charge at the month's end: the total, and the green part.
     stocks: Vec<(PointId, WattHours, WattHours)>,
 }
 
@@ -314,7 +314,7 @@ async fn known(api: &Api) -> Result<Known, Failure> {
         let registry = &state.registry;
         let points = registry.points().iter();
         let settled = state.clock().next_settlement;
-        // What comes before the first final run was settled for good at once.
+        // Intervals before final settlement was introduced were final when first settled.
         let course = state.runs.course();
         let changing = course.map_or(settled, |course| course.next.min(settled));
         let settings = registry.traces();

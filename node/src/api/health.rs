@@ -1,4 +1,4 @@
-//! Whether the node lives, and whether it is of use.
+//! Liveness and readiness checks.
 
 use super::Api;
 use super::failure::Failure;
@@ -18,7 +18,7 @@ const FREE_BYTES_MIN: u64 = 64 * 1024 * 1024;
 /// How far the log's time may be ahead of the node's clock, in milliseconds of real time.
 const CLOCK_BEHIND_MAX_MS: u64 = 2_000;
 
-/// `GET /livez`: the process answers, and its loop does.
+/// `GET /livez`: whether the process and its event loop respond.
 pub(super) async fn livez(State(api): State<Api>) -> Result<&'static str, Failure> {
     api.ask(|_| ()).await?;
     Ok("ok\n")
@@ -55,7 +55,7 @@ pub(super) async fn readyz(
     let mut text = String::new();
     for (name, result) in &checks {
         match result {
-            // Who is in the right is not known, so that this node may still be of use.
+            // Either clock may be wrong, so this is only a warning.
             Ok(()) if verbose && *name == "clock" && clock_off_ms.is_some() => writeln!(
                 text,
                 "[!] clock: {} ms ahead of the leader; synchronize both clocks",

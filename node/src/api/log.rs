@@ -1,4 +1,4 @@
-//! The log at its C2SP paths (tlog-tiles).
+//! Serves the log at its C2SP paths (tlog-tiles).
 
 use super::Api;
 use super::access::Reader;

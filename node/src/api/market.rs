@@ -16,7 +16,7 @@ use wattle_market::order::Side;
 use wattle_market::units::{Price, WattHours};
 use wattle_ordered::Map;
 
-/// Intervals of one answer: a month and a day. A longer range is refused.
+/// The most intervals per response: a month and a day. A longer range is rejected.
 pub(super) const RANGE_INTERVALS_MAX: u64 = 32 * DeliveryInterval::PER_DAY;
 
 /// `GET /v1/book?interval=N`: open orders by price level.
@@ -153,7 +153,7 @@ pub(super) async fn price_index(
     .await
 }
 
-/// What can still change of each interval of a range.
+/// The settlement stage of each interval in a range.
 pub(super) fn standings(
     view: &View,
     (from, to): (DeliveryInterval, DeliveryInterval),

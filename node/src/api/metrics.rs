@@ -1,7 +1,7 @@
 //! `GET /metrics`: the node's figures for Prometheus.
 //!
-//! Names are kept for good, and docs/reference/metrics.md has them all with what is said of each
-//! here; a test compares the two. New names have base units: seconds, bytes, watt-hours.
+//! Metric names are stable. docs/reference/metrics.md lists them with their help texts, and a test
+//! compares the two. New names use base units: seconds, bytes, watt-hours.
 
 mod page;
 mod process;

@@ -180,8 +180,8 @@ fn balances(view: &View, participant: ParticipantId) -> AccountHistory {
     }
 }
 
-/// `GET /v1/months`. Everybody in the park may know what it and its tenants paid for power. Who is
-/// in default is the offices' business.
+/// `GET /v1/months`. Every member may see what the park and its tenants paid for power. Only
+/// administrative roles see other participants' defaults.
 pub(super) async fn months(
     State(api): State<Api>,
     reader: Reader,

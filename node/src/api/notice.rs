@@ -1,4 +1,4 @@
-//! What a meter's gateway says of it.
+//! The endpoint for gateways' meter fault notices.
 
 use super::access::Reader;
 use super::failure::Failure;
@@ -12,7 +12,7 @@ use wattle_formats::hash::Hash;
 use wattle_formats::registration::MeterId;
 
 /// `POST /v1/meters/{meter}/notice?sha256=HASH`, signed by the meter's key. The body is the text,
-/// which the signature covers by its hash; no text says that all is well.
+/// which the signature covers by its hash; an empty body clears the notice.
 pub(super) async fn notice(
     State(api): State<Api>,
     reader: Reader,

@@ -10,7 +10,7 @@ use serde_json::{Map, Value, json};
 use std::sync::LazyLock;
 use wattle_client::request::{KEY_HEADER, SIGNATURE_HEADER, TIME_HEADER};
 
-/// What a reader has to know before he asks for anything.
+/// The introduction to the API description.
 const INTRODUCTION: &str = include_str!("openapi.md");
 
 /// `GET /openapi.json`.
@@ -66,15 +66,15 @@ pub fn description() -> Value {
     })
 }
 
-/// All named types that were asked for.
+/// The schemas of all referenced named types.
 fn schemas(types: &mut SchemaGenerator) -> Value {
     let mut schemas = Value::Object(types.take_definitions(true));
     finish(&mut schemas);
     schemas
 }
 
-/// Makes documentation of code readable in the description, and states the bounds of numbers that
-/// JSON Schema knows only by the name of their format.
+/// Converts doc comments to plain descriptions, and adds the maximums that JSON Schema leaves
+/// implicit in integer format names.
 fn finish(value: &mut Value) {
     match value {
         Value::Object(map) => {
@@ -126,8 +126,8 @@ fn use_enum(schema: &mut Map<String, Value>) {
     schema.insert("x-enum-descriptions".to_owned(), meanings.into());
 }
 
-/// The first paragraph, without links between items of the code: what follows is for who reads
-/// that.
+/// The first paragraph of a doc comment, without rustdoc links. The rest is for readers of the
+/// code.
 fn plain(text: &str) -> String {
     let first = text.split("\n\n").next().unwrap_or_default();
     // A link's target stands in brackets behind its text.
@@ -143,7 +143,7 @@ fn plain(text: &str) -> String {
         .replace("`]", "`")
 }
 
-/// The three headers that go together.
+/// The security schemes for the three headers of a signed request.
 fn signature() -> Value {
     let header =
         |name, text| json!({ "type": "apiKey", "in": "header", "name": name, "description": text });

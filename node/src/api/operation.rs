@@ -1,4 +1,4 @@
-//! One operation of the API as it is described: what it takes, who may ask, what it answers.
+//! A builder for one OpenAPI operation: its parameters, authorization and responses.
 
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde_json::{Map, Value, json};
@@ -36,7 +36,7 @@ struct Answer {
     content: Vec<Content>,
 }
 
-/// What a body is made of.
+/// The content type of a body.
 #[derive(Clone, Copy)]
 pub(super) enum Content {
     /// One of the types of `wattle_client::api`.
@@ -62,17 +62,17 @@ impl Operation {
         }
     }
 
-    /// Reads something.
+    /// A `GET` operation.
     pub(super) fn get(summary: &'static str, text: &'static str) -> Operation {
         Operation::new("get", summary, text)
     }
 
-    /// Brings something.
+    /// A `POST` operation.
     pub(super) fn post(summary: &'static str, text: &'static str) -> Operation {
         Operation::new("post", summary, text)
     }
 
-    /// Only who signs the request is answered; `whom` says which keys do.
+    /// Requires a signed request. `whom` describes the 403 response.
     pub(super) fn signed(mut self, whom: &'static str) -> Operation {
         self.is_signed = true;
         self.refuses(401, "The request signature is missing or invalid.")
@@ -106,40 +106,40 @@ impl Operation {
         self.refuses(400, "The request is malformed; see `detail`.")
     }
 
-    /// A part of the path whose other forms are paths that are not there.
+    /// A path parameter whose invalid values yield 404.
     pub(super) fn part(self, name: &'static str, text: &'static str, shape: Shape) -> Operation {
         self.parameter((name, "path", true), text, shape)
     }
 
-    /// A part of the path.
+    /// A path parameter whose invalid values yield 400.
     pub(super) fn path<T: JsonSchema>(self, name: &'static str, text: &'static str) -> Operation {
         let shape = SchemaGenerator::subschema_for::<T>;
         self.parameter((name, "path", true), text, shape)
             .malformed()
     }
 
-    /// A parameter that must be there.
+    /// A required query parameter.
     pub(super) fn query<T: JsonSchema>(self, name: &'static str, text: &'static str) -> Operation {
         let shape = SchemaGenerator::subschema_for::<T>;
         self.parameter((name, "query", true), text, shape)
             .malformed()
     }
 
-    /// A parameter that may be left out.
+    /// An optional query parameter.
     pub(super) fn may<T: JsonSchema>(self, name: &'static str, text: &'static str) -> Operation {
         let shape = SchemaGenerator::subschema_for::<T>;
         self.parameter((name, "query", false), text, shape)
             .malformed()
     }
 
-    /// What belongs to one participant: for his own keys and the park's offices.
+    /// Restricts the operation to one participant's keys and administrative roles.
     pub(super) fn private(self) -> Operation {
         let whom = "The key does not belong to the participant or an administrative role.";
         self.signed(whom)
             .query::<ParticipantId>("participant", "Whose.")
     }
 
-    /// What belongs to the park: for its offices.
+    /// Restricts the operation to administrative roles.
     pub(super) fn official(self) -> Operation {
         self.signed("The key does not have an administrative role.")
     }
@@ -150,13 +150,13 @@ impl Operation {
             .query::<DeliveryInterval>("to", "The last interval, at most 3,071 after the first.")
     }
 
-    /// What is sent.
+    /// The request body.
     pub(super) fn body(mut self, content: Content, text: &'static str) -> Operation {
         self.body = Some((text, content));
         self.malformed()
     }
 
-    /// An answer.
+    /// Adds a response.
     pub(super) fn answers(mut self, status: u16, content: Content, text: &'static str) -> Self {
         let empty = || Answer {
             text,
@@ -167,26 +167,26 @@ impl Operation {
         self
     }
 
-    /// An answer without a body.
+    /// Adds a 204 response.
     pub(super) fn done(mut self, text: &'static str) -> Operation {
         let content = Vec::new();
         self.answers.insert(204, Answer { text, content });
         self
     }
 
-    /// What it answers if all goes well: JSON.
+    /// Adds a 200 response with a JSON body.
     pub(super) fn json<T: JsonSchema>(self) -> Operation {
         self.answers(200, Content::of::<T>(), "Success.")
     }
 
-    /// A problem document.
+    /// Adds an error response with a problem document.
     pub(super) fn refuses(mut self, status: u16, text: &'static str) -> Operation {
         let content = vec![Content::Problem];
         self.answers.insert(status, Answer { text, content });
         self
     }
 
-    /// The operation as OpenAPI has it.
+    /// The OpenAPI operation object.
     pub(super) fn described(&self, path: &str, group: &str, types: &mut SchemaGenerator) -> Value {
         let parameters = self.parameters.iter().map(|parameter| {
             json!({
@@ -241,7 +241,7 @@ impl Operation {
     }
 }
 
-/// What any request may be answered with.
+/// The error responses that any operation may return.
 const ALWAYS: [(u16, &str, &str); 4] = [
     (408, "TooSlow", "The request timed out after 30 seconds."),
     (

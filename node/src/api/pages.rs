@@ -1,8 +1,8 @@
 //! The pages that people open in a browser.
 //!
-//! `asked` is what a browser says of its reader, `live` what everybody sees, made once for all who
-//! look; `tenant` and `trade` are private, `session` lets a browser in. The pages themselves are in
-//! `wattle-pages`.
+//! `asked` extracts the browser's language and session. `live` builds the public data once for all
+//! viewers, `tenant` and `trade` are private, and `session` signs a browser in. The pages
+//! themselves are rendered in `wattle-pages`.
 
 mod asked;
 mod efficiency;
@@ -38,14 +38,14 @@ use wattle_pages::frame::{Content, Frame, Part, Viewer, page_for};
 use wattle_pages::{assets, devices, notice, regulator};
 use wattle_words::language::within;
 
-/// What a page may do: load its own files, speak with its own node, and nothing else.
+/// The content security policy: a page may load files from and connect to its own node only.
 const POLICY: &str = "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; \
                       img-src 'self'; frame-src 'self'; form-action 'self'; base-uri 'none'; \
                       frame-ancestors 'none'";
 /// Before Chromium 97 and iOS 16, only `unsafe-eval` allows WebAssembly.
 const SIGNER_POLICY: &str = "default-src 'none'; script-src 'self' 'unsafe-eval'; \
                              connect-src 'self'; base-uri 'none'; frame-ancestors 'self'";
-/// A problem document is shorter.
+/// The read limit for a problem document.
 const PROBLEM_BYTES_MAX: usize = 64 * 1024;
 
 /// Method, path and handler of every browser route. They are not part of the OpenAPI description.
@@ -102,7 +102,7 @@ pub(super) fn router(api: Api) -> Router<Api> {
     })
 }
 
-/// A page of this node, made in its reader's language.
+/// Renders content in the page frame, in the user's language.
 fn framed(api: &Api, asked: &Asked, part: Part, content: impl FnOnce() -> Content) -> Response {
     let frame = Frame {
         park: api
@@ -146,7 +146,7 @@ fn guard(headers: &mut HeaderMap) {
     }
 }
 
-/// Turns what went wrong into a page, and remembers the language that was chosen.
+/// Converts problem documents into error pages, and stores the chosen language in a cookie.
 async fn for_people(State(api): State<Api>, request: Request, next: Next) -> Response {
     let (mut parts, body) = request.into_parts();
     let Ok(asked) = Asked::from_request_parts(&mut parts, &api).await;
@@ -165,7 +165,7 @@ async fn for_people(State(api): State<Api>, request: Request, next: Next) -> Res
     response
 }
 
-/// The page in the place of a problem document.
+/// Converts a problem document into an error page.
 async fn failed(api: &Api, asked: &Asked, response: Response) -> Response {
     let status = response.status();
     let retry = response.headers().contains_key(header::RETRY_AFTER);
@@ -199,7 +199,7 @@ async fn failed(api: &Api, asked: &Asked, response: Response) -> Response {
     (retry.then_some(super::failure::RETRY_LATER), page).into_response()
 }
 
-/// An answer for who opened a path that is not there: a page for people, a problem for programs.
+/// The 404 response: a page for browsers, and a problem document for other clients.
 pub(super) async fn no_such_page(api: &Api, request: Request, failure: Failure) -> Response {
     let response = failure.into_response();
     if !asked::wants_page(request.headers()) {
@@ -210,7 +210,7 @@ pub(super) async fn no_such_page(api: &Api, request: Request, failure: Failure) 
     failed(api, &asked, response).await
 }
 
-/// Where a browser finds the page that it asked for without TLS.
+/// The HTTPS address of a page that a browser requested over plain HTTP.
 pub(super) fn over_tls(request: &Request) -> Option<String> {
     let host = request.headers().get(header::HOST)?.to_str().ok()?;
     let is_host = host

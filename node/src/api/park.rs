@@ -17,7 +17,7 @@ use wattle_formats::edition::EDITIONS;
 use wattle_market::interval::Timestamp;
 use wattle_replica::replica::Role as RaftRole;
 
-/// Silent meters of one answer; the others are counted.
+/// The most non-reporting meters listed in a response. The rest are only counted.
 const SILENT_SHOWN_MAX: usize = 20;
 
 /// `GET /v1/status`.

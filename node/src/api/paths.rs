@@ -1,5 +1,5 @@
-//! All paths: what each takes and answers, and who does it. The router and the description of the
-//! API are both made from this one list.
+//! All routes with their handlers and documentation. Both the router and the OpenAPI description
+//! are built from this list.
 
 mod efficiency;
 mod invitations;
@@ -21,11 +21,11 @@ use wattle_market::interval::DeliveryInterval;
 
 /// A path of the router, with its operations as they are described.
 pub(super) struct Route {
-    /// As the router has it.
+    /// The path pattern in the router.
     pub(super) at: &'static str,
-    /// Who does it.
+    /// The handler.
     pub(super) handler: MethodRouter<Api>,
-    /// Each with its path as it is described.
+    /// Each operation with its OpenAPI path.
     pub(super) operations: Vec<(&'static str, Operation)>,
 }
 

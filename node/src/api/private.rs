@@ -1,4 +1,4 @@
-//! What only a participant himself and the park's offices may see.
+//! Endpoints restricted to the participant concerned and to administrative roles.
 
 use super::Api;
 use super::access::Reader;
@@ -25,7 +25,7 @@ use wattle_market::order::Side;
 use wattle_market::units::{Money, Price, WattHours};
 use wattle_state::journal::AccountId;
 
-/// Entries of one answer; a longer range is cut.
+/// The most entries per response. A longer range is truncated.
 const ENTRIES_MAX: u64 = 1_000;
 
 /// `GET /v1/orders?participant=N`.
@@ -78,7 +78,7 @@ pub(super) async fn balance(
     Ok(Json(balance_of(&api, participant).await?))
 }
 
-/// A participant's money.
+/// A participant's balance and available funds.
 pub(super) async fn balance_of(api: &Api, participant: ParticipantId) -> Result<Balance, Failure> {
     let account = api.ask(move |view| {
         let state = view.ledger().state();
@@ -224,7 +224,7 @@ fn legs(leaf: u64, fact: Fact, (from, to): (DeliveryInterval, DeliveryInterval))
     }]
 }
 
-/// Above zero where the participant receives it.
+/// Positive if the participant receives the money.
 fn amount(side: Side, filled: WattHours, price: Price) -> Money {
     let cost = filled.cost(price).unwrap_or_default();
     match side {

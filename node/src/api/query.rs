@@ -1,5 +1,4 @@
-//! Parameters of a path, read strictly: what is missing, twice there, unknown or malformed is
-//! named.
+//! Strict parameter parsing. Errors name the missing, duplicate, unknown or malformed parameter.
 
 use super::failure::Failure;
 use axum::extract::{FromRequestParts, Path};
@@ -8,7 +7,7 @@ use std::fmt::Display;
 use std::str::FromStr;
 use wattle_ordered::Map;
 
-/// What the one variable part of a path says.
+/// The value of a route's single path parameter.
 pub(super) struct Named(pub(super) String);
 
 impl<S: Send + Sync> FromRequestParts<S> for Named {
@@ -50,13 +49,13 @@ impl Parameters {
         Ok(Parameters(parameters))
     }
 
-    /// A parameter that must be there.
+    /// A required query parameter.
     pub(super) fn required<T: FromStr<Err: Display>>(&self, name: &str) -> Result<T, Failure> {
         let value = self.optional(name)?;
         value.ok_or_else(|| Failure::malformed(format!("missing parameter {name}")))
     }
 
-    /// A parameter that may be left out.
+    /// An optional query parameter.
     pub(super) fn optional<T: FromStr<Err: Display>>(
         &self,
         name: &str,

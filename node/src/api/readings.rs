@@ -15,9 +15,9 @@ use wattle_formats::registration::{MeterId, ParticipantId};
 use wattle_market::interval::DeliveryInterval;
 use wattle_office::records::registers_of;
 
-/// `GET /v1/readings?meter=N`, then `&interval=N` for one register or `&from=N&to=N` for many: for
-/// the meter itself and the offices, and one register for its tenant too. Of many some may be from
-/// before his time.
+/// `GET /v1/readings?meter=N`, with `&interval=N` for one reading or `&from=N&to=N` for a range.
+/// The meter and administrative roles may use both. Its tenant may use only the first, because a
+/// range could reach into an earlier tenancy.
 pub(super) async fn reading(
     State(api): State<Api>,
     reader: Reader,
@@ -47,7 +47,7 @@ pub(super) async fn reading(
     answer(reader, meter, (found.await?, None))
 }
 
-/// Gives it to those who may read it.
+/// Checks the reader's access, and returns the result as JSON.
 fn answer<T: serde::Serialize>(
     reader: Reader,
     meter: MeterId,

@@ -44,8 +44,8 @@ pub(super) async fn references(
     .await
 }
 
-/// What the leaf of a deposit or withdrawal follows from: the event before it (formats.md), with
-/// the reference.
+/// The reference and details of a deposit or withdrawal, from the event that precedes its leaf
+/// (formats.md).
 pub(super) fn movement(log: &Log, leaf: u64) -> Result<Option<(String, Referenced)>, Failure> {
     let entry = log.entries(&[leaf.saturating_sub(1)])?.pop();
     let Some(Entry::Event { signed, .. }) = entry else {

@@ -1,4 +1,4 @@
-//! Who and what is registered, and the keys that sign.
+//! Endpoints for the registry and its signing keys.
 
 use super::Api;
 use super::access::{self, Reader};

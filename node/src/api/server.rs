@@ -1,4 +1,4 @@
-//! Connections: how many, how long, and how much they may send before anyone looks at it.
+//! The HTTP server, with its limits on connection count, lifetime and header size.
 
 use super::failure;
 use super::traffic::{Connected, Traffic};
@@ -16,31 +16,31 @@ use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 use tokio_rustls::server::TlsStream;
 
-/// Connections at a time; a further one waits to be accepted.
+/// The most concurrent connections. Further ones wait to be accepted.
 pub(super) const CONNECTIONS_MAX: usize = 512;
 /// The kernel's buffer for each connection, which Linux doubles.
 const SEND_BUFFER_BYTES: u32 = 128 * 1024;
-/// Headers of one request, together.
+/// The total size limit for a request's headers.
 const HEADER_BYTES_MAX: usize = 16 * 1024;
-/// Headers of one request.
+/// The most headers in a request.
 const HEADERS_MAX: usize = 64;
 /// From a connection's start to the end of the TLS handshake.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
-/// The first byte of whoever speaks TLS (RFC 8446, section 5.1).
+/// The first byte of a TLS handshake (RFC 8446, section 5.1).
 const HANDSHAKE: u8 = 22;
 /// From the end of an answer (or the connection's start) to the end of the next request's headers.
 const HEADER_TIMEOUT: Duration = Duration::from_secs(30);
-/// A connection takes no further request after this time; the answer that is under way is its last.
+/// After this time, a connection finishes its current response and closes.
 const CONNECTION_TIMEOUT: Duration = Duration::from_secs(600);
-/// Then it ends after this time, so that one that does not read its answers gives its place back.
+/// The time allowed for that last response, so that a client that does not read frees its slot.
 const LAST_ANSWER: Duration = Duration::from_secs(60);
 /// When the node stops, requests that are under way get this long.
 const DRAIN: Duration = Duration::from_secs(2);
 /// After a failed accept (mostly: too many open files).
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 
-/// Serves until `stop` becomes true and what was under way is answered: over TLS, where there is a
-/// certificate, and then over nothing else.
+/// Serves until `stop` becomes true and current requests have finished. With a certificate, only
+/// TLS requests are served.
 pub async fn serve(
     listener: TcpListener,
     router: Router,
@@ -69,7 +69,7 @@ pub async fn serve(
         }
     }
     drop(listener);
-    // All places are free when the last connection has ended.
+    // All permits are available once the last connection has ended.
     let all = u32::try_from(CONNECTIONS_MAX).unwrap_or(u32::MAX);
     let _ = tokio::time::timeout(DRAIN, places.acquire_many(all)).await;
 }
@@ -81,7 +81,7 @@ async fn connection(
     mut stop: watch::Receiver<bool>,
     _place: (OwnedSemaphorePermit, Connected),
 ) {
-    // It only costs latency where it fails.
+    // A failure only costs latency.
     let _ = stream.set_nodelay(true);
     let _ = limit_send_buffer(&stream);
     let Some(tls) = tls else {
@@ -97,7 +97,7 @@ async fn connection(
             let refusal = Router::new().fallback(failure::tls_only);
             answer(stream, refusal, CONNECTION_TIMEOUT, stop).await;
         }
-        // Whoever reaches the port can cause it as often as he likes.
+        // Anyone who can reach the port can trigger this, so it is logged only at debug level.
         Err(error) => tracing::debug!(%error, "TLS handshake failed"),
     }
 }
@@ -108,10 +108,10 @@ fn limit_send_buffer(stream: &TcpStream) -> io::Result<()> {
     TcpSocket::from_std_stream(same.into()).set_send_buffer_size(SEND_BUFFER_BYTES)
 }
 
-/// How a connection to a port with TLS has begun.
+/// The protocol that a client used on a TLS port.
 enum Begun {
     Tls(Box<TlsStream<TcpStream>>),
-    /// With a request that nobody encrypted.
+    /// Plain HTTP.
     Plain(TcpStream),
 }
 
@@ -200,7 +200,7 @@ mod tests {
         let tls = crate::tls::tests::example(folder.path());
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
-        // One says nothing, the other stops in the middle of his first message.
+        // One client sends nothing, and the other stops partway through its first message.
         for said in [&[][..], &[HANDSHAKE, 3, 1, 1, 0]] {
             let mut client = std::net::TcpStream::connect(address).unwrap();
             client.write_all(said).unwrap();

@@ -1,4 +1,4 @@
-//! A participant's settled intervals, with what the final run made of them.
+//! A participant's statement: settled intervals with their final adjustments.
 
 use super::Api;
 use super::access::Reader;
@@ -118,7 +118,7 @@ fn settlement_leaves(
     Ok(leaves)
 }
 
-/// Sums of the figures in force.
+/// The total credit and grid-only baseline, from each line's latest settlement.
 fn sums(statement: &Statement) -> (Money, Money) {
     let (mut credit, mut grid_alone) = (0i64, 0i64);
     for run in statement.lines.iter().filter_map(SettledLine::last) {

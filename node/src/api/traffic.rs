@@ -8,8 +8,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-/// Upper bounds of the times that requests take, in seconds: what memory has, what a disk has, what
-/// a new entry of the log takes, and what waits for a new leader.
+/// Histogram buckets in seconds, for requests that are served from memory, read the disk, commit an
+/// entry or wait for an election.
 const BUCKETS: [f64; 4] = [0.01, 0.1, 1.0, 10.0];
 
 /// What was served since the start.

@@ -1,4 +1,4 @@
-//! What witnesses have said of this log, and what the park has recorded of others.
+//! Endpoints for this log's witnesses and for followed logs.
 
 use super::Api;
 use super::extent::extent;
@@ -12,14 +12,14 @@ use wattle_client::api::{
     AskedWitness, FollowedLog, FollowedLogs, RecordedCheckpoint, RecordedContradiction,
 };
 
-/// `GET /v1/witnesses`: who is asked to cosign, and what came of it.
+/// `GET /v1/witnesses`: the configured witnesses and their latest results.
 pub(super) async fn witnesses(State(api): State<Api>) -> Json<Vec<AskedWitness>> {
     Json(api.witnesses.status())
 }
 
-/// `GET /checkpoint/witnessed`: the last checkpoint with its quorum that a witness has cosigned
-/// too, with his lines at its end. `GET /checkpoint` never has them: an export's checkpoint has
-/// lines of keys that its reader's policy knows, and only some policies name witnesses.
+/// `GET /checkpoint/witnessed`: the latest sealed checkpoint that a witness has cosigned, with the
+/// witnesses' lines at its end. `GET /checkpoint` omits them, because an export's checkpoint
+/// carries only keys that its reader's policy knows, and not all policies name witnesses.
 pub(super) async fn checkpoint(State(api): State<Api>) -> Result<Response, Failure> {
     match api.witnesses.note() {
         Some(note) => Ok((TEXT, note).into_response()),

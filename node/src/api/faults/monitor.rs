@@ -1,4 +1,4 @@
-//! Follows the list of faults over time, to log each fault once and to decide when a chat is told.
+//! Tracks faults over time, to log each once and to decide when to send an alert.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -15,13 +15,13 @@ use crate::api::failure::Failure;
 use crate::api::{Api, backup};
 
 const PERIOD: Duration = Duration::from_secs(2);
-/// The log is not told of nodes that only start one after another.
+/// Nodes that merely start one after another are not logged as a fault.
 const LOG_AFTER_OUTAGE: Duration = Duration::from_secs(10);
-/// A chat is not told of a node that only restarts.
+/// A node that merely restarts causes no alert.
 const ALERT_AFTER_OUTAGE: Duration = Duration::from_secs(60);
 /// Any other fault has reached every node by then, so that they agree on its onset.
 const ALERT_AFTER_GOSSIP: Duration = Duration::from_secs(6);
-/// Nor is a chat told of missing precautions while a park is being set up.
+/// Missing precautions cause no alert while a park is being set up.
 const ALERT_AFTER_START_MS: u64 = 3_600_000;
 
 /// The current faults by code and node.
@@ -35,7 +35,7 @@ struct Onset {
     logged: Option<Vec<FaultCode>>,
 }
 
-/// A fault that a chat should know of.
+/// A fault that warrants an alert.
 #[derive(Clone, PartialEq, Eq)]
 pub(in crate::api) struct LastingFault {
     /// Without its details, which a chat does not get.

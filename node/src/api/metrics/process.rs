@@ -1,4 +1,4 @@
-//! Figures of the process, under the names that all programs have for them.
+//! Process metrics, under the standard Prometheus names.
 
 use super::page::Page;
 use rustix::process::{Resource, getrlimit};
@@ -36,7 +36,7 @@ pub(super) fn write(page: &mut Page, version: &str, started_ms: u64) {
         );
     }
     if let Ok(open) = fs::read_dir("/proc/self/fd") {
-        // One of them reads the folder.
+        // One descriptor belongs to this directory listing.
         page.gauge(
             "process_open_fds",
             "Open file descriptors.",

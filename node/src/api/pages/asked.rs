@@ -1,4 +1,4 @@
-//! What a browser says of its reader: his language, and whose session he has.
+//! Extracts the user's language and session from a page request.
 
 use super::super::Api;
 use super::super::access::{Identified, Reader, cookie};
@@ -14,17 +14,17 @@ use wattle_pages::frame::Viewer;
 /// The cookie that remembers a language.
 const LANGUAGE: &str = "wattle-lang";
 
-/// A reader.
+/// The context of a page request.
 #[derive(Debug, Clone)]
 pub(in crate::api) struct Asked {
     pub(super) language: Language,
     /// The same address in the other language.
     pub(super) other_language: String,
-    /// His name, where he is signed in.
+    /// The name of the signed-in user.
     pub(super) reader: Option<String>,
     /// The role of the signed-in user.
     pub(super) viewer: Viewer,
-    /// The node's address as he has it.
+    /// The node's address as the browser requested it.
     pub(in crate::api) url: String,
     /// When the session's browser key expires, and whether it is the office's.
     pub(super) key_expiry: Option<(Timestamp, bool)>,
@@ -32,7 +32,7 @@ pub(in crate::api) struct Asked {
 }
 
 impl Asked {
-    /// The cookie that remembers the language he has just chosen.
+    /// The cookie that stores a newly chosen language.
     pub(super) fn chosen(&self) -> Option<HeaderValue> {
         let code = self.language.code();
         let cookie = format!("{LANGUAGE}={code}; Path=/; Max-Age=31536000; SameSite=Lax");
@@ -92,7 +92,7 @@ fn header_text(headers: &HeaderMap, name: header::HeaderName) -> Option<&str> {
     headers.get(name)?.to_str().ok()
 }
 
-/// Whether a browser asks, which would rather have a page than JSON.
+/// Whether the client accepts HTML.
 pub(super) fn wants_page(headers: &HeaderMap) -> bool {
     header_text(headers, header::ACCEPT).is_some_and(|kinds| kinds.contains("text/html"))
 }

@@ -14,14 +14,14 @@ use wattle_state::State;
 /// How many intervals back the latest metered one is looked for.
 const LOOKBACK: u64 = 4;
 
-/// What a point's meters say, by what they count.
+/// A point's metered energy, by meter kind.
 #[derive(Debug, Clone, Copy, Default)]
 struct Point {
     sun: i64,
     load: i64,
     charge: i64,
     discharge: i64,
-    /// At the connection: taken, less given.
+    /// Net import at the connection.
     connection: Option<i64>,
 }
 
@@ -37,7 +37,7 @@ impl Point {
         }
     }
 
-    /// What was used: read, or what the connection meter leaves.
+    /// Consumption, either metered directly or derived from the connection meter.
     fn used(&self) -> i64 {
         match self.connection {
             Some(taken) => taken + self.sun + self.discharge - self.charge,
@@ -167,10 +167,10 @@ fn sums(points: impl Iterator<Item = (ParticipantId, Point)>) -> Option<Flow> {
     })
 }
 
-/// A reading that takes no longer in real time is not late, however fast the park's clock goes.
+/// A reading delayed by less than this in real time is not late, whatever the clock speed.
 const PATIENCE_MS: u64 = 10_000;
 
-/// Buildings by number, with their meters, in a park whose clock goes so many times as fast.
+/// The buildings in order, with their meters' status. `speed` is the clock speed.
 pub(super) fn buildings(state: &State, now: Timestamp, speed: u32) -> Vec<Building> {
     let registry = &state.registry;
     let interval = DeliveryInterval::containing(now);

@@ -1,5 +1,4 @@
-//! What everybody sees of the park: made at most once a second for all who look, and sent to those
-//! who keep looking.
+//! The park page's data, built at most once a second for all viewers and streamed to open pages.
 
 use super::super::failure::Failure;
 use super::super::history::indexed;
@@ -35,17 +34,17 @@ use wattle_reports::park::{Audience, ParkDay};
 use wattle_state::State as LedgerState;
 use wattle_words::language::within;
 
-/// What is shown is no older.
+/// The maximum age of the displayed data.
 const EVERY: Duration = Duration::from_secs(1);
 /// Names and prices change seldom, and a large park has many.
 const REGISTRY_EVERY: Duration = Duration::from_secs(15);
-/// Pages that are kept up to date. Others stay as they were opened, so that the API has connections
-/// left for events.
+/// The most pages that receive live updates, so that connections remain for events. Further pages
+/// stay static.
 const WATCHERS_MAX: usize = 256;
 /// Auctions that are shown.
 const AUCTIONS: u64 = 6;
 
-/// The park as it was a moment ago.
+/// A recent view of the park.
 pub(super) struct Shown {
     pub(super) park: park::Park,
     /// The buildings with their tenants' names, which signed-in users always see.
@@ -88,7 +87,7 @@ struct Kept {
     billed: BilledMonth,
 }
 
-/// What is kept between two looks.
+/// The cache behind the park page.
 pub struct Live {
     kept: Mutex<Kept>,
     watchers: Arc<Semaphore>,
@@ -104,12 +103,12 @@ impl Default for Live {
 }
 
 impl Live {
-    /// The day's totals as of the latest look.
+    /// The day's totals as of the latest refresh.
     pub(super) async fn day(&self, audience: Audience) -> ParkDay {
         self.kept.lock().await.today.day(audience)
     }
 
-    /// The park now, give or take a second. Who comes while it is looked at waits for that.
+    /// The park's data, at most a second old. Concurrent callers wait for the same refresh.
     pub(super) async fn look(&self, api: &Api) -> Result<Arc<Shown>, Failure> {
         let mut kept = self.kept.lock().await;
         let is_new = |(at, _): &&(Instant, Arc<Shown>)| at.elapsed() < EVERY;
@@ -195,7 +194,7 @@ async fn gathered(api: &Api, registry: &Arc<Registry>, kept: &mut Kept) -> Resul
     })
 }
 
-/// The tariff that most points have: what the market's prices are shown beside.
+/// The most common tariff, with which market prices are compared.
 fn usual_tariff(state: &LedgerState) -> Option<TariffId> {
     let mut counts: Map<TariffId, usize> = Map::new();
     for (_, point) in state.registry.points().iter() {
@@ -261,7 +260,7 @@ pub(super) async fn page(State(api): State<Api>, asked: Asked) -> Result<Respons
     }))
 }
 
-/// One who keeps looking.
+/// A subscriber to the live stream.
 struct Watcher {
     api: Api,
     language: Language,

@@ -1,4 +1,4 @@
-//! Letting a browser in: a signed request gets a ticket, and the ticket a cookie.
+//! Browser sign-in: a signed request obtains a ticket, which is exchanged for a cookie.
 
 use super::super::Api;
 use super::super::access::{Identified, Reader, cookie, expiry_time, reader};

@@ -1,4 +1,4 @@
-//! Paths that only participants, meters and offices are answered on.
+//! Routes that require a participant's, meter's or administrative key.
 
 use super::super::operation::{Content, Operation};
 use super::super::{
@@ -21,7 +21,7 @@ use wattle_formats::hash::Hash;
 use wattle_formats::registration::{MeterId, ParticipantId};
 use wattle_market::interval::DeliveryInterval;
 
-/// What belongs to one participant.
+/// Routes for one participant's data.
 pub(super) fn participants() -> Vec<Route> {
     let own = |summary, text| Operation::get(summary, text).private();
     vec![
@@ -192,7 +192,7 @@ pub(super) fn meters() -> Vec<Route> {
     ]
 }
 
-/// Who reads in a browser.
+/// Routes for browser sign-in.
 pub(super) fn sessions() -> Vec<Route> {
     let ticket = Operation::post(
         "Create a browser sign-in ticket",
@@ -204,7 +204,7 @@ pub(super) fn sessions() -> Vec<Route> {
     vec![route("/v1/sessions", post(pages::ticket), ticket)]
 }
 
-/// What belongs to the park.
+/// Routes for park-wide data.
 pub(super) fn offices() -> Vec<Route> {
     let scoped = |summary, text| {
         Operation::get(summary, text)

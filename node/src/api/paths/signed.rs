@@ -64,7 +64,7 @@ pub(super) fn log() -> Vec<Route> {
     ]
 }
 
-/// One path of the router; four for who reads about them, as two need a signature.
+/// One route, documented as four paths because the two for entries need a signature.
 fn tiles() -> Route {
     const INDEX: &str = "The three-digit tile index. Indexes from 1,000 use more path segments: \
          1067 is `x001/067`.";
@@ -109,7 +109,7 @@ fn tiles() -> Route {
     }
 }
 
-/// What was signed twice.
+/// Routes for evidence of double-signing.
 pub(super) fn evidence() -> Vec<Route> {
     let list = Operation::get(
         "List evidence of double-signing",

@@ -179,7 +179,7 @@ impl Desk {
         Ok(Drafted::Pending(entries))
     }
 
-    /// The reconciliation of the month in hand, from the same draft as the rest of the page.
+    /// The reconciliation of the selected month, from the same draft as the rest of the page.
     pub(super) async fn reconciliation(
         &self,
         drafted: &Drafted,
