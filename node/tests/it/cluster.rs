@@ -39,7 +39,7 @@ fn three_nodes_elect_replicate_seal_and_survive_the_leader() {
     let all: Vec<&Node> = nodes.iter().flatten().collect();
     let leader = leader_of(&all);
 
-    // A follower takes a write and carries it to the leader.
+    // A follower accepts a write and forwards it to the leader.
     let follower = (leader + 1) % 3;
     let client = all[follower].client();
     let mut registrar = park.author(&client, &park.registrar);
@@ -75,7 +75,7 @@ fn three_nodes_elect_replicate_seal_and_survive_the_leader() {
         6
     );
 
-    // Without a quorum nothing is taken, and the client is told why.
+    // Without a quorum, submissions fail with an explicit error.
     for at in [(leader + 1) % 3, (leader + 2) % 3] {
         nodes[at].take().unwrap().kill();
     }
@@ -101,7 +101,7 @@ fn a_node_with_another_network_key_is_not_let_in() {
     wattle_node::setup::create_network_key(&park.path("other.key")).unwrap();
     park.write_config(&config);
     let stranger = park.start(3);
-    // The others reach a new leader term or not; the stranger never hears of one.
+    // Whatever elections the others hold, the node with the wrong key never learns of a leader.
     let client = park.client(&[&first, &second]);
     let mut registrar = park.author(&client, &park.registrar);
     for number in 1..=20 {
@@ -110,7 +110,7 @@ fn a_node_with_another_network_key_is_not_let_in() {
     std::thread::sleep(Duration::from_millis(1_500));
     let status = stranger.status();
     assert_eq!((status.leader, status.tree_size), (None, 1));
-    // With the right key it is let in.
+    // With the right key it is accepted.
     stranger.kill();
     park.write_config(&park.configs[2]);
     let third = park.start(3);
@@ -124,8 +124,8 @@ fn a_node_that_the_genesis_does_not_name_is_not_let_in() {
     command.env("WATTLE_LOG", "info,wattle_node::network=debug");
     let first = Node::start(command, &park.path("node-1"));
 
-    // Another park whose registrar names the first node's keys, and which got hold of the network
-    // key: everything but the first node's consent.
+    // Another park that has the network key and lists the first node in its genesis, although the
+    // first node's own genesis does not list the other.
     let mut stranger = Park::new(2);
     let mut body = stranger.genesis.body().clone();
     body.nodes[0] = park.genesis.body().nodes[0].clone();
@@ -137,7 +137,7 @@ fn a_node_that_the_genesis_does_not_name_is_not_let_in() {
     let second = stranger.start(2);
 
     let log = || fs::read_to_string(park.path("node-1/stderr.log")).unwrap();
-    // It may show a registration, and has none.
+    // It may send a registration, but has none.
     let dropped = wait_for("the stranger to be cut off", || {
         let log = log();
         let mut lines = wording::lines_with(&log, "DEBUG wattle_node::network::swarm").into_iter();

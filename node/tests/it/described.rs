@@ -1,4 +1,4 @@
-//! The description of the API says what a real node does.
+//! Checks the OpenAPI description against a real node.
 
 use crate::park::{Node, PATIENCE, Park, participant, submit, wait_for};
 use crate::wording;
@@ -10,7 +10,7 @@ use wattle_formats::keys::SigningKey;
 use wattle_formats::registration::{ParticipantId, Role};
 use wattle_market::interval::Timestamp;
 
-/// The regulator's answer: status, media type, text.
+/// Sends a signed request, and returns the status, media type and body.
 fn asked(park: &Park, node: &Node, target: &str) -> (u16, String, String) {
     let credentials = park.credentials(match target {
         // The regulator cannot see invitations.
@@ -39,7 +39,7 @@ fn parameters<'a>(operation: &'a Value, place: &str) -> Vec<&'a str> {
         .collect()
 }
 
-/// Why an answer is not of a schema of the description.
+/// The validation error, if a response does not match a schema in the description.
 fn mismatch(description: &Value, schema: &Value, answer: &Value) -> Option<String> {
     let root = json!({ "components": description["components"], "allOf": [schema] });
     let (mut schemas, mut compiler) = (boon::Schemas::new(), boon::Compiler::new());
@@ -50,8 +50,8 @@ fn mismatch(description: &Value, schema: &Value, answer: &Value) -> Option<Strin
     result.err().map(|error| format!("{error:#}"))
 }
 
-/// Asks for everything that the node's own description says can be read, with these values of
-/// parameters, and expects answers as they are described. Returns the paths that answered with 200.
+/// Requests every `GET` path in the node's description with these parameter values, and validates
+/// the responses. Returns the paths that answered with 200.
 pub fn ask_everything(park: &Park, node: &Node, values: &[(&str, String)]) -> BTreeSet<String> {
     let (_, _, text) = asked(park, node, "/openapi.json");
     let description: Value = serde_json::from_str(&text).unwrap();
@@ -129,8 +129,8 @@ fn every_answer_is_as_it_is_described() {
     let silent =
         all.filter(|(path, methods)| methods.get("get").is_some() && !answered.contains(*path));
     let silent: Vec<&String> = silent.map(|(path, _)| path).collect();
-    // What nothing of this park has: witnesses, a full tile, certificates, corrections, evidence,
-    // meters, a locked month, TLS.
+    // This park has no witnesses, full tiles, certificates, corrections, evidence, meters, locked
+    // months or TLS.
     let expected = [
         "/checkpoint/witnessed",
         "/tile/entries/{index}",

@@ -1,8 +1,7 @@
-//! A disk as a power cut may leave it, made from what `recorder.c` has recorded of a process.
+//! Simulates the disk after a power cut, from the operations that `recorder.c` recorded.
 //!
-//! The model is harder than most file systems: what was not synced may be lost, torn or there in
-//! any mixture, sector by sector; files may have their old length; names that were made, changed
-//! or removed may not be so yet, in any mixture too.
+//! The model is harsher than most file systems. Each unsynced sector may be lost, torn or intact,
+//! files may keep their old length, and any subset of unsynced directory changes may be lost.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -75,18 +74,18 @@ pub fn recorded(trace: &Path, below: &Path) -> Vec<Step> {
     steps
 }
 
-/// How much of what was not synced a cut leaves.
+/// How much unsynced data survives a power cut.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Left {
     /// None of it.
     Nothing,
-    /// All of it, as after the process alone was killed.
+    /// All of it, as when only the process is killed.
     All,
-    /// Any mixture.
+    /// A random subset.
     Some,
 }
 
-/// Chance from a seed.
+/// A seeded random number generator.
 pub struct Chance(pub u64);
 
 impl Chance {
@@ -100,16 +99,16 @@ impl Chance {
     }
 }
 
-/// The files below a folder: what is durable of them, and what was done since.
+/// The files below a directory: their durable content and their unsynced changes.
 #[derive(Default)]
 pub struct Disk {
     files: Vec<File>,
-    /// Names that are durable, and what was done to names since.
+    /// The durable names, and the unsynced changes to them.
     durable: BTreeMap<String, usize>,
     changes: Vec<Change>,
     /// The names as the process sees them.
     names: BTreeMap<String, usize>,
-    /// Steps so far, and where syncs of a descriptor began.
+    /// The number of steps so far, and the step at which each descriptor's sync began.
     steps: usize,
     begun: BTreeMap<u64, usize>,
 }
@@ -117,7 +116,7 @@ pub struct Disk {
 #[derive(Default)]
 struct File {
     durable: Vec<u8>,
-    /// Each with the step that it was.
+    /// Unsynced edits, each with its step number.
     waiting: Vec<(usize, Edit)>,
 }
 
@@ -133,7 +132,7 @@ enum Change {
 }
 
 impl Disk {
-    /// With all that a folder holds, durably.
+    /// A disk on which the directory's current contents are durable.
     pub fn of(folder: &Path) -> Disk {
         let mut disk = Disk::default();
         disk.add(folder, "");
@@ -157,7 +156,7 @@ impl Disk {
         }
     }
 
-    /// Takes a step in.
+    /// Applies a recorded step.
     pub fn take(&mut self, step: &Step) {
         self.steps += 1;
         let edit = match step.kind {
@@ -187,7 +186,7 @@ impl Disk {
             Kind::Remove => return self.change(Change::Remove(step.path.clone())),
             Kind::Folder => return,
         };
-        // What was removed while it was open is written to for nobody.
+        // Writes to a file that was removed while open have no effect.
         if let Some(file) = self.names.get(&step.path) {
             self.files[*file].waiting.push((self.steps, edit));
         }
@@ -209,7 +208,7 @@ impl Disk {
             }
             return;
         }
-        // A folder: its names are durable.
+        // Syncing a directory makes its entries durable.
         let changes = std::mem::take(&mut self.changes);
         for change in changes {
             if change.folder() == step.path {
@@ -220,7 +219,7 @@ impl Disk {
         }
     }
 
-    /// Writes what a cut may leave of the files that are wanted into a folder.
+    /// Writes one possible state of the wanted files after a power cut to `to`.
     pub fn cut(&self, left: Left, chance: &mut Chance, to: &Path, wanted: impl Fn(&str) -> bool) {
         let mut names = self.durable.clone();
         let is_there = |chance: &mut Chance| match left {
@@ -268,7 +267,7 @@ impl Disk {
     }
 }
 
-/// Some sectors of a write, and of one of them only the beginning.
+/// Applies a random subset of a write's sectors, some of them only in part.
 fn tear(place: usize, data: &[u8], bytes: &mut Vec<u8>, chance: &mut Chance) {
     let likely = 1 + chance.below(4);
     let mut at = 0;

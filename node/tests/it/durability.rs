@@ -131,6 +131,6 @@ fn fails_once(fail_sync: bool) {
     assert_eq!(status.code(), Some(1), "{said}");
     assert!(!armed.exists(), "{said}");
     check_fatal(&said, "");
-    // It may have been answered just before; what counts is that nobody waits for ever.
+    // The request may have succeeded just before the failure; it only must not hang.
     drop(waits.join().unwrap());
 }

@@ -1,4 +1,4 @@
-//! What real nodes do with what was signed twice.
+//! How real nodes handle evidence of double-signing.
 
 use crate::park::{Node, PATIENCE, Park, participant, submit, wait_for};
 use crate::wording;
@@ -56,7 +56,7 @@ fn a_tenants_second_use_of_a_sequence_is_kept_only_if_somebody_brings_it() {
     client.submit(&first, PATIENCE).unwrap();
     assert!(kept(&park, &node, &park.regulator).is_empty());
 
-    // The same bytes again are no contradiction, and nor is what somebody else made up.
+    // Neither a repeated event nor a forged one is a contradiction.
     client.submit(&first, PATIENCE).unwrap();
     let second = sign(1, Action::CancelOrders(Vec::new()));
     let mut forged = second.bytes().to_vec();
@@ -108,7 +108,7 @@ fn a_tenants_second_use_of_a_sequence_is_kept_only_if_somebody_brings_it() {
     assert_eq!(kept(&park, &node, &park.regulator), all);
 }
 
-/// Nodes get keys for what they find out, and the registrar adds these.
+/// Gives the nodes event keys, and returns the actions that register them.
 fn with_event_keys(park: &mut Park, nodes: u64) -> Vec<Action> {
     let add = |node: u64| {
         let file = format!("node-{node}/keys/events.pem");
@@ -123,7 +123,7 @@ fn with_event_keys(park: &mut Park, nodes: u64) -> Vec<Action> {
     (1..=nodes).map(add).collect()
 }
 
-/// The evidence about this that a node keeps, once it says that it is recorded.
+/// Waits until the node lists its evidence as recorded.
 fn recorded(park: &Park, node: &Node) -> (EvidenceItem, EvidencePlace) {
     wait_for("recorded evidence", || {
         let item = kept(park, node, &park.regulator).pop()?;
@@ -169,8 +169,8 @@ fn a_meters_key_that_signs_two_bodies_at_two_nodes_is_frozen_by_the_park() {
         author.sign(Action::SubmitReadings(vec![reading]), Timestamp(0))
     };
 
-    // One body at one node, another at another; the interval is to come, so both are refused,
-    // and the sequence is used all the same.
+    // Two nodes get different bodies. The interval is in the future, so the reading is rejected,
+    // but its sequence number is still used up.
     let first = nodes[0].client().submit(&list(1, 5), PATIENCE).unwrap();
     let Outcome::Committed(first) = first else {
         panic!("the event stayed pending");
@@ -185,7 +185,7 @@ fn a_meters_key_that_signs_two_bodies_at_two_nodes_is_frozen_by_the_park() {
     assert_eq!(item.about, EvidenceSubject::Events { key, sequence });
     assert_eq!((place.node, place.evidence), (NodeId(2), item.id));
 
-    // Every node knows it, the meter signs nothing any more, and the log has the file.
+    // Every node has the conviction, and the meter's key is frozen.
     for node in &nodes {
         let counts = wait_for("the conviction", || {
             let counts = node.status().evidence;
@@ -196,7 +196,7 @@ fn a_meters_key_that_signs_two_bodies_at_two_nodes_is_frozen_by_the_park() {
     let frozen = all.submit(&list(2, 5), PATIENCE).unwrap();
     assert_eq!(refusal(&frozen), Some(Rejection::KeyFrozen.code()));
 
-    // What the registrar lifts stays lifted, however often the node starts and the meter lies.
+    // A lifted freeze stays lifted after a restart and a further conflicting event.
     submit(&all, &mut registrar, Action::LiftFreeze { key });
     let [one, two, three] = nodes;
     two.kill();
@@ -212,7 +212,7 @@ fn a_meters_key_that_signs_two_bodies_at_two_nodes_is_frozen_by_the_park() {
         kept(&park, &three, &park.regulator)[0].recorded.is_some(),
         "another file, about what is recorded"
     );
-    // Neither node signs anything more about it: it would be refused, and stays a file.
+    // Neither node submits the evidence again, because the ledger would reject it.
     for node in [2, 3] {
         wait_for("the file to be judged", || {
             let log = fs::read_to_string(park.path(&format!("node-{node}/stderr.log"))).unwrap();
@@ -267,7 +267,7 @@ fn a_node_keeps_and_records_the_evidence_that_is_brought_to_it() {
         ClientError::Problem(problem) => assert_eq!(problem.status, 403),
         other => panic!("{other}"),
     }
-    // A key that nobody registered is nobody's here.
+    // Evidence about an unregistered key is rejected.
     let refused = regulator.give_evidence(evidence.bytes()).unwrap_err();
     let code = Rejection::EvidenceAboutStranger.code();
     assert!(
@@ -303,7 +303,7 @@ fn refusal(outcome: &Outcome) -> Option<u16> {
     }
 }
 
-/// Node 3's keys in the hands of a liar, who speaks to the others but runs no replica.
+/// A malicious peer with node 3's keys, which connects to the others but runs no replica.
 struct Liar {
     outbound: Outbound,
     heard: Arc<Mutex<Vec<SignedCheckpoint>>>,
@@ -384,7 +384,7 @@ fn a_node_that_signs_two_heads_is_convicted_by_a_file_that_every_other_node_keep
     let honest = wait_for("a signed head", || liar.last());
     assert_eq!(nodes[0].status().sealed, None, "two of three do not seal");
 
-    // Another root: the log has two heads, and nobody signed both yet.
+    // A different root gives two conflicting heads, but no key has signed both yet.
     let item = |node: &Node, liar: &Liar, root: Hash, lines: usize| {
         wait_for("evidence", || {
             liar.say(&park, honest.size, root);
@@ -415,7 +415,7 @@ fn a_node_that_signs_two_heads_is_convicted_by_a_file_that_every_other_node_keep
         assert!(first.root == other || second.root == other);
     }
 
-    // And then the true one: the file is replaced by one that convicts him.
+    // Signing the true root as well replaces the file with one that convicts the peer.
     for node in &nodes {
         let found = item(node, &liar, honest.root, 8);
         let client = node
@@ -430,7 +430,7 @@ fn a_node_that_signs_two_heads_is_convicted_by_a_file_that_every_other_node_keep
         assert_eq!(kept(&park, node, &park.regulator).len(), 1);
         assert!(metrics(node).contains("\nwattle_evidence 1\n"));
     }
-    // One of them has it recorded, once there is something that convicts.
+    // One of the nodes records the evidence once it convicts a key.
     for node in &nodes {
         let convicted = wait_for("the conviction", || {
             let convicted = node.status().evidence.convicted_nodes;

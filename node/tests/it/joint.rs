@@ -71,7 +71,7 @@ fn a_bundle_meets_simple_orders_at_noon_of_the_day_before() {
     let bundles = as_buyer.bundles(BUYER, DAY, DAY).unwrap();
     assert_eq!(bundles.open, []);
     let states: Vec<BundleState> = bundles.closed.iter().map(|one| one.state).collect();
-    // Ten kilowatt-hours have room for one of them alone; the one that asks for less stays.
+    // The 10 kWh offer can fill only one of them; the one with the lower limit is accepted.
     assert_eq!(states, [BundleState::Accepted, BundleState::Rejected]);
     assert!(
         bundles.closed[1].surplus > Some(Money(0)),

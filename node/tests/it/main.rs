@@ -1,6 +1,6 @@
 //! Real `wattled` processes over real HTTP.
 
-// A failed unwrap in a test is its failure, and nothing here is anyone's API.
+// In tests, a failed unwrap is a test failure, and nothing here is a public API.
 #![allow(clippy::unwrap_used, missing_docs, unreachable_pub)]
 
 mod access;

@@ -1,4 +1,4 @@
-//! Nodes that come, vote and go in a park of real processes.
+//! Membership changes in a park of real processes.
 
 use crate::park::{Node, Park, check_fatal, free_port, participant, submit, wait_for};
 use std::fs;
@@ -116,7 +116,7 @@ fn dead_node_is_replaced_by_a_new_one_that_votes_and_seals() {
     let all = [&nodes[0], &nodes[1], &fourth];
     sealed_by(&all, &[1, 2, 4]);
 
-    // Any two of the three go on, the newcomer among them.
+    // Any two of the three voters can commit, including the new one.
     nodes.pop().unwrap().kill();
     let client = park.client(&[&fourth]);
     submit(&client, &mut registrar, participant(2));
@@ -124,7 +124,7 @@ fn dead_node_is_replaced_by_a_new_one_that_votes_and_seals() {
     let status = sealed_by(&[&nodes[0], &second, &fourth], &[1, 2, 4]);
     let sealed = status.sealed.unwrap();
 
-    // The pinned policy is that of the founding: it vouches up to the change and says so.
+    // The genesis policy vouches for the log only up to the membership change, and reports that.
     let folder = exported(&park, &nodes[0], "export");
     let report = verified(&folder, &park.genesis.policy().to_string());
     let failed: Vec<&str> = report
@@ -139,7 +139,7 @@ fn dead_node_is_replaced_by_a_new_one_that_votes_and_seals() {
     assert!(voters.is_sealed && voters.steps == 3);
     let vouched = voters.vouched.unwrap();
     assert!(vouched >= before.size && vouched < sealed.size, "{vouched}");
-    // By the policy of those who vote now, everything holds.
+    // Under the current voters' policy, every check passes.
     let report = verified(&folder, &voters.policy);
     assert!(report.is_ok(), "{:?}", report.claims);
 }
@@ -157,8 +157,8 @@ fn node_that_was_away_hears_one_that_came_meanwhile() {
     wait_for("the newcomer to vote", || {
         (fourth.status().voters == ids(&[1, 2, 3, 4])).then_some(())
     });
-    // Of those whom the third node knew, only the first is left, and it has no address of the
-    // newcomer: he dials and shows his registration.
+    // Of the nodes that the third one knew, only the first remains a member. The third has no
+    // address for the new node, which must dial it and send its registration.
     set(&client, &mut registrar, 2, NodeStanding::Removed);
     wait_for("the removal", || {
         (fourth.status().voters == ids(&[1, 3, 4])).then_some(())

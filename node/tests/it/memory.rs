@@ -1,4 +1,4 @@
-//! Nodes that get an old copy of their own data back.
+//! Nodes that are restarted from an old copy of their own data.
 
 use crate::membership::sealed_by;
 use crate::park::{Node, Park, participant, submit, wait_for};
@@ -95,7 +95,7 @@ fn node_with_an_old_data_folder_hears_from_the_leader_what_it_has_forgotten() {
     wait_for("another node to list it", || {
         has_fault(&nodes[0], FaultCode::DataLost).then_some(())
     });
-    // A leader that knows nothing of before takes the node in again.
+    // A new leader has no record of the lost entries, and replicates to the node again.
     nodes.into_iter().for_each(Node::kill);
     let _others = [park.start(1), park.start(2)];
     let told = wait_for("the node to be ready", || {

@@ -64,7 +64,7 @@ fn read(park: &Park, client: &Client) {
     }
 }
 
-/// What moved on the buyer's account, by his statement, is what it holds.
+/// Checks that the buyer's statement adds up to the balance.
 fn statement_is_the_balance(client: &Client) {
     let (from, to) = (LAST.minus(96), LAST.plus(10 * 96));
     let statement = client.statement(BUYER, from, to).unwrap();
@@ -87,7 +87,7 @@ fn statement_is_the_balance(client: &Client) {
     let kinds: Vec<ChargeKind> = statement.charges.iter().map(|one| one.kind).collect();
     let expected = [ChargeKind::Demand, ChargeKind::Fees, ChargeKind::Covered];
     assert_eq!(kinds, expected[..kinds.len()]);
-    // The days' sums are the same, also when they are known already.
+    // The daily totals agree with it, both when computed and when cached.
     for _ in 0..2 {
         let days = client.days(BUYER, from, to).unwrap().days;
         let credit: i64 = days.iter().map(|day| day.credit.0).sum();
@@ -99,7 +99,7 @@ fn statement_is_the_balance(client: &Client) {
     }
 }
 
-/// Orders, trades, invoices and a default, all as the description of the API has them.
+/// Checks that orders, trades, invoices and a default match the API description.
 fn answers_are_described(park: &Park, node: &Node) {
     let values = [
         ("participant", BUYER.to_string()),

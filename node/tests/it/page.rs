@@ -136,7 +136,7 @@ fn operation_of(operation: &Value) -> String {
         row("body", &contents(&body["content"]), &body["description"]);
     }
     for (status, answer) in object(&operation["responses"]) {
-        // What any request can be answered with stands at the top.
+        // Responses common to all requests are listed at the top of the page.
         if answer.get("$ref").is_none() && !["400", "401"].contains(&&status[..]) {
             row(
                 status,

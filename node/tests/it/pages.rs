@@ -29,7 +29,7 @@ fn answer(mut response: Response<ureq::Body>) -> Answer {
     }
 }
 
-/// What a browser gets that has a cookie; it is sent nowhere by itself.
+/// Requests a page as a browser with this cookie, without following redirects.
 fn look(node: &Node, path: &str, cookie: &str) -> Answer {
     let request = ureq::get(format!("{}{path}", node.url()))
         .header("cookie", cookie)
@@ -103,7 +103,7 @@ fn a_browser_sees_the_park_and_after_a_ticket_its_own_pages_alone() {
     let own = look(&node, "/participants/1", session);
     assert!(own.status == 200 && own.headers["cache-control"] == "no-store");
     assert_eq!(look(&node, "/participants/2", session).status, 403);
-    // The API too, for reading alone.
+    // The cookie also authorizes API reads, but nothing else.
     assert_eq!(
         look(&node, "/v1/balance?participant=1", session).status,
         200

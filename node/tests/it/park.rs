@@ -24,7 +24,7 @@ use wattle_node::{ports, setup};
 
 use crate::wording;
 
-/// Nothing here takes longer, even on a busy machine.
+/// The timeout for every wait, generous enough for a busy machine.
 pub const PATIENCE: Duration = Duration::from_secs(40);
 /// 2027-01-15 16:00 in Shanghai.
 pub const FIRST: DeliveryInterval = DeliveryInterval(2_000_000);
@@ -42,7 +42,7 @@ pub struct Park {
 pub struct Node {
     child: Child,
     pub ready: Ready,
-    /// Whom a client believes to be this node, where it speaks TLS.
+    /// The certificates that clients trust, if the node uses TLS.
     trust: Option<Trust>,
 }
 
@@ -158,7 +158,7 @@ impl Park {
         node
     }
 
-    /// Starts a node that is expected to fail, and returns its exit code and what it said.
+    /// Starts a node that is expected to fail, and returns its exit code and stderr.
     pub fn start_failing(&self, node: u64) -> (Option<i32>, String) {
         let output = wattled(&self.config_path(node)).output().unwrap();
         (
@@ -276,13 +276,13 @@ impl Node {
         self.child.wait().unwrap();
     }
 
-    /// SIGTERM, and what the process then ends with.
+    /// Sends SIGTERM and returns the exit status.
     pub fn terminate(self) -> ExitStatus {
         self.signal(Signal::TERM);
         self.wait()
     }
 
-    /// What the process ends with by itself.
+    /// Waits for the process to exit by itself.
     pub fn wait(mut self) -> ExitStatus {
         wait_for("the node to end", || self.child.try_wait().unwrap())
     }
@@ -321,7 +321,7 @@ impl Drop for Node {
     }
 }
 
-/// Asks until there is an answer.
+/// Polls until `ask` returns a value.
 #[track_caller]
 pub fn wait_for<T>(what: &str, mut ask: impl FnMut() -> Option<T>) -> T {
     let start = Instant::now();

@@ -1,5 +1,5 @@
-//! Power cuts, without a power switch: a recorder notes what nodes do to their disks, and the disks
-//! that a cut may leave are opened by the storage code.
+//! Simulated power cuts: a recorder logs the nodes' disk operations, and the storage code opens the
+//! disk states that a cut could leave.
 
 use crate::disk::{Chance, Disk, Left, Step, recorded};
 use crate::membership::set;
@@ -21,7 +21,7 @@ use wattle_market::units::Money;
 use wattle_node::storage::{Identity, Storage, StorageError};
 use wattle_replica::output::{Durable, StoredHardState, WriteBatch};
 
-/// Disks that are made, unless the environment wants more: the nightly run does.
+/// The default number of simulated cuts. The nightly run raises it with `WATTLE_CUTS`.
 const CUTS: usize = 300;
 /// A node compacts after 40 entries, each of which takes some steps.
 const STEPS_BETWEEN_READS: usize = 16;
@@ -57,7 +57,7 @@ fn record(command: &mut Command, below: &Path, to: &Path) {
         .env("RECORD_TO", to);
 }
 
-/// Memory rather than the disk, where there is some: thousands of folders come and go.
+/// A temporary directory, in memory if possible, because thousands are created.
 fn folder() -> TempDir {
     let memory = Path::new("/dev/shm");
     if memory.is_dir() {
@@ -141,7 +141,7 @@ impl Recorded {
     }
 }
 
-/// Load, nodes that die, one that catches up, snapshots, and a voter that loses its vote.
+/// Runs load, node crashes, a catch-up, snapshots and a voter's demotion.
 fn an_eventful_hour(recorded: &mut Recorded) -> Vec<(Hash, u64)> {
     let answered = Answered::default();
     let (first, second, third) = (recorded.start(1), recorded.start(2), recorded.start(3));
@@ -204,8 +204,8 @@ impl Cuts {
         Ok(durable)
     }
 
-    /// In which entry each event came to stand, those of compacted entries included: the log is
-    /// read more often than it is compacted.
+    /// The Raft index of each event, including compacted ones. The log is read more often than it
+    /// is compacted, so none is missed.
     fn indices(&mut self, mut disk: Disk, steps: &[Step]) -> BTreeMap<Hash, u64> {
         let mut indices = BTreeMap::new();
         for (place, step) in steps.iter().enumerate() {
@@ -219,7 +219,7 @@ impl Cuts {
         indices
     }
 
-    /// After a cut the log goes on where it ended.
+    /// Checks that the log accepts new writes after a cut.
     fn goes_on(&mut self, disk: &Disk) {
         let folder = folder();
         disk.cut(Left::Some, &mut self.chance, folder.path(), is_of_the_log);
@@ -243,7 +243,7 @@ impl Cuts {
         assert_eq!(after, expected);
     }
 
-    /// A byte that the disk has changed is never taken for a cut.
+    /// Checks that a flipped bit is never mistaken for a torn write.
     fn changed(&mut self, disk: &Disk, synced: &Durable) {
         let folder = folder();
         disk.cut(
@@ -275,7 +275,7 @@ fn recorded_events(durable: &Durable) -> impl Iterator<Item = (Hash, u64)> {
         .entries
         .iter()
         .filter(|entry| !entry.data.is_empty());
-    // A step of the membership is no batch.
+    // Membership steps are not batches, and are skipped.
     let batches = entries.filter_map(|entry| Some((entry.index, Batch::decode(&entry.data).ok()?)));
     batches.flat_map(|(index, batch)| {
         let events = batch.events.into_iter();
@@ -283,7 +283,7 @@ fn recorded_events(durable: &Durable) -> impl Iterator<Item = (Hash, u64)> {
     })
 }
 
-/// The same with those that wait for their entry.
+/// The recorded and the pending events.
 fn events(durable: &Durable) -> BTreeSet<Hash> {
     let pending = durable.pending.iter();
     let pending = pending.map(|pending| event_hash(&pending.event));
@@ -321,7 +321,7 @@ fn no_cut_takes_what_a_node_has_said() {
             }
             let synced = match cuts.found(&disk, Left::Nothing) {
                 Ok(synced) => synced,
-                // Before its first record the node has said nothing.
+                // Before its first record, the node has acknowledged nothing.
                 Err(StorageError::Forgotten { .. }) if checked == 0 => continue,
                 Err(error) => panic!("node {node}, step {place}: {error}"),
             };
@@ -356,8 +356,7 @@ fn no_cut_takes_what_a_node_has_said() {
     }
 }
 
-/// All nodes lose their power at one moment. What was answered before is in the log afterwards, and
-/// the park goes on.
+/// All nodes lose power at once. Every acknowledged event survives, and the park keeps working.
 #[test]
 fn a_park_without_power_comes_back_with_all_that_it_answered() {
     let mut recorded = Recorded::new();
@@ -371,7 +370,7 @@ fn a_park_without_power_comes_back_with_all_that_it_answered() {
     let answered = answered.into_inner().unwrap();
     drop(nodes);
     for (round, last) in [(1, 15), (2, 33), (3, 59)] {
-        // Right after an answer, when others are still busy with it.
+        // Right after an acknowledgment, while other nodes may still be writing the event.
         let (_, at) = answered[last];
         for node in 1..=3u64 {
             let mut disk = recorded.disk(node);
@@ -402,7 +401,7 @@ fn a_park_without_power_comes_back_with_all_that_it_answered() {
     }
 }
 
-/// Steps after which the power goes.
+/// Chooses the steps after which the power is cut.
 fn cuts_among(steps: &[Step], count: usize, chance: &mut Chance) -> BTreeSet<usize> {
     let count = count.min(steps.len() / 2);
     let mut places = BTreeSet::from([steps.len() - 1]);
@@ -412,8 +411,7 @@ fn cuts_among(steps: &[Step], count: usize, chance: &mut Chance) -> BTreeSet<usi
     places
 }
 
-/// Rounds of which each is synced, as a node did that caught up: megabytes at once, in place of
-/// what is older.
+/// Writes synced rounds as a node did when catching up: megabytes at once, replacing older data.
 fn write_to_sled(folder: &Path) {
     let settings = sled::Config::new().path(folder).flush_every_ms(None);
     let database = settings.open().unwrap();
@@ -436,8 +434,8 @@ fn write_to_sled(folder: &Path) {
     }
 }
 
-/// The harness finds what sled 0.34 does, which the first release kept votes in: it takes for
-/// durable what is not, and writes over what stood for it.
+/// Validates the harness against a known defect of sled 0.34, the first release's store: it treats
+/// unsynced data as durable and overwrites the previous copy.
 #[test]
 fn the_harness_finds_that_sled_loses_what_was_synced() {
     // It runs itself under the recorder.
@@ -471,7 +469,7 @@ fn the_harness_finds_that_sled_loses_what_was_synced() {
         };
         let folder = folder();
         disk.cut(Left::Some, &mut chance, folder.path(), |_| true);
-        // It panics on some of what it finds.
+        // sled panics on some damaged files.
         let found = std::panic::catch_unwind(|| {
             let database = sled::open(folder.path()).ok()?;
             database.get("round").ok()?

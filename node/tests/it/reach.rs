@@ -49,7 +49,7 @@ fn log_and_status_tell_once_why_a_node_is_not_reached() {
         four.cause
             .filter(|cause| cause.contains(Cause::AnotherNode.advice()))
     });
-    // A node is tried again after a while, so that it may be reached later than it starts.
+    // Dials are retried after a delay, so the connection may follow some time after the start.
     wait_for("node 3", || {
         let unreached = one.status().unreached;
         unreached

@@ -1,4 +1,4 @@
-//! What a park has registered, and where money went.
+//! Queries for the registry and for payment references.
 
 use crate::park::{Park, participant, submit, wait_for};
 use wattle_client::ClientError;

@@ -11,7 +11,7 @@ use wattle_formats::keys::SigningKey;
 use wattle_formats::limits::EVENT_BYTES_MAX;
 use wattle_market::interval::Timestamp;
 
-/// A request as it stands, and the status and body of the answer.
+/// Sends raw request bytes, and returns the response's status and body.
 fn raw(node: &Node, request: &[u8]) -> (u16, String) {
     let mut stream = TcpStream::connect(node.http_addr()).unwrap();
     stream.set_read_timeout(Some(PATIENCE)).unwrap();
@@ -118,7 +118,7 @@ fn bad_events_are_refused_by_name_and_leave_no_leaf() {
         "{refused}"
     );
     assert_eq!(node.status().tree_size, before);
-    // A rule's refusal of something that was well signed is recorded.
+    // A validly signed event that a rule rejects is recorded.
     let mut registrar = park.author(&client, &park.registrar);
     let event = registrar.sign(participant(1), Timestamp(0));
     let Outcome::Committed(outcome) = client.submit(&event, PATIENCE).unwrap() else {
@@ -199,8 +199,8 @@ fn clients_that_send_slowly_or_hang_up_do_not_hold_up_others() {
         "took {:?}",
         start.elapsed()
     );
-    // Clients that hang up right after sending cannot know whether they were heard; who then sends
-    // the same bytes again gets one outcome, and the event acted once.
+    // A client that disconnects right after sending cannot know the result. Resending the same
+    // bytes returns one outcome, and the event is applied once.
     let event = registrar.sign(participant(2), Timestamp(0));
     for _ in 0..20 {
         let mut stream = TcpStream::connect(node.http_addr()).unwrap();

@@ -39,8 +39,8 @@ fn what_was_acknowledged_survives_kill_9_and_a_retry_never_acts_twice() {
             let Outcome::Committed(again) = again else {
                 panic!("{again:?}")
             };
-            // The receipt is not the log's: the last event may be promised anew until the node
-            // knows again that it is committed.
+            // Receipts are not part of the log: the last event may get a new one until the node
+            // learns again that it is committed.
             let of_the_log = |outcome: &EventOutcome| EventOutcome {
                 receipt: None,
                 sealed: None,

@@ -1,4 +1,4 @@
-//! Committed, sealed, final: what a park says of itself above and below the quorum of a seal.
+//! What a park reports as committed and sealed, with and without a sealing quorum.
 
 use crate::park::{Node, PATIENCE, Park, participant, submit, wait_for};
 use wattle_client::api::{EventOutcome, EventState, Extent};
@@ -25,7 +25,7 @@ fn extent(park: &Park, node: &Node) -> Extent {
 
 #[test]
 fn below_the_quorum_of_a_seal_the_park_commits_and_says_that_nothing_seals() {
-    // A minute of park time, after which something recorded is sealed, is a third of a second.
+    // Events are sealed after a minute of park time, which is a third of a second here.
     let park = Park::fast(3, 180);
     let (first, second, third) = (park.start(1), park.start(2), park.start(3));
     let client = park.client(&[&first, &second]);
@@ -66,7 +66,7 @@ fn below_the_quorum_of_a_seal_the_park_commits_and_says_that_nothing_seals() {
     let log = extent(&park, &first);
     assert!(log.sealed <= taken.leaf && log.committed > taken.leaf);
 
-    // What was promised can still be asked for, of the node that took the event.
+    // The node that accepted the event still serves its receipts.
     let receipts = first.client().receipts(&event.hash()).unwrap().receipts;
     let receipts = receipts.iter().map(|text| {
         let bytes = wattle_formats::hex::decode(text).unwrap();
@@ -99,7 +99,7 @@ fn below_the_quorum_of_a_seal_the_park_commits_and_says_that_nothing_seals() {
         "the seal is the better proof"
     );
 
-    // What was sealed stays so through a restart, before its cosigners are heard again.
+    // Sealed entries stay sealed after a restart, even before the cosigners reconnect.
     let before = extent(&park, &first).sealed;
     first.kill();
     second.kill();

@@ -1,4 +1,4 @@
-//! Snapshots on real disks, and a node that was away for too long for entries.
+//! Snapshots on real disks, and catching up after the Raft log was compacted.
 
 use crate::park::{Node, Park, check_fatal, participant, submit, wait_for};
 use crate::wording;
@@ -41,7 +41,7 @@ fn log_of(park: &Park, node: u64) -> String {
     fs::read_to_string(park.path(&format!("node-{node}/stderr.log"))).unwrap()
 }
 
-/// What was committed last is known again once there is a leader.
+/// Waits for the log to reach `size`. The last commits are learned only once there is a leader.
 fn grown(node: &Node, size: u64) -> Status {
     wait_for("the whole log", || {
         Some(node.status()).filter(|status| status.tree_size >= size)
@@ -82,14 +82,14 @@ fn a_node_starts_from_its_snapshot_and_keeps_no_older_entries() {
 
     let node = park.start(1);
     let after = grown(&node, before.tree_size);
-    // What was compacted goes with the next write, which need not have come.
+    // A compaction becomes durable with the next write, which may not have happened.
     assert!(after.compacted + 30 > before.compacted);
     let client = park.client(&[&node]);
     assert_eq!(client.registry().unwrap().participants.len(), 150);
     let mut registrar = park.author(&client, &park.registrar);
     assert_eq!(registrar.next_sequence(), 151);
     let recorded = submit(&client, &mut registrar, participant(151));
-    // An event of the first bundle is found by its hash: the index reaches back to the beginning.
+    // New events are appended after the recovered log.
     assert!(recorded.leaf > before.tree_size);
     assert!(node.terminate().success());
 }

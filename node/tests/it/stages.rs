@@ -1,5 +1,5 @@
-//! Every path says how far its answer is committed and sealed, or why it does not: a path that is
-//! not in this table fails the test.
+//! Every path reports how far its response is committed and sealed, or has a reason not to. A path
+//! that is missing from the table fails the test.
 
 use crate::park::{Node, Park, participant, submit, wait_for};
 use serde_json::Value;
@@ -9,11 +9,11 @@ use wattle_formats::keys::SigningKey;
 use wattle_formats::registration::{ParticipantId, Role};
 use wattle_market::interval::Timestamp;
 
-/// How a path says it.
+/// How a path reports it.
 enum Told {
-    /// Its answer has `log`, with `committed` and `sealed`; this is what it is asked.
+    /// The response to this query has `log`, with `committed` and `sealed`.
     Log(&'static str),
-    /// Its answer has these members, for this reason.
+    /// The response to this query has these members instead.
     Own(&'static str, &'static [&'static str]),
     /// Not at all, for this reason.
     Not(&'static str),
@@ -146,7 +146,7 @@ fn routed() -> BTreeSet<String> {
     paths.keys().cloned().collect()
 }
 
-/// An office's answer.
+/// Requests a path as the regulator.
 fn asked(park: &Park, node: &Node, target: &str) -> Value {
     let credentials = park.credentials(&park.regulator);
     let mut request = ureq::get(format!("{}{target}", node.url()));

@@ -190,7 +190,7 @@ fn a_data_folder_that_others_can_read_is_named() {
     }
 }
 
-/// The names of all keys in a document, tables' own ones too.
+/// Collects the names of all keys in a document, including those of tables.
 fn keys(value: &toml::Value, found: &mut Vec<String>) {
     match value {
         toml::Value::Table(table) => {

@@ -40,8 +40,8 @@ fn named(name: &str, names: &[&str]) -> CertificateParams {
     params
 }
 
-/// Writes a certificate for a name, which ends in some days, and its key; the registrar's key
-/// vouches for the authority.
+/// Writes a certificate for `name` that expires in `days`, and its key. The registrar's key
+/// endorses the CA.
 pub fn certify(park: &Park, name: &str, days: i64) {
     certify_by(park, park.registrar.clone(), name, days);
 }
@@ -84,7 +84,7 @@ fn client(url: String, trust: Trust) -> Client {
     Client::new(&[url]).unwrap().with_trust(trust)
 }
 
-/// What a client says of a node that it does not speak with.
+/// Asserts that the client rejects the node with a TLS error that mentions `name`.
 #[track_caller]
 fn refused(client: &Client, name: &str) {
     match client.status() {
@@ -115,7 +115,7 @@ fn a_node_speaks_tls_with_whoever_knows_its_park() {
     assert!(status.certificate_ends_ms.is_some());
     let only = Trust::only(&park.path("authority.crt")).unwrap();
     client(node.url(), only).status().unwrap();
-    // Who knows nothing yet meets the park whose certificate the node shows.
+    // A client without prior trust learns the park from the node's certificate.
     let met = Client::new(&[node.url()]).unwrap().meet().unwrap();
     assert_eq!(met.park(), park.id());
 

@@ -1,4 +1,4 @@
-//! What an operator watches a node with: figures, and what is made of them; lines of the log.
+//! Tests of monitoring: metrics, the dashboard and alert rules, and log output.
 
 use crate::market::{BUYER, SELLER, order, register, tenant};
 use crate::park::{FIRST, Node, Park, submit, wait_for, wattled};
@@ -22,7 +22,7 @@ fn of_checkout(path: &str) -> String {
     fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(path)).unwrap()
 }
 
-/// Kind and meaning of each figure by its name.
+/// The type and help text of each metric, by name.
 pub fn figures(page: &str) -> BTreeMap<&str, (&str, &str)> {
     let about = |what: &str| {
         let lines = page.lines().filter_map(move |line| line.strip_prefix(what));
@@ -40,7 +40,7 @@ pub fn figures(page: &str) -> BTreeMap<&str, (&str, &str)> {
 fn names(text: &str) -> BTreeSet<&str> {
     let is_part = |c: char| c.is_ascii_alphanumeric() || c == '_';
     let words = text.split(|c| !is_part(c));
-    // A name of a package's file ends with the underscore.
+    // Package file names end with an underscore, and are not metrics.
     let is_whole = |word: &&str| !word.ends_with('_');
     let mine = |word: &&str| word.starts_with("wattle_") || word.starts_with("process_");
     let words = words.filter(is_whole);
@@ -85,7 +85,7 @@ fn every_figure_says_what_it_is_and_no_path_becomes_a_label() {
     check_with_promtool(&page);
 }
 
-/// What Prometheus itself says against a page, if its tool is here.
+/// Lints a scrape with `promtool`, if it is installed.
 fn check_with_promtool(page: &str) {
     let mut tool = Command::new("promtool");
     tool.args(["check", "metrics"]).stdin(Stdio::piped());
@@ -108,7 +108,7 @@ fn check_with_promtool(page: &str) {
         .unwrap();
     let said = child.wait_with_output().unwrap();
     let said = [said.stdout, said.stderr].concat();
-    // These two are older than the rule on base units; the same is there in seconds.
+    // These two predate the rule on base units, and have equivalents in seconds.
     let old = ["wattle_park_time_ms ", "wattle_seal_waiting_ms "];
     let said = String::from_utf8(said).unwrap();
     let said = said.lines().filter(|line| !line.is_empty());
@@ -206,7 +206,7 @@ fn log_tells_elections_gates_and_settlements_once_as_json() {
     let price = "wattle_cleared_price_yuan_per_kwh{market=\"gate\"} 0.5";
     assert!(metrics(&node).contains(price));
 
-    // A start replays all of it and tells none of it again, but the figures stay.
+    // A restart replays these events without logging them again, and keeps the metrics.
     assert!(node.terminate().success());
     let node = start();
     wait_for("the leader", || records(&file, "leadership", "node"));

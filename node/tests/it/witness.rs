@@ -105,7 +105,7 @@ fn a_witness_cosigns_what_is_sealed_and_a_dead_one_holds_nothing_up() {
     let node = park.start(1);
     let kept = witnessed(&node).expect("the lines are on disk");
     assert!(size(&kept) >= size(&second));
-    // Of what was the newest long ago too: a policy is judged by it when the voters have changed.
+    // So are cosignatures on older checkpoints, which a policy needs after the voters change.
     let older = of_size(&node, size(&first)).expect("it is kept by its size");
     assert!(strict.evaluate(&older).satisfied, "{older}");
     assert_eq!(older.signatures().len(), 3);
