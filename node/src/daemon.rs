@@ -142,7 +142,7 @@ pub fn main(version: &'static str, arguments: impl IntoIterator<Item = OsString>
     match result {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
-            log::last_words(log_format, &error);
+            log::report_fatal(log_format, &error);
             ExitCode::from(exit::code(&error))
         }
     }
@@ -159,7 +159,7 @@ fn run(path: &Path, version: &'static str, stall_timeout_s: u32) -> anyhow::Resu
             config.data_dir.display()
         )
     })?;
-    warn_of_readers(&config.data_dir);
+    warn_if_readable_by_others(&config.data_dir);
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(2)
         .enable_all()
@@ -173,7 +173,7 @@ fn run(path: &Path, version: &'static str, stall_timeout_s: u32) -> anyhow::Resu
 
 /// Warns if other local users can read tenants' usage and trades. This is not an error, because
 /// some operators let a web server read the history.
-fn warn_of_readers(data_dir: &Path) {
+fn warn_if_readable_by_others(data_dir: &Path) {
     let mode = std::fs::metadata(data_dir).map_or(0, |metadata| metadata.permissions().mode());
     if mode & 0o077 != 0 {
         tracing::warn!(
@@ -264,7 +264,7 @@ async fn node(config: Config, version: &'static str) -> anyhow::Result<()> {
             tls.review_authority(&handle, &config.data_dir).await?;
             for certificate in tls.certificates().cloned() {
                 let (handle, data_dir) = (handle.clone(), config.data_dir.clone());
-                tokio::spawn(certificate.look_after(handle, data_dir, stopped.clone()));
+                tokio::spawn(certificate.watch_for_renewal(handle, data_dir, stopped.clone()));
             }
         }
         None => tracing::warn!(
@@ -314,7 +314,7 @@ async fn node(config: Config, version: &'static str) -> anyhow::Result<()> {
     }
     let router = api::router(api);
     let server = tokio::spawn(api::serve(listener, router, traffic, tls, stopped));
-    say_ready(&ready_file, api_addr, p2p_addr)?;
+    write_ready_file(&ready_file, api_addr, p2p_addr)?;
 
     let mut ended = std::pin::pin!(ended);
     let asked = tokio::select! {
@@ -578,7 +578,7 @@ fn start_loop(
     Ok(ended)
 }
 
-fn say_ready(path: &Path, api_addr: SocketAddr, p2p_addr: SocketAddr) -> anyhow::Result<()> {
+fn write_ready_file(path: &Path, api_addr: SocketAddr, p2p_addr: SocketAddr) -> anyhow::Result<()> {
     let ready = Ready {
         api_addr,
         p2p_addr,

@@ -27,7 +27,7 @@ use crate::snapshots::{SnapshotError, SnapshotFile, Snapshots};
 use crate::storage::{Storage, StorageError};
 use crate::watch::Watch;
 use crate::watchdog;
-use gate::{Gift, Message, Waiter};
+use gate::{Message, SubmittedEvidence, Waiter};
 use round::Round;
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -445,7 +445,7 @@ impl EventLoop {
     /// Stores evidence submitted by clients only if the ledger would accept it, so that invalid
     /// evidence cannot fill the folder. Evidence already in the ledger is reported as known.
     fn store_submitted_evidence(&mut self, round: &mut Round) -> Result<(), LoopError> {
-        for Gift { evidence, reply } in std::mem::take(&mut round.gifts) {
+        for SubmittedEvidence { evidence, reply } in std::mem::take(&mut round.gifts) {
             let ledger = self.replica.ledger();
             let judged = ledger
                 .state()

@@ -21,7 +21,7 @@ const EVERY_MS: u64 = 3_600_000;
 
 /// Why nothing was recorded.
 #[derive(Debug, thiserror::Error)]
-enum Trouble {
+enum PollError {
     #[error("cannot reach this node's own API")]
     Own(#[from] ClientError),
     #[error(transparent)]
@@ -81,7 +81,7 @@ fn run(recorder: &Recorder, own: &Client, places: &[Place]) {
 }
 
 impl Followed {
-    fn look(&mut self, recorder: &Recorder, own: &Client) -> Result<(), Trouble> {
+    fn look(&mut self, recorder: &Recorder, own: &Client) -> Result<(), PollError> {
         let logs = own.logs()?.logs;
         if let Some(origin) = &self.origin {
             let latest = logs.iter().find(|log| log.origin == *origin);

@@ -23,13 +23,13 @@ const OUTCOME_WAIT: Duration = Duration::from_secs(15);
 pub(crate) struct Recorder {
     url: String,
     /// One event at a time.
-    desk: Mutex<Desk>,
+    desk: Mutex<Submitter>,
     park: Hash,
     key: SigningKey,
 }
 
 /// The client and outbox used for submissions.
-struct Desk {
+struct Submitter {
     own: Client,
     outbox: Outbox,
 }
@@ -60,7 +60,7 @@ impl Recorder {
         };
         let url = own_url(api, config.tls.is_some());
         Ok(Some(Recorder {
-            desk: Mutex::new(Desk {
+            desk: Mutex::new(Submitter {
                 own: client_of(&url)?,
                 outbox: outbox(config.data_dir.join("events"))?,
             }),
@@ -85,7 +85,7 @@ impl Recorder {
     pub(crate) fn record(&self, action: Action) -> Result<(), RecordError> {
         // The outbox is consistent between calls, even if another thread panicked.
         let desk = self.desk.lock().unwrap_or_else(PoisonError::into_inner);
-        let Desk { own, outbox } = &*desk;
+        let Submitter { own, outbox } = &*desk;
         let sender = Sender::new(own, outbox, self.park).with_patience(OUTCOME_WAIT);
         // Earlier events must have an outcome before a new one is signed.
         sender.send_waiting(&self.key)?;

@@ -31,7 +31,7 @@ enum Kind {
 }
 
 #[derive(Debug, Clone, Copy)]
-struct Given {
+struct Token {
     kind: Kind,
     key: PublicKey,
     ends: Instant,
@@ -42,7 +42,7 @@ struct Given {
 pub struct Sessions {
     /// The cookie's name: a browser keeps one for each node, though several may share a machine.
     pub cookie: String,
-    given: Mutex<Map<Hash, Given>>,
+    given: Mutex<Map<Hash, Token>>,
     lasting: Lasting,
 }
 
@@ -85,7 +85,7 @@ impl Sessions {
         let (ticket, now) = (hash(ticket), Instant::now());
         let key = {
             let mut all = self.lock();
-            let is_good = |given: &&Given| given.kind == Kind::Ticket && given.ends > now;
+            let is_good = |given: &&Token| given.kind == Kind::Ticket && given.ends > now;
             let key = all.get(&ticket).filter(is_good)?.key;
             all.remove(&ticket);
             key
@@ -123,11 +123,11 @@ impl Sessions {
         {
             all.remove(oldest);
         }
-        all.insert(hash(&secret), Given { kind, key, ends });
+        all.insert(hash(&secret), Token { kind, key, ends });
         Some(secret)
     }
 
-    fn lock(&self) -> MutexGuard<'_, Map<Hash, Given>> {
+    fn lock(&self) -> MutexGuard<'_, Map<Hash, Token>> {
         // The map is consistent after each change, so a poisoned lock is safe to use.
         self.given.lock().unwrap_or_else(PoisonError::into_inner)
     }

@@ -15,8 +15,8 @@ pub use error::StorageError;
 pub use sums::{Sums, outlive_panics};
 
 use crate::folder;
-use change::{Change, Known, Reading};
-use released::Move;
+use change::{Change, Metadata, WalReplay};
+use released::Migration;
 use std::fs::{self, File, TryLockError};
 use std::path::Path;
 use wal::Wal;
@@ -31,7 +31,7 @@ const MIGRATION_RECORD_BYTES: usize = 1024 * 1024;
 #[derive(Debug)]
 pub struct Storage {
     wal: Wal,
-    known: Known,
+    known: Metadata,
     /// Encoded changes since the last sync. `last_entry` is the highest Raft index among them.
     waiting: Vec<u8>,
     last_entry: u64,
@@ -93,19 +93,19 @@ impl Storage {
         };
         folder::create(data_dir).map_err(failed)?;
         let lock = lock(&data_dir.join("wal.lock"), &folder)?;
-        let old = Move::of(data_dir);
+        let old = Migration::of(data_dir);
         if let Some(durable) = old.begin(identity, folder.exists())? {
             // An existing log is left over from an interrupted migration and was never used.
             if folder.exists() {
                 fs::remove_dir_all(&folder).map_err(failed)?;
             }
             let mut storage = Storage::create(&folder, identity, lock)?;
-            storage.take_over(&durable)?;
+            storage.import_legacy(&durable)?;
             old.end()?;
             return Ok((storage, durable));
         }
         old.end()?;
-        let mut reading = Reading::default();
+        let mut reading = WalReplay::default();
         let wal = match folder.exists() {
             true => Wal::open(&folder, |payload| reading.take(payload))?,
             false => None,
@@ -136,14 +136,14 @@ impl Storage {
             source,
         };
         folder::create(folder).map_err(failed)?;
-        let known = Known::of(identity);
+        let known = Metadata::of(identity);
         let mut storage = Storage::with(Wal::create(folder)?, known, lock);
         // Buffer a change so that the first record, which holds the identity, is always written.
         Change::HardState(Default::default()).write(&mut storage.waiting);
         Ok(storage)
     }
 
-    fn with(wal: Wal, known: Known, lock: Lock) -> Storage {
+    fn with(wal: Wal, known: Metadata, lock: Lock) -> Storage {
         Storage {
             wal,
             known,
@@ -155,7 +155,7 @@ impl Storage {
     }
 
     /// Copies the contents of a sled store into the log.
-    fn take_over(&mut self, durable: &Durable) -> Result<(), StorageError> {
+    fn import_legacy(&mut self, durable: &Durable) -> Result<(), StorageError> {
         self.write(WriteBatch {
             restarted: Some(durable.start),
             signed: durable.signed,

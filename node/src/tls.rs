@@ -278,7 +278,7 @@ impl Tls {
     }
 
     /// Reloads changed certificates until the node stops.
-    pub(crate) async fn look_after(
+    pub(crate) async fn watch_for_renewal(
         self: Arc<Tls>,
         handle: Handle,
         data_dir: PathBuf,

@@ -11,7 +11,7 @@ use crate::config::Place;
 use crate::folder;
 use crate::history::HistoryReader;
 use anyhow::Context as _;
-use older::Older;
+use older::CosignatureArchive;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
@@ -41,20 +41,20 @@ const AGAIN: Duration = Duration::from_secs(3_600);
 /// The witnesses of a node; cheap to clone.
 #[derive(Clone)]
 pub struct Witnesses {
-    asked: Arc<Vec<Asked>>,
-    older: Arc<Older>,
+    asked: Arc<Vec<ConfiguredWitness>>,
+    older: Arc<CosignatureArchive>,
 }
 
 /// One configured witness and its status.
-struct Asked {
+struct ConfiguredWitness {
     place: Place,
     vkey: VerifierKey,
     file: PathBuf,
-    known: Mutex<Known>,
+    known: Mutex<WitnessState>,
 }
 
 #[derive(Default)]
-struct Known {
+struct WitnessState {
     /// The voters' note that the witness last cosigned, ending with its signature line.
     cosigned: Option<Cosigned>,
     error: Option<String>,
@@ -84,11 +84,11 @@ impl Witnesses {
             };
             // An invalid file is ignored: the witness keeps its own state, and is asked again.
             let cosigned = bytes.and_then(|bytes| cosigned(Note::parse(&bytes).ok()?, vkey));
-            asked.push(Asked {
+            asked.push(ConfiguredWitness {
                 place: place.clone(),
                 vkey: vkey.clone(),
                 file,
-                known: Mutex::new(Known {
+                known: Mutex::new(WitnessState {
                     cosigned,
                     error: None,
                 }),
@@ -96,7 +96,7 @@ impl Witnesses {
         }
         Ok(Witnesses {
             asked: Arc::new(asked),
-            older: Arc::new(Older::new(folder)),
+            older: Arc::new(CosignatureArchive::new(folder)),
         })
     }
 
@@ -120,7 +120,7 @@ impl Witnesses {
 
     /// What each witness has signed.
     pub fn status(&self) -> Vec<AskedWitness> {
-        let status = |asked: &Asked| {
+        let status = |asked: &ConfiguredWitness| {
             let known = asked.known();
             AskedWitness {
                 name: asked.vkey.name().to_owned(),
@@ -162,13 +162,13 @@ impl Witnesses {
     }
 }
 
-impl Asked {
-    fn known(&self) -> MutexGuard<'_, Known> {
+impl ConfiguredWitness {
+    fn known(&self) -> MutexGuard<'_, WitnessState> {
         // Rows are replaced whole; a panic cannot leave one half changed.
         self.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn ask_forever(&self, history: &HistoryReader, origin: &str, older: &Older) {
+    fn ask_forever(&self, history: &HistoryReader, origin: &str, older: &CosignatureArchive) {
         let Place { url, trust } = &self.place;
         let client = match WitnessClient::with_trust(url, WITNESS_TIMEOUT, trust) {
             Ok(client) => client,
@@ -192,7 +192,7 @@ impl Asked {
                 None => std::thread::sleep(LOOK),
                 Some(Ok(())) => pause = PAUSE_MIN,
                 Some(Err(error)) => {
-                    self.complain(origin, error);
+                    self.report_failure(origin, error);
                     std::thread::sleep(pause);
                     pause = (pause * 2).min(PAUSE_MAX);
                 }
@@ -212,7 +212,7 @@ impl Asked {
 
     fn ask(
         &self,
-        (client, older): (&WitnessClient, &Older),
+        (client, older): (&WitnessClient, &CosignatureArchive),
         history: &HistoryReader,
         mut note: Note,
     ) -> Result<(), WitnessError> {
@@ -236,7 +236,7 @@ impl Asked {
         Ok(())
     }
 
-    fn complain(&self, origin: &str, error: WitnessError) {
+    fn report_failure(&self, origin: &str, error: WitnessError) {
         let text = error.to_string();
         let witness = self.vkey.name();
         match &error {

@@ -33,7 +33,7 @@ pub(super) fn start(format: LogFormat) {
 }
 
 /// Reports the fatal error.
-pub(super) fn last_words(format: LogFormat, error: &anyhow::Error) {
+pub(super) fn report_fatal(format: LogFormat, error: &anyhow::Error) {
     match format {
         LogFormat::Text => eprintln!("wattled: {error:#}"),
         LogFormat::Json => tracing::error!(error = format!("{error:#}"), "node exiting"),

@@ -32,7 +32,7 @@ pub(super) enum Message {
     Unreachable(NodeId),
     Submit { event: Vec<u8>, waiter: Waiter },
     Query(Query),
-    Evidence(Box<Gift>),
+    Evidence(Box<SubmittedEvidence>),
     TimeConfirmed { hold_month_close: bool },
     Stop,
 }
@@ -57,7 +57,7 @@ impl Message {
 }
 
 /// Evidence submitted by a client, with the channel for the reply.
-pub(super) struct Gift {
+pub(super) struct SubmittedEvidence {
     pub(super) evidence: Evidence,
     pub(super) reply: oneshot::Sender<Result<Recorded, Rejection>>,
 }
@@ -273,7 +273,7 @@ impl Handle {
         let place = Arc::clone(&self.queries);
         let place = place.acquire_owned().await.map_err(|_| LoopClosed)?;
         let (reply, answer) = oneshot::channel();
-        let gift = Box::new(Gift { evidence, reply });
+        let gift = Box::new(SubmittedEvidence { evidence, reply });
         self.put(Message::Evidence(gift), place)?;
         answer.await.map_err(|_| LoopClosed)
     }

@@ -1,6 +1,6 @@
 //! One round of the event loop: how much it takes in, and how long it takes.
 
-use super::gate::{Gift, Message, Query, Receiver};
+use super::gate::{Message, Query, Receiver, SubmittedEvidence};
 use rustix::time::{ClockId, clock_gettime};
 use std::time::{Duration, Instant};
 use wattle_replica::output::Output;
@@ -40,7 +40,7 @@ pub struct Pause {
 pub(super) struct Round {
     pub(super) outputs: Vec<Output>,
     pub(super) queries: Vec<Query>,
-    pub(super) gifts: Vec<Gift>,
+    pub(super) gifts: Vec<SubmittedEvidence>,
     pub(super) stop: bool,
     began: Instant,
     cpu_before: Duration,

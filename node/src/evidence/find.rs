@@ -29,12 +29,13 @@ impl EvidenceStore {
     ) -> io::Result<Option<Evidence>> {
         let (leaf, event) = match finding {
             Finding::Heads(evidence) => {
-                return Ok(Some(with_newcomers(*evidence, ledger, history)?));
+                return Ok(Some(with_node_registrations(*evidence, ledger, history)?));
             }
             Finding::SequenceUsed { leaf, event } => (leaf, *event),
         };
         let (key, sequence) = (event.body().author, event.body().sequence);
-        if !self.wants(&Subject::Events { key, sequence }) || is_tenants(ledger, &key) {
+        if !self.wants(&Subject::Events { key, sequence }) || is_tenant_or_browser_key(ledger, &key)
+        {
             return Ok(None);
         }
         let Some(first) = event_at(history, leaf)? else {
@@ -49,7 +50,7 @@ impl EvidenceStore {
 
 /// Whether a tenant or a browser signed. Using two computers or tabs at once is no misconduct: only
 /// one of the two events is recorded, and the other is signed again.
-fn is_tenants(ledger: &Ledger, key: &PublicKey) -> bool {
+fn is_tenant_or_browser_key(ledger: &Ledger, key: &PublicKey) -> bool {
     let record = ledger.state().registry.keys().get(key);
     matches!(
         record.map(|record| record.role),
@@ -67,7 +68,11 @@ fn event_at(history: &History, leaf: u64) -> io::Result<Option<SignedEvent>> {
 
 /// Adds the registrations of signers that are not in the genesis, so that the evidence can be
 /// checked against the genesis alone. If that is impossible, returns the evidence unchanged.
-fn with_newcomers(evidence: Evidence, ledger: &Ledger, history: &History) -> io::Result<Evidence> {
+fn with_node_registrations(
+    evidence: Evidence,
+    ledger: &Ledger,
+    history: &History,
+) -> io::Result<Evidence> {
     let members = ledger.members();
     let nodes: Vec<NodeRecord> = members.records().cloned().collect();
     let policy = genesis::policy(ledger.genesis(), &nodes);

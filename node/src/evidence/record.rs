@@ -29,7 +29,7 @@ enum Progress {
     Done,
 }
 
-struct Records {
+struct EvidenceRecorder {
     handle: Handle,
     runtime: tokio::runtime::Handle,
     recorder: Arc<Recorder>,
@@ -38,7 +38,7 @@ struct Records {
 
 /// Why nothing was recorded.
 #[derive(Debug, thiserror::Error)]
-enum Trouble {
+enum RecordingError {
     #[error(transparent)]
     Closed(#[from] LoopClosed),
     #[error("cannot read {path}")]
@@ -56,7 +56,7 @@ enum Trouble {
 /// # Errors
 /// If the thread cannot be started.
 pub(crate) fn start(handle: Handle, recorder: Arc<Recorder>) -> anyhow::Result<()> {
-    let mut records = Records {
+    let mut records = EvidenceRecorder {
         handle,
         runtime: tokio::runtime::Handle::current(),
         recorder,
@@ -69,12 +69,12 @@ pub(crate) fn start(handle: Handle, recorder: Arc<Recorder>) -> anyhow::Result<(
     Ok(())
 }
 
-impl Records {
+impl EvidenceRecorder {
     fn run(&mut self) {
         loop {
             let pause = match self.look() {
                 Ok(()) => LOOK,
-                Err(Trouble::Closed(_)) => return,
+                Err(RecordingError::Closed(_)) => return,
                 Err(error) => {
                     let error = anyhow::Error::from(error);
                     tracing::warn!("evidence saved but not yet recorded in the ledger: {error:#}");
@@ -85,7 +85,7 @@ impl Records {
         }
     }
 
-    fn look(&mut self) -> Result<(), Trouble> {
+    fn look(&mut self) -> Result<(), RecordingError> {
         let kept = self.ask(|view| {
             let files = view.evidence.list();
             let files = files.map(|(_, kept)| (kept.id, view.evidence.path(&kept.id)));
@@ -105,14 +105,14 @@ impl Records {
         Ok(())
     }
 
-    fn record(&mut self, id: Hash, path: PathBuf) -> Result<(), Trouble> {
+    fn record(&mut self, id: Hash, path: PathBuf) -> Result<(), RecordingError> {
         let file = match folder::read_if_there(&path) {
             Err(error) if folder::is_damage(&error) => {
                 tracing::error!(path = %path.display(), %error, "cannot read evidence");
                 self.progress.insert(id, Progress::Done);
                 return Ok(());
             }
-            file => file.map_err(|source| Trouble::Read { path, source })?,
+            file => file.map_err(|source| RecordingError::Read { path, source })?,
         };
         // A missing file was replaced by one with more signatures, under another name.
         let refused = match file {
@@ -131,7 +131,7 @@ impl Records {
     }
 
     /// Submits a file, and returns the ledger's rejection, if any.
-    fn judge_and_record(&self, file: Vec<u8>) -> Result<Option<Rejection>, Trouble> {
+    fn judge_and_record(&self, file: Vec<u8>) -> Result<Option<Rejection>, RecordingError> {
         let bytes = file.clone();
         let judged = self.ask(move |view| {
             let ledger = view.ledger();
@@ -153,7 +153,7 @@ impl Records {
     fn ask<T: Send + 'static>(
         &self,
         question: impl FnOnce(&View) -> T + Send + 'static,
-    ) -> Result<T, Trouble> {
+    ) -> Result<T, RecordingError> {
         Ok(self.runtime.block_on(self.handle.ask(question))?)
     }
 }

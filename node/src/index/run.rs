@@ -79,7 +79,7 @@ impl Run {
     /// Writes a segment's run, durably.
     pub(super) fn write(folder: &Path, segment: &Segment, end: u64) -> io::Result<Run> {
         let counts = (segment.places.len() as u64, segment.results.len() as u64);
-        let mut writing = Writing::begin(folder, (segment.first, end), counts)?;
+        let mut writing = RunWriter::begin(folder, (segment.first, end), counts)?;
         for key in &segment.places {
             writing.push(key)?;
         }
@@ -101,7 +101,7 @@ impl Run {
         for run in runs {
             run.check()?;
         }
-        let mut writing = Writing::begin(folder, (first.first, last.end), counts)?;
+        let mut writing = RunWriter::begin(folder, (first.first, last.end), counts)?;
         merge_rows::<KEY_BYTES>(runs, Run::places_at, |run| run.places, &mut writing)?;
         merge_rows::<RESULT_BYTES>(runs, Run::results_at, |run| run.results, &mut writing)?;
         for run in runs {
@@ -279,7 +279,7 @@ fn merge_rows<const N: usize>(
     runs: &[Arc<Run>],
     at: fn(&Run) -> u64,
     count: fn(&Run) -> u64,
-    writing: &mut Writing,
+    writing: &mut RunWriter,
 ) -> io::Result<()> {
     let mut sources = Vec::new();
     for run in runs {
@@ -325,19 +325,19 @@ impl<const N: usize> Source<N> {
 }
 
 /// A run that is being written.
-struct Writing {
+struct RunWriter {
     target: PathBuf,
     temporary: PathBuf,
     file: BufWriter<File>,
     hash: RunningHash,
 }
 
-impl Writing {
+impl RunWriter {
     fn begin(
         folder: &Path,
         (first, end): (u64, u64),
         (places, results): (u64, u64),
-    ) -> io::Result<Writing> {
+    ) -> io::Result<RunWriter> {
         let _watched = crate::watchdog::watch();
         let target = folder.join(format!("{first:013}-{end:013}.{EXTENSION}"));
         let temporary = target.with_extension("tmp");
@@ -349,7 +349,7 @@ impl Writing {
         let mut file = BufWriter::new(File::create(&temporary)?);
         file.write_all(&head)?;
         file.write_all(&digest.0)?;
-        Ok(Writing {
+        Ok(RunWriter {
             target,
             temporary,
             file,

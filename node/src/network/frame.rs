@@ -25,12 +25,12 @@ pub(super) struct FrameCodec;
 
 /// The acknowledgment of a frame.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Arrived;
+pub(super) struct FrameAck;
 
 impl request_response::Codec for FrameCodec {
     type Protocol = StreamProtocol;
     type Request = Vec<Vec<u8>>;
-    type Response = Arrived;
+    type Response = FrameAck;
 
     async fn read_request<T>(
         &mut self,
@@ -47,13 +47,13 @@ impl request_response::Codec for FrameCodec {
         &mut self,
         _protocol: &StreamProtocol,
         io: &mut T,
-    ) -> io::Result<Arrived>
+    ) -> io::Result<FrameAck>
     where
         T: AsyncRead + Unpin + Send,
     {
         let mut byte = [0; 1];
         io.read_exact(&mut byte).await?;
-        Ok(Arrived)
+        Ok(FrameAck)
     }
 
     async fn write_request<T>(
@@ -73,7 +73,7 @@ impl request_response::Codec for FrameCodec {
         &mut self,
         _protocol: &StreamProtocol,
         io: &mut T,
-        _arrived: Arrived,
+        _arrived: FrameAck,
     ) -> io::Result<()>
     where
         T: AsyncWrite + Unpin + Send,

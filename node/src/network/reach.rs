@@ -88,7 +88,7 @@ const CUT_OFF_TIMES: u32 = 3;
 
 /// Counts consecutive short connections to one node.
 #[derive(Debug, Default)]
-pub(super) struct Visits {
+pub(super) struct ConnectionChurn {
     since: Option<Instant>,
     cut_off: u32,
 }
@@ -104,7 +104,7 @@ pub(super) enum Ended {
     AsBefore,
 }
 
-impl Visits {
+impl ConnectionChurn {
     /// Records a connection, and returns whether to log it.
     pub(super) fn begin(&mut self, now: Instant) -> bool {
         self.since = Some(now);
@@ -131,7 +131,7 @@ mod tests {
     #[test]
     fn a_node_that_is_cut_off_each_time_hears_of_it_once() {
         let start = Instant::now();
-        let mut visits = Visits::default();
+        let mut visits = ConnectionChurn::default();
         let mut visit = |from: u64, seconds: u64| {
             let at = |second| start + Duration::from_secs(second);
             (visits.begin(at(from)), visits.end(at(from + seconds)))

@@ -1,10 +1,10 @@
 //! The task that drives libp2p.
 
 use super::calls::{self, Command, InFlight};
-use super::frame::{Arrived, FrameCodec, PROTOCOL};
+use super::frame::{FrameAck, FrameCodec, PROTOCOL};
 use super::kept::{self, Deliver, KEPT};
 use super::outbound::Outbound;
-use super::reach::{Cause, Ended, NoConnection, Visits};
+use super::reach::{Cause, ConnectionChurn, Ended, NoConnection};
 use super::{FRAME_TIMEOUT, NetworkError, NetworkEvent};
 use futures::StreamExt as _;
 use libp2p::connection_limits::{self, ConnectionLimits};
@@ -64,7 +64,7 @@ struct Behaviour {
 
 /// How a connected peer gets its messages.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Way {
+enum SendMode {
     /// None are sent until this node's introduction has been answered.
     Introduction,
     /// Over a persistent stream, by a separate task.
@@ -78,7 +78,7 @@ struct Peer {
     node: NodeId,
     /// Its listen address. Without one, the peer has to dial this node.
     address: Option<Multiaddr>,
-    way: Way,
+    way: SendMode,
     /// The request that is on its way.
     in_flight: Option<OutboundRequestId>,
     /// The stream tasks for this peer, which are aborted when it is dropped.
@@ -88,11 +88,11 @@ struct Peer {
     dial_pause: Duration,
     /// Dials alternate between the learned and the configured address, as either may be outdated.
     prefers_learned: bool,
-    visits: Visits,
+    visits: ConnectionChurn,
 }
 
 /// A peer whose persistent stream ended, and the reason.
-type Over = (PeerId, kept::Ended);
+type StreamEnd = (PeerId, kept::Ended);
 
 struct Driver {
     swarm: Swarm<Behaviour>,
@@ -118,8 +118,8 @@ struct Driver {
     /// Incoming persistent streams, or `None` if they are disabled.
     incoming: Option<IncomingStreams>,
     /// Reports persistent streams that have ended.
-    say_ended: UnboundedSender<Over>,
-    ended: UnboundedReceiver<Over>,
+    say_ended: UnboundedSender<StreamEnd>,
+    ended: UnboundedReceiver<StreamEnd>,
 }
 
 /// What the network of one node needs to know.
@@ -262,13 +262,13 @@ impl Driver {
                 Some(command) = outbound.calls().command() => self.on_command(command),
                 Some(command) = outbound.gossip().command() => self.on_gossip(command),
                 () = outbound.queued() => {
-                    self.follow_peers();
+                    self.apply_peer_list();
                     self.send_all();
                 }
                 _ = dial.tick() => {
                     self.dial();
                     self.dial_unknown();
-                    self.cut_off_strangers();
+                    self.disconnect_unknown_peers();
                 }
                 _ = stop.changed() => return,
             }
@@ -276,7 +276,7 @@ impl Driver {
     }
 
     /// Applies the latest list of accepted peers.
-    fn follow_peers(&mut self) {
+    fn apply_peer_list(&mut self) {
         let Some(records) = self.outbound.take_peers() else {
             return;
         };
@@ -295,7 +295,7 @@ impl Driver {
         }
         let gone: Vec<PeerId> = self.peers.keys().copied().collect();
         for id in gone.iter().filter(|id| !ids.contains_key(*id)) {
-            self.part_from(id);
+            self.remove_peer(id);
         }
         for (id, node) in ids {
             if self.peers.contains_key(&id) {
@@ -312,7 +312,7 @@ impl Driver {
 
     /// Sends a removed node its queued messages, which tell it of the removal, and then treats it
     /// as unknown.
-    fn part_from(&mut self, id: &PeerId) {
+    fn remove_peer(&mut self, id: &PeerId) {
         let Some(peer) = self.peers.remove(id) else {
             return;
         };
@@ -336,18 +336,18 @@ impl Driver {
         Peer {
             node,
             address: self.addresses.get(&node).cloned(),
-            way: Way::Introduction,
+            way: SendMode::Introduction,
             in_flight: None,
             sender: JoinSet::new(),
             receivers: JoinSet::new(),
             dial_at: Instant::now() + wait,
             dial_pause: DIAL_PAUSE_MIN,
             prefers_learned: true,
-            visits: Visits::default(),
+            visits: ConnectionChurn::default(),
         }
     }
 
-    fn cut_off_strangers(&mut self) {
+    fn disconnect_unknown_peers(&mut self) {
         let now = Instant::now();
         let late = self.strangers.iter().filter(|(_, until)| **until < now);
         let late: Vec<PeerId> = late.map(|(id, _)| *id).collect();
@@ -504,7 +504,7 @@ impl Driver {
         if peer.visits.begin(Instant::now()) {
             tracing::info!(node = %peer.node, "connected");
         }
-        peer.way = Way::Introduction;
+        peer.way = SendMode::Introduction;
         self.outbound.set_connected(peer.node, true);
         match self.introduction.clone() {
             Some(bytes) => {
@@ -521,10 +521,10 @@ impl Driver {
             return;
         };
         if self.incoming.is_none() {
-            peer.way = Way::Requests;
+            peer.way = SendMode::Requests;
             return self.send(id);
         }
-        peer.way = Way::Kept;
+        peer.way = SendMode::Kept;
         let (control, outbound) = (self.control.clone(), self.outbound.clone());
         let sending = kept::send(control, (*id, peer.node), outbound, self.deliver.clone());
         let (id, ended) = (*id, self.say_ended.clone());
@@ -551,7 +551,7 @@ impl Driver {
         };
         match ended {
             kept::Ended::OldPeer => {
-                peer.way = Way::Requests;
+                peer.way = SendMode::Requests;
                 self.send(id);
             }
             kept::Ended::Silent => {
@@ -583,7 +583,7 @@ impl Driver {
         (self.deliver)(NetworkEvent::Unreachable(peer.node));
     }
 
-    fn on_frame(&mut self, event: request_response::Event<Vec<Vec<u8>>, Arrived>) {
+    fn on_frame(&mut self, event: request_response::Event<Vec<Vec<u8>>, FrameAck>) {
         match event {
             request_response::Event::Message { peer, message, .. } => match message {
                 Message::Request {
@@ -608,7 +608,7 @@ impl Driver {
                         .swarm
                         .behaviour_mut()
                         .frames
-                        .send_response(channel, Arrived);
+                        .send_response(channel, FrameAck);
                 }
                 Message::Response { request_id, .. } => self.on_answered(&peer, request_id),
             },
@@ -635,7 +635,7 @@ impl Driver {
             // Only a response shows that the peer accepted this node: the dialer sees a connection
             // before the listener checks its allow list.
             peer.dial_pause = DIAL_PAUSE_MIN;
-            if peer.way == Way::Introduction {
+            if peer.way == SendMode::Introduction {
                 return self.keep(id);
             }
         }
@@ -655,7 +655,7 @@ impl Driver {
         (self.deliver)(NetworkEvent::Unreachable(peer.node));
         if peer.in_flight == Some(request) {
             peer.in_flight = None;
-            if peer.way == Way::Introduction {
+            if peer.way == SendMode::Introduction {
                 self.keep(id);
             }
         }
@@ -679,7 +679,10 @@ impl Driver {
         let Some(peer) = self.peers.get_mut(id) else {
             return;
         };
-        if peer.way != Way::Requests || peer.in_flight.is_some() || !self.swarm.is_connected(id) {
+        if peer.way != SendMode::Requests
+            || peer.in_flight.is_some()
+            || !self.swarm.is_connected(id)
+        {
             return;
         }
         let frame = self.outbound.take_frame(peer.node);

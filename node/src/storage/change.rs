@@ -98,7 +98,7 @@ impl From<StoredReceipt> for Change {
 
 /// The durable state, except for the Raft entries.
 #[derive(Debug, Default)]
-pub(super) struct Known {
+pub(super) struct Metadata {
     pub(super) identity: Option<Identity>,
     hard_state: StoredHardState,
     start: EntryId,
@@ -110,12 +110,12 @@ pub(super) struct Known {
     receipts: Map<Hash, Map<NodeId, Vec<u8>>>,
 }
 
-impl Known {
+impl Metadata {
     /// An empty state for this identity.
-    pub(super) fn of(identity: Identity) -> Known {
-        Known {
+    pub(super) fn of(identity: Identity) -> Metadata {
+        Metadata {
             identity: Some(identity),
-            ..Known::default()
+            ..Metadata::default()
         }
     }
 
@@ -127,7 +127,7 @@ impl Known {
         match change {
             Change::Begin(identity) => {
                 let last = self.last;
-                *self = Known::of(*identity);
+                *self = Metadata::of(*identity);
                 self.last = last;
             }
             Change::Restart(start) => (self.start, self.last) = (*start, start.index),
@@ -202,12 +202,12 @@ impl Known {
 
 /// The state accumulated while the log is replayed.
 #[derive(Debug, Default)]
-pub(super) struct Reading {
-    pub(super) known: Known,
+pub(super) struct WalReplay {
+    pub(super) known: Metadata,
     entries: BTreeMap<u64, StoredEntry>,
 }
 
-impl Reading {
+impl WalReplay {
     /// Applies a record's changes, and returns the highest entry index among them.
     pub(super) fn take(&mut self, payload: &[u8]) -> Result<u64, String> {
         let mut highest = 0;
@@ -240,7 +240,7 @@ impl Reading {
     }
 
     /// Validates and returns the recovered state.
-    pub(super) fn finish(mut self) -> Result<(Known, Durable), String> {
+    pub(super) fn finish(mut self) -> Result<(Metadata, Durable), String> {
         let start = self.known.start;
         let entries = self.entries.split_off(&(start.index + 1));
         let durable = Durable {

@@ -21,7 +21,7 @@ const HEAD: usize = 40;
 
 /// The result of reading a record.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Found {
+pub(super) enum ReadOutcome {
     /// A whole record.
     Record(Record),
     /// A torn write.
@@ -71,17 +71,19 @@ pub(super) fn encode(number: u64, payload: &[u8]) -> Vec<u8> {
 }
 
 /// Reads the record at a sector offset.
-pub(super) fn read(file: &[u8], place: usize) -> Found {
+pub(super) fn read(file: &[u8], place: usize) -> ReadOutcome {
     let Some(first) = sector(file, place).filter(|sector| is_marked(sector)) else {
-        return Found::CutOff;
+        return ReadOutcome::CutOff;
     };
     let (magic, number, length) = (&first[..8], &first[8..16], &first[16..20]);
     if magic[..6] != MAGIC[..6] || first[20..24] != head_check(first) {
-        return Found::Changed;
+        return ReadOutcome::Changed;
     }
     if magic != MAGIC {
         let digits = std::str::from_utf8(&magic[6..]).unwrap_or_default();
-        return digits.parse().map_or(Found::Changed, Found::OtherFormat);
+        return digits
+            .parse()
+            .map_or(ReadOutcome::Changed, ReadOutcome::OtherFormat);
     }
     let number = u64::from_le_bytes(number.try_into().expect("eight bytes"));
     let length = u32::from_le_bytes(length.try_into().expect("four bytes"));
@@ -91,7 +93,7 @@ pub(super) fn read(file: &[u8], place: usize) -> Found {
     let mut is_changed = false;
     for place in (place..).step_by(SECTOR).take(sectors) {
         let Some(sector) = sector(file, place).filter(|sector| is_marked(sector)) else {
-            return Found::CutOff;
+            return ReadOutcome::CutOff;
         };
         is_changed |= sector[PIECE] != MARK;
         content.extend(&sector[..PIECE]);
@@ -99,9 +101,9 @@ pub(super) fn read(file: &[u8], place: usize) -> Found {
     content.truncate(HEAD + length);
     let payload = content.split_off(HEAD);
     if is_changed || content[24..] != checksum(number, &payload) {
-        return Found::Changed;
+        return ReadOutcome::Changed;
     }
-    Found::Record(Record {
+    ReadOutcome::Record(Record {
         number,
         payload,
         end: place + sectors * SECTOR,
@@ -113,7 +115,7 @@ pub(super) fn is_followed(file: &[u8], place: usize) -> bool {
     let behind = (place..file.len()).step_by(SECTOR).skip(1);
     behind
         .filter(|place| file[*place..].starts_with(&MAGIC))
-        .any(|place| matches!(read(file, place), Found::Record(_)))
+        .any(|place| matches!(read(file, place), ReadOutcome::Record(_)))
 }
 
 /// Whether the file is all zeros from this offset on.
@@ -149,8 +151,8 @@ mod tests {
         (0..length).map(|at| (at / 700 % 2 * 7) as u8).collect()
     }
 
-    fn whole(number: u64, length: usize) -> Found {
-        Found::Record(Record {
+    fn whole(number: u64, length: usize) -> ReadOutcome {
+        ReadOutcome::Record(Record {
             number,
             payload: payload(length),
             end: (HEAD + length).div_ceil(PIECE) * SECTOR,
@@ -164,7 +166,7 @@ mod tests {
             assert_eq!(read(&file, 0), whole(7, length), "{length}");
             file.extend([0; SECTOR]);
             assert_eq!(read(&file, 0), whole(7, length));
-            assert_eq!(read(&file, file.len() - SECTOR), Found::CutOff);
+            assert_eq!(read(&file, file.len() - SECTOR), ReadOutcome::CutOff);
             assert!(is_unwritten(&file, file.len() - SECTOR));
         }
     }
@@ -178,14 +180,14 @@ mod tests {
             for sector in (0..sectors).filter(|sector| missing >> sector & 1 == 1) {
                 file[sector * SECTOR..][..SECTOR].fill(0);
             }
-            assert_eq!(read(&file, 0), Found::CutOff, "{missing:b}");
+            assert_eq!(read(&file, 0), ReadOutcome::CutOff, "{missing:b}");
         }
         // A write that ended in the middle of a sector, and a file that did not grow in time.
         for end in 0..whole.len() {
             let mut file = whole.clone();
             file[end..].fill(0);
-            assert_eq!(read(&file, 0), Found::CutOff, "{end}");
-            assert_eq!(read(&whole[..end], 0), Found::CutOff, "{end}");
+            assert_eq!(read(&file, 0), ReadOutcome::CutOff, "{end}");
+            assert_eq!(read(&whole[..end], 0), ReadOutcome::CutOff, "{end}");
         }
     }
 
@@ -199,7 +201,10 @@ mod tests {
                 file[place] ^= flip;
                 let found = read(&file, 0);
                 let is_version = (6..8).contains(&place);
-                assert!(found == Found::Changed || is_version, "{place}: {found:?}");
+                assert!(
+                    found == ReadOutcome::Changed || is_version,
+                    "{place}: {found:?}"
+                );
             }
         }
     }
@@ -222,6 +227,6 @@ mod tests {
         file[7] = b'2';
         let check = head_check(&file);
         file[20..24].copy_from_slice(&check);
-        assert_eq!(read(&file, 0), Found::OtherFormat(2));
+        assert_eq!(read(&file, 0), ReadOutcome::OtherFormat(2));
     }
 }

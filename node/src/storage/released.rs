@@ -37,15 +37,15 @@ const RECEIPT_PREFIX: u8 = b'r';
 
 /// The old store's paths at each stage of the migration.
 #[derive(Debug)]
-pub(super) struct Move {
+pub(super) struct Migration {
     store: PathBuf,
     moving: PathBuf,
     moved: PathBuf,
 }
 
-impl Move {
-    pub(super) fn of(data_dir: &Path) -> Move {
-        Move {
+impl Migration {
+    pub(super) fn of(data_dir: &Path) -> Migration {
+        Migration {
             store: data_dir.join("store"),
             moving: data_dir.join("store.moving"),
             moved: data_dir.join("store.moved"),

@@ -10,7 +10,7 @@
 //! is needed.
 
 use super::StorageError;
-use super::record::{self, Found, SECTOR};
+use super::record::{self, ReadOutcome, SECTOR};
 use crate::folder;
 use crate::watchdog;
 use rustix::fs::Advice;
@@ -109,7 +109,7 @@ impl Wal {
             let mut place = 0;
             let is_whole = loop {
                 match record::read(&bytes, place) {
-                    Found::Record(record) => {
+                    ReadOutcome::Record(record) => {
                         if let Some(expected) = next.filter(|next| *next != record.number) {
                             return Err(corrupt(format!(
                                 "{} has record {}, expected {expected}",
@@ -122,15 +122,15 @@ impl Wal {
                         next = Some(record.number + 1);
                         place = record.end;
                     }
-                    Found::CutOff if record::is_unwritten(&bytes, place) => break true,
-                    Found::CutOff if !record::is_followed(&bytes, place) => break false,
-                    Found::CutOff | Found::Changed => {
+                    ReadOutcome::CutOff if record::is_unwritten(&bytes, place) => break true,
+                    ReadOutcome::CutOff if !record::is_followed(&bytes, place) => break false,
+                    ReadOutcome::CutOff | ReadOutcome::Changed => {
                         return Err(corrupt(format!(
                             "{} is corrupt at byte {place}",
                             path.display()
                         )));
                     }
-                    Found::OtherFormat(found) => {
+                    ReadOutcome::OtherFormat(found) => {
                         let path = folder.to_owned();
                         return Err(StorageError::OtherFormat { path, found });
                     }

@@ -1,7 +1,7 @@
 //! Logs the replica's alarms. Those that another node can trigger repeatedly are rate-limited;
 //! `wattle_alarms_total` counts them all.
 
-use super::pace::Pace;
+use super::pace::RateLimiter;
 use std::time::{Duration, Instant};
 use wattle_formats::keys::PublicKey;
 use wattle_formats::registration::NodeId;
@@ -18,9 +18,9 @@ const REMOVED_GRACE: Duration = Duration::from_secs(60);
 /// Rate limits for alarms, by node.
 #[derive(Debug)]
 pub(super) struct Alarms {
-    refused: Pace<NodeId>,
-    ahead: Pace<NodeId>,
-    removed: Pace<NodeId>,
+    refused: RateLimiter<NodeId>,
+    ahead: RateLimiter<NodeId>,
+    removed: RateLimiter<NodeId>,
     /// The last removed node that connected, and when it first did.
     calls: Option<(NodeId, Instant)>,
 }
@@ -28,9 +28,9 @@ pub(super) struct Alarms {
 impl Default for Alarms {
     fn default() -> Alarms {
         Alarms {
-            refused: Pace::new(PAUSE),
-            ahead: Pace::new(PAUSE),
-            removed: Pace::new(REMOVED_PAUSE),
+            refused: RateLimiter::new(PAUSE),
+            ahead: RateLimiter::new(PAUSE),
+            removed: RateLimiter::new(REMOVED_PAUSE),
             calls: None,
         }
     }

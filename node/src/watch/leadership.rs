@@ -17,7 +17,7 @@ pub(super) struct Leadership {
 }
 
 #[derive(Debug, PartialEq, Eq)]
-enum News {
+enum LeaderChange {
     Leads(NodeId),
     Lost(NodeId),
 }
@@ -44,23 +44,23 @@ impl Leadership {
             return;
         }
         match news {
-            News::Leads(node) => tracing::info!(%node, term, "leader elected"),
-            News::Lost(node) => {
+            LeaderChange::Leads(node) => tracing::info!(%node, term, "leader elected"),
+            LeaderChange::Lost(node) => {
                 tracing::info!(%node, term, "leader lost; waiting for an election");
             }
         }
     }
 
-    fn news(&mut self, term: u64, leader: Option<NodeId>) -> Option<News> {
+    fn news(&mut self, term: u64, leader: Option<NodeId>) -> Option<LeaderChange> {
         match (leader, self.told) {
             (Some(leader), told) => {
                 let is_news = self.is_lost || told != Some((term, leader));
                 (self.told, self.is_lost) = (Some((term, leader)), false);
-                is_news.then_some(News::Leads(leader))
+                is_news.then_some(LeaderChange::Leads(leader))
             }
             (None, Some((_, lost))) if !self.is_lost => {
                 self.is_lost = true;
-                Some(News::Lost(lost))
+                Some(LeaderChange::Lost(lost))
             }
             (None, _) => None,
         }
@@ -77,14 +77,14 @@ mod tests {
         let (one, two) = (NodeId(1), NodeId(2));
         let mut news = |term, leader| leadership.news(term, leader);
         assert_eq!(news(0, None), None);
-        assert_eq!(news(1, Some(one)), Some(News::Leads(one)));
+        assert_eq!(news(1, Some(one)), Some(LeaderChange::Leads(one)));
         assert_eq!(news(1, Some(one)), None);
-        assert_eq!(news(1, None), Some(News::Lost(one)));
+        assert_eq!(news(1, None), Some(LeaderChange::Lost(one)));
         assert_eq!(news(2, None), None);
-        assert_eq!(news(2, Some(two)), Some(News::Leads(two)));
+        assert_eq!(news(2, Some(two)), Some(LeaderChange::Leads(two)));
         // The loss was too short to be seen.
-        assert_eq!(news(3, Some(two)), Some(News::Leads(two)));
-        assert_eq!(news(3, None), Some(News::Lost(two)));
-        assert_eq!(news(3, Some(two)), Some(News::Leads(two)));
+        assert_eq!(news(3, Some(two)), Some(LeaderChange::Leads(two)));
+        assert_eq!(news(3, None), Some(LeaderChange::Lost(two)));
+        assert_eq!(news(3, Some(two)), Some(LeaderChange::Leads(two)));
     }
 }

@@ -5,15 +5,15 @@ use wattle_ordered::Map;
 
 /// When each key was last logged.
 #[derive(Debug)]
-pub(super) struct Pace<K> {
+pub(super) struct RateLimiter<K> {
     pause: Duration,
     told: Map<K, Instant>,
 }
 
-impl<K: Ord> Pace<K> {
+impl<K: Ord> RateLimiter<K> {
     /// Allows each key once per `pause`.
-    pub(super) fn new(pause: Duration) -> Pace<K> {
-        Pace {
+    pub(super) fn new(pause: Duration) -> RateLimiter<K> {
+        RateLimiter {
             pause,
             told: Map::new(),
         }
@@ -39,7 +39,7 @@ mod tests {
     #[test]
     fn a_thing_is_told_once_in_a_pause() {
         let start = Instant::now();
-        let mut pace = Pace::new(Duration::from_secs(60));
+        let mut pace = RateLimiter::new(Duration::from_secs(60));
         let mut told = |thing, second| pace.is_due(thing, start + Duration::from_secs(second));
         assert!(told(1, 0));
         assert!(!told(1, 59));

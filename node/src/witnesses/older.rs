@@ -13,15 +13,15 @@ use wattle_formats::log::note::{Note, NoteSignature};
 use super::NOTE_LINES_MAX;
 
 /// The stored cosignatures, as signed notes.
-pub(super) struct Older {
+pub(super) struct CosignatureArchive {
     folder: PathBuf,
     /// One witness's thread writes at a time.
     writing: Mutex<()>,
 }
 
-impl Older {
-    pub(super) fn new(folder: &Path) -> Older {
-        Older {
+impl CosignatureArchive {
+    pub(super) fn new(folder: &Path) -> CosignatureArchive {
+        CosignatureArchive {
             folder: folder.join("older"),
             writing: Mutex::new(()),
         }

@@ -76,7 +76,7 @@ pub fn recorded(trace: &Path, below: &Path) -> Vec<Step> {
 
 /// How much unsynced data survives a power cut.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Left {
+pub enum UnsyncedData {
     /// None of it.
     Nothing,
     /// All of it, as when only the process is killed.
@@ -86,9 +86,9 @@ pub enum Left {
 }
 
 /// A seeded random number generator.
-pub struct Chance(pub u64);
+pub struct Xorshift(pub u64);
 
-impl Chance {
+impl Xorshift {
     /// A number below a bound.
     pub fn below(&mut self, bound: usize) -> usize {
         // Marsaglia's xorshift: enough to vary what is left.
@@ -220,12 +220,18 @@ impl Disk {
     }
 
     /// Writes one possible state of the wanted files after a power cut to `to`.
-    pub fn cut(&self, left: Left, chance: &mut Chance, to: &Path, wanted: impl Fn(&str) -> bool) {
+    pub fn cut(
+        &self,
+        left: UnsyncedData,
+        chance: &mut Xorshift,
+        to: &Path,
+        wanted: impl Fn(&str) -> bool,
+    ) {
         let mut names = self.durable.clone();
-        let is_there = |chance: &mut Chance| match left {
-            Left::Nothing => false,
-            Left::All => true,
-            Left::Some => chance.below(2) == 0,
+        let is_there = |chance: &mut Xorshift| match left {
+            UnsyncedData::Nothing => false,
+            UnsyncedData::All => true,
+            UnsyncedData::Some => chance.below(2) == 0,
         };
         for change in &self.changes {
             if is_there(chance) {
@@ -237,15 +243,15 @@ impl Disk {
             let mut bytes = file.durable.clone();
             for (_, edit) in &file.waiting {
                 match edit {
-                    edit if left == Left::All => edit.apply(&mut bytes),
-                    Edit::Write(place, data) if left == Left::Some => {
+                    edit if left == UnsyncedData::All => edit.apply(&mut bytes),
+                    Edit::Write(place, data) if left == UnsyncedData::Some => {
                         tear(*place, data, &mut bytes, chance);
                     }
                     edit if is_there(chance) => edit.apply(&mut bytes),
                     _ => {}
                 }
             }
-            if bytes.len() > file.durable.len() && left == Left::Some && is_there(chance) {
+            if bytes.len() > file.durable.len() && left == UnsyncedData::Some && is_there(chance) {
                 bytes.truncate(file.durable.len());
             }
             let path = to.join(name);
@@ -268,7 +274,7 @@ impl Disk {
 }
 
 /// Applies a random subset of a write's sectors, some of them only in part.
-fn tear(place: usize, data: &[u8], bytes: &mut Vec<u8>, chance: &mut Chance) {
+fn tear(place: usize, data: &[u8], bytes: &mut Vec<u8>, chance: &mut Xorshift) {
     let likely = 1 + chance.below(4);
     let mut at = 0;
     while at < data.len() {

@@ -1,7 +1,7 @@
 //! Simulated power cuts: a recorder logs the nodes' disk operations, and the storage code opens the
 //! disk states that a cut could leave.
 
-use crate::disk::{Chance, Disk, Left, Step, recorded};
+use crate::disk::{Disk, Step, UnsyncedData, Xorshift, recorded};
 use crate::membership::set;
 use crate::park::{Node, PATIENCE, Park, participant, submit, wait_for, wattled};
 use std::collections::{BTreeMap, BTreeSet};
@@ -142,7 +142,7 @@ impl Recorded {
 }
 
 /// Runs load, node crashes, a catch-up, snapshots and a voter's demotion.
-fn an_eventful_hour(recorded: &mut Recorded) -> Vec<(Hash, u64)> {
+fn run_workload(recorded: &mut Recorded) -> Vec<(Hash, u64)> {
     let answered = Answered::default();
     let (first, second, third) = (recorded.start(1), recorded.start(2), recorded.start(3));
     let client = first.client();
@@ -192,12 +192,12 @@ fn is_of_the_log(name: &str) -> bool {
 
 struct Cuts {
     identity: Identity,
-    chance: Chance,
+    chance: Xorshift,
 }
 
 impl Cuts {
     /// What the storage code finds after a cut.
-    fn found(&mut self, disk: &Disk, left: Left) -> Result<Durable, StorageError> {
+    fn found(&mut self, disk: &Disk, left: UnsyncedData) -> Result<Durable, StorageError> {
         let folder = folder();
         disk.cut(left, &mut self.chance, folder.path(), is_of_the_log);
         let (_, durable) = open_store(folder.path(), self.identity)?;
@@ -212,7 +212,7 @@ impl Cuts {
             disk.take(step);
             if place % STEPS_BETWEEN_READS == 0 {
                 // Before its first record there is nothing to read.
-                let found = self.found(&disk, Left::All);
+                let found = self.found(&disk, UnsyncedData::All);
                 indices.extend(found.iter().flat_map(recorded_events));
             }
         }
@@ -220,9 +220,14 @@ impl Cuts {
     }
 
     /// Checks that the log accepts new writes after a cut.
-    fn goes_on(&mut self, disk: &Disk) {
+    fn check_writable(&mut self, disk: &Disk) {
         let folder = folder();
-        disk.cut(Left::Some, &mut self.chance, folder.path(), is_of_the_log);
+        disk.cut(
+            UnsyncedData::Some,
+            &mut self.chance,
+            folder.path(),
+            is_of_the_log,
+        );
         let (mut storage, before) = open_store(folder.path(), self.identity).unwrap();
         let hard_state = StoredHardState {
             term: before.hard_state.term + 1,
@@ -247,7 +252,7 @@ impl Cuts {
     fn changed(&mut self, disk: &Disk, synced: &Durable) {
         let folder = folder();
         disk.cut(
-            Left::Nothing,
+            UnsyncedData::Nothing,
             &mut self.chance,
             folder.path(),
             is_of_the_log,
@@ -294,7 +299,7 @@ fn events(durable: &Durable) -> BTreeSet<Hash> {
 #[test]
 fn no_cut_takes_what_a_node_has_said() {
     let mut recorded = Recorded::new();
-    let answered = an_eventful_hour(&mut recorded);
+    let answered = run_workload(&mut recorded);
     let park = recorded.park.id();
     for node in 1..=3u64 {
         let steps = recorded.steps(node);
@@ -304,7 +309,7 @@ fn no_cut_takes_what_a_node_has_said() {
                 park,
                 node: NodeId(node),
             },
-            chance: Chance(0x9e37_79b9_7f4a_7c15 ^ node),
+            chance: Xorshift(0x9e37_79b9_7f4a_7c15 ^ node),
         };
         let places = cuts_among(&steps, self::cuts() / 12, &mut cuts.chance);
         // Clients spoke with the first node.
@@ -319,22 +324,22 @@ fn no_cut_takes_what_a_node_has_said() {
             if !places.contains(&place) {
                 continue;
             }
-            let synced = match cuts.found(&disk, Left::Nothing) {
+            let synced = match cuts.found(&disk, UnsyncedData::Nothing) {
                 Ok(synced) => synced,
                 // Before its first record, the node has acknowledged nothing.
                 Err(StorageError::Forgotten { .. }) if checked == 0 => continue,
                 Err(error) => panic!("node {node}, step {place}: {error}"),
             };
             checked += 1;
-            let written = cuts.found(&disk, Left::All).unwrap();
+            let written = cuts.found(&disk, UnsyncedData::All).unwrap();
             for _ in 0..3 {
-                let found = cuts.found(&disk, Left::Some).unwrap();
+                let found = cuts.found(&disk, UnsyncedData::Some).unwrap();
                 assert!(
                     found == synced || found == written,
                     "node {node}, step {place}: neither what was synced nor what was written"
                 );
             }
-            cuts.goes_on(&disk);
+            cuts.check_writable(&disk);
             cuts.changed(&disk, &synced);
             last_start = synced.start.index;
             if node == 1 {
@@ -379,8 +384,8 @@ fn a_park_without_power_comes_back_with_all_that_it_answered() {
             }
             let folder = recorded.park.path(&format!("node-{node}"));
             fs::remove_dir_all(&folder).unwrap();
-            let mut chance = Chance(round * 1_000 + node);
-            disk.cut(Left::Some, &mut chance, &folder, |name| {
+            let mut chance = Xorshift(round * 1_000 + node);
+            disk.cut(UnsyncedData::Some, &mut chance, &folder, |name| {
                 name != "ready.json"
             });
         }
@@ -402,7 +407,7 @@ fn a_park_without_power_comes_back_with_all_that_it_answered() {
 }
 
 /// Chooses the steps after which the power is cut.
-fn cuts_among(steps: &[Step], count: usize, chance: &mut Chance) -> BTreeSet<usize> {
+fn cuts_among(steps: &[Step], count: usize, chance: &mut Xorshift) -> BTreeSet<usize> {
     let count = count.min(steps.len() / 2);
     let mut places = BTreeSet::from([steps.len() - 1]);
     while places.len() < count {
@@ -459,7 +464,7 @@ fn the_harness_finds_that_sled_loses_what_was_synced() {
     fs::remove_file(&trace).unwrap();
 
     let mut disk = Disk::default();
-    let mut chance = Chance(7);
+    let mut chance = Xorshift(7);
     let places = cuts_among(&steps, 60, &mut chance);
     let is_lost = steps.iter().enumerate().any(|(place, step)| {
         disk.take(step);
@@ -468,7 +473,7 @@ fn the_harness_finds_that_sled_loses_what_was_synced() {
             return false;
         };
         let folder = folder();
-        disk.cut(Left::Some, &mut chance, folder.path(), |_| true);
+        disk.cut(UnsyncedData::Some, &mut chance, folder.path(), |_| true);
         // sled panics on some damaged files.
         let found = std::panic::catch_unwind(|| {
             let database = sled::open(folder.path()).ok()?;

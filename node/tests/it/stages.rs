@@ -10,7 +10,7 @@ use wattle_formats::registration::{ParticipantId, Role};
 use wattle_market::interval::Timestamp;
 
 /// How a path reports it.
-enum Told {
+enum StageReporting {
     /// The response to this query has `log`, with `committed` and `sealed`.
     Log(&'static str),
     /// The response to this query has these members instead.
@@ -19,13 +19,13 @@ enum Told {
     Not(&'static str),
 }
 
-use Told::{Log, Not, Own};
+use StageReporting::{Log, Not, Own};
 
 const BYTES: &str = "bytes that were signed: what covers them is the checkpoint's to say";
 const SEALED: &str = "a checkpoint is what seals";
 const FILES: &str = "two signatures, which prove without any log";
 
-const TABLE: &[(&str, Told)] = &[
+const TABLE: &[(&str, StageReporting)] = &[
     ("/v1/events", Not("submit: the answer is that of the next")),
     ("/v1/events/{hash}", Own("", &["leaf", "sealed"])),
     (

@@ -18,7 +18,7 @@ pub fn metrics(node: &Node) -> String {
 }
 
 /// Reads a file of the checkout.
-fn of_checkout(path: &str) -> String {
+fn read_repository_file(path: &str) -> String {
     fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(path)).unwrap()
 }
 
@@ -128,7 +128,7 @@ fn dashboard_and_alerts_speak_of_figures_that_a_node_has() {
         figures.contains_key(family)
     };
     for file in ["alerts.yml", "alerts_test.yml", "dashboard.json"] {
-        let text = of_checkout(&format!("packaging/monitoring/{file}"));
+        let text = read_repository_file(&format!("packaging/monitoring/{file}"));
         let named = names(&text);
         let is_read = named.contains("wattle_faults") || named.len() > 10;
         assert!(is_read, "{file}: {named:?}");

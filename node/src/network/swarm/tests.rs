@@ -9,7 +9,7 @@ use wattle_market::point::BuildingId;
 type Messages = Arc<Mutex<Vec<(NodeId, Vec<u8>)>>>;
 
 /// A node's network, and the messages that it has received.
-struct Heard {
+struct TestNode {
     outbound: Outbound,
     address: SocketAddr,
     messages: Messages,
@@ -29,7 +29,7 @@ fn record(node: u64) -> NodeRecord {
     }
 }
 
-async fn listen(node: u64, keeps_streams: bool, peers: &[(u64, SocketAddr)]) -> Heard {
+async fn listen(node: u64, keeps_streams: bool, peers: &[(u64, SocketAddr)]) -> TestNode {
     listen_on("127.0.0.1:0", node, keeps_streams, peers).await
 }
 
@@ -38,7 +38,7 @@ async fn listen_on(
     node: u64,
     keeps_streams: bool,
     peers: &[(u64, SocketAddr)],
-) -> Heard {
+) -> TestNode {
     let settings = Settings {
         names: Map::new(),
         transport_seed: Zeroizing::new([node as u8; 32]),
@@ -61,7 +61,7 @@ async fn listen_on(
     });
     let (outbound, address) = start(settings, deliver, stopped).await.unwrap();
     outbound.set_peers((1..=2).filter(|id| *id != node).map(record).collect());
-    Heard {
+    TestNode {
         outbound,
         address,
         messages,
