@@ -6,7 +6,7 @@ use super::extent::extent;
 use super::failure::Failure;
 use super::market::range;
 use super::private::participant;
-use super::query::{Named, Parameters};
+use super::query::{Parameters, PathParameter};
 use axum::Json;
 use axum::extract::{RawQuery, State};
 use wattle_client::api::{
@@ -42,7 +42,7 @@ pub(super) async fn certificates(
 pub(super) async fn certificate(
     State(api): State<Api>,
     reader: Reader,
-    Named(id): Named,
+    PathParameter(id): PathParameter,
     RawQuery(query): RawQuery,
 ) -> Result<Json<CertificateRecord>, Failure> {
     let parameters = Parameters::parse(query.as_deref(), &["participant"])?;

@@ -13,7 +13,7 @@ use super::Api;
 use super::access::Reader;
 use super::failure::Failure;
 use super::history::indexed;
-use super::query::{Named, Parameters};
+use super::query::{Parameters, PathParameter};
 use crate::event_loop::View;
 use crate::index::record_in;
 use crate::{folder, lock_states};
@@ -67,7 +67,7 @@ pub(super) async fn snapshot(api: &Api, month: Option<LocalMonth>) -> Result<Vec
 pub(super) async fn inputs(
     State(api): State<Api>,
     reader: Reader,
-    Named(hash): Named,
+    PathParameter(hash): PathParameter,
 ) -> Result<Response, Failure> {
     reader.check_office()?;
     let evidence: Hash = hash

@@ -3,7 +3,7 @@
 use super::extent::extent;
 use super::failure::Failure;
 use super::history::indexed;
-use super::query::{Named, Parameters};
+use super::query::{Parameters, PathParameter};
 use super::{Api, body};
 use crate::event_loop::{Progress, Submission, SubmitError, View};
 use axum::Json;
@@ -138,7 +138,7 @@ fn busy() -> Failure {
 /// `GET /v1/events/{hash}`: what became of an event.
 pub(super) async fn lookup(
     State(api): State<Api>,
-    Named(hash): Named,
+    PathParameter(hash): PathParameter,
 ) -> Result<Json<EventState>, Failure> {
     Ok(Json(state_of(&api, event_named(&hash)?).await?))
 }
@@ -179,7 +179,7 @@ pub(super) async fn state_of(api: &Api, event: Hash) -> Result<EventState, Failu
 /// applied but not yet sealed.
 pub(super) async fn receipts(
     State(api): State<Api>,
-    Named(hash): Named,
+    PathParameter(hash): PathParameter,
 ) -> Result<Json<EventReceipts>, Failure> {
     let event = event_named(&hash)?;
     let promise = api.ask(move |view: &View| view.replica.promised(&event));

@@ -6,7 +6,7 @@
 use super::access::Reader;
 use super::extent::extent;
 use super::failure::Failure;
-use super::query::Named;
+use super::query::PathParameter;
 use super::{Api, body};
 use crate::event_loop::View;
 use crate::evidence::Recorded;
@@ -74,7 +74,7 @@ pub(super) async fn give(
 pub(super) async fn file(
     State(api): State<Api>,
     reader: Reader,
-    Named(id): Named,
+    PathParameter(id): PathParameter,
 ) -> Result<Response, Failure> {
     let id: Hash = id
         .parse()

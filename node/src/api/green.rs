@@ -72,7 +72,7 @@ struct Progress {
 }
 
 /// The park's state at the time of a request.
-struct Known {
+struct GreenInputs {
     participants: Vec<ParticipantId>,
     /// The owner of each point.
     points: BTreeMap<PointId, ParticipantId>,
@@ -178,7 +178,7 @@ pub(super) async fn annual_ratios(api: &Api) -> Option<[Ratio; 3]> {
     tokio::time::timeout(PAGE_WAIT, ratios).await.ok()?
 }
 
-async fn year_to_date(api: &Api, known: &Known) -> Result<Option<[Ratio; 3]>, Failure> {
+async fn year_to_date(api: &Api, known: &GreenInputs) -> Result<Option<[Ratio; 3]>, Failure> {
     let year_of = |at| LocalMonth::of(at, known.offset).0 / 12;
     let (reached, _) = watch::channel(known.month_before_first());
     let mut at = known.settled.minus(1);
@@ -218,7 +218,7 @@ pub(crate) async fn refresh_green(api: Api) {
     }
 }
 
-impl Known {
+impl GreenInputs {
     /// The interval after the last one that a month's totals include.
     fn end_of(&self, (first, last): Range) -> DeliveryInterval {
         let awaited = self.awaited.as_ref();
@@ -241,7 +241,7 @@ impl Known {
 /// The month of an interval and its range. `reached` receives each earlier month.
 async fn month_of(
     api: &Api,
-    known: &Known,
+    known: &GreenInputs,
     wanted: DeliveryInterval,
     reached: &watch::Sender<LocalMonth>,
 ) -> Result<(Month, (DeliveryInterval, DeliveryInterval)), Failure> {
@@ -265,7 +265,7 @@ async fn month_of(
                         && it.next <= known.end_of((first, last))
                 });
                 let (month, progress) =
-                    worked_out(api, known, (first, last), &before, progress).await?;
+                    trace_month(api, known, (first, last), &before, progress).await?;
                 match is_final {
                     true => keep(api, name, &month)?,
                     false => drop(open.insert(first, progress)),
@@ -283,7 +283,7 @@ async fn month_of(
 
 fn fill(
     answer: &mut GreenMonth,
-    known: &Known,
+    known: &GreenInputs,
     month: Month,
     (first, last): (DeliveryInterval, DeliveryInterval),
 ) {
@@ -305,7 +305,7 @@ fn fill(
     answer.settings = settings.collect();
 }
 
-async fn known(api: &Api) -> Result<Known, Failure> {
+async fn known(api: &Api) -> Result<GreenInputs, Failure> {
     let first = api.genesis.body().first_interval;
     let draft = draft::latest_intervals(api).await?;
     let drafted = draft.as_ref().map(|it| it.energy_digest());
@@ -318,7 +318,7 @@ async fn known(api: &Api) -> Result<Known, Failure> {
         let course = state.runs.course();
         let changing = course.map_or(settled, |course| course.next.min(settled));
         let settings = registry.traces();
-        Known {
+        GreenInputs {
             participants: registry.participants().iter().map(|(id, _)| *id).collect(),
             points: points.map(|(id, point)| (*id, point.participant)).collect(),
             settings: settings
@@ -345,9 +345,9 @@ async fn known(api: &Api) -> Result<Known, Failure> {
 }
 
 /// Traces a month day by day, so that memory does not grow with it.
-async fn worked_out(
+async fn trace_month(
     api: &Api,
-    known: &Known,
+    known: &GreenInputs,
     (first, last): (DeliveryInterval, DeliveryInterval),
     before: &Month,
     progress: Option<Progress>,

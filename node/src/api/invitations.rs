@@ -21,8 +21,8 @@ use wattle_words::text::is_unseen;
 
 use super::access::{Identified, active_role};
 use super::failure::Failure;
-use super::pages::Asked;
-use super::query::{Named, Parameters};
+use super::pages::PageContext;
+use super::query::{Parameters, PathParameter};
 use super::{Api, body};
 use crate::event_loop;
 use limits::{HOURS_MAX, PER_HOLDER_MAX, PER_NODE_MAX, REQUEST_BYTES_MAX};
@@ -79,7 +79,7 @@ impl FromRequestParts<Api> for Issuer {
 pub(super) async fn issue(
     State(api): State<Api>,
     issuer: Issuer,
-    asked: Asked,
+    asked: PageContext,
     RawQuery(query): RawQuery,
 ) -> Result<Json<Invitation>, Failure> {
     let query = Parameters::parse(query.as_deref(), &["participant", "office", "hours"])?;
@@ -184,7 +184,7 @@ pub(super) async fn list(State(api): State<Api>, issuer: Issuer) -> Json<Invitat
 pub(super) async fn cancel(
     State(api): State<Api>,
     issuer: Issuer,
-    Named(id): Named,
+    PathParameter(id): PathParameter,
 ) -> Result<StatusCode, Failure> {
     let remove = |all: &mut Vec<Invitation>| {
         let place = all
@@ -207,7 +207,7 @@ pub(super) struct Accepted {
 /// `POST /join/{id}/request`. The first key takes the invitation, and repeats the request to poll.
 pub(super) async fn accept(
     State(api): State<Api>,
-    Named(id): Named,
+    PathParameter(id): PathParameter,
     request: Request,
 ) -> Result<Json<Accepted>, Failure> {
     let body = body::read(request, REQUEST_BYTES_MAX)

@@ -4,7 +4,7 @@ use super::Api;
 use super::access::Reader;
 use super::encoding::Encoding;
 use super::failure::Failure;
-use super::query::Named;
+use super::query::PathParameter;
 use crate::history::{FullFiles, HistoryError};
 use axum::extract::{FromRequestParts as _, Request, State};
 use axum::http::header;
@@ -36,7 +36,7 @@ pub(super) async fn checkpoint(State(api): State<Api>) -> Result<Response, Failu
 /// `GET /checkpoint/{size}`: an older one, with the lines of witnesses that cosigned it.
 pub(super) async fn checkpoint_of(
     State(api): State<Api>,
-    Named(size): Named,
+    PathParameter(size): PathParameter,
 ) -> Result<Response, Failure> {
     let size: u64 = size
         .parse()

@@ -2,7 +2,7 @@
 
 use super::access::Reader;
 use super::failure::Failure;
-use super::query::{Named, Parameters};
+use super::query::{Parameters, PathParameter};
 use super::{Api, body};
 use crate::event_loop;
 use axum::extract::{RawQuery, Request, State};
@@ -16,7 +16,7 @@ use wattle_formats::registration::MeterId;
 pub(super) async fn notice(
     State(api): State<Api>,
     reader: Reader,
-    Named(meter): Named,
+    PathParameter(meter): PathParameter,
     RawQuery(query): RawQuery,
     request: Request,
 ) -> Result<StatusCode, Failure> {

@@ -18,14 +18,14 @@ mod tenant;
 mod today;
 mod trade;
 
-pub(super) use asked::Asked;
+pub(super) use asked::PageContext;
 pub use live::Live;
 pub(super) use session::ticket;
 
 use super::Api;
 use super::access::{Identified, Reader};
 use super::failure::Failure;
-use super::query::Named;
+use super::query::PathParameter;
 use crate::event_loop;
 use axum::Router;
 use axum::extract::{FromRequestParts as _, Request, State};
@@ -91,7 +91,7 @@ pub(super) fn routes() -> Vec<(&'static str, String, MethodRouter<Api>)> {
 }
 
 pub(super) fn router(api: Api) -> Router<Api> {
-    let html = middleware::from_fn_with_state(api, for_people);
+    let html = middleware::from_fn_with_state(api, html_errors);
     let routes = routes().into_iter();
     routes.fold(Router::new(), |router, (_, path, handler)| match &*path {
         _ if path.ends_with("/preview") => router.route(&path, handler),
@@ -103,7 +103,12 @@ pub(super) fn router(api: Api) -> Router<Api> {
 }
 
 /// Renders content in the page frame, in the user's language.
-fn framed(api: &Api, asked: &Asked, part: Part, content: impl FnOnce() -> Content) -> Response {
+fn framed(
+    api: &Api,
+    asked: &PageContext,
+    part: Part,
+    content: impl FnOnce() -> Content,
+) -> Response {
     let frame = Frame {
         park: api
             .display_name
@@ -147,9 +152,9 @@ fn guard(headers: &mut HeaderMap) {
 }
 
 /// Converts problem documents into error pages, and stores the chosen language in a cookie.
-async fn for_people(State(api): State<Api>, request: Request, next: Next) -> Response {
+async fn html_errors(State(api): State<Api>, request: Request, next: Next) -> Response {
     let (mut parts, body) = request.into_parts();
-    let Ok(asked) = Asked::from_request_parts(&mut parts, &api).await;
+    let Ok(asked) = PageContext::from_request_parts(&mut parts, &api).await;
     parts.extensions.insert(asked.clone());
     let mut response = next.run(Request::from_parts(parts, body)).await;
     let is_problem = response
@@ -166,7 +171,7 @@ async fn for_people(State(api): State<Api>, request: Request, next: Next) -> Res
 }
 
 /// Converts a problem document into an error page.
-async fn failed(api: &Api, asked: &Asked, response: Response) -> Response {
+async fn failed(api: &Api, asked: &PageContext, response: Response) -> Response {
     let status = response.status();
     let retry = response.headers().contains_key(header::RETRY_AFTER);
     let body = axum::body::to_bytes(response.into_body(), PROBLEM_BYTES_MAX).await;
@@ -206,7 +211,7 @@ pub(super) async fn no_such_page(api: &Api, request: Request, failure: Failure) 
         return response;
     }
     let (mut parts, _) = request.into_parts();
-    let Ok(asked) = Asked::from_request_parts(&mut parts, api).await;
+    let Ok(asked) = PageContext::from_request_parts(&mut parts, api).await;
     failed(api, &asked, response).await
 }
 
@@ -222,14 +227,14 @@ pub(super) fn over_tls(request: &Request) -> Option<String> {
 }
 
 /// `GET /verify`: how to verify the log, without this node.
-async fn verify(State(api): State<Api>, asked: Asked) -> Result<Response, Failure> {
+async fn verify(State(api): State<Api>, asked: PageContext) -> Result<Response, Failure> {
     let shown = api.live.look(&api).await?;
     let content = || regulator::regulator(&shown.park.status);
     Ok(framed(&api, &asked, Part::Verify, content))
 }
 
 /// `GET /pages/{name}`: a file that pages load. Its address changes with its content.
-async fn asset(Named(name): Named) -> Result<Response, Failure> {
+async fn asset(PathParameter(name): PathParameter) -> Result<Response, Failure> {
     if name == "signer.html" {
         let mut frame = assets::signer_frame().into_response();
         guard(frame.headers_mut());

@@ -8,15 +8,15 @@ use std::str::FromStr;
 use wattle_ordered::Map;
 
 /// The value of a route's single path parameter.
-pub(super) struct Named(pub(super) String);
+pub(super) struct PathParameter(pub(super) String);
 
-impl<S: Send + Sync> FromRequestParts<S> for Named {
+impl<S: Send + Sync> FromRequestParts<S> for PathParameter {
     type Rejection = Failure;
 
-    async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<Named, Failure> {
+    async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<PathParameter, Failure> {
         let named = Path::from_request_parts(parts, state).await;
         let named = named.map_err(|rejection| Failure::malformed(rejection.body_text()))?;
-        Ok(Named(named.0))
+        Ok(PathParameter(named.0))
     }
 }
 

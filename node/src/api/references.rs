@@ -5,7 +5,7 @@ use super::access::Reader;
 use super::extent::extent;
 use super::failure::Failure;
 use super::history::{Log, indexed};
-use super::query::Named;
+use super::query::PathParameter;
 use crate::event_loop::View;
 use axum::Json;
 use axum::extract::State;
@@ -20,7 +20,7 @@ use wattle_reports::payment;
 pub(super) async fn references(
     State(api): State<Api>,
     reader: Reader,
-    Named(hash): Named,
+    PathParameter(hash): PathParameter,
 ) -> Result<Json<References>, Failure> {
     reader.check_office()?;
     let hash: Hash = hash

@@ -4,7 +4,7 @@ use super::Api;
 use super::access::{self, Reader};
 use super::extent::extent;
 use super::failure::Failure;
-use super::query::Named;
+use super::query::PathParameter;
 use crate::event_loop::View;
 use axum::Json;
 use axum::extract::{FromRequestParts, State};
@@ -48,7 +48,7 @@ pub(super) async fn keys(State(api): State<Api>) -> Result<Json<RegisteredKeys>,
 /// `GET /v1/keys/{key}`: a key that signs events.
 pub(super) async fn key(
     State(api): State<Api>,
-    Named(key): Named,
+    PathParameter(key): PathParameter,
 ) -> Result<Json<KeyStatus>, Failure> {
     let key: PublicKey = key
         .parse()

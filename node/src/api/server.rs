@@ -92,8 +92,8 @@ async fn connection(
         _ = stop.changed() => return,
     };
     match begun {
-        Ok(Begun::Tls(stream)) => answer(*stream, router, CONNECTION_TIMEOUT, stop).await,
-        Ok(Begun::Plain(stream)) => {
+        Ok(Accepted::Tls(stream)) => answer(*stream, router, CONNECTION_TIMEOUT, stop).await,
+        Ok(Accepted::Plain(stream)) => {
             let refusal = Router::new().fallback(failure::tls_only);
             answer(stream, refusal, CONNECTION_TIMEOUT, stop).await;
         }
@@ -109,20 +109,20 @@ fn limit_send_buffer(stream: &TcpStream) -> io::Result<()> {
 }
 
 /// The protocol that a client used on a TLS port.
-enum Begun {
+enum Accepted {
     Tls(Box<TlsStream<TcpStream>>),
     /// Plain HTTP.
     Plain(TcpStream),
 }
 
-async fn begin(stream: TcpStream, tls: &Tls, limit: Duration) -> io::Result<Begun> {
+async fn begin(stream: TcpStream, tls: &Tls, limit: Duration) -> io::Result<Accepted> {
     let begun = async {
         let mut first = [0];
         if stream.peek(&mut first).await? == 1 && first != [HANDSHAKE] {
-            return Ok(Begun::Plain(stream));
+            return Ok(Accepted::Plain(stream));
         }
         let stream = tls.accept(stream).await?;
-        Ok(Begun::Tls(Box::new(stream)))
+        Ok(Accepted::Tls(Box::new(stream)))
     };
     tokio::time::timeout(limit, begun).await?
 }

@@ -16,7 +16,7 @@ const LANGUAGE: &str = "wattle-lang";
 
 /// The context of a page request.
 #[derive(Debug, Clone)]
-pub(in crate::api) struct Asked {
+pub(in crate::api) struct PageContext {
     pub(super) language: Language,
     /// The same address in the other language.
     pub(super) other_language: String,
@@ -31,7 +31,7 @@ pub(in crate::api) struct Asked {
     is_chosen: bool,
 }
 
-impl Asked {
+impl PageContext {
     /// The cookie that stores a newly chosen language.
     pub(super) fn chosen(&self) -> Option<HeaderValue> {
         let code = self.language.code();
@@ -42,11 +42,11 @@ impl Asked {
     }
 }
 
-impl FromRequestParts<Api> for Asked {
+impl FromRequestParts<Api> for PageContext {
     type Rejection = Infallible;
 
-    async fn from_request_parts(parts: &mut Parts, api: &Api) -> Result<Asked, Infallible> {
-        if let Some(known) = parts.extensions.get::<Asked>() {
+    async fn from_request_parts(parts: &mut Parts, api: &Api) -> Result<PageContext, Infallible> {
+        if let Some(known) = parts.extensions.get::<PageContext>() {
             return Ok(known.clone());
         }
         let query = parts.uri.query().unwrap_or_default().to_owned();
@@ -76,7 +76,7 @@ impl FromRequestParts<Api> for Asked {
             Some(identified) => reader_name(api, identified).await,
             None => None,
         };
-        Ok(Asked {
+        Ok(PageContext {
             language,
             other_language,
             reader,

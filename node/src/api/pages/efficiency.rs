@@ -6,7 +6,7 @@ use super::super::efficiency::{analyze, inputs};
 use super::super::failure::Failure;
 use super::super::profile::points_of;
 use super::tenant::participant;
-use super::{Asked, framed};
+use super::{PageContext, framed};
 use axum::extract::{Path, Query, State};
 use axum::response::Response;
 use serde::Deserialize;
@@ -49,7 +49,7 @@ impl Form {
 pub(super) async fn page(
     State(api): State<Api>,
     reader: Reader,
-    asked: Asked,
+    asked: PageContext,
     Path(id): Path<String>,
     Query(form): Query<Form>,
 ) -> Result<Response, Failure> {

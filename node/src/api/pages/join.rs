@@ -14,19 +14,19 @@ use wattle_pages::invitations::{self, Office};
 use wattle_pages::join::{self, Unavailable};
 
 use super::tenant::participant;
-use super::{Asked, framed};
+use super::{PageContext, framed};
 use crate::api::Api;
 use crate::api::access::{Identified, active_role};
 use crate::api::failure::Failure;
 use crate::api::invitations::{Issuer, confirmed};
-use crate::api::query::Named;
+use crate::api::query::PathParameter;
 use crate::event_loop;
 
 /// `GET /join/{id}`. It changes nothing, so a link preview cannot use up the invitation.
 pub(super) async fn invitation(
     State(api): State<Api>,
-    asked: Asked,
-    Named(id): Named,
+    asked: PageContext,
+    PathParameter(id): PathParameter,
 ) -> Result<Response, Failure> {
     let issuer = id.split_once('-').and_then(|(node, _)| node.parse().ok());
     let (status, why) = match (api.invitations.get(&id).await, issuer) {
@@ -62,7 +62,7 @@ pub(super) struct Selection {
 pub(super) async fn office(
     State(api): State<Api>,
     Identified(key, reader): Identified,
-    asked: Asked,
+    asked: PageContext,
     Query(selection): Query<Selection>,
 ) -> Result<Response, Failure> {
     reader.check_office()?;
@@ -111,7 +111,7 @@ pub(super) async fn office(
 pub(super) async fn devices(
     State(api): State<Api>,
     Identified(key, reader): Identified,
-    asked: Asked,
+    asked: PageContext,
     Path(id): Path<String>,
 ) -> Result<Response, Failure> {
     let (participant, _) = participant(&api, reader, &id).await?;

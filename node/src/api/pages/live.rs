@@ -8,7 +8,7 @@ use super::super::registry::{hides_names, registry_of};
 use super::super::{Api, green};
 use super::picture::{BilledMonth, Picture};
 use super::today::Today;
-use super::{Asked, flow, framed};
+use super::{PageContext, flow, framed};
 use crate::clock::wall_ms;
 use crate::event_loop::{self, View};
 use axum::extract::State;
@@ -45,7 +45,7 @@ const WATCHERS_MAX: usize = 256;
 const AUCTIONS: u64 = 6;
 
 /// A recent view of the park.
-pub(super) struct Shown {
+pub(super) struct ParkView {
     pub(super) park: park::Park,
     /// The buildings with their tenants' names, which signed-in users always see.
     named: Vec<park::Building>,
@@ -54,7 +54,7 @@ pub(super) struct Shown {
     chinese: OnceLock<Arc<str>>,
 }
 
-impl Shown {
+impl ParkView {
     fn overview(&self, viewer: Viewer) -> Overview<'_> {
         let picture = self.picture.as_ref();
         let flows = picture.map(|it| it.seen_by(viewer, &self.park.registry));
@@ -80,8 +80,8 @@ impl Shown {
 }
 
 #[derive(Default)]
-struct Kept {
-    shown: Option<(Instant, Arc<Shown>)>,
+struct LiveCache {
+    shown: Option<(Instant, Arc<ParkView>)>,
     registry: Option<(Instant, Arc<Registry>)>,
     today: Today,
     billed: BilledMonth,
@@ -89,7 +89,7 @@ struct Kept {
 
 /// The cache behind the park page.
 pub struct Live {
-    kept: Mutex<Kept>,
+    kept: Mutex<LiveCache>,
     watchers: Arc<Semaphore>,
 }
 
@@ -109,9 +109,9 @@ impl Live {
     }
 
     /// The park's data, at most a second old. Concurrent callers wait for the same refresh.
-    pub(super) async fn look(&self, api: &Api) -> Result<Arc<Shown>, Failure> {
+    pub(super) async fn look(&self, api: &Api) -> Result<Arc<ParkView>, Failure> {
         let mut kept = self.kept.lock().await;
-        let is_new = |(at, _): &&(Instant, Arc<Shown>)| at.elapsed() < EVERY;
+        let is_new = |(at, _): &&(Instant, Arc<ParkView>)| at.elapsed() < EVERY;
         if let Some((_, shown)) = kept.shown.as_ref().filter(is_new) {
             return Ok(Arc::clone(shown));
         }
@@ -132,14 +132,18 @@ impl Live {
                 (Instant::now(), Arc::new(made))
             }
         };
-        let shown = Arc::new(gathered(api, &registry.1, &mut kept).await?);
+        let shown = Arc::new(build_view(api, &registry.1, &mut kept).await?);
         kept.registry = Some(registry);
         kept.shown = Some((Instant::now(), Arc::clone(&shown)));
         Ok(shown)
     }
 }
 
-async fn gathered(api: &Api, registry: &Arc<Registry>, kept: &mut Kept) -> Result<Shown, Failure> {
+async fn build_view(
+    api: &Api,
+    registry: &Arc<Registry>,
+    kept: &mut LiveCache,
+) -> Result<ParkView, Failure> {
     let published = kept.shown.as_ref().and_then(|(_, shown)| shown.park.flow);
     let (shared, speed) = (api.clone(), event_loop::speed(&api.clock));
     let find = move |view: &View| {
@@ -185,7 +189,7 @@ async fn gathered(api: &Api, registry: &Arc<Registry>, kept: &mut Kept) -> Resul
         day: kept.today.day(Audience::Public),
         status,
     };
-    Ok(Shown {
+    Ok(ParkView {
         park,
         named,
         picture,
@@ -237,7 +241,7 @@ pub(super) fn auctions(view: &View) -> Vec<Auction> {
 }
 
 /// `GET /`: the park.
-pub(super) async fn page(State(api): State<Api>, asked: Asked) -> Result<Response, Failure> {
+pub(super) async fn page(State(api): State<Api>, asked: PageContext) -> Result<Response, Failure> {
     let shown = api.live.look(&api).await?;
     let audience = match asked.viewer {
         Viewer::Tenant(_) => Audience::Tenants,
@@ -274,7 +278,7 @@ struct Watcher {
 /// A stream can outlive the key that opened it, so it must carry public data only.
 pub(super) async fn stream(
     State(api): State<Api>,
-    asked: Asked,
+    asked: PageContext,
 ) -> Result<impl IntoResponse, Failure> {
     let place = Arc::clone(&api.live.watchers).try_acquire_owned();
     let place = place.map_err(|_| {

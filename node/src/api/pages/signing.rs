@@ -10,7 +10,7 @@ use wattle_formats::{codec, hex};
 use wattle_pages::sign;
 use wattle_words::language::within;
 
-use super::Asked;
+use super::PageContext;
 use crate::api::Api;
 use crate::api::access::active_role;
 use crate::api::failure::Failure;
@@ -52,7 +52,7 @@ pub(super) async fn context(
 
 /// `GET /signing/reason?name=…&code=…`: a translated explanation, or null if there is none.
 pub(super) async fn reason(
-    asked: Asked,
+    asked: PageContext,
     RawQuery(query): RawQuery,
 ) -> Result<Json<Option<String>>, Failure> {
     let query = Parameters::parse(query.as_deref(), &["name", "code", "lang"])?;

@@ -11,7 +11,7 @@ use super::super::access::Reader;
 use super::super::failure::Failure;
 use super::super::history::indexed;
 
-use super::{Asked, framed};
+use super::{PageContext, framed};
 use crate::event_loop::View;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Redirect, Response};
@@ -125,14 +125,14 @@ fn period(api: &Api, text: &str) -> Result<Period, Failure> {
 }
 
 /// A page that reloads itself until the data is ready.
-fn preparing(api: &Api, asked: &Asked) -> Response {
+fn preparing(api: &Api, asked: &PageContext) -> Response {
     let page = framed(api, asked, Part::Mine, tenant::preparing);
     (StatusCode::ACCEPTED, [(header::REFRESH, "2")], page).into_response()
 }
 
 /// A download with a byte order mark, which Excel needs to read Chinese text.
 fn csv(
-    asked: &Asked,
+    asked: &PageContext,
     name: &str,
     write: impl FnOnce(&mut Vec<u8>) -> std::io::Result<()>,
 ) -> Result<Response, Failure> {

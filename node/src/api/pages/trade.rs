@@ -23,7 +23,7 @@ use wattle_words::language::translated;
 
 use super::tenant::account::Account as TenantAccount;
 use super::tenant::{ahead, participant, points};
-use super::{Asked, framed};
+use super::{PageContext, framed};
 use crate::api::Api;
 use crate::api::access::{Identified, Reader};
 use crate::api::event::{event_named, state_of};
@@ -39,7 +39,7 @@ type Pairs = Query<Vec<(String, String)>>;
 pub(super) async fn page(
     State(api): State<Api>,
     who: Identified,
-    asked: Asked,
+    asked: PageContext,
     Path(id): Path<String>,
     Query(pairs): Pairs,
 ) -> Result<Response, Failure> {
@@ -97,7 +97,7 @@ async fn estimates(
 pub(super) async fn review(
     State(api): State<Api>,
     who: Identified,
-    asked: Asked,
+    asked: PageContext,
     Path((id, form)): Path<(String, String)>,
     Query(pairs): Pairs,
 ) -> Result<Response, Failure> {
@@ -119,7 +119,7 @@ pub(super) async fn review(
 pub(super) async fn order(
     api: State<Api>,
     who: Identified,
-    asked: Asked,
+    asked: PageContext,
     Path(id): Path<String>,
     pairs: Pairs,
 ) -> Result<Response, Failure> {
@@ -130,7 +130,7 @@ pub(super) async fn order(
 pub(super) async fn outcome(
     State(api): State<Api>,
     reader: Reader,
-    asked: Asked,
+    asked: PageContext,
     Path((id, event)): Path<(String, String)>,
 ) -> Result<Response, Failure> {
     let (participant, _) = participant(&api, reader, &id).await?;

@@ -27,12 +27,12 @@ use wattle_words::language::within;
 use super::Page;
 use crate::api::access::{Identified, Reader};
 use crate::api::failure::Failure;
-use crate::api::pages::{asked::Asked, framed};
+use crate::api::pages::{asked::PageContext, framed};
 use crate::api::{Api, billing, corrections, draft, months, reconciliation, registry};
 
 pub(super) struct Desk {
     pub(super) api: Api,
-    pub(super) asked: Asked,
+    pub(super) asked: PageContext,
     pub(super) key: PublicKey,
     pub(super) fields: Fields,
     pub(super) ledger: Ledger,
@@ -49,7 +49,10 @@ impl FromRequestParts<Api> for Desk {
     async fn from_request_parts(parts: &mut Parts, api: &Api) -> Result<Desk, Failure> {
         let Identified(key, reader) = Identified::from_request_parts(parts, api).await?;
         reader.check_office()?;
-        let (Ok(asked), shared) = (Asked::from_request_parts(parts, api).await, api.clone());
+        let (Ok(asked), shared) = (
+            PageContext::from_request_parts(parts, api).await,
+            api.clone(),
+        );
         let (ledger, registry) = api
             .ask(move |view| (view.ledger().clone(), registry::registry_of(&shared, view)))
             .await?;

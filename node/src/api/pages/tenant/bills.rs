@@ -19,13 +19,13 @@ use crate::api::Api;
 use crate::api::access::Reader;
 use crate::api::disputes::threads;
 use crate::api::failure::Failure;
-use crate::api::pages::{Asked, framed};
+use crate::api::pages::{PageContext, framed};
 
 /// `GET /participants/{participant}/bills`, or one note with `?note=N`.
 pub(in crate::api::pages) async fn list(
     State(api): State<Api>,
     reader: Reader,
-    asked: Asked,
+    asked: PageContext,
     Path(id): Path<String>,
     Query(options): Query<Options>,
 ) -> Result<Response, Failure> {
@@ -53,7 +53,7 @@ pub(in crate::api::pages) async fn list(
 pub(in crate::api::pages) async fn page(
     State(api): State<Api>,
     reader: Reader,
-    asked: Asked,
+    asked: PageContext,
     Path((id, month)): Path<(String, String)>,
     Query(options): Query<Options>,
 ) -> Result<Response, Failure> {

@@ -17,14 +17,14 @@ use super::{Options, csv, participant, period, preparing};
 use crate::api::Api;
 use crate::api::access::Reader;
 use crate::api::failure::Failure;
-use crate::api::pages::{Asked, framed};
+use crate::api::pages::{PageContext, framed};
 use crate::api::private::trades_of;
 
 /// `GET /participants/{participant}/energy?period=2027-01`, optionally with `format=csv`.
 pub(in crate::api::pages) async fn page(
     State(api): State<Api>,
     reader: Reader,
-    asked: Asked,
+    asked: PageContext,
     Path(id): Path<String>,
     Query(options): Query<Options>,
 ) -> Result<Response, Failure> {
@@ -83,7 +83,7 @@ pub(in crate::api::pages) async fn page(
 pub(in crate::api::pages) async fn day(
     State(api): State<Api>,
     reader: Reader,
-    asked: Asked,
+    asked: PageContext,
     Path((id, date)): Path<(String, String)>,
 ) -> Result<Response, Failure> {
     period(&api, &date).map_err(|_| Failure::not_found(format!("invalid date {date:?}")))?;
@@ -98,7 +98,7 @@ pub(in crate::api::pages) async fn day(
 pub(in crate::api::pages) async fn interval(
     State(api): State<Api>,
     reader: Reader,
-    asked: Asked,
+    asked: PageContext,
     Path((id, interval)): Path<(String, u64)>,
 ) -> Result<Response, Failure> {
     let (id, _) = participant(&api, reader, &id).await?;

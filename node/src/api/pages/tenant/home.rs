@@ -20,7 +20,7 @@ use crate::api::access::Reader;
 use crate::api::alerts::{credit_of, of_tenant};
 use crate::api::disputes::with_answers_since;
 use crate::api::failure::Failure;
-use crate::api::pages::{Asked, framed};
+use crate::api::pages::{PageContext, framed};
 use crate::api::profile::recorded;
 
 /// With more points, the flow shows the last settled interval, which spares the event loop.
@@ -30,7 +30,7 @@ const LIVE_POINTS_MAX: usize = 20;
 pub(in crate::api::pages) async fn page(
     State(api): State<Api>,
     reader: Reader,
-    asked: Asked,
+    asked: PageContext,
     Path(id): Path<String>,
     Query(options): Query<Options>,
 ) -> Result<Response, Failure> {

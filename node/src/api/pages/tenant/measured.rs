@@ -13,13 +13,13 @@ use wattle_words::language::within;
 
 use super::account::Account;
 use crate::api::failure::Failure;
-use crate::api::pages::Asked;
+use crate::api::pages::PageContext;
 
 /// Returns `None` if the tenant has an interval meter, or if part of `usage` was measured.
 pub(super) async fn load(
     account: &Account,
     usage: &Usage,
-    asked: &Asked,
+    asked: &PageContext,
 ) -> Result<Option<HandReadings>, Failure> {
     if usage.total.estimated < usage.total.intervals {
         return Ok(None);
