@@ -479,7 +479,7 @@ mod tests {
     }
 
     #[test]
-    fn checkpoints_beyond_the_bound_go_oldest_first() {
+    fn oldest_checkpoint_is_evicted_first() {
         let folder = tempfile::tempdir().unwrap();
         let mut history = History::open(folder.path()).unwrap();
         history.append(0, &leaves(0..5)).unwrap();
@@ -521,7 +521,7 @@ mod tests {
     }
 
     #[test]
-    fn partial_files_of_older_checkpoints_stay_for_a_while_and_go() {
+    fn partial_files_of_older_checkpoints_are_retained_then_removed() {
         let folder = tempfile::tempdir().unwrap();
         let mut history = History::open(folder.path()).unwrap();
         history.append(0, &leaves(0..500)).unwrap();
@@ -567,7 +567,7 @@ mod tests {
     /// `checkpoint` is taken first; then everything is listed and copied in orders that differ,
     /// while the node appends and publishes between any two files.
     #[test]
-    fn a_copy_that_takes_the_checkpoint_first_is_whole_while_the_node_goes_on() {
+    fn live_copy_is_complete_if_it_takes_the_checkpoint_first() {
         for stride in [1, 7, 31, 101] {
             let (folder, copy) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
             let mut history = History::open(folder.path()).unwrap();
@@ -629,7 +629,7 @@ mod tests {
     }
 
     #[test]
-    fn partial_files_that_a_power_cut_took_are_written_again() {
+    fn partial_files_lost_in_a_power_cut_are_rewritten() {
         use wattle_formats::keys::SigningKey;
         let folder = tempfile::tempdir().unwrap();
         let mut history = History::open(folder.path()).unwrap();
@@ -662,7 +662,7 @@ mod tests {
     }
 
     #[test]
-    fn a_resumed_history_goes_on_and_reads_what_it_has() {
+    fn resumed_history_can_be_read_and_extended() {
         let folder = tempfile::tempdir().unwrap();
         let mut before = History::open(folder.path()).unwrap();
         before.append(0, &leaves(0..700)).unwrap();
@@ -688,7 +688,7 @@ mod tests {
     }
 
     #[test]
-    fn a_bundle_that_the_disk_has_changed_is_named() {
+    fn corrupt_bundle_is_reported_with_its_path() {
         let folder = tempfile::tempdir().unwrap();
         let mut before = History::open(folder.path()).unwrap();
         before.append(0, &leaves(0..700)).unwrap();
@@ -749,7 +749,7 @@ mod tests {
     }
 
     #[test]
-    fn files_that_cannot_be_read_are_written_again_where_the_log_has_them() {
+    fn unreadable_files_are_rewritten_during_replay() {
         let folder = tempfile::tempdir().unwrap();
         let mut history = History::open(folder.path()).unwrap();
         history.append(0, &leaves(0..600)).unwrap();

@@ -143,7 +143,7 @@ mod tests {
     use wattle_formats::keys::SigningKey;
 
     #[test]
-    fn a_ticket_opens_one_session_and_is_none_itself() {
+    fn ticket_is_single_use_and_is_not_a_session() {
         let sessions = Sessions::new(&Hash([0xab; 32]), NodeId(3));
         assert_eq!(sessions.cookie, "wattle-abababab-3");
         let key = SigningKey::from_seed(&[1; 32]).public();
@@ -178,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn one_key_has_no_more_than_its_number() {
+    fn sessions_are_limited_per_key() {
         let sessions = Sessions::new(&Hash::ZERO, NodeId(1));
         let [one, other] = [1, 2].map(|seed| SigningKey::from_seed(&[seed; 32]).public());
         let first = sessions

@@ -411,7 +411,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn a_new_certificate_is_taken_over_and_a_broken_one_is_not() {
+    fn new_certificate_is_loaded_and_an_invalid_one_is_not() {
         let folder = tempfile::tempdir().unwrap();
         let folder = folder.path();
         let tls = example(folder);
@@ -428,7 +428,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn a_key_of_another_certificate_is_named() {
+    fn mismatched_key_is_rejected() {
         let (one, other) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
         write(one.path(), 10);
         write(other.path(), 10);

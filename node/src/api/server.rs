@@ -169,7 +169,7 @@ mod tests {
 
     /// The client learns that the connection ends, and loses no request.
     #[tokio::test]
-    async fn a_connection_ends_after_the_answer_that_is_under_way() {
+    async fn expired_connection_finishes_its_current_response() {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
         let slow = || async {
@@ -195,7 +195,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_handshake_that_does_not_end_gives_its_place_back() {
+    async fn stalled_handshake_times_out() {
         let folder = tempfile::tempdir().unwrap();
         let tls = crate::tls::tests::example(folder.path());
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();

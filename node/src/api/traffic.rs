@@ -81,7 +81,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_request_counts_once_in_its_class_and_in_its_time() {
+    fn requests_are_counted_by_status_class_and_duration() {
         use prometheus::core::Collector as _;
         let traffic = Traffic::default();
         for (status, ms) in [(200, 10), (204, 11), (404, 900), (503, 30_000)] {

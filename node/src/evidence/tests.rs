@@ -149,7 +149,7 @@ fn heads_with_more_signatures_replace_those_with_fewer() {
 }
 
 #[test]
-fn the_oldest_stay_and_no_key_takes_all_places() {
+fn full_store_keeps_the_oldest_files_and_limits_each_key() {
     let folder = tempfile::tempdir().unwrap();
     let mut store = EvidenceStore::open(folder.path()).unwrap();
     for sequence in 1..=2 {
@@ -200,7 +200,7 @@ fn with_newcomer(folder: &Path) -> (Ledger, History) {
 }
 
 #[test]
-fn heads_that_a_newcomer_signed_bring_his_registration() {
+fn evidence_includes_the_registration_of_a_later_node() {
     let folder = tempfile::tempdir().unwrap();
     let (ledger, history) = with_newcomer(&folder.path().join("history"));
     let store = EvidenceStore::open(&folder.path().join("evidence")).unwrap();

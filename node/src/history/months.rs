@@ -103,7 +103,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn first_checkpoint_after_a_month_s_end_stays_also_over_a_start() {
+    fn first_checkpoint_after_month_end_is_retained_across_restarts() {
         let folder = tempfile::tempdir().unwrap();
         // 2026-07-01 00:00 in Shanghai.
         let july = DeliveryInterval(1_980_928).start();
@@ -126,7 +126,7 @@ mod tests {
     }
 
     #[test]
-    fn a_final_run_is_over_before_its_month_is() {
+    fn month_checkpoint_waits_for_final_settlement() {
         let folder = tempfile::tempdir().unwrap();
         // 2026-07-08 00:05 in Shanghai: June's final run began five minutes ago.
         let due = DeliveryInterval(1_980_928 + 7 * 96).start();

@@ -70,7 +70,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn files_go_with_the_last_checkpoint_that_needs_them() {
+    fn files_are_removed_with_the_last_checkpoint_that_needs_them() {
         let mut kept = KeptPartials::of(1..=3);
         for size in 4..=60 {
             assert_eq!(kept.publish(size, 10), [], "{size}");
@@ -95,7 +95,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_last_checkpoints_of_before_the_start_count() {
+    fn startup_tracks_only_the_latest_checkpoints() {
         let kept = KeptPartials::of(1..=100);
         assert_eq!(
             kept.sizes().collect::<Vec<_>>(),

@@ -189,7 +189,7 @@ fn rows_are_found_in_memory_in_files_and_after_a_merge() {
 }
 
 #[test]
-fn files_that_are_gone_or_no_runs_are_made_again() {
+fn missing_or_invalid_run_files_are_rebuilt() {
     let folder = tempfile::tempdir().unwrap();
     let (history_folder, index_folder) = (folder.path().join("h"), folder.path().join("i"));
     let log = Log::new();
@@ -232,7 +232,7 @@ fn files_that_are_gone_or_no_runs_are_made_again() {
 }
 
 #[test]
-fn a_row_that_the_disk_has_changed_is_found_by_the_digest() {
+fn corrupt_row_is_detected_by_the_digest() {
     let folder = tempfile::tempdir().unwrap();
     let (history_folder, index_folder) = (folder.path().join("h"), folder.path().join("i"));
     let log = Log::new();
@@ -258,7 +258,7 @@ fn a_row_that_the_disk_has_changed_is_found_by_the_digest() {
 }
 
 #[test]
-fn leaves_that_runs_know_already_are_told_only_once_they_are_applied() {
+fn indexed_leaves_are_hidden_until_they_are_applied_again() {
     let folder = tempfile::tempdir().unwrap();
     let index_folder = folder.path().join("i");
     let log = Log::new();
@@ -282,7 +282,7 @@ fn leaves_that_runs_know_already_are_told_only_once_they_are_applied() {
 }
 
 #[test]
-fn a_damaged_file_is_not_merged_and_the_node_goes_on() {
+fn damaged_run_stops_merging_but_not_indexing() {
     let folder = tempfile::tempdir().unwrap();
     let (history_folder, index_folder) = (folder.path().join("h"), folder.path().join("i"));
     let log = Log::new();

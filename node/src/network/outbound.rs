@@ -276,7 +276,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_waits_for_a_peer_that_is_not_connected() {
+    fn nothing_is_queued_for_a_disconnected_peer() {
         let outbound = Outbound::new();
         outbound.set_peers(vec![record(PEER)]);
         assert!(!outbound.send(PEER, vec![1]));
@@ -291,7 +291,7 @@ mod tests {
     }
 
     #[test]
-    fn a_peer_that_is_no_longer_let_in_is_sent_nothing() {
+    fn removed_peer_gets_only_messages_already_queued() {
         let outbound = outbound();
         assert_eq!(outbound.take_peers().map(|peers| peers.len()), Some(1));
         assert_eq!(outbound.take_peers(), None);

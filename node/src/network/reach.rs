@@ -129,7 +129,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_node_that_is_cut_off_each_time_hears_of_it_once() {
+    fn repeated_short_connections_cause_one_warning() {
         let start = Instant::now();
         let mut visits = ConnectionChurn::default();
         let mut visit = |from: u64, seconds: u64| {

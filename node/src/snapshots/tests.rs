@@ -37,7 +37,7 @@ fn newest(found: &Found) -> Option<&SnapshotFile> {
 }
 
 #[test]
-fn places_are_kept_as_long_as_their_snapshots() {
+fn position_files_are_kept_as_long_as_their_snapshots() {
     let folder = tempfile::tempdir().unwrap();
     for index in [5, 90, 1_000] {
         write(folder.path(), &file(index)).unwrap();
@@ -58,7 +58,7 @@ fn places_are_kept_as_long_as_their_snapshots() {
 }
 
 #[test]
-fn a_file_reads_as_it_was_written_and_no_changed_byte_passes() {
+fn snapshot_file_round_trips_and_detects_corruption() {
     let file = file(9);
     let bytes = file.encode();
     assert_eq!(SnapshotFile::decode(&bytes), Ok(file));
@@ -71,7 +71,7 @@ fn a_file_reads_as_it_was_written_and_no_changed_byte_passes() {
 }
 
 #[test]
-fn the_last_two_are_kept_and_a_broken_one_gives_way_to_the_one_before_it() {
+fn two_snapshots_are_kept_and_the_older_is_the_fallback() {
     let folder = tempfile::tempdir().unwrap();
     for index in [5, 90, 1_000] {
         let written = write(folder.path(), &file(index)).unwrap();
@@ -96,7 +96,7 @@ fn the_last_two_are_kept_and_a_broken_one_gives_way_to_the_one_before_it() {
 }
 
 #[test]
-fn a_half_written_file_is_never_looked_at() {
+fn half_written_snapshot_is_ignored() {
     let folder = tempfile::tempdir().unwrap();
     write(folder.path(), &file(5)).unwrap();
     fs::write(
@@ -109,7 +109,7 @@ fn a_half_written_file_is_never_looked_at() {
 }
 
 #[test]
-fn a_file_that_cannot_be_read_gives_way_to_the_one_before_it() {
+fn unreadable_snapshot_falls_back_to_the_previous_one() {
     let folder = tempfile::tempdir().unwrap();
     for index in [5, 90] {
         write(folder.path(), &file(index)).unwrap();

@@ -172,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn whatever_sectors_are_missing_the_record_was_cut_off() {
+    fn record_with_any_missing_sectors_is_torn() {
         let whole = encode(3, &payload(5_000));
         let sectors = whole.len() / SECTOR;
         for missing in 1..1 << sectors.min(10) {
@@ -192,7 +192,7 @@ mod tests {
     }
 
     #[test]
-    fn a_changed_byte_is_never_taken_for_a_cut() {
+    fn corruption_is_never_mistaken_for_a_torn_write() {
         let whole = encode(3, &payload(2_000));
         let used = HEAD + 2_000 + (HEAD + 2_000) / PIECE;
         for place in (0..used).chain([whole.len() - 1]) {
@@ -222,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn a_later_format_is_named() {
+    fn newer_format_version_is_reported() {
         let mut file = encode(3, &payload(10));
         file[7] = b'2';
         let check = head_check(&file);

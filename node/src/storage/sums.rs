@@ -162,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_closed_is_there_and_what_a_crash_left_is_made_again() {
+    fn cache_survives_a_clean_close_and_is_recreated_after_a_crash() {
         let folder = tempfile::tempdir().unwrap();
         let sums = Sums::open(folder.path());
         sums.put(vec![(b"day".to_vec(), b"7".to_vec())]);

@@ -118,7 +118,7 @@ fn a_conflicting_suffix_is_replaced_wherever_it_begins() {
 }
 
 #[test]
-fn nothing_is_written_to_a_log_that_was_closed() {
+fn closing_the_log_waits_for_preallocation() {
     let folder = tempfile::tempdir().unwrap();
     let (mut storage, _) = open(folder.path());
     // More than half of the first file: the second is made beside it.
@@ -133,7 +133,7 @@ fn nothing_is_written_to_a_log_that_was_closed() {
 }
 
 #[test]
-fn each_write_is_waited_for_once() {
+fn buffered_writes_share_one_sync() {
     let folder = tempfile::tempdir().unwrap();
     let (mut storage, _) = open(folder.path());
     let before = storage.syncs();
@@ -196,7 +196,7 @@ fn a_store_without_its_data_is_refused_where_the_node_has_run_before() {
 
 /// Compares the store with a model under random appends, truncations and compactions.
 #[test]
-fn compaction_conflicts_and_new_beginnings_read_back_as_the_model_has_them() {
+fn random_compactions_conflicts_and_restarts_match_the_model() {
     let folder = tempfile::tempdir().unwrap();
     let (mut storage, mut model) = open(folder.path());
     let mut state = 7u64;
@@ -272,7 +272,7 @@ fn files(folder: &Path) -> Vec<PathBuf> {
 }
 
 #[test]
-fn files_go_when_none_of_their_entries_is_needed() {
+fn fully_compacted_files_are_removed() {
     let folder = tempfile::tempdir().unwrap();
     let (mut storage, mut model) = open(folder.path());
     fill(&mut storage, &mut model, 3);
@@ -294,7 +294,7 @@ fn files_go_when_none_of_their_entries_is_needed() {
 }
 
 #[test]
-fn a_missing_or_changed_file_is_named_and_not_repaired() {
+fn missing_or_corrupt_file_is_reported_and_not_repaired() {
     let folder = tempfile::tempdir().unwrap();
     let (mut storage, mut model) = open(folder.path());
     fill(&mut storage, &mut model, 2);
@@ -329,7 +329,7 @@ fn a_missing_or_changed_file_is_named_and_not_repaired() {
 
 /// Tears the last record as a power cut would, and checks that later records are intact.
 #[test]
-fn a_record_that_was_cut_off_goes_and_the_log_goes_on() {
+fn torn_record_is_discarded_and_the_log_continues() {
     let folder = tempfile::tempdir().unwrap();
     let (mut storage, mut model) = open(folder.path());
     let first = WriteBatch {

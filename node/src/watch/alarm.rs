@@ -117,7 +117,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_removed_node_that_calls_on_is_told_once_a_day() {
+    fn reconnecting_removed_node_is_logged_once_a_day() {
         let start = Instant::now();
         let mut alarms = Alarms::default();
         let mut told = |second| alarms.calls(NodeId(3), start + Duration::from_secs(second));

@@ -76,7 +76,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_clock_that_is_off_is_found_and_a_late_batch_is_not() {
+    fn clock_offset_is_distinguished_from_late_batches() {
         let start = Instant::now();
         let mut offset = Offset::new(10);
         let mut off = Vec::new();

@@ -72,7 +72,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_election_and_each_loss_is_told_once() {
+    fn each_election_and_leader_loss_is_logged_once() {
         let mut leadership = Leadership::default();
         let (one, two) = (NodeId(1), NodeId(2));
         let mut news = |term, leader| leadership.news(term, leader);

@@ -37,7 +37,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_thing_is_told_once_in_a_pause() {
+    fn each_key_is_allowed_once_per_pause() {
         let start = Instant::now();
         let mut pace = RateLimiter::new(Duration::from_secs(60));
         let mut told = |thing, second| pace.is_due(thing, start + Duration::from_secs(second));

@@ -21,7 +21,7 @@ fn status_of(error: ClientError) -> u16 {
 }
 
 #[test]
-fn everyone_sees_his_own_and_offices_see_all() {
+fn tenants_read_their_own_data_and_offices_read_all() {
     let park = Park::new(1);
     let node = park.start(1);
     let client = park.client(&[&node]);

@@ -90,7 +90,7 @@ fn three_nodes_elect_replicate_seal_and_survive_the_leader() {
 }
 
 #[test]
-fn a_node_with_another_network_key_is_not_let_in() {
+fn node_with_another_network_key_cannot_connect() {
     let park = Park::new(3);
     let first = park.start(1);
     let second = park.start(2);

@@ -89,7 +89,7 @@ pub fn ask_everything(park: &Park, node: &Node, values: &[(&str, String)]) -> BT
 }
 
 #[test]
-fn every_answer_is_as_it_is_described() {
+fn responses_match_the_openapi_description() {
     let park = Park::new(1);
     let node = park.start(1);
     let client = park.client(&[&node]);

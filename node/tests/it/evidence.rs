@@ -35,7 +35,7 @@ fn verdict(park: &Park, client: &Client, id: &Hash) -> Verdict {
 }
 
 #[test]
-fn a_tenants_second_use_of_a_sequence_is_kept_only_if_somebody_brings_it() {
+fn tenant_sequence_reuse_is_stored_as_evidence_only_when_submitted() {
     let park = Park::new(1);
     let node = park.start(1);
     let client = park.client(&[&node]);
@@ -242,7 +242,7 @@ fn a_meters_key_that_signs_two_bodies_at_two_nodes_is_frozen_by_the_park() {
 }
 
 #[test]
-fn a_node_keeps_and_records_the_evidence_that_is_brought_to_it() {
+fn submitted_evidence_is_stored_and_recorded() {
     let mut park = Park::new(1);
     let keys = with_event_keys(&mut park, 1);
     let node = park.start(1);

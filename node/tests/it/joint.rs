@@ -14,7 +14,7 @@ use wattle_market::units::{Money, Price, WattHours};
 const DAY: DeliveryInterval = DeliveryInterval(2_000_032);
 
 #[test]
-fn a_bundle_meets_simple_orders_at_noon_of_the_day_before() {
+fn block_order_matches_simple_orders_in_the_day_ahead_auction() {
     // The park's time begins at 11:15.
     let first = DAY.minus(49);
     let park = Park::stepped(first);

@@ -145,7 +145,7 @@ fn dead_node_is_replaced_by_a_new_one_that_votes_and_seals() {
 }
 
 #[test]
-fn node_that_was_away_hears_one_that_came_meanwhile() {
+fn returning_node_accepts_a_voter_that_joined_while_it_was_down() {
     let mut park = Park::new(3);
     let mut nodes: Vec<Node> = (1..=3).map(|node| park.start(node)).collect();
     let client = park.client(&[&nodes[0], &nodes[1]]);

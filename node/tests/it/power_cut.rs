@@ -297,7 +297,7 @@ fn events(durable: &Durable) -> BTreeSet<Hash> {
 }
 
 #[test]
-fn no_cut_takes_what_a_node_has_said() {
+fn no_power_cut_loses_acknowledged_data() {
     let mut recorded = Recorded::new();
     let answered = run_workload(&mut recorded);
     let park = recorded.park.id();
@@ -363,7 +363,7 @@ fn no_cut_takes_what_a_node_has_said() {
 
 /// All nodes lose power at once. Every acknowledged event survives, and the park keeps working.
 #[test]
-fn a_park_without_power_comes_back_with_all_that_it_answered() {
+fn park_recovers_all_acknowledged_events_after_a_blackout() {
     let mut recorded = Recorded::new();
     let nodes = [1, 2, 3].map(|node| recorded.start(node));
     let client = nodes[0].client();

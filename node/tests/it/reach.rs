@@ -61,7 +61,7 @@ fn log_and_status_tell_once_why_a_node_is_not_reached() {
 }
 
 #[test]
-fn nodes_of_one_machine_meet_on_one_port_of_two_addresses() {
+fn nodes_on_one_machine_connect_using_the_same_port_on_two_addresses() {
     let mut park = Park::new(2);
     let port = park.configs[0].p2p_listen.clone();
     let port = port.rsplit_once(':').unwrap().1;

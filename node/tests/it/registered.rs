@@ -10,7 +10,7 @@ use wattle_market::tariff::Tariff;
 use wattle_market::units::{Money, Price};
 
 #[test]
-fn reference_is_found_with_whose_account_it_was_also_after_a_start() {
+fn payments_are_found_by_reference_before_and_after_a_restart() {
     let park = Park::new(1);
     let node = park.start(1);
     let client = park.client(&[&node]);
@@ -63,7 +63,7 @@ fn reference_is_found_with_whose_account_it_was_also_after_a_start() {
 }
 
 #[test]
-fn registry_tells_rules_bounds_keys_and_tariffs_to_come() {
+fn registry_lists_rules_bounds_keys_and_future_tariffs() {
     let park = Park::stepped(crate::park::FIRST);
     let node = park.start(1);
     let client = park.client(&[&node]);

@@ -226,7 +226,7 @@ fn clients_that_send_slowly_or_hang_up_do_not_hold_up_others() {
 }
 
 #[test]
-fn health_and_metrics_tell_the_truth() {
+fn readiness_and_metrics_reflect_the_node_state() {
     let park = Park::new(1);
     let node = park.start(1);
     let client = park.client(&[&node]);

@@ -95,7 +95,7 @@ fn a_node_starts_from_its_snapshot_and_keeps_no_older_entries() {
 }
 
 #[test]
-fn a_broken_snapshot_gives_way_to_the_one_before_it() {
+fn damaged_snapshot_falls_back_to_the_previous_one() {
     let park = park(1);
     let node = park.start(1);
     let client = park.client(&[&node]);

@@ -7,7 +7,7 @@ use wattle_node::config::{RawFollow, RawWitness};
 use wattle_node::tls::RawTls;
 
 #[test]
-fn a_port_in_use_is_named() {
+fn port_in_use_is_reported() {
     let mut park = Park::new(1);
     let taken = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = taken.local_addr().unwrap().to_string();
@@ -179,7 +179,7 @@ fn a_hang_up_does_not_end_a_service() {
 }
 
 #[test]
-fn a_data_folder_that_others_can_read_is_named() {
+fn data_directory_readable_by_others_causes_a_warning() {
     let park = Park::new(1);
     let folder = park.path("node-1");
     for (mode, is_named) in [(0o700, false), (0o755, true), (0o750, true)] {

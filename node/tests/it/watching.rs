@@ -48,7 +48,7 @@ fn names(text: &str) -> BTreeSet<&str> {
 }
 
 #[test]
-fn every_figure_says_what_it_is_and_no_path_becomes_a_label() {
+fn every_metric_has_help_and_no_raw_path_becomes_a_label() {
     let park = Park::new(1);
     let node = park.start(1);
     for path in ["/v1/keys/abc", "/v1/keys/def", "/nonsense", "/v1/status"] {
@@ -119,7 +119,7 @@ fn check_with_promtool(page: &str) {
 }
 
 #[test]
-fn dashboard_and_alerts_speak_of_figures_that_a_node_has() {
+fn dashboard_and_alerts_use_only_existing_metrics() {
     let park = Park::new(1);
     let page = metrics(&park.start(1));
     let figures = figures(&page);

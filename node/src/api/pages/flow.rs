@@ -252,7 +252,7 @@ mod tests {
     }
 
     #[test]
-    fn what_comes_in_goes_out_and_neighbors_come_before_the_grid() {
+    fn flows_balance_and_surplus_is_shared_before_export() {
         let mill = Point {
             load: 90,
             ..Point::default()

@@ -132,7 +132,7 @@ mod tests {
     use super::is_own;
 
     #[test]
-    fn nobody_is_sent_elsewhere() {
+    fn redirect_targets_must_be_local_paths() {
         assert!(is_own("/participants/3?month=2026-07"));
         for other in ["//evil", "/\\evil", "https://evil", "", "/a b", "/a\r\nb"] {
             assert!(!is_own(other), "{other:?}");

@@ -108,7 +108,7 @@ async fn nodes_of_both_releases_understand_each_other() {
 
 /// If only nodes that joined after the genesis lead, a new node knows nothing but their addresses.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_node_of_which_only_the_address_is_known_shows_who_it_is() {
+async fn node_known_only_by_address_is_dialed_and_introduces_itself() {
     let (says, mut said) = mpsc::unbounded_channel();
     let deliver: Deliver = Arc::new(move |event: NetworkEvent| {
         if let NetworkEvent::Stranger { key, bytes } = event {
@@ -142,7 +142,7 @@ async fn a_node_of_which_only_the_address_is_known_shows_who_it_is() {
 
 /// This matches the API's behavior for the same address.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn who_listens_on_all_of_ipv6_is_reached_over_ipv4() {
+async fn ipv6_wildcard_listener_accepts_ipv4() {
     let Ok(probe) = std::net::TcpListener::bind("[::]:0") else {
         let _ = writeln!(
             std::io::stderr(),

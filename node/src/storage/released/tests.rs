@@ -85,7 +85,7 @@ fn reopened(data_dir: &Path) -> Durable {
 }
 
 #[test]
-fn a_released_store_moves_over_whole_and_once() {
+fn legacy_store_is_migrated_completely_and_once() {
     let data = tempfile::tempdir().unwrap();
     write(&data.path().join("store"), &durable());
     for _ in 0..2 {
@@ -95,7 +95,7 @@ fn a_released_store_moves_over_whole_and_once() {
 }
 
 #[test]
-fn a_move_goes_on_wherever_it_was_cut_off() {
+fn interrupted_migration_resumes() {
     // Renamed, with a log that was not written to its end.
     let data = tempfile::tempdir().unwrap();
     write(&data.path().join("store.moving"), &durable());
