@@ -27,7 +27,7 @@ use wattle_state::State;
 struct Author {
     sequence: u64,
     ended: Option<u64>,
-    /// Decoded when the first event comes.
+    /// Decoded on the key's first event.
     decoded: Option<DecodedKey>,
 }
 
@@ -75,7 +75,7 @@ impl Authors {
         }
     }
 
-    /// Who holds which key and name, as far as the leaves were read.
+    /// The owners of keys and names, according to the leaves read so far.
     pub(crate) fn holders(&self) -> &Holders {
         &self.holders
     }

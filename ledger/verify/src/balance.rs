@@ -297,7 +297,8 @@ impl Sums {
         }
     }
 
-    /// Counts one of the two equal leaves of a delivery: one is the sender's, one the receiver's.
+    /// Counts one of a delivery's two identical leaves, which belong to the sender and the
+    /// receiver.
     fn delivered(&mut self, (from, to): (PointId, PointId), quantity: i128) {
         *self.sent.entry(from).or_default() -= quantity;
         *self.cancelled.entry(to).or_default() -= quantity;

@@ -44,7 +44,7 @@ type IntervalPoint = (DeliveryInterval, PointId);
 #[derive(Debug, Default)]
 pub(crate) struct Books {
     is_open: bool,
-    /// Held and stored, as issued or last adjusted.
+    /// The held and stored quantities, as issued or last adjusted.
     bundles: Map<IntervalPoint, (i128, i128)>,
     uses: Map<IntervalPoint, Uses>,
     shares: Map<CertificateId, Shares>,
@@ -440,7 +440,7 @@ mod tests {
         CertificateId::direct(NOON, ROOF)
     }
 
-    /// Books in which 5 kWh of the roof are held, 4 stored, and its own use is 3 kWh.
+    /// Books in which the roof has 5 kWh held, 4 kWh stored and 3 kWh of uncovered consumption.
     fn books() -> Books {
         let mut books = Books {
             is_open: true,

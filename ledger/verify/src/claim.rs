@@ -1,4 +1,4 @@
-//! What is claimed of an export, and what was found.
+//! The checks of a verification, and their results.
 
 use crate::reason::{Reason, reason};
 use crate::summary::Summary;
@@ -9,15 +9,15 @@ use wattle_formats::entry::Entry;
 use wattle_formats::hash::Hash;
 use wattle_ordered::Map;
 
-/// One claim, in the order in which they are reported.
+/// A check, in reporting order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Claim {
-    /// The files are there, and every byte of them has its form.
+    /// All files are present and well-formed.
     Form,
     /// The leaves hash to the checkpoint's root.
     BytesToRoot,
-    /// The hash tiles are those of the leaves.
+    /// The hash tiles match the leaves.
     Tiles,
     /// A log key of the policy signed the checkpoint.
     LogSignatures,
@@ -25,30 +25,31 @@ pub enum Claim {
     Quorum,
     /// Every event is signed by its author, every batch by its leader.
     AuthorSignatures,
-    /// Every key's sequences ascend by one, so that nothing of it is missing in between.
+    /// Each key's sequence numbers increase by one, so none of its events is missing in between.
     Sequences,
     /// Every key was registered and not revoked when it signed.
     KeyValidity,
     /// A replay of the signed events gives these leaves, outcomes and state roots.
     Replay,
-    /// A replay gives these clearing prices and fills; both sides of each interval are equal.
+    /// Replay reproduces the clearing prices and fills, and each interval's sales equal its
+    /// purchases.
     Trades,
     /// A replay gives these settlements.
     Settlement,
-    /// Every interval's postings sum to zero and are those of its settlements.
+    /// Every interval's postings sum to zero and match its settlements.
     Journal,
     /// Energy is conserved in every point and interval.
     EnergyBalance,
     /// Every certified watt-hour was metered and is in exactly one state.
     Certificates,
-    /// What lies before the first entry that was read is vouched for by somebody who verified it.
-    /// Not among [`Claim::ALL`]: it is reported where not everything was read from the genesis on,
-    /// or where an earlier checkpoint was given.
+    /// The entries before the first one read were verified earlier. Not in [`Claim::ALL`]: it is
+    /// reported only if verification did not start at the genesis, or an earlier checkpoint was
+    /// supplied.
     History,
 }
 
 impl Claim {
-    /// All claims on what was read.
+    /// All checks of the entries that were read.
     pub const ALL: [Claim; 14] = [
         Claim::Form,
         Claim::BytesToRoot,
@@ -66,7 +67,7 @@ impl Claim {
         Claim::Certificates,
     ];
 
-    /// The claim as a person reads it.
+    /// The check's display name.
     pub fn name(self) -> &'static str {
         match self {
             Claim::Form => "form",
@@ -102,26 +103,26 @@ impl Claim {
         Claim::Certificates,
     ];
 
-    /// Those of them that rest on what the leaves say, and not on their hashes alone.
+    /// The subset of those that depend on the leaves' content, not only on their hashes.
     pub const ON_MEANING: &'static [Claim] = Claim::ON_LEAVES.split_at(2).1;
 }
 
-/// What was found of a claim.
+/// The result of a check.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 pub enum Status {
-    /// It holds.
+    /// The check passed.
     #[serde(rename = "ok")]
     Ok,
-    /// It does not hold.
+    /// The check failed.
     #[serde(rename = "FAILED")]
     Failed,
-    /// It could not be checked to the end.
+    /// The check could not be completed.
     #[serde(rename = "not checked")]
     NotChecked,
 }
 
 impl Status {
-    /// The status as a person reads it, and as JSON has it.
+    /// The status as shown in text and JSON.
     pub fn name(self) -> &'static str {
         match self {
             Status::Ok => "ok",
@@ -131,32 +132,33 @@ impl Status {
     }
 }
 
-/// The finding on one claim.
+/// The result of one check, with its reason.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Finding {
-    /// The claim, by its name.
+    /// The check's name.
     pub claim: &'static str,
-    /// What was found.
+    /// Whether it passed.
     pub status: Status,
-    /// The first entry at fault, where the fault lies in an entry.
+    /// The first offending entry, if the failure can be attributed to one.
     pub entry: Option<u64>,
-    /// Why it failed or was not checked, or by what the history holds; else empty.
+    /// Why the check failed or was not completed, or what a passed history check relies on.
+    /// Otherwise empty.
     pub reason: String,
     /// The same reason with its values kept apart, for translation.
     #[serde(skip)]
     pub message: Reason,
 }
 
-/// An entry that says something else than what follows from the signed events.
+/// A recorded entry that differs from the result of replaying the signed events.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Difference {
     /// Its index.
     pub entry: u64,
-    /// What the export has.
+    /// The entry in the export.
     pub found: Entry,
-    /// What a replay gives.
+    /// The entry produced by replay.
     pub expected: Entry,
 }
 
@@ -170,7 +172,7 @@ pub enum Unlinked {
     Gap,
 }
 
-/// All that a verification found.
+/// The results of a verification.
 #[derive(Debug, Clone, Default)]
 #[non_exhaustive]
 pub struct Report {
@@ -182,9 +184,9 @@ pub struct Report {
     pub size: u64,
     /// The checkpoint's root.
     pub root: Option<Hash>,
-    /// The first entry that was verified now; what lies before it is the history.
+    /// The first entry verified in this run. Earlier entries are the history.
     pub from: u64,
-    /// So many entries at the log's beginning were verified neither now nor before.
+    /// The number of entries at the start of the log that have never been verified.
     pub unchecked: u64,
     /// Why the export could not be linked to the earlier verification that was supplied.
     pub unlinked: Option<Unlinked>,
@@ -192,19 +194,19 @@ pub struct Report {
     pub discarded: Option<crate::recovery::Discarded>,
     /// The policy's cosigners that cosigned, and when, in seconds since 1970.
     pub cosigners: BTreeMap<String, u64>,
-    /// What is to be said of voters that changed; none where they never did.
+    /// How the voters changed, or `None` if they never did.
     pub voters: Option<VoterReport>,
-    /// The first entry that a replay does not give.
+    /// The first entry that differs from the replay.
     pub difference: Option<Difference>,
     /// Files outside the checkpoint's size, which were not read.
     pub not_covered: Vec<String>,
-    /// Sums over the leaves from that one on.
+    /// Totals over the entries from `from` onward.
     pub summary: Summary,
 }
 
 impl Report {
-    /// Whether every claim holds on what was read. A history that is not checked is none of it:
-    /// the export does not have it, and the report says so.
+    /// Whether all checks passed for the entries that were read. Unchecked history is not a
+    /// failure: the export does not contain it, and the report says so.
     pub fn is_ok(&self) -> bool {
         let holds = |finding: &Finding| match finding.status {
             Status::Ok => true,
@@ -214,35 +216,35 @@ impl Report {
         self.unlinked.is_none() && !self.claims.is_empty() && self.claims.iter().all(holds)
     }
 
-    /// What was found of the entries before the first that was read, where that is not the
-    /// genesis.
+    /// The result of the history check, if there is one.
     pub fn history(&self) -> Option<&Finding> {
         let mut claims = self.claims.iter();
         claims.find(|finding| finding.claim == Claim::History.name())
     }
 }
 
-/// Findings as they come in: for each claim the failure at the earliest entry.
+/// Collects check results, keeping each check's failure at the earliest entry.
 #[derive(Debug, Default)]
 pub(crate) struct Findings {
     failed: Map<Claim, (Option<u64>, Reason)>,
     stopped: Map<Claim, Reason>,
     pub(crate) not_covered: Vec<String>,
-    /// The first entry that a replay does not give.
+    /// The first entry that differs from the replay.
     pub(crate) difference: Option<Box<Difference>>,
     /// The first entry that is verified.
     pub(crate) from: u64,
-    /// So many entries at the beginning nobody has verified.
+    /// The number of entries at the start of the log that have never been verified.
     pub(crate) unchecked: u64,
     pub(crate) unlinked: Option<Unlinked>,
-    /// By what the history holds.
+    /// What a passed history check relies on.
     history: Option<Reason>,
     /// The first entry that this program is too old to read.
     pub(crate) newer: Option<u64>,
 }
 
 impl Findings {
-    /// The first entry that is verified, and the one before which nobody ever verified any.
+    /// Records that verification starts at `from`, and that the first `unchecked` entries have
+    /// never been verified.
     pub(crate) fn begin_after(&mut self, (from, unchecked): (u64, u64), reason: Reason) {
         (self.from, self.unchecked) = (from, unchecked);
         self.stopped.insert(Claim::History, reason);
@@ -254,7 +256,7 @@ impl Findings {
         self.stopped.insert(Claim::History, reason);
     }
 
-    /// What lies before the first entry was verified by somebody.
+    /// Records that the entries before `from` were verified earlier.
     pub(crate) fn vouch(&mut self, from: u64, reason: Reason) {
         (self.from, self.unchecked) = (from, 0);
         self.stopped.remove(&Claim::History);
@@ -272,7 +274,7 @@ impl Findings {
         }
     }
 
-    /// Keeps the first entry that a replay does not give.
+    /// Records a difference from the replay, unless one is already recorded.
     pub(crate) fn differ(&mut self, entry: u64, found: &Entry, expected: &Entry) {
         self.difference.get_or_insert_with(|| {
             let (found, expected) = (found.clone(), expected.clone());
@@ -309,7 +311,7 @@ impl Findings {
         !self.failed.is_empty()
     }
 
-    /// Says of claims that have not failed why they were not checked to the end.
+    /// Records why checks could not be completed. A failure takes precedence in the report.
     pub(crate) fn stop(&mut self, claims: &[Claim], reason: impl Into<Reason>) {
         let reason = reason.into();
         for claim in claims {
@@ -317,7 +319,7 @@ impl Findings {
         }
     }
 
-    /// What an entry says is new to this program, which cannot judge it, nor what follows.
+    /// Stops the content checks at an entry that this program is too old to interpret.
     pub(crate) fn stop_at_newer(&mut self, entry: u64) {
         self.newer = Some(entry);
         let reason = reason!(

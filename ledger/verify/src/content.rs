@@ -1,6 +1,6 @@
-//! Whether an export's entries are those of its checkpoint, by their bytes alone: no signature is
-//! checked and no rule is applied. It takes a small part of a verification's time, and finds every
-//! copy that somebody changed.
+//! Checks an export's entries against its checkpoint by hashing alone, without checking signatures
+//! or applying rules. This takes a fraction of the time of a full verification, and detects any
+//! modified copy.
 
 use crate::start::{aligned, path_in_log};
 use wattle_formats::export::{Progress, Source, tile_bytes};
@@ -9,12 +9,12 @@ use wattle_formats::log::tiles::{
     TILE_WIDTH, TileBuilder, TileFile, TileKind, TilePath, parse_bundle, partials_of,
 };
 
-/// A copy that is not what its checkpoint says.
+/// An export that does not match its checkpoint.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{reason}")]
 #[non_exhaustive]
 pub struct Changed {
-    /// The first entry with other bytes, where that can be told.
+    /// The first modified entry, if it can be identified.
     pub entry: Option<u64>,
     /// What is wrong.
     pub reason: String,
@@ -74,7 +74,7 @@ pub fn check_part(
     let size = checkpoint.size();
     let width = u64::from(TILE_WIDTH);
     let mut builder = builder_at(source, checkpoint, entries.start.min(size))?;
-    // Hashes that are not those of the entries: either may be at fault.
+    // The first mismatch between hash tiles and entries. Either side may be the damaged one.
     let mut differs = None;
     for index in builder.size() / width..entries.end.min(size).div_ceil(width) {
         let wanted = u16::try_from((size - index * width).min(width))
@@ -106,7 +106,7 @@ pub fn check_part(
     }
 }
 
-/// The bundle with which an export begins; one that was cut has none before.
+/// The index of the export's first bundle, which can be above 0 in a cut export.
 fn first_bundle(source: &dyn Source) -> Result<u64, Changed> {
     let paths = source.list().map_err(|error| error.to_string())?;
     let bundles = paths.iter().filter_map(|path| {
@@ -118,7 +118,8 @@ fn first_bundle(source: &dyn Source) -> Result<u64, Changed> {
         .ok_or_else(|| "there are no entries".to_owned().into())
 }
 
-/// The tree's builder before a bundle, from the hash tiles that lie before it.
+/// Restores the tile builder from the hash tiles, at the start of the bundle that holds entry
+/// `size`.
 pub(crate) fn builder_at(
     source: &dyn Source,
     checkpoint: &Checkpoint,
@@ -139,7 +140,7 @@ pub(crate) fn builder_at(
     TileBuilder::resume(size, &files?).map_err(|error| error.to_string())
 }
 
-/// The first of some hash tiles that an export has with other bytes.
+/// Finds the first of `files` that differs from the export's hash tile.
 fn compare(source: &dyn Source, files: &[TileFile]) -> Result<Option<Changed>, Changed> {
     for file in files {
         let TileKind::Hashes(level) = file.path.kind() else {

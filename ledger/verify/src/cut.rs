@@ -1,8 +1,8 @@
-//! An export that begins later than its log: a month out of years.
+//! Creates cut exports, which start partway through the log, such as one month out of years.
 //!
-//! It is made from a whole export while that is verified, so nobody passes on what he has not
-//! checked. It begins with a seal: the state's snapshot there, the seal and its proof, then the
-//! bundles and hash tiles from there on, and the same checkpoint.
+//! The source export is verified while it is cut, so only verified data is passed on. A cut starts
+//! at a seal. It holds the state snapshot at that seal, the seal with its inclusion proof, the
+//! subsequent bundles and hash tiles, and a signed checkpoint.
 
 mod earlier;
 
@@ -24,12 +24,12 @@ use wattle_formats::log::policy::Policy;
 use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_state::ledger::Ledger;
 
-/// Where an export is to begin: with the last seal that is not later.
+/// Where a cut starts: at the last seal up to this position.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum CutAt {
     /// At a number of entries.
     Size(u64),
-    /// Before a time of the park.
+    /// Before a park time.
     Before(Timestamp),
 }
 
@@ -43,18 +43,18 @@ pub struct SealAt {
     leaf: Vec<u8>,
 }
 
-/// The part of a log from which a month's figures follow.
+/// The part of a log needed to compute a month's figures.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct MonthPart {
     /// The last seal before orders for the month could be placed. `None` if the log starts later.
     pub begin: Option<SealAt>,
-    /// The first checkpoint after the month's last settlement or final run; none: the export has
-    /// none that the policy accepts, and the part goes to the export's end.
+    /// The first checkpoint after the month's last settlement that the policy accepts. If `None`,
+    /// the part extends to the end of the export.
     pub end: Option<(Note, Checkpoint)>,
     /// Whether the log has the month's last settlement.
     pub is_over: bool,
-    /// Whether it has the final run of all its intervals.
+    /// Whether it has the final settlement of all the month's intervals.
     pub is_final: bool,
 }
 
@@ -65,16 +65,16 @@ pub enum CutError {
     /// It cannot be read.
     #[error(transparent)]
     Entries(#[from] EntriesError),
-    /// There is no seal so early.
+    /// The log has no seal at or before the requested position.
     #[error("the ledger has no seal that early; choose a later starting point")]
     NoSeal,
-    /// Nothing is settled of the month, so that its part would say nothing.
+    /// The month has no settlements.
     #[error("the export has no settlements for this month; choose another month")]
     EmptyMonth,
-    /// A claim does not hold, or is not checked.
+    /// A check failed or could not be completed.
     #[error("cannot create a partial export because the source failed verification")]
     NotVerified(Box<Report>),
-    /// Its tiles do not give what is needed.
+    /// The source's tiles are missing or invalid.
     #[error("{0}; export the ledger again")]
     Tiles(String),
     /// A file of the new export cannot be written.
@@ -82,7 +82,7 @@ pub enum CutError {
     Write(#[source] io::Error),
 }
 
-/// Takes a file of the new export.
+/// Receives the path and content of each file of the new export.
 pub type Sink<'a> = dyn FnMut(&str, &[u8]) -> io::Result<()> + 'a;
 
 /// Finds the seal that an export is to begin with.
@@ -176,10 +176,10 @@ pub fn find_month(
     })
 }
 
-/// Verifies a whole export, and hands out the files of one that has a month's part alone.
+/// Verifies a whole export, and writes a cut export of one month to `sink`.
 ///
 /// # Errors
-/// [`CutError`]; what was handed out by then is no export.
+/// [`CutError`]. Any files already written must be discarded.
 pub fn cut_month(
     source: &dyn Source,
     policy: &Policy,
@@ -191,10 +191,10 @@ pub fn cut_month(
     cut_part(source, policy, ends, sink, progress)
 }
 
-/// Verifies a whole export, and hands out the files of one that begins with a seal.
+/// Verifies a whole export, and writes a cut export that starts at `seal` to `sink`.
 ///
 /// # Errors
-/// [`CutError`]; what was handed out by then is no export.
+/// [`CutError`]. Any files already written must be discarded.
 pub fn cut(
     source: &dyn Source,
     policy: &Policy,
@@ -232,7 +232,7 @@ fn cut_part(
     Ok((verified.report, checkpoint.clone()))
 }
 
-/// The snapshot in pieces.
+/// Writes the snapshot in pieces of `STATE_PIECE_BYTES`.
 fn write_state(ledger: &mut Ledger, sink: &mut Sink<'_>) -> io::Result<()> {
     let (mut waiting, mut piece) = (Vec::new(), 0);
     ledger.snapshot().write(&mut |bytes: &[u8]| {
@@ -250,7 +250,7 @@ fn write_state(ledger: &mut Ledger, sink: &mut Sink<'_>) -> io::Result<()> {
     sink(&state_path(piece), &waiting)
 }
 
-/// Everything beside the snapshot; the checkpoint last, as an export's writer does it.
+/// Writes everything except the snapshot. As in any export, the checkpoint is written last.
 fn write_log(
     source: &dyn Source,
     (note, checkpoint): (&Note, &Checkpoint),

@@ -1,4 +1,4 @@
-//! An export in a directory: the one place of this package that opens files.
+//! Reads an export from a directory. This is the only module of the crate that opens files.
 
 use std::fs;
 use std::io::{self, Read as _};
@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use wattle_formats::export::{Source, gzip};
 use wattle_formats::log::tiles::{TILE_WIDTH, TilePath};
 
-/// Files listed at most; an export has one for each 256 leaves and a few more.
+/// The maximum number of files to list. An export's files grow by a few per 256 leaves.
 const FILES_MAX: usize = 1 << 24;
 
 /// A directory that holds `checkpoint` and `tile/`. Full entry bundles may be compressed, as in a
@@ -57,7 +57,7 @@ impl Directory {
         }
         #[expect(clippy::disallowed_methods, reason = "reads the export")]
         let entries = match fs::read_dir(folder) {
-            // A node that goes on writing removes folders of partial files that are outdated.
+            // A running node removes directories of outdated partial tiles.
             Err(error) if error.kind() == io::ErrorKind::NotFound && folder != self.root => {
                 return Ok(());
             }
@@ -94,7 +94,7 @@ impl Directory {
         let found = fs::metadata(&path).and_then(|metadata| match metadata.is_file() {
             #[expect(clippy::disallowed_types, reason = "reads the export")]
             true => Ok((fs::File::open(&path)?, metadata.len())),
-            // Opening a pipe would wait for who writes it.
+            // Opening a named pipe would block until it has a writer.
             false => Err(io::Error::new(
                 io::ErrorKind::InvalidData,
                 "not a regular file",

@@ -1,4 +1,4 @@
-//! The books of certificates where they begin with a state and not with the activation.
+//! Initializes certificate accounting from a state, for verification that starts partway.
 
 use super::{Books, REMEMBERED_INTERVALS, Shares, Uses};
 use wattle_market::interval::DeliveryInterval;
@@ -6,9 +6,9 @@ use wattle_market::settlement::PointSettlement;
 use wattle_state::State;
 
 impl Books {
-    /// The books as they would stand, as far as a state says. What certificates may still cover of
-    /// a final interval is what the state has open; of a settled one that is not final yet it
-    /// follows from the inputs that the state keeps for the final run.
+    /// Reconstructs the books from a state. For a final interval, the consumption that certificates
+    /// may still cover is stored in the state. For a provisional one, it is derived from the inputs
+    /// kept for final settlement.
     pub(crate) fn continued(state: &State) -> Books {
         let Some(course) = state.certificates.holdings.course() else {
             return Books::default();
@@ -44,7 +44,7 @@ impl Books {
         books
     }
 
-    /// Certificates with their holders, lots, and what months have to roll up.
+    /// Loads the certificates, their holders, the battery lots and the pending monthly roll-ups.
     fn hold_all(&mut self, state: &State) {
         let certificates = &state.certificates;
         for (id, life) in certificates.holdings.lives() {

@@ -1,11 +1,11 @@
-//! An export as it was at an earlier size: its partial tiles are the beginnings of later ones.
+//! Reads an export at an earlier size. Its partial tiles are prefixes of the later tiles.
 
 use crate::start::path_in_log;
 use std::io;
 use wattle_formats::export::Source;
 use wattle_formats::log::tiles::{TilePath, beginning};
 
-/// An export of so many entries, of which earlier partial tiles are asked for.
+/// An export of `size` entries that also serves the partial tiles of earlier sizes.
 pub(super) struct Earlier<'a> {
     pub(super) source: &'a dyn Source,
     pub(super) size: u64,
