@@ -1,7 +1,7 @@
-//! A joint auction, checked on its leaves with nothing but comparisons and sums.
+//! Checks day-ahead auctions from their leaves, using only comparisons and sums.
 //!
-//! All leaves of a joint auction stand in one batch: what each interval came to, then the bundles,
-//! then the orders that were filled.
+//! All leaves of an auction are in one batch: the interval results, then the block orders, then the
+//! filled orders.
 
 use crate::claim::{Claim, Findings};
 use crate::replay::Leaf;
@@ -14,7 +14,7 @@ use wattle_market::order::Side;
 use wattle_market::units::{Money, Price, WattHours};
 use wattle_ordered::Map;
 
-/// What an auction says of one interval, and what its bundles and orders sum to.
+/// An interval's reported result, and the sums of its block orders and orders.
 #[derive(Debug, Clone, Copy)]
 struct Told {
     told: JointInterval,
@@ -24,7 +24,7 @@ struct Told {
     bought_in_bundles: i128,
 }
 
-/// Bundles by what became of them.
+/// The number of block orders with each outcome.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 struct Counts {
     accepted: u32,
@@ -42,7 +42,7 @@ struct Day {
     counted: Counts,
 }
 
-/// The figures of a bundle's leaf.
+/// The values in a block order's leaf.
 struct Closed<'a> {
     legs: &'a [Leg],
     prices: &'a [Price],
@@ -52,7 +52,7 @@ struct Closed<'a> {
     surplus: Option<Money>,
 }
 
-/// Checks the joint auctions of one complete batch.
+/// Checks the day-ahead auctions of one complete batch.
 pub(crate) fn check_batch(leaves: &[Leaf], findings: &mut Findings) {
     let mut days: Map<DeliveryInterval, Day> = Map::new();
     let mut is_sound = true;
@@ -65,7 +65,7 @@ pub(crate) fn check_batch(leaves: &[Leaf], findings: &mut Findings) {
             is_sound = false;
         }
     }
-    // A leaf that cannot be counted would make every sum wrong: it is named, and not they.
+    // An invalid leaf would make every sum wrong, so only that leaf is reported.
     for day in days.values().filter(|_| is_sound) {
         if let Err(reason) = day.check() {
             findings.fail(Claim::Trades, Some(day.index), reason);
@@ -96,7 +96,7 @@ fn take(
                 left_out: *left_out,
             };
             let one = Day::told(index, (*day, intervals), told)?;
-            // A round takes out one bundle, and the last one none.
+            // Each round except the last rejects one block order.
             if rejected.checked_add(1) != Some(*rounds) || days.insert(*day, one).is_some() {
                 return Err("the day-ahead auction has an invalid round count or day");
             }
@@ -243,8 +243,8 @@ impl Day {
         Ok(())
     }
 
-    /// The net cash of a bundle's legs; none if one is reckoned at another price than that of its
-    /// interval. Where nothing was traded, the neutral price is the replay's to check.
+    /// The net cash of a block order's legs, or `None` if a leg's price differs from its
+    /// interval's. The replay checks the neutral price of intervals without trades.
     fn cash(&self, closed: &Closed) -> Option<i128> {
         if closed.legs.len() != closed.prices.len() {
             return None;

@@ -1,18 +1,16 @@
-//! The regulator's way: an export, replayed from raw bytes to the last nano-yuan.
+//! Offline verification of an export, by replaying it from raw bytes.
 //!
-//! Nothing in an export is trusted. Keys come from the regulator's own policy; everything else is
-//! recomputed: the root from the leaves, the tiles from the root's tree, and every trade, posting,
-//! certificate and state root from the signed events by the same
-//! [`Ledger`] that the nodes run. The findings come claim by claim,
-//! with the first entry at fault.
+//! Nothing in an export is trusted. Keys come from the caller's own policy, and everything else is
+//! recomputed: the root and tiles from the leaves, and every trade, posting, certificate and state
+//! root from the signed events, by the same [`Ledger`] that the nodes run. Results are reported per
+//! check, with the first offending entry.
 //!
 //! Verification streams: it holds one bundle and one batch of leaves at a time, beside the state.
 //!
 //! # What this crate does not do
 //!
-//! It answers no question about a log but whether it holds and what it sums up to; the rest is
-//! `wattle-analysis`. Only [`directory`] opens files, and only the check of signatures starts
-//! threads.
+//! It only checks a log and computes its totals; other analyses are in `wattle-analysis`. Only
+//! [`directory`] opens files, and only the signature checks and the replay start threads.
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 mod authors;
@@ -57,27 +55,26 @@ use wattle_formats::log::tiles::{TilePath, partials_of};
 use wattle_market::interval::LocalMonth;
 use wattle_state::ledger::Ledger;
 
-/// What a verification may build on, and what is wanted of it beside the report.
+/// Earlier results that a verification can build on, and an optional snapshot callback.
 #[derive(Default)]
 pub struct Options<'a> {
-    /// A checkpoint that the caller has verified before: the export must continue it, and one that
-    /// begins later than its log must begin with it.
+    /// A checkpoint that the caller verified earlier. The export must extend it, and a cut export
+    /// must not start after it.
     pub earlier: Option<&'a Checkpoint>,
-    /// Where an earlier verification ended: the export's log must continue its tree, and is read
-    /// from there on.
+    /// The end of an earlier verification. The export must extend its tree, and is read from there.
     pub resumed: Option<Resumed>,
-    /// A size, and what is called with the ledger when it has it: for its snapshot.
+    /// A log size, and a callback that receives the ledger at that size to take a snapshot.
     pub at: Option<walk::Stop<'a>>,
 }
 
-/// What a verification came to.
+/// The outcome of a verification.
 #[derive(Debug)]
 pub struct Verified {
     /// The findings.
     pub report: Report,
-    /// The ledger after the last leaf, where every claim holds.
+    /// The ledger after the last leaf, if all checks passed.
     pub ledger: Option<Ledger>,
-    /// The checkpoint file, likewise.
+    /// The signed checkpoint, if all checks passed.
     pub note: Option<Note>,
 }
 
@@ -86,7 +83,7 @@ pub fn verify(source: &dyn Source, policy: &Policy, progress: &mut dyn FnMut(Pro
     verify_with(source, policy, Options::default(), progress).report
 }
 
-/// The same, where something was verified before.
+/// Like `verify`, with `Options`, and also returns the resulting ledger.
 pub fn verify_with(
     source: &dyn Source,
     policy: &Policy,
@@ -96,7 +93,7 @@ pub fn verify_with(
     verify_month(source, policy, options, None, progress)
 }
 
-/// The same with sums of one local month alone. Everything is verified all the same.
+/// Like `verify_with`, but limits the totals to one local month. All entries are still verified.
 pub fn verify_month(
     source: &dyn Source,
     policy: &Policy,
@@ -107,7 +104,7 @@ pub fn verify_month(
     verify_collected(source, policy, (options, None), month, progress)
 }
 
-/// The same, with the months that were collected up to [`Options::resumed`].
+/// Like `verify_month`, with the months that were collected up to [`Options::resumed`].
 pub fn verify_collected(
     source: &dyn Source,
     policy: &Policy,
@@ -219,7 +216,7 @@ fn judge_signatures(verdict: &PolicyVerdict, policy: &Policy, findings: &mut Fin
     }
 }
 
-/// What is said beside a policy that does not know of other voters.
+/// The text added to a failed quorum check when the voters have changed.
 fn quorums_text(voters: &VoterReport) -> Reason {
     let vouched = match voters.vouched {
         Some(size) => reason!(
@@ -239,8 +236,8 @@ fn quorums_text(voters: &VoterReport) -> Reason {
     text
 }
 
-/// An export is stricter than a note: a line by a key that neither the policy nor the park's
-/// registry knows has no business there.
+/// An export is stricter than a signed note: a signature by a key that is in neither the policy nor
+/// the park's registry fails the form check.
 fn judge_unknown_lines(verdict: &PolicyVerdict, own: &[Policy], findings: &mut Findings) {
     for line in &verdict.unknown {
         let known = own.iter().any(|own| {
@@ -262,7 +259,7 @@ fn judge_unknown_lines(verdict: &PolicyVerdict, own: &[Policy], findings: &mut F
 
 /// Files outside the checkpoint's size are listed and never read.
 fn list_uncovered(source: &dyn Source, size: u64, findings: &mut Findings) {
-    // Without a start the files of one have no business there.
+    // Only a cut export may have a start file and state files.
     let is_cut = is_cut(source).unwrap_or(false);
     let of_the_start = |path: &str| is_cut && (path == START_FILE || path.starts_with("state/"));
     match source.list() {
@@ -281,8 +278,8 @@ fn list_uncovered(source: &dyn Source, size: u64, findings: &mut Findings) {
     }
 }
 
-/// Whether a log of a size has the file. Judged by the path alone: a size is what a stranger says,
-/// and the list of all files that it calls for may be longer than any memory.
+/// Whether a log of `size` entries has this file. This is computed from the path, because the size
+/// is untrusted and the list of its files might not fit in memory.
 fn is_covered(path: &str, size: u64) -> bool {
     path.parse::<TilePath>().is_ok_and(|path| {
         (path.is_full() && path.leaves().end <= size)

@@ -1,7 +1,6 @@
-//! Continuous trades, checked on their legs with nothing but comparisons and sums.
+//! Checks continuous trades from their legs, using only comparisons and sums.
 //!
-//! Other sums end with their batch; a continuous market's run from an interval's first trade to
-//! its gate.
+//! Unlike the other sums, these span batches, from an interval's first trade to its gate closure.
 
 use crate::claim::{Claim, Findings};
 use crate::replay::Leaf;
@@ -16,7 +15,7 @@ use wattle_ordered::Map;
 use wattle_state::State;
 use wattle_state::orders::Session;
 
-/// One leg.
+/// One side of a trade.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Leg {
     index: u64,
@@ -37,7 +36,7 @@ impl Leg {
         }
     }
 
-    /// Whether the next leaf is this one's other side.
+    /// Whether `taker` is the next leaf and the other side of this trade.
     fn pairs_with(&self, taker: &Leg) -> bool {
         taker.index == self.index + 1
             && taker.item.interval == self.item.interval
@@ -56,16 +55,16 @@ struct Traded {
     value: i128,
 }
 
-/// All that is not yet closed.
+/// The trades of intervals whose gates are still open.
 #[derive(Debug, Default)]
 pub(crate) struct Matching {
-    /// A maker's leg whose taker's must follow.
+    /// A maker's leg, which the taker's leg must follow.
     waiting: Option<Leg>,
     traded: Map<DeliveryInterval, Traded>,
 }
 
 impl Matching {
-    /// What is not yet closed, as a state has it.
+    /// Loads the open intervals' totals from a state.
     pub(crate) fn continued(state: &State) -> Matching {
         let traded = |(interval, session): (&DeliveryInterval, &Session)| {
             let sums = Traded {
@@ -81,7 +80,7 @@ impl Matching {
         }
     }
 
-    /// Takes in the next leaf of the log.
+    /// Checks the next leaf of the log.
     pub(crate) fn leaf(&mut self, leaf: &Leaf, findings: &mut Findings) {
         let mut fail = |reason: &str| findings.fail(Claim::Trades, Some(leaf.index), reason);
         let waiting = self.waiting.take();
@@ -216,7 +215,7 @@ mod tests {
         ]
     }
 
-    /// The first entry that fails the claim on trades.
+    /// The first entry that fails the trades check.
     fn at_fault(facts: &[(Option<u32>, Fact)]) -> Option<u64> {
         let mut findings = Findings::default();
         let mut matching = Matching::default();
@@ -250,7 +249,7 @@ mod tests {
             (|all| all[1].1 = leg(2, Side::Buy, 501, TradeRole::Taker), 1),
             (|all| all[1].1 = leg(1, Side::Buy, 500, TradeRole::Taker), 1),
             (|all| all[1].0 = Some(1), 1),
-            // A maker's price is its limit, also where another were better for it.
+            // A maker trades at exactly its limit, so even a better price is invalid.
             (
                 |all| all[0].1 = leg(1, Side::Sell, 501, TradeRole::Maker),
                 0,

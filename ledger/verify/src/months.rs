@@ -1,7 +1,7 @@
-//! A month's books, kept from the leaves alone: what was settled must be what is invoiced.
+//! Checks that each month's invoices match its settlements, using the leaves alone.
 //!
-//! The state machine sums up as runs pass. These sums are formed anew from the leaves of the runs,
-//! and every figure of an invoice that follows from others is computed a second time.
+//! The state machine keeps running totals. This module sums the settlement leaves independently,
+//! and recomputes every derived value of an invoice.
 
 mod bills;
 mod continued;
@@ -27,7 +27,7 @@ use wattle_ordered::Map;
 struct Own {
     postings: Map<PostingKind, i128>,
     grid_alone: i128,
-    /// Of the points that were charged.
+    /// The sum over the participant's charged points.
     demand: i128,
     fees: i128,
     invoiced: bool,
@@ -43,15 +43,15 @@ struct Open {
     held: u32,
     demand: i128,
     fees: i128,
-    /// Need, demand charge and fee of each point.
+    /// Each point's peak net demand, demand charge and fee.
     charged: Vec<(PointId, WattHours, Money, Money)>,
     /// Occupied and calendar intervals, under the billing rules.
     prorated: Map<PointId, (u32, u32)>,
     leases: Map<PointId, Lease>,
     rates: Vec<(u64, u32)>,
-    /// What the connection costs less what nobody is charged, where its bill is shared.
+    /// The capacity charge less its unlet part, if the charge is shared.
     capacity: Option<i128>,
-    /// Other lines of the grid's bill that points are charged.
+    /// The other lines of the utility bill that are charged to points.
     lines: i128,
 }
 
@@ -60,11 +60,11 @@ struct Open {
 struct Closed {
     collected: Money,
     bill: Option<(UtilityBill, Money)>,
-    /// What each participant gained over the grid, and what was taken of it.
+    /// Each participant's savings, and the amount deducted from them for defaults.
     gains: Map<ParticipantId, (i128, i128)>,
 }
 
-/// All months that can still be heard of.
+/// The open months, and the closed months that later entries can still refer to.
 #[derive(Debug)]
 pub(crate) struct MonthBooks {
     utc_offset_minutes: i16,
@@ -74,13 +74,13 @@ pub(crate) struct MonthBooks {
     bills: bills::Bills,
     open: Map<LocalMonth, Open>,
     closed: Map<LocalMonth, Closed>,
-    /// What the last default takes of gains, less the cuts so far, and where it stands.
+    /// The last default's entry index, and the amount still to be deducted from savings.
     to_cut: (u64, i128),
-    /// What the last bill gives back to tenants, less the parts so far, and where it stands.
+    /// The last resale cap's entry index, and the amount still to be refunded to tenants.
     to_repay: (u64, i128),
 }
 
-/// Sums and their first fault.
+/// The result of a check, with the reason for its first failure.
 type Checked = Result<(), &'static str>;
 
 fn ensure(holds: bool, fault: &'static str) -> Checked {
@@ -116,7 +116,7 @@ impl MonthBooks {
         }
     }
 
-    /// Takes in one complete batch.
+    /// Applies and checks one complete batch.
     pub(crate) fn batch(&mut self, leaves: &[Leaf], findings: &mut Findings) {
         for leaf in leaves {
             match &leaf.entry {
@@ -140,8 +140,7 @@ impl MonthBooks {
         self.end_cuts(findings);
     }
 
-    /// Once a default's cuts are over, they are all that it took, and so with what a bill gives
-    /// back.
+    /// Checks that the deductions for a default, and the refunds under a resale cap, are complete.
     fn end_cuts(&mut self, findings: &mut Findings) {
         let (place, left) = std::mem::take(&mut self.to_cut);
         if left != 0 {
@@ -181,7 +180,7 @@ impl MonthBooks {
         }
     }
 
-    /// The month that counts an interval, if one does.
+    /// The open month of an interval, or `None` if month closes do not apply to the interval.
     fn open(&mut self, interval: DeliveryInterval) -> Option<&mut Open> {
         let from = self.finals_from?.max(self.closes_from?);
         if interval < from {
@@ -284,7 +283,7 @@ impl MonthBooks {
                 let fault = "the refund does not equal the amount above the resale cap";
                 return ensure(wide(*excess) == beyond, fault);
             }
-            // Where a bill is reversed, parts below zero take the same back.
+            // Negative amounts undo the refunds when a utility bill is reversed.
             Fact::ResaleRepaid { amount, .. } => self.to_repay.1 -= wide(*amount).max(0),
             Fact::PointCharged { .. } | Fact::GridCharged { .. } | Fact::MonthInvoiced { .. } => {
                 let participant = participant.ok_or("an invoice has no participant")?;
@@ -618,7 +617,7 @@ impl Open {
     }
 }
 
-/// Whether a tax is the whole number nearest to gross × rate / (10,000 + rate).
+/// Whether `vat` is the integer nearest to gross × rate / (10,000 + rate).
 fn is_contained(vat: Money, gross: Money, basis_points: u32) -> bool {
     let whole = 10_000 + i128::from(basis_points);
     let exact = wide(gross) * i128::from(basis_points);

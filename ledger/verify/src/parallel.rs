@@ -1,4 +1,4 @@
-//! Work on the other cores: the one place of this package that starts threads.
+//! Parallel verification. This is the only module of the crate that starts threads.
 //!
 //! Signatures are independent of each other and of the state. They are handed out in chunks, and
 //! the caller helps with them only where the other cores fall behind. The replay is sequential, so
@@ -11,17 +11,17 @@ use std::thread;
 use wattle_formats::keys::together::{Check, hold};
 use wattle_formats::keys::{DecodedKey, Signature};
 
-/// Signatures of one chunk: enough that handing it over, and the one inversion for all of them
-/// ([`hold`]), cost nothing beside checking them.
+/// Signatures per chunk: enough to make the cost of the handover and of the chunk's shared field
+/// inversion ([`hold`]) negligible.
 const CHUNK_JOBS: usize = 32;
-/// Chunks that wait at most; beyond them the caller checks one itself. With the longest messages
-/// they take 30 MB.
+/// The maximum number of queued chunks, beyond which the caller checks a chunk itself. With the
+/// longest messages, they take 30 MB.
 const CHUNKS_WAITING_MAX: usize = 16;
 
 /// One signature to check.
 #[derive(Debug, Clone)]
 pub(crate) struct Job {
-    /// The entry it stands in.
+    /// The index of the entry that contains it.
     pub(crate) entry: u64,
     /// Who signed.
     pub(crate) key: DecodedKey,
@@ -41,7 +41,7 @@ impl Job {
     }
 }
 
-/// What callers and threads share.
+/// The work queue shared by the caller and the worker threads.
 #[derive(Debug, Default)]
 struct Queue {
     waiting: Mutex<Waiting>,
@@ -52,7 +52,7 @@ struct Queue {
 struct Waiting {
     chunks: VecDeque<Vec<Job>>,
     is_closed: bool,
-    /// The earliest entry found so far whose signature does not hold.
+    /// The earliest entry found so far with an invalid signature.
     first_bad: Option<u64>,
 }
 
@@ -63,7 +63,7 @@ impl Queue {
             .expect("no thread panics while it holds the queue")
     }
 
-    /// Checks a chunk, whose entries ascend, and notes the first that does not hold.
+    /// Checks a chunk in entry order, and records the first invalid signature.
     fn check(&self, chunk: &[Job]) {
         let verdicts = hold(chunk.iter().map(Job::check));
         let mut judged = chunk.iter().zip(verdicts);
@@ -98,7 +98,7 @@ impl Queue {
     }
 }
 
-/// Takes signatures in, in the order of their entries.
+/// Accepts signatures to check, in entry order.
 pub(crate) struct Checker<'a> {
     queue: &'a Queue,
     chunk: Vec<Job>,
@@ -106,7 +106,7 @@ pub(crate) struct Checker<'a> {
 }
 
 impl Checker<'_> {
-    /// Takes a signature in. It is checked some time before [`with_checker`] returns.
+    /// Queues a signature. It is checked before [`with_checker`] returns.
     pub(crate) fn push(&mut self, job: Job) {
         self.chunk.push(job);
         if self.chunk.len() == CHUNK_JOBS {
@@ -130,7 +130,7 @@ impl Checker<'_> {
 }
 
 impl Drop for Checker<'_> {
-    /// Lets the threads end, also where the caller's work panics.
+    /// Lets the threads exit, even if the caller's work panics.
     fn drop(&mut self) {
         self.hand_over();
         self.queue.lock().is_closed = true;
@@ -138,7 +138,7 @@ impl Drop for Checker<'_> {
     }
 }
 
-/// Runs `work` with a checker; what it gave, and the earliest entry whose signature does not hold.
+/// Runs `work` with a checker. Returns its result and the earliest entry with an invalid signature.
 pub(crate) fn with_checker<T>(work: impl FnOnce(&mut Checker<'_>) -> T) -> (T, Option<u64>) {
     with_threads(other_cores(), work)
 }
@@ -174,7 +174,7 @@ const LANE_GROUP_ENTRIES: usize = 1_024;
 /// The groups that may wait for it.
 const LANE_GROUPS_MAX: usize = 4;
 
-/// A state that takes its items in order, on another core if there is one.
+/// A state that processes its items in order, on another core if there is one.
 pub(crate) struct Lane<S, T> {
     /// `None` while the thread has it.
     state: Option<S>,

@@ -1,7 +1,7 @@
-//! Whether a promise was kept, judged from an export alone.
+//! Determines from an export whether a receipt's promise was kept.
 //!
-//! The export must have been verified before, by [`crate::verify`]: then every batch in it
-//! is sealed, and its times and keys can be relied on.
+//! The export must first be verified with [`crate::verify`], so that every batch is sealed and its
+//! times and keys can be trusted.
 
 use crate::replay::{Leaf, Replay};
 use wattle_formats::batch::SignedHeader;
@@ -13,32 +13,32 @@ use wattle_formats::registration::NodeId;
 use wattle_market::interval::Timestamp;
 use wattle_state::ledger::Ledger;
 
-/// Where an event stands in a log.
+/// An event's position in the log, and its outcome.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Recorded {
     /// Index of its leaf.
     pub leaf: u64,
     /// The time of its batch.
     pub time: Timestamp,
-    /// 0 or a refusal's number for each item.
+    /// For each item, 0 or a rejection code.
     pub outcome: Vec<u16>,
 }
 
-/// What an export shows of a promise.
+/// The status of a promise, according to an export.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Verdict {
     /// The event was recorded in time.
     Kept(Recorded),
-    /// The deadline passed without the event, though nothing stood in its way.
+    /// The deadline passed without the event, although nothing prevented recording it.
     Broken {
-        /// The last in the chain of receipts whose own deadline passed without it.
+        /// The last node in the chain of receipts that missed its own deadline.
         by: NodeId,
-        /// The first batch after the deadline, in which the log shows it.
+        /// The index of the first batch after the deadline.
         entry: u64,
         /// Where the event was recorded later.
         late: Option<Recorded>,
     },
-    /// Nobody had to record it.
+    /// The event could not be recorded, so no node is at fault.
     Void(Void),
     /// The export ends before the deadline has passed.
     Open {
@@ -47,31 +47,31 @@ pub enum Verdict {
     },
 }
 
-/// What stood in an event's way when its deadline passed.
+/// Why an event could not be recorded by its deadline.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Void {
     /// Its key was not registered.
     UnknownKey,
-    /// Its key had ended with this entry.
+    /// Its key was revoked or replaced in this entry.
     KeyEnded(u64),
-    /// Another event of the key has its sequence.
+    /// Another event of the key used its sequence number.
     SequenceUsed,
-    /// An event of the key before it was not recorded.
+    /// An earlier event of the key was not recorded.
     EarlierMissing,
-    /// The key had recorded its quota of the hour.
+    /// The key had reached its hourly quota.
     QuotaExceeded,
     /// The restore in this entry discarded it.
     Discarded(u64),
 }
 
-/// Why nothing can be said.
+/// Why a promise cannot be judged.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum JudgeError {
     /// The export cannot be read.
     #[error(transparent)]
     Entries(#[from] EntriesError),
-    /// The receipts promise nothing.
+    /// The receipts are invalid.
     #[error(transparent)]
     Receipt(#[from] ReceiptError),
     /// The export does not replay, and was not verified.
@@ -79,7 +79,7 @@ pub enum JudgeError {
     Replay,
 }
 
-/// One receipt's fate.
+/// The status of one receipt.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Fate {
     Open,
@@ -88,7 +88,7 @@ enum Fate {
     Void(Void),
 }
 
-/// The promise on its way through the log.
+/// Tracks a promise while the log is read.
 struct Judge<'a> {
     promise: &'a Promise,
     fates: Vec<Fate>,
@@ -129,7 +129,7 @@ pub fn judge(source: &dyn Source, promise: &Promise) -> Result<Verdict, JudgeErr
 }
 
 impl Judge<'_> {
-    /// Takes in the next entry; the ledger is that of the batches before.
+    /// Processes the next entry. `ledger` reflects the preceding batches.
     fn entry(&mut self, index: u64, entry: &Entry, ledger: &Ledger) {
         match entry {
             Entry::Batch { header, .. } => {
@@ -164,7 +164,7 @@ impl Judge<'_> {
         }
     }
 
-    /// A batch begins: what was promised by a time before its own is decided.
+    /// At the start of a batch, decides the open receipts whose deadlines have passed.
     fn pass(&mut self, index: u64, ledger: &Ledger) {
         let passed = |place: &usize| self.promise.receipts[*place].body().deadline < self.time;
         let due: Vec<usize> = (0..self.fates.len())
@@ -180,7 +180,7 @@ impl Judge<'_> {
         }
     }
 
-    /// What stood in the event's way at its deadline.
+    /// Why the event could not be recorded at its deadline, if anything prevented it.
     fn hindrance(&self, deadline: Timestamp, ledger: &Ledger) -> Option<Void> {
         let body = self.promise.event.body();
         let keys = ledger.state().registry.keys();
@@ -201,7 +201,8 @@ impl Judge<'_> {
     }
 
     fn verdict(self) -> Verdict {
-        // The tenant's own receipt decides; the chain only says who is named.
+        // The tenant's own receipt determines the verdict. The chain only identifies the node at
+        // fault.
         match self.fates[0] {
             Fate::Kept => Verdict::Kept(self.recorded.expect("a kept promise has its leaf")),
             Fate::Void(void) => Verdict::Void(void),

@@ -8,7 +8,7 @@ use wattle_formats::genesis::Genesis;
 use wattle_formats::log::tree::HashedLeaf;
 use wattle_state::ledger::{LeavesError, Ledger, SignatureCheck};
 
-/// Claims that rest on the replay.
+/// The checks that depend on the replay.
 const RESTING: [Claim; 6] = [
     Claim::Replay,
     Claim::Trades,
@@ -45,7 +45,7 @@ pub(crate) struct Replay {
 impl Replay {
     pub(crate) fn found(genesis: &Genesis) -> Replay {
         Replay {
-            // Author signatures are a claim of their own.
+            // Author signatures are checked separately.
             ledger: Ledger::with_signatures(genesis, SignatureCheck::AlreadyVerified),
             findings: Findings::default(),
             stopped: false,
@@ -63,7 +63,7 @@ impl Replay {
         }
     }
 
-    /// The ledger, once nothing more is replayed.
+    /// Ends the replay and returns its ledger.
     pub(crate) fn into_ledger(self) -> Ledger {
         self.ledger
     }

@@ -1,11 +1,11 @@
-//! What a verifier keeps of a verification, so that the next one begins where it ended.
+//! The file that saves a verification's result, so that the next one can resume from it.
 //!
 //! ```text
 //! "wattle/verified/v0\n" ‖ u64 unchecked ‖ bytes checkpoint note ‖ snapshot
 //! ```
 //!
-//! It is worth what the place is worth where it is kept: whoever can change it can have anything
-//! verified. It is the verifier's own, and is never taken from whoever hands over an export.
+//! The file is trusted: anyone who can modify it can make any export pass. The verifier must keep
+//! it safe, and never accept one from the supplier of an export.
 
 use wattle_formats::export::CHECKPOINT_BYTES_MAX;
 use wattle_formats::log::checkpoint::Checkpoint;
@@ -13,7 +13,7 @@ use wattle_formats::log::note::Note;
 use wattle_state::ledger::{Ledger, SignatureCheck};
 use wattle_state::snapshot::{Restoring, SnapshotError};
 
-/// What such a file begins with.
+/// The file's magic prefix.
 pub const VERIFIED_DOMAIN: &[u8] = b"wattle/verified/v0\n";
 
 /// Where a verification ended.
@@ -21,29 +21,29 @@ pub const VERIFIED_DOMAIN: &[u8] = b"wattle/verified/v0\n";
 pub struct Resumed {
     /// The ledger after the last leaf that was verified.
     pub ledger: Box<Ledger>,
-    /// So many entries at the log's beginning were never verified.
+    /// The number of entries at the start of the log that have never been verified.
     pub unchecked: u64,
 }
 
-/// Why a file is none of an earlier verification.
+/// Why a saved verification cannot be loaded.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum ResumeFileError {
-    /// It does not begin as one does, or its checkpoint is none.
+    /// The prefix or the checkpoint is invalid.
     #[error("this is not a saved verification file")]
     NoFile,
     /// Its snapshot cannot be used.
     #[error("the saved snapshot is invalid: {0}")]
     Snapshot(#[from] SnapshotError),
-    /// Its snapshot is not of its checkpoint.
+    /// Its snapshot does not match its checkpoint.
     #[error("the saved snapshot does not match its checkpoint")]
     Mismatch,
 }
 
-/// Hands out such a file in pieces, in order, until one is refused.
+/// Writes the file to `sink` in pieces.
 ///
 /// # Errors
-/// What `sink` gives.
+/// The first error from `sink`.
 pub fn write<E>(
     (ledger, unchecked, note): (&mut Ledger, u64, &Note),
     sink: &mut dyn FnMut(&[u8]) -> Result<(), E>,
@@ -57,10 +57,10 @@ pub fn write<E>(
     Ok(())
 }
 
-/// A file that is being read, in pieces of any length.
+/// An incremental reader for the file, which accepts pieces of any length.
 #[derive(Debug)]
 pub struct Reading {
-    /// Bytes before the snapshot, as long as they are not whole.
+    /// Buffers the header until it is complete.
     waiting: Vec<u8>,
     before: Option<(u64, Checkpoint)>,
     restoring: Restoring,
@@ -71,14 +71,14 @@ impl Default for Reading {
         Reading {
             waiting: Vec::new(),
             before: None,
-            // Author signatures are a claim of their own.
+            // Author signatures are checked separately.
             restoring: Restoring::new(SignatureCheck::AlreadyVerified),
         }
     }
 }
 
 impl Reading {
-    /// Takes the next bytes in.
+    /// Consumes the next bytes.
     ///
     /// # Errors
     /// [`ResumeFileError`].
@@ -102,7 +102,7 @@ impl Reading {
         self.before.as_ref().map(|(_, checkpoint)| checkpoint)
     }
 
-    /// Where the verification ended, once all bytes are in.
+    /// Returns the saved verification, after all bytes have been pushed.
     ///
     /// # Errors
     /// [`ResumeFileError`].
@@ -122,7 +122,7 @@ impl Reading {
 /// How many entries were never verified, the note, and where the snapshot begins.
 type Beginning<'a> = (u64, &'a [u8], usize);
 
-/// What stands before the snapshot; none: not all of it is there.
+/// Parses the header before the snapshot. Returns `None` if it is still incomplete.
 fn beginning(bytes: &[u8]) -> Result<Option<Beginning<'_>>, ResumeFileError> {
     let known = bytes.len().min(VERIFIED_DOMAIN.len());
     if bytes[..known] != VERIFIED_DOMAIN[..known] {

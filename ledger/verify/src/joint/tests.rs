@@ -1,4 +1,4 @@
-//! An honest auction holds, and each forged figure of it is found.
+//! A valid auction passes, and forging any of its values is detected.
 
 use super::*;
 use crate::claim::Status;
@@ -69,7 +69,8 @@ fn filled(side: Side, limit: i64, filled: i64, price: i64) -> Fact {
     }
 }
 
-/// 50 Wh at 500: 20 to a bundle, 30 to an order; another bundle was rejected though profitable.
+/// 50 Wh at 500: 20 to a block order and 30 to an order. Another block order was rejected though
+/// profitable.
 fn honest() -> Vec<Fact> {
     vec![
         cleared(50, 20, 1, 1),
@@ -80,7 +81,7 @@ fn honest() -> Vec<Fact> {
     ]
 }
 
-/// The first entry that fails the claim on trades.
+/// The first entry that fails the trades check.
 fn at_fault(facts: &[Fact]) -> Option<u64> {
     let leaves: Vec<Leaf> = facts
         .iter()
@@ -115,19 +116,19 @@ fn an_honest_auction_holds() {
 #[test]
 fn each_forged_figure_is_found() {
     let forged = [
-        // Sums, in bundles or not; counts of bundles.
+        // Wrong total volume, block volume and block order counts.
         (0, cleared(49, 20, 1, 1), 0),
         (0, cleared(50, 21, 1, 1), 0),
         (0, cleared(50, 20, 2, 1), 0),
         (0, cleared(50, 20, 1, 0), 0),
-        // A bundle below its limit, with another cash, with another surplus.
+        // A block order with a missed limit, or the wrong cash, surplus or status.
         (1, bundle(BundleState::Accepted, -9_000, -10_000, -1_000), 1),
         (1, bundle(BundleState::Accepted, -11_000, -9_000, 2_000), 1),
         (1, bundle(BundleState::Accepted, -11_000, -10_000, 999), 1),
         (2, bundle(BundleState::Rejected, -10_500, -9_999, 501), 2),
         (2, bundle(BundleState::LeftOut, -10_500, -10_000, 500), 2),
         (2, bundle(BundleState::Accepted, -10_500, -10_000, 500), 0),
-        // An order beyond its limit, at another price, beyond its quantity, of nothing.
+        // A fill with a violated limit, the wrong price or side, or an excessive or zero quantity.
         (3, filled(Side::Sell, 501, 50, 500), 3),
         (3, filled(Side::Sell, 400, 50, 501), 3),
         (3, filled(Side::Sell, 400, 61, 500), 3),

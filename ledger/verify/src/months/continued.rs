@@ -1,4 +1,4 @@
-//! A month's books where they begin with a state and not with the month.
+//! Initializes the monthly sums from a state, for verification that starts partway.
 
 use super::{Closed, MonthBooks, wide};
 use wattle_formats::billing::UtilityBill;
@@ -9,9 +9,9 @@ use wattle_ordered::Map;
 use wattle_state::State;
 
 impl MonthBooks {
-    /// The books as they would stand, as far as a state says. The state counts energy when an
-    /// interval becomes final, these books when it is settled: what is between follows from the
-    /// inputs that the state keeps for the final run.
+    /// Reconstructs the books from a state. The state counts energy when an interval becomes final,
+    /// but these books count it at initial settlement. Provisional intervals are therefore added
+    /// from the inputs kept for final settlement.
     pub(crate) fn continued(state: &State) -> MonthBooks {
         let mut books = MonthBooks::empty(state.registry.utc_offset_minutes());
         books.finals_from = state.runs.course().map(|course| course.from);
@@ -34,7 +34,7 @@ impl MonthBooks {
         for (month, closed) in state.months.all_closed() {
             let bill = closed.bill.as_ref().map(|bill: &UtilityBill| {
                 let residue = wide(closed.collected) - wide(bill.amount);
-                // A bill whose residue does not fit was refused.
+                // The ledger rejects a bill whose residue overflows.
                 let residue = Money(i64::try_from(residue).unwrap_or_default());
                 (bill.clone(), residue)
             });
@@ -67,7 +67,7 @@ impl MonthBooks {
     }
 }
 
-/// What each participant gained over the grid in a closed month, and what was taken of it.
+/// Each participant's savings in a closed month, and the amount deducted from them.
 fn gains(
     state: &State,
     month: LocalMonth,

@@ -1,4 +1,4 @@
-//! The books against leaves that no state machine made.
+//! Tests the monthly checks with constructed leaves, without the state machine.
 
 use super::*;
 use wattle_formats::billing::UtilityBill;
@@ -194,7 +194,8 @@ fn closing_facts() -> Vec<(Option<ParticipantId>, Fact)> {
     ]
 }
 
-/// Bob owes a thousand: the fund has 300, Alice gained more.
+/// The consumer defaults on 1,000: the balancing account covers 300, and the producer's savings
+/// 600.
 fn default_facts() -> Vec<(Option<ParticipantId>, Fact)> {
     let line = settled().points[&PointId(1)];
     let gain = Money(line.credit.0 - line.grid_alone.0);
@@ -262,7 +263,7 @@ fn every_forged_figure_is_found_at_its_leaf() {
             _ => continue,
         }
         let (entry, reason) = fault(facts).expect("it is a fault");
-        // A point's charge shows where its participant's sums are, or the month's.
+        // A forged point charge is detected later, at the invoice or the month's totals.
         assert!(entry >= Some(place as u64), "{place}: {reason}");
         forged += 1;
     }
