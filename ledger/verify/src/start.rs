@@ -1,9 +1,9 @@
 //! Where a verification begins: at the genesis, at the seal that a cut export begins with, or
 //! where an earlier verification ended.
 //!
-//! Whatever later leaves are replayed upon must be bound first. A snapshot's tree must be the
-//! beginning of the tree that the quorum has signed, the seal must be its last leaf, and its rows
-//! must have the state root that the seal states. Only then is the state used.
+//! A snapshot is authenticated before anything is replayed on it. Its tree must be a prefix of the
+//! tree that the quorum signed, its last leaf must be the seal, and its rows must hash to the
+//! seal's state root.
 
 use crate::claim::{Claim, Findings, Unlinked};
 use crate::reason::{Reason, reason};
@@ -50,11 +50,11 @@ pub(super) enum Start {
     Genesis,
     /// After the ledger's last leaf.
     After(Box<Ledger>),
-    /// Nowhere: what it would have begun with is not bound.
+    /// The starting state could not be authenticated, so nothing is replayed.
     Unbound,
 }
 
-/// What a verification may go on from beside the export.
+/// Earlier results that a verification can build on.
 #[derive(Debug, Default)]
 pub(super) struct Known<'a> {
     /// A checkpoint that was verified before.
@@ -63,10 +63,10 @@ pub(super) struct Known<'a> {
     pub(super) resumed: Option<Resumed>,
 }
 
-/// What is wrong, and the claim that it fails.
+/// A failed check and its reason.
 type Fault = (Claim, Reason);
 
-/// Decides where to begin. Findings say what is not bound, and what was not read.
+/// Chooses the starting point, and records authentication failures and skipped entries.
 pub(super) fn find(
     source: &dyn Source,
     checkpoint: &Checkpoint,
@@ -86,7 +86,8 @@ pub(super) fn find(
         Some(known) => resumed(source, checkpoint, known, findings).map(Start::After),
         None => match is_cut(source) {
             Ok(true) if findings.has_failed() => {
-                // Whoever can make a state that no quorum has signed must not have it run.
+                // Never load a state that the quorum has not signed, because anyone could have
+                // crafted it.
                 let reason = "the export's opening state cannot be authenticated";
                 findings.stop(&[Claim::History], reason);
                 return Start::Unbound;
@@ -276,8 +277,9 @@ fn continues(
     Ok(())
 }
 
-/// Whether a tree is the beginning of the checkpoint's, by the export's hash tiles, which the
-/// checkpoint's root binds. If not, whether the older tree is at fault, and not the tiles.
+/// Checks that a tree is a prefix of the checkpoint's, using the export's hash tiles, which the
+/// checkpoint's root authenticates. The error's flag is true if the older tree is at fault, and
+/// false if the tiles are.
 fn is_beginning(
     source: &dyn Source,
     (size, root): (u64, &Hash),
@@ -315,7 +317,7 @@ fn is_beginning(
     }
 }
 
-/// The hashes of a log of a size, out of an export's tiles.
+/// Reads the hashes of a log of `size` entries from an export's tiles.
 fn tile_hashes(
     source: &dyn Source,
     size: u64,
@@ -345,7 +347,7 @@ fn read_proof(source: &dyn Source) -> Result<StartProof, Reason> {
 /// # Errors
 /// A description of the damaged or missing file.
 pub fn read_state(source: &dyn Source) -> Result<Ledger, Reason> {
-    // Author signatures are a claim of their own.
+    // Author signatures are checked separately.
     let mut restoring = Restoring::new(SignatureCheck::AlreadyVerified);
     for piece in 0..SNAPSHOT_BYTES_MAX / STATE_PIECE_BYTES as u64 {
         let path = state_path(piece);
@@ -364,11 +366,11 @@ pub fn read_state(source: &dyn Source) -> Result<Ledger, Reason> {
     finished.map_err(|error| reason!("`state/`: {0}", error))
 }
 
-/// The proof that the last of `size` leaves stands in the tree of that size, from the tiles of an
-/// export of a longer log.
+/// Proves that the last of the first `size` leaves is in the tree of that size, using the tiles of
+/// a longer log.
 ///
 /// # Errors
-/// What is wrong with the tiles, in words.
+/// A description of the missing or invalid tile.
 pub fn prove_last(
     source: &dyn Source,
     checkpoint: &Checkpoint,
@@ -382,14 +384,14 @@ pub fn prove_last(
     Ok(StartProof { seal, path })
 }
 
-/// The files of an export that begins after `size` leaves: bundles from the one that the next leaf
-/// stands in, and the hash tiles from there on, whose earlier neighbors in a tile lead to the root.
+/// The files of an export that starts after `size` leaves: the bundles and hash tiles from those
+/// that cover the next leaf onward. The earlier hashes in those tiles suffice to compute the root.
 pub fn files_from(size: u64, checkpoint: &Checkpoint) -> impl Iterator<Item = TilePath> {
     let aligned = aligned(size);
     files_of(checkpoint.size()).filter(move |path| is_needed(*path, aligned))
 }
 
-/// The file at a place in a log of a size, partial or full.
+/// The path of the full or partial tile at `index` in a log of `size` entries.
 ///
 /// # Errors
 /// If the log has no file there.
@@ -404,7 +406,7 @@ pub fn path_in_log(kind: TileKind, index: u64, size: u64) -> Result<TilePath, St
     TilePath::new(kind, index, wide).map_err(|error| error.to_string())
 }
 
-/// The first leaf of the bundle that the next leaf stands in.
+/// Rounds `size` down to a bundle boundary.
 pub(super) fn aligned(size: u64) -> u64 {
     size - size % u64::from(TILE_WIDTH)
 }

@@ -1,7 +1,6 @@
-//! Sums over the leaves: what a person wants to know of a park's days.
+//! Energy and money totals of a log.
 //!
-//! The figures are read from the leaves that the verification reads, so they are as good as its
-//! verdict.
+//! They are computed from the leaves being verified, so they are valid only if verification passes.
 
 mod months;
 mod period;
@@ -48,9 +47,9 @@ pub struct Summary {
     pub signatures: u64,
     /// Settled intervals.
     pub intervals: BTreeSet<DeliveryInterval>,
-    /// Intervals that wait for the registrar.
+    /// Intervals whose settlement is on hold.
     pub held: BTreeSet<DeliveryInterval>,
-    /// Intervals that the final run adjusted.
+    /// Intervals that final settlement adjusted.
     pub adjusted: BTreeSet<DeliveryInterval>,
     /// Local months, as year and month, all of whose intervals are final.
     pub closed_months: Vec<(i64, u8)>,
@@ -58,9 +57,9 @@ pub struct Summary {
     pub clearings: Vec<ClearingSummary>,
     /// Continuous intervals in which something was traded, at their average prices.
     pub continuous: Vec<ClearingSummary>,
-    /// Intervals of joint auctions in which something was traded.
+    /// Intervals with trades in a day-ahead auction.
     pub joint: Vec<ClearingSummary>,
-    /// Bundles of joint auctions.
+    /// The outcomes of block orders.
     pub bundles: BundlesSummary,
     /// Participants by id.
     pub participants: BTreeMap<ParticipantId, ParticipantSummary>,
@@ -68,18 +67,18 @@ pub struct Summary {
     pub park_accounts: BTreeMap<&'static str, i128>,
     /// Matched in the surplus pool.
     pub pool_volume: WattHours,
-    /// Solar energy used within the park, on the roof's own point or a neighbor's, times the
-    /// factor in force, in micrograms: mg/kWh × Wh needs no rounding.
+    /// Solar energy used within the park, at the generating point or another, times the applicable
+    /// emission factor. The unit is micrograms, because mg/kWh × Wh needs no rounding.
     pub carbon_avoided_ug: i128,
     /// The factors that were applied.
     pub factors: Vec<CarbonFactor>,
-    /// Whom recorded evidence convicts, in the order of the log.
+    /// Recorded double-signing, in log order.
     pub convictions: Vec<ConvictionSummary>,
     /// Every restore, including those before the first entry that was read.
     pub recovered: Vec<crate::recovery::Recovered>,
     /// Every accepted recovery request, likewise.
     pub recovery: Vec<wattle_formats::recovery::Record>,
-    /// Where the sums are those of one month alone: which.
+    /// The month that the totals are limited to, if any.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub month: Option<LocalMonth>,
     /// The settlement stage and estimated share of these sums.
@@ -117,20 +116,20 @@ pub struct Summary {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct ConvictionSummary {
-    /// The leaf that says so; the event with the evidence is the one before.
+    /// The index of the conviction. The preceding entry is the event with the evidence.
     pub entry: u64,
     /// SHA-256 of the evidence file.
     pub evidence: Hash,
-    /// Who.
+    /// The convicted key or nodes.
     #[serde(flatten)]
     pub whom: Convicted,
 }
 
-/// Who signed two things of which at most one can be true.
+/// The signer of two conflicting statements.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(tag = "convicted", rename_all = "snake_case")]
 pub enum Convicted {
-    /// A key that used a sequence twice.
+    /// A key that used a sequence number twice.
     Key {
         /// The key.
         key: PublicKey,
@@ -141,16 +140,16 @@ pub enum Convicted {
         /// Whether it was frozen for it.
         frozen: bool,
     },
-    /// Nodes that signed two heads of the log.
+    /// Nodes that signed two conflicting checkpoints.
     Nodes {
-        /// Which.
+        /// Their IDs.
         nodes: Vec<NodeId>,
-        /// Leaves of the two heads.
+        /// The sizes of the two checkpoints.
         sizes: [u64; 2],
     },
 }
 
-/// What became of bundles.
+/// The number of block orders with each outcome.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct BundlesSummary {
@@ -176,53 +175,53 @@ pub struct ClearingSummary {
     pub volume: WattHours,
 }
 
-/// One participant's sums over all his points.
+/// One participant's totals over all their points.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct ParticipantSummary {
-    /// His name.
+    /// The participant's name.
     pub name: String,
-    /// His points.
+    /// The participant's metering points.
     pub points: BTreeSet<PointId>,
     /// Generated.
     pub generated: WattHours,
-    /// Used (storage aside).
+    /// Consumed, excluding battery charging.
     pub used: WattHours,
-    /// Generated and used at the same point at once.
+    /// Generated and consumed at the same point in the same interval.
     pub self_used: WattHours,
     /// Sold in auctions and continuous trades.
     pub sold_forward: WattHours,
     /// Bought in auctions and continuous trades.
     pub bought_forward: WattHours,
-    /// Given to the surplus pool.
+    /// Sold in the surplus pool.
     pub pool_sold: WattHours,
-    /// Taken from the surplus pool.
+    /// Bought in the surplus pool.
     pub pool_bought: WattHours,
-    /// Need covered from within the park.
+    /// Net demand supplied from within the park.
     pub received: WattHours,
     /// Surplus that went to the grid.
     pub exported: WattHours,
-    /// Need that the grid covered.
+    /// Net demand supplied by the grid.
     pub imported: WattHours,
     /// Certificates sent to neighbors.
     pub certificates_sent: WattHours,
-    /// Certificates cancelled against own need.
+    /// Certificates cancelled against the participant's own net demand.
     pub certificates_cancelled: WattHours,
-    /// Sum of settlement postings, and of estimates that were repaid: below zero, he paid.
+    /// The sum of settlement postings and refunded estimates. Negative if the participant paid.
     pub credit: Money,
-    /// The same readings with the grid alone.
+    /// The grid-only baseline for the same readings.
     pub grid_alone: Money,
     /// Deposits less withdrawals.
     pub funds: Money,
     /// Monthly charges, rounding and notes of closed months, less cap refunds.
     pub charges: Money,
-    /// Taken of his gains for others' defaults.
+    /// Savings deducted to cover other participants' defaults.
     pub cut: Money,
-    /// Of what he did not pay, borne by others.
+    /// The participant's unpaid debt that others covered.
     pub covered: Money,
-    /// Residue that he received as its owner.
+    /// The residue received as its owner.
     pub residue: Money,
-    /// Point-intervals settled on a substitute.
+    /// Point-intervals settled on an estimate.
     pub substituted: u64,
     /// The part of `charges` by which notes changed the energy cost.
     pub noted: Money,
@@ -538,7 +537,7 @@ impl Summary {
         *self.park_accounts.entry(account).or_default() += amount;
     }
 
-    /// A bill with the residue that it leaves, or with sign −1 its opposite.
+    /// Posts a utility bill and its residue, or reverses them if `sign` is -1.
     fn park_billed(&mut self, amount: Money, residue: Money, sign: i128) {
         let (amount, residue) = (i128::from(amount.0), i128::from(residue.0));
         self.park_posting("grid", -sign * (amount + residue));
@@ -552,7 +551,7 @@ impl Summary {
                 Account::Grid => "grid",
                 Account::Balancing => "balancing",
                 Account::Network => "network",
-                // A point's postings stand in its own leaf.
+                // A point's postings are in its own leaf.
                 Account::Point(_) => continue,
             };
             *self.park_accounts.entry(name).or_default() += i128::from(amount.0);

@@ -1,11 +1,11 @@
-//! A participant's view of a log, checked as far as it goes.
+//! Verification of a participant's view of a log.
 //!
-//! What a view shows: the checkpoint's signatures and quorum; that the hash tiles make its root;
-//! that each leaf of the view stands at its place in the log; every signature in it; that no event
-//! of the participant's own keys lacks between two others; and that his own trades and settlements
-//! hang together. What it cannot show is said to be not checked: a replay, and with it everything
-//! that rests on other people's leaves. What stands last may be left out of a view unseen, as
-//! the end of his own keys' sequences: he knows these, so they are told.
+//! A view proves the checkpoint's signatures and quorum, that the hash tiles match the root, that
+//! each of its leaves is in the log at its index, and that all its signatures are valid. It also
+//! shows that the participant's own keys have no sequence gaps, and that their trades and
+//! settlements are consistent. The replay, and everything else that depends on other participants'
+//! leaves, is reported as not checked. Omitted trailing events cannot be detected, so each key's
+//! last sequence number is reported for the participant to compare.
 
 mod hashes;
 mod own;
@@ -39,7 +39,7 @@ use wattle_formats::registration::{ParticipantId, Role};
 use wattle_formats::view::{HEADER_PATH, Header, part_path};
 use wattle_ordered::Map;
 
-/// Claims that no view can show.
+/// The checks that a view cannot complete.
 const BEYOND: [Claim; 6] = [
     Claim::Replay,
     Claim::Trades,
@@ -60,21 +60,21 @@ pub struct OwnKey {
     pub sequence: u64,
 }
 
-/// All that was found of a view.
+/// The results of verifying a view.
 #[derive(Debug, Clone)]
 pub struct ViewReport {
     /// Claims, checkpoint and sums over the view's leaves.
     pub report: Report,
-    /// What the view says of itself; none where it cannot be read.
+    /// The view's header, or `None` if it cannot be read.
     pub header: Option<Header>,
-    /// The participant's keys that have signed, in the order of their bytes.
+    /// The participant's keys that signed events, in byte order.
     pub keys: Vec<OwnKey>,
-    /// Legs of trades.
+    /// The number of trade legs.
     pub trades: u64,
 }
 
 impl ViewReport {
-    /// Whether everything holds that a view can show.
+    /// Whether all checks that apply to a view passed.
     pub fn holds(&self) -> bool {
         let beyond = BEYOND.map(Claim::name);
         !self.report.claims.is_empty()
@@ -90,7 +90,7 @@ impl ViewReport {
     }
 }
 
-/// Whether a folder is a view: it has the view's header, in whatever form.
+/// Whether a source has a view header, even a malformed one.
 pub fn is_view(source: &dyn Source) -> bool {
     !matches!(parts::header(source), Ok(None))
 }
@@ -218,7 +218,7 @@ fn read_leaves(
 /// Why the leaves of a view cannot be read.
 enum Unread {
     Malformed(Malformed),
-    /// The entry is new to this program.
+    /// This program is too old to read the entry at this index.
     Newer(u64),
 }
 
@@ -228,7 +228,7 @@ impl From<Malformed> for Unread {
     }
 }
 
-/// The genesis, and who holds what, by the view's own leaves; all of them have their form then.
+/// Reads the genesis and the key owners from the view. On success, every leaf is known to decode.
 fn found((source, checkpoint, header): Input<'_>) -> Result<(Genesis, Holders), Unread> {
     let mut founded: Option<(Genesis, Holders)> = None;
     for leaf in Parts::new(source, header) {
@@ -356,7 +356,7 @@ impl Pass<'_, '_> {
         self.summary.leaf(&Leaf::new(index, bytes, entry));
     }
 
-    /// Events of keys that are not the participant's alone have gaps in a view.
+    /// Tracks the participant's own keys. Other keys may have sequence gaps in a view.
     fn event(&mut self, signed: &[u8]) {
         let Ok(event) = SignedEvent::parse(signed) else {
             return;
@@ -395,7 +395,7 @@ impl Pass<'_, '_> {
     }
 }
 
-/// Files that neither the log's size nor the header calls for are listed and never read.
+/// Lists, without reading them, the files that neither the log's size nor the header requires.
 fn list_uncovered(source: &dyn Source, size: u64, header: Header, findings: &mut Findings) {
     let is_hashes = |path: &str| {
         let parsed = path.parse::<TilePath>();

@@ -1,8 +1,8 @@
-//! Voters that changed under a policy that did not: what both quorums say.
+//! Reports voter changes since the trust policy was written.
 //!
-//! The policy decides, since it came from somewhere else than the export. Where the voters have
-//! changed the log's own quorum is told beside it, and up to where the policy still vouches: an
-//! older checkpoint in the export that its quorum cosigned and that is of this log.
+//! The policy decides the result, because it is independent of the export. If the voters have
+//! changed, the report also shows the log's current quorum, and the latest checkpoint of this log
+//! in the export that the policy still accepts.
 
 use serde::Serialize;
 use std::fmt::Write as _;
@@ -17,14 +17,14 @@ use wattle_formats::nodes::{MemberChange, seal_quorum};
 use wattle_formats::registration::NodeId;
 use wattle_state::registry::members::Members;
 
-/// Steps that are listed one by one; earlier ones are only counted.
+/// The maximum number of membership steps to list. Earlier ones are only counted.
 const STEPS_LISTED_MAX: usize = 64;
-/// Older checkpoints that are looked at, newest first.
+/// The maximum number of older checkpoints to try, newest first.
 const OLDER_MAX: usize = 4_096;
 /// Where an export keeps older checkpoints, each under its size.
 const OLDER_FOLDER: &str = "checkpoints/";
 
-/// What a walk has read of the voters.
+/// The membership steps read so far.
 #[derive(Debug, Default)]
 pub(crate) struct Steps {
     pub(crate) count: u64,
@@ -47,11 +47,11 @@ impl Steps {
 pub struct VoterStep {
     /// Its leaf.
     pub entry: u64,
-    /// Who became what.
+    /// The node and its new status.
     pub change: MemberChange,
 }
 
-/// What an export says of voters that changed.
+/// The voter changes in an export.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct VoterReport {
@@ -59,24 +59,24 @@ pub struct VoterReport {
     pub steps: u64,
     /// The latest of them, in order.
     pub latest: Vec<VoterStep>,
-    /// The leaf since which the log has these voters.
+    /// The index of the entry that established the current voters.
     pub since: u64,
-    /// Who votes at the checkpoint, by the log.
+    /// The voters at the checkpoint, according to the log.
     pub voters: Vec<NodeId>,
     /// How many of them a seal needs.
     pub quorum: usize,
     /// Which of them have cosigned the checkpoint.
     pub cosigned: Vec<NodeId>,
-    /// Whether that is their quorum, with a log signature of one of them.
+    /// Whether the cosigners form a quorum, and a voter also signed with its log key.
     pub is_sealed: bool,
     /// The size up to which the policy's quorum vouches for this log: the checkpoint's or that of
     /// an older one in the export.
     pub vouched: Option<u64>,
-    /// The policy that trusts these voters, to be pinned once the above is to one's satisfaction.
+    /// A policy that trusts the current voters, to be pinned after reviewing the changes.
     pub policy: String,
 }
 
-/// Whom a policy trusts beside the park's own nodes.
+/// The witnesses that a policy trusts, other than the park's own nodes.
 pub fn witnesses_of(policy: &Policy, origin: &str) -> Vec<VerifierKey> {
     let of_park = format!("{origin}/node/");
     let keys = policy.witnesses().iter().map(|witness| &witness.key);
@@ -84,7 +84,7 @@ pub fn witnesses_of(policy: &Policy, origin: &str) -> Vec<VerifierKey> {
     foreign.cloned().collect()
 }
 
-/// The park's policy, which asks for one of these witnesses too.
+/// Extends a park's policy to also require one of these witnesses.
 ///
 /// # Errors
 /// If the result is no valid policy, for example because a key is repeated.
@@ -106,14 +106,14 @@ pub fn with_witnesses(text: &str, witnesses: &[VerifierKey]) -> Result<String, P
     Policy::parse(&text).map(|_| text)
 }
 
-/// Tells both quorums; none where the voters never changed.
+/// Evaluates the checkpoint against the current voters. Returns `None` if they never changed.
 pub(crate) fn report(
     source: &dyn Source,
     (note, checkpoint): (&Note, &Checkpoint),
     (policy, is_satisfied): (&Policy, bool),
     (genesis, members, steps): (&Genesis, &Members, Steps),
 ) -> Option<VoterReport> {
-    // What was read may begin after the last change.
+    // The entries that were read may start after the last change.
     if steps.count == 0 && members.membership().since == 0 {
         return None;
     }
@@ -140,7 +140,7 @@ pub(crate) fn report(
     })
 }
 
-/// The largest older checkpoint in the export that the policy accepts and that is of this log.
+/// The size of the latest older checkpoint of this log that the policy accepts.
 fn older(source: &dyn Source, checkpoint: &Checkpoint, policy: &Policy) -> Option<u64> {
     let paths = source.list().ok()?;
     let size_of = |path: &String| path.strip_prefix(OLDER_FOLDER)?.parse::<u64>().ok();
@@ -152,7 +152,7 @@ fn older(source: &dyn Source, checkpoint: &Checkpoint, policy: &Policy) -> Optio
     sizes.find(|size| vouched(source, checkpoint, policy, *size).is_some())
 }
 
-/// Sizes after an entry of which the export has an older checkpoint, ascending.
+/// The sizes of the export's older checkpoints that cover `entry`, in ascending order.
 pub(crate) fn sizes_after(source: &dyn Source, entry: u64) -> Vec<u64> {
     let paths = source.list().unwrap_or_default();
     let size_of = |path: &String| path.strip_prefix(OLDER_FOLDER)?.parse::<u64>().ok();
@@ -162,7 +162,7 @@ pub(crate) fn sizes_after(source: &dyn Source, entry: u64) -> Vec<u64> {
     sizes
 }
 
-/// The older checkpoint of a size, if the policy accepts it and it is of this log.
+/// The older checkpoint of `size` entries, if it belongs to this log and the policy accepts it.
 pub(crate) fn vouched(
     source: &dyn Source,
     checkpoint: &Checkpoint,

@@ -30,23 +30,22 @@ use wattle_formats::log::tree::Tree;
 use wattle_market::interval::LocalMonth;
 use wattle_state::ledger::Ledger;
 
-/// What a pass came to, beside its findings.
+/// The results of a pass, other than its findings.
 pub(crate) struct Walked {
-    /// Policies of the founding nodes and of those who vote at the end.
+    /// The policies of the founding nodes and of the last voters.
     pub(crate) own_policies: Vec<Policy>,
     /// Steps of the membership in what was read.
     pub(crate) steps: Steps,
     pub(crate) summary: Summary,
-    /// After the last leaf, where all were replayed.
+    /// The ledger after the last replayed batch, or `None` if the entries could not be interpreted.
     pub(crate) ledger: Option<Ledger>,
 }
 
-/// What is done with the ledger when it has a size: a snapshot, which takes no part in what is
-/// found.
+/// A log size, and a callback that takes a snapshot at that size. It does not affect the findings.
 pub(crate) type Stop<'a> = (u64, &'a mut dyn FnMut(&mut Ledger));
 
-/// Where a pass starts and stops, the month of its sums, and the months that were collected from so
-/// many entries.
+/// A pass's start, its snapshot callback, the month to total, and any months already collected,
+/// with the log size at which they were collected.
 pub(crate) type Beginning<'a> = (
     Start,
     Option<Stop<'a>>,
@@ -54,7 +53,7 @@ pub(crate) type Beginning<'a> = (
     Option<(MonthCollector, u64)>,
 );
 
-/// The readers of a log that has begun with a genesis.
+/// The checks and totals that consume the leaves after the genesis.
 struct Readers {
     authors: Authors,
     replay: Lane<Replay, Arc<Vec<Leaf>>>,
@@ -70,8 +69,8 @@ struct Readers {
     steps: Steps,
 }
 
-/// Reads every leaf that the checkpoint covers, and checks the signatures meanwhile. Where a month
-/// is named, the sums are its alone.
+/// Reads every leaf that the checkpoint covers, checking signatures in parallel. If a month is
+/// given, the totals are limited to it.
 pub(crate) fn walk(
     source: &dyn Source,
     checkpoint: &Checkpoint,
@@ -142,7 +141,7 @@ pub(crate) fn walk(
     }
 }
 
-/// What a pass begins with.
+/// The initial state of a pass.
 #[derive(Default)]
 struct Begun {
     builder: TileBuilder,
@@ -150,7 +149,7 @@ struct Begun {
     readers: Option<Readers>,
 }
 
-/// The builder at the bundle that the first leaf to be read stands in, and the readers before it.
+/// Positions the tile builder at the first bundle to read, and initializes the readers.
 fn begin(
     source: &dyn Source,
     checkpoint: &Checkpoint,
@@ -175,14 +174,14 @@ fn begin(
     }
 }
 
-/// The pass on its way.
+/// A pass in progress.
 struct Pass<'a, 'c, 's> {
     source: &'a dyn Source,
     checkpoint: &'a Checkpoint,
     checker: &'a mut Checker<'c>,
     findings: &'a mut Findings,
     builder: TileBuilder,
-    /// The tree before the first leaf that is verified; none once its leaves are hashed.
+    /// The tree before the first leaf to verify. `None` once the builder has reached its size.
     history: Option<Tree>,
     /// None before the genesis.
     readers: Option<Readers>,
@@ -225,8 +224,8 @@ impl Pass<'_, '_, '_> {
         }
     }
 
-    /// Once the leaves are hashed that lie before the first to be verified, in the bundle that it
-    /// stands in, they must come to the tree that was bound. None if they do not.
+    /// After hashing the first bundle's leaves that precede the starting point, checks that they
+    /// reproduce the authenticated tree. Returns `None` if they do not.
     fn end_history(&mut self) -> Option<()> {
         let tree = self.history.as_ref();
         let Some(tree) = tree.filter(|tree| tree.size() == self.builder.size()) else {
@@ -243,7 +242,7 @@ impl Pass<'_, '_, '_> {
         None
     }
 
-    /// Hands the ledger out when it has the size that was asked for.
+    /// Calls the snapshot callback if the ledger has reached the requested size.
     fn hand_out(&mut self) {
         let Some(readers) = &mut self.readers else {
             return;
@@ -262,7 +261,7 @@ impl Pass<'_, '_, '_> {
         }
     }
 
-    /// What can be said once the last leaf is read.
+    /// Runs the checks that follow the last leaf.
     fn finish(&mut self) {
         let partials = self.builder.partials();
         self.compare_tiles(&partials);
@@ -278,7 +277,7 @@ impl Pass<'_, '_, '_> {
         self.hand_out();
     }
 
-    /// Reads a bundle and hands its leaves to the readers; none if not all of them have their form.
+    /// Passes a bundle's leaves to the readers. Returns `None` if any is missing or malformed.
     fn read_bundle(&mut self, index: u64, width: u16) -> Option<()> {
         let first = index * u64::from(TILE_WIDTH);
         let read = TilePath::new(TileKind::Entries, index, width)
@@ -345,7 +344,7 @@ impl Pass<'_, '_, '_> {
         Some(())
     }
 
-    /// The bytes can still be judged: whether they are those that the log's quorum signed.
+    /// Stops interpreting entries. Hashing continues, to check the bytes against the checkpoint.
     fn stop_reading(&mut self, newer: u64) {
         self.report();
         self.readers = None;
@@ -404,7 +403,7 @@ fn lane(replay: Replay) -> Lane<Replay, Arc<Vec<Leaf>>> {
 }
 
 impl Readers {
-    /// The readers of the leaves after a ledger's last one. Each goes on from the ledger's state.
+    /// Initializes the readers from a ledger's state, to continue after its last leaf.
     fn continued(ledger: Ledger) -> Readers {
         let (genesis, state) = (ledger.genesis(), ledger.state());
         let mut summary = Summary::found(genesis);

@@ -1,9 +1,8 @@
-//! A witness's view of the log beside an export of it: whether both are one log, and which of the
-//! two is newer.
+//! Compares an export with witnesses' checkpoints, to detect forks and show which is newer.
 //!
-//! A file alone cannot show that it is the newest, nor that nobody was shown another branch. What a
-//! witness cosigned can, as far as the witness is trusted: his key stands in the verifier's policy
-//! or is given beside it, never in the export.
+//! An export alone cannot prove that it is current, or that nobody was shown a different history. A
+//! trusted witness's cosignature can. The witness's key comes from the verifier's policy or is
+//! supplied separately, and is never taken from the export.
 
 use crate::claim::{Claim, Finding, Report, Status};
 use crate::reason::{Reason, reason};
@@ -20,8 +19,8 @@ use wattle_formats::log::witness::AddCheckpoint;
 /// The claim's name in findings.
 pub const CLAIM: &str = "witnesses";
 
-/// What is known of a log from elsewhere: a note as a witness serves it to monitors, or the same
-/// behind a consistency proof in the form of a witness's request.
+/// A checkpoint obtained independently of the export: either a note that a witness serves to
+/// monitors, or a witness request, which adds a consistency proof.
 #[derive(Debug, Clone)]
 pub struct Seen {
     note: Note,
@@ -30,23 +29,21 @@ pub struct Seen {
     proof: Option<(u64, Vec<Hash>)>,
 }
 
-/// One witness's view, judged.
+/// The result of comparing one witnessed checkpoint with the export.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct View {
-    /// Size of the checkpoint that he cosigned.
+    /// The size of the witnessed checkpoint.
     pub size: u64,
     /// Its root.
     pub root: Hash,
-    /// Names of the trusted cosigners whose lines hold, each with the time in it, in seconds since
-    /// 1970.
+    /// The names of trusted cosigners with valid signatures, and their timestamps in Unix seconds.
     pub cosigned: Vec<(String, u64)>,
-    /// Entries that the export has more than the witness saw; below zero: that it lacks.
+    /// The export's size minus the witnessed size.
     pub entries_ahead: i64,
-    /// Seconds from the latest cosignature of the export to the witness's; below zero: the export's
-    /// is later.
+    /// The witness's latest cosignature time minus the export's, in seconds.
     pub seconds_behind: i64,
-    /// What was found.
+    /// The result of the comparison.
     pub status: Status,
     /// Why it failed or was not checked.
     pub reason: String,
@@ -78,8 +75,8 @@ impl Seen {
     }
 }
 
-/// Compares a verified export with what witnesses saw, adds the finding to its report, and gives
-/// each view. `keys` are witnesses that are trusted beside those of the policy.
+/// Compares a verified export with witnessed checkpoints, adds a finding to its report, and returns
+/// each result. `keys` are witnesses to trust in addition to the policy's.
 pub fn compare(
     source: &dyn Source,
     policy: &Policy,
@@ -145,9 +142,9 @@ fn view(
     }
 }
 
-/// The trusted cosigners whose lines hold. Either a witness that was given has signed, or the
-/// policy is satisfied as a whole: one node of the park alone is no witness of it, and could make
-/// a sound export look like a fork. A log key must have signed, and no trusted line may be bad.
+/// The trusted cosigners with valid signatures. Either a supplied witness must have signed, or the
+/// whole policy must be satisfied, because a single park node could otherwise make a valid export
+/// look like a fork. A log key must have signed, and no trusted signature may be invalid.
 fn trusted(
     policy: &Policy,
     keys: &[VerifierKey],
@@ -192,7 +189,7 @@ fn trusted(
     }
 }
 
-/// Whether the note and the export are of one log.
+/// Checks that the witnessed checkpoint and the export belong to the same history.
 fn judge(source: &dyn Source, seen: &Seen, report: &Report) -> Result<(), (Status, Reason)> {
     let not_checked = |reason: Reason| (Status::NotChecked, reason);
     let (size, root) = (seen.checkpoint.size(), *seen.checkpoint.root());
@@ -238,7 +235,7 @@ fn judge(source: &dyn Source, seen: &Seen, report: &Report) -> Result<(), (Statu
     }
 }
 
-/// The witness has seen more than the export holds: only a proof shows that it continues it.
+/// Checks a witnessed checkpoint that is ahead of the export, which needs a consistency proof.
 fn behind(seen: &Seen, (size, root): (u64, Hash)) -> Result<(), (Status, Reason)> {
     let (newer, newer_root) = (seen.checkpoint.size(), seen.checkpoint.root());
     match &seen.proof {

@@ -6,7 +6,7 @@ use wattle_formats::hash::Hash;
 use wattle_formats::log::tiles::{TILE_WIDTH, TileKind, TilePath, parse_hash_tile};
 use wattle_formats::log::tree::Tree;
 
-/// A tree on its way, with the open tile of each level above the lowest.
+/// A tree under construction, with the incomplete tile of each level above 0.
 pub(super) struct Hashes<'a> {
     source: &'a dyn Source,
     size: u64,
@@ -31,13 +31,13 @@ impl<'a> Hashes<'a> {
         }
     }
 
-    /// Leaves whose hashes were read.
+    /// The number of leaf hashes read so far.
     pub(super) fn done(&self) -> u64 {
         self.tree.size()
     }
 
-    /// Reads the next tile of the lowest level: the index of its first leaf and its hashes. None
-    /// after the last; an error where it cannot be read.
+    /// Reads the next level-0 tile, and returns the index of its first leaf and its hashes. Returns
+    /// `None` after the last tile.
     pub(super) fn next(
         &mut self,
         findings: &mut Findings,
@@ -81,7 +81,7 @@ impl<'a> Hashes<'a> {
         self.push(place + 1, root_of(&hashes), findings);
     }
 
-    /// The root, once every tile was read; the open tiles are compared.
+    /// Checks the remaining partial tiles and returns the root. Call it after the last tile.
     pub(super) fn finish(mut self, findings: &mut Findings) -> Hash {
         for (place, level) in std::mem::take(&mut self.levels).into_iter().enumerate() {
             if !level.hashes.is_empty() {

@@ -1,8 +1,8 @@
-//! What a view can show of its participant's own trades and settlements without anybody else's.
+//! Checks a participant's trades and settlements against each other within their view.
 //!
-//! A replay needs every leaf. But the leaves of one participant hang together: what his trades sum
-//! to is what his points were settled by, and whenever an interval was settled, each of his points
-//! was. So most leaves of his that a view leaves out are missed.
+//! A replay needs every leaf, but one participant's leaves must still be consistent: their trades
+//! sum to the positions that were settled, and each settled interval has a settlement for each of
+//! their points. This detects most leaves omitted from a view.
 
 use crate::claim::{Claim, Findings};
 use wattle_formats::derived::{BillingFact, BundleState, Fact, Run};
@@ -28,7 +28,7 @@ pub(super) struct Own {
     missing: Map<Place, u64>,
     /// The last interval whose gate closed before a point was backdated.
     backdated: Map<PointId, DeliveryInterval>,
-    /// Trades that were found, each leg of a bundle as one.
+    /// The number of trade legs read, including each leg of a block order.
     pub(super) legs: u64,
 }
 
@@ -51,7 +51,7 @@ impl Own {
         }
     }
 
-    /// Takes in a fact of the participant or of the park.
+    /// Processes a fact about the participant or the park.
     pub(super) fn fact(
         &mut self,
         index: u64,
@@ -150,7 +150,7 @@ impl Own {
         self.legs += 1;
     }
 
-    /// When an interval was settled, every point that takes part in it was.
+    /// Records the participant's active points that have no settlement for a settled interval.
     fn check_complete(&mut self, index: u64, interval: DeliveryInterval, holders: &Holders) {
         for (point, held) in holders.points() {
             let is_due = held.participant == self.participant

@@ -13,14 +13,14 @@ use wattle_formats::view::{
 /// A leaf with its index.
 pub(super) type Indexed = (u64, Vec<u8>);
 
-/// What is wrong with the form of a view, and the entry where it shows.
+/// A format error in a view, and the entry at which it was detected.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Malformed {
     pub(super) entry: Option<u64>,
     pub(super) reason: Reason,
 }
 
-/// The header of a view; none where the folder is no view.
+/// Reads a view's header. Returns `None` if the source is not a view.
 pub(super) fn header(source: &dyn Source) -> Result<Option<Header>, String> {
     let bytes = match source.read(HEADER_PATH, HEADER_BYTES_MAX) {
         Ok(Some(bytes)) => bytes,
@@ -33,14 +33,14 @@ pub(super) fn header(source: &dyn Source) -> Result<Option<Header>, String> {
         .map_err(|error| format!("`{HEADER_PATH}`: {error}"))
 }
 
-/// Reads the parts that a header names. After an error there is nothing more.
+/// Reads the parts that a header declares. Iteration ends after an error.
 pub(super) struct Parts<'a> {
     source: &'a dyn Source,
     header: Header,
     part: std::vec::IntoIter<Indexed>,
     /// The next part's number.
     next: u64,
-    /// Bytes of the part before.
+    /// The size of the previous part, in bytes.
     bytes: usize,
     last: Option<u64>,
     read: u64,
@@ -121,15 +121,15 @@ impl Iterator for Parts<'_> {
     }
 }
 
-/// The entries of a view in order. Nothing is verified but the form: whoever must not trust a view
-/// calls [`super::verify_view`] on it before.
+/// The entries of a view, in order. Only their format is checked, so call [`super::verify_view`]
+/// first on an untrusted view.
 pub struct ViewEntries<'a> {
     parts: Parts<'a>,
     checkpoint: Checkpoint,
 }
 
 impl<'a> ViewEntries<'a> {
-    /// Reads the checkpoint and the header; none where the folder is no view.
+    /// Reads the checkpoint and the header. Returns `None` if the source is not a view.
     ///
     /// # Errors
     /// [`EntriesError::Checkpoint`] and [`EntriesError::View`].
@@ -147,12 +147,12 @@ impl<'a> ViewEntries<'a> {
         Ok(Some(ViewEntries { parts, checkpoint }))
     }
 
-    /// Whose view it is, and how much there is of it.
+    /// The view's participant and size.
     pub fn header(&self) -> Header {
         self.parts.header
     }
 
-    /// What the view says of the log's size and root.
+    /// The view's unverified checkpoint.
     pub fn checkpoint(&self) -> &Checkpoint {
         &self.checkpoint
     }
