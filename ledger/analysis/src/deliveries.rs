@@ -1,5 +1,5 @@
-//! Whose certificates covered whose use in a period: what has to be handed in where producer and
-//! user are different companies.
+//! Certificate deliveries from producers to consumers, which must be reported when they are
+//! different companies.
 
 use crate::opening::Opening;
 use crate::rules_in_force::RulesInForce;
@@ -18,7 +18,7 @@ use wattle_market::units::Money;
 pub struct Invoiced {
     /// Its entry in the log.
     pub entry: u64,
-    /// Its sum.
+    /// Its gross amount.
     pub gross: Money,
 }
 
@@ -26,11 +26,11 @@ pub struct Invoiced {
 #[derive(Debug, Clone, Default)]
 #[non_exhaustive]
 pub struct Deliveries {
-    /// Watt-hours by the generating point and by who used them.
+    /// Watt-hours by generating point and consumer.
     pub rows: BTreeMap<(PointId, ParticipantId), i128>,
     /// The month's invoices.
     pub invoices: BTreeMap<ParticipantId, Invoiced>,
-    /// Whose each point is.
+    /// The owner of each point.
     pub owners: BTreeMap<PointId, ParticipantId>,
     /// Participants' names.
     pub names: BTreeMap<ParticipantId, String>,
@@ -39,7 +39,7 @@ pub struct Deliveries {
 }
 
 impl Deliveries {
-    /// Reads a month, whose first and last intervals these are, from an export.
+    /// Reads one month from an export, given its first and last intervals.
     ///
     /// # Errors
     /// Where the export cannot be read to its end.
@@ -107,7 +107,7 @@ impl Deliveries {
                 _ => {}
             }
         }
-        // A park without final runs settles once and for all.
+        // Without final settlement, the initial settlement is final.
         found.is_final |= is_settled && !rules.has_final_run(last);
         let points = holders.points();
         found.owners = points.map(|(id, held)| (id, held.participant)).collect();

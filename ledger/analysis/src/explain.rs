@@ -1,9 +1,8 @@
-//! One point's amount of one interval, taken apart down to signed readings and orders.
+//! Traces one point's settlement for one interval back to signed readings and orders.
 //!
-//! The log is replayed once, up to the interval's last run. The replayed ledger tells what the
-//! point's meters, terms and orders came to, the interval is settled again from that and from the
-//! other points' leaves, and every figure is compared with the log's: what does not agree is in
-//! [`Explanation::differences`].
+//! The log is replayed once, up to the interval's last settlement. The replayed ledger supplies the
+//! point's energy, terms and orders. The interval is then settled again from these and the other
+//! points' leaves, and any mismatch with the log is listed in [`Explanation::differences`].
 
 mod adjustment;
 mod amounts;
@@ -29,16 +28,16 @@ use wattle_market::spot::SpotFormula;
 use wattle_market::units::{Money, Price, WattHours};
 use wattle_state::ledger::Ledger;
 
-/// All that one amount follows from. Energies in Wh, prices in micro-yuan per kWh, money in
-/// nano-yuan, entries by their index in the log.
+/// The inputs and calculation of one settlement. Energy is in Wh, prices in micro-yuan per kWh and
+/// money in nano-yuan. Entries are identified by their index in the log.
 #[derive(Debug, Clone, Serialize)]
 #[non_exhaustive]
 pub struct Explanation {
-    /// The log.
+    /// The log's origin.
     pub origin: String,
-    /// Entries of the export.
+    /// The number of entries in the export.
     pub size: u64,
-    /// What the export's entries hash to.
+    /// The export's root hash.
     pub root: Hash,
     /// The park's name.
     pub park: String,
@@ -48,20 +47,20 @@ pub struct Explanation {
     pub interval: DeliveryInterval,
     /// The point.
     pub point: PointId,
-    /// Whose it is.
+    /// The point's owner.
     pub participant: ParticipantId,
-    /// His name.
+    /// The owner's name.
     pub name: String,
     /// The leaf that is explained.
     pub entry: u64,
     /// The park's leaf of the interval.
     pub interval_entry: u64,
-    /// Which run.
+    /// Whether this is the initial or final settlement.
     pub run: Run,
     /// Whether a later run can still change it.
     pub standing: Standing,
-    /// What the final run made of what the initial run had posted, where that differs. All other
-    /// figures here are then those of both runs together.
+    /// The changes made by final settlement, if any. All other fields then show the combined result
+    /// of both settlements.
     pub adjustment: Option<Adjustment>,
     /// Prices and limits.
     pub terms: TermsUsed,
@@ -75,8 +74,8 @@ pub struct Explanation {
     pub orders: Vec<OrderUsed>,
     /// Sums of the filled orders.
     pub position: ForwardPosition,
-    /// Steps 1 to 8 as the ledger has them, which are those recomputed unless a difference is
-    /// listed.
+    /// The recorded result of settlement steps 1 to 8. It matches the recomputed result unless
+    /// `differences` says otherwise.
     pub line: PointSettlement,
     /// The pool's price.
     pub pool_price: Option<Price>,
@@ -88,30 +87,30 @@ pub struct Explanation {
     pub postings: Vec<(PostingKind, Money)>,
     /// The ledger's sum of these.
     pub credit: Money,
-    /// What the grid alone would have brought, likewise taken apart.
+    /// The line items of the grid-only baseline.
     pub grid_alone_amounts: Vec<Amount>,
     /// The ledger's sum of these.
     pub grid_alone: Money,
     /// Certificates issued to the point.
     pub issued: Option<Issued>,
-    /// Certificates that came or went.
+    /// Certificates sent or received.
     pub deliveries: Vec<Delivery>,
-    /// What was recomputed and does not agree with the ledger; empty where all does.
+    /// Mismatches between the recomputed and recorded values.
     pub differences: Vec<String>,
 }
 
-/// What a final run changed for the point.
+/// The changes that final settlement made for the point.
 #[derive(Debug, Clone, Serialize)]
 #[non_exhaustive]
 pub struct Adjustment {
     /// The leaf of the final run.
     pub entry: u64,
-    /// What the initial run had found; none where it was held.
+    /// The initial settlement, or `None` if it was on hold.
     pub before: Option<Before>,
     /// Differences that were posted to the participant's account.
     pub postings: Vec<(PostingKind, Money)>,
-    /// The point's meters that the final run saw otherwise. None of them: other points' figures
-    /// changed, and with them the pool, the price of deviations or the certificates.
+    /// The point's meters whose data changed. If empty, the adjustment comes from changes at other
+    /// points, through the pool, the imbalance price or the certificates.
     pub meters: Vec<MeterChange>,
     /// Other points whose own energy changed, with their leaves.
     pub others: Vec<(PointId, u64)>,
@@ -127,7 +126,7 @@ impl Adjustment {
     }
 }
 
-/// What the initial run had found.
+/// The result of the initial settlement.
 #[derive(Debug, Clone, Serialize)]
 #[non_exhaustive]
 pub struct Before {
@@ -139,23 +138,23 @@ pub struct Before {
     pub pool_price: Option<Price>,
     /// Quantity × price = amount, by kind of posting.
     pub amounts: Vec<Amount>,
-    /// What the grid alone would have brought on these figures.
+    /// The grid-only baseline for these quantities.
     pub grid_alone: Money,
     /// Sum of the amounts.
     pub credit: Money,
 }
 
-/// One meter as both runs saw it.
+/// One meter's data in the initial and final settlements.
 #[derive(Debug, Clone, Serialize)]
 #[non_exhaustive]
 pub struct MeterChange {
-    /// In the initial run; none where that was held.
+    /// In the initial settlement, or `None` if that was on hold.
     pub before: Option<MeterUsed>,
-    /// In the final run.
+    /// In the final settlement.
     pub after: MeterUsed,
 }
 
-/// Prices that went in, and where they stand.
+/// The prices used, and the entries that set them.
 #[derive(Debug, Clone, Serialize)]
 #[non_exhaustive]
 pub struct TermsUsed {
@@ -171,28 +170,28 @@ pub struct TermsUsed {
     pub tariff_entry: u64,
     /// The entry that set the park's prices.
     pub park_entry: u64,
-    /// The entry of the standing instruction; none: there was none. Then the point is enrolled only
-    /// if all are (rules.md, section 23).
+    /// The entry of the standing instruction. Without one, the point is enrolled only if all points
+    /// are (rules.md, section 23).
     pub instruction_entry: Option<u64>,
-    /// The entry of the schedule that took its place in this interval.
+    /// The entry of the schedule that overrode the instruction in this interval.
     pub schedule_entry: Option<u64>,
     /// h, the price of a shortfall: the greatest of f and all points' retail prices.
     pub shortfall_price: Price,
     /// l, the price of an excess: the least of f0 and all points' retail prices.
     pub excess_price: Price,
-    /// What the prices follow from, where they follow the market's (rules.md, section 25).
+    /// The spot price and formula, if prices follow the spot market (rules.md, section 25).
     pub market: Option<MarketUsed>,
 }
 
-/// The market's price of an interval, and how the point's follows from it.
+/// An interval's spot price, and the formula that derives the point's price from it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct MarketUsed {
-    /// The market's price.
+    /// The spot price.
     pub price: Price,
-    /// Whether it is what the gate expected, and not what the market came to.
+    /// Whether this is the estimate at gate closure rather than the actual price.
     pub is_estimate: bool,
-    /// The entry that names it; none: it is reckoned from earlier weeks or from its bounds.
+    /// The entry that recorded it, or `None` if it is derived from earlier weeks or its bounds.
     pub entry: Option<u64>,
     /// How the point's retail price follows from it.
     pub retail: SpotFormula,
@@ -212,9 +211,9 @@ pub struct MeterUsed {
     pub registered: u64,
     /// Energy of the interval.
     pub energy: WattHours,
-    /// What its register's watt-hours are multiplied with at the interval's end.
+    /// The transformer ratio at the end of the interval.
     pub ratio: Ratio,
-    /// Where the register started anew between the two registers.
+    /// The register's breaks between the two readings.
     pub restarts: Vec<Restart>,
     /// Where the energy comes from.
     #[serde(flatten)]
@@ -225,14 +224,14 @@ pub struct MeterUsed {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(tag = "basis", rename_all = "snake_case")]
 pub enum Basis {
-    /// Two registers were there.
+    /// The difference between two register readings.
     Readings {
         /// At the interval's start.
         before: RegisterRead,
         /// At its end.
         after: RegisterRead,
     },
-    /// A substitute: the difference of the registers around a gap, distributed over it.
+    /// An estimate: a share of the difference between the readings on either side of a gap.
     KnownGap {
         /// The last register before.
         before: RegisterRead,
@@ -247,28 +246,29 @@ pub enum Basis {
         /// Sum of all weights.
         weights: WattHours,
     },
-    /// A substitute where no later register is known and more would favor the point: nothing.
+    /// An estimate of zero, because there is no later reading and more energy would favor the
+    /// point.
     OpenGapNothing,
-    /// A substitute where no later register is known: the most of the seven days before.
+    /// An estimate without a later reading: the maximum of the previous seven days.
     OpenGapMost {
-        /// The interval that had the most.
+        /// The interval with that maximum.
         of: DeliveryInterval,
     },
-    /// An estimate of a fair interval: the mean of earlier ones, until a register tells.
+    /// An estimate in a fair interval: the mean of earlier intervals, used until a reading arrives.
     Usual {
-        /// Those intervals, latest first; none: nothing is counted yet.
+        /// Those intervals, latest first. If empty, no energy is counted yet.
         of: Vec<DeliveryInterval>,
     },
-    /// An estimate of a fair interval whose gap has its registers: a part of what they say.
+    /// An estimate in a fair interval with readings on both sides: a share of their difference.
     SettledGap {
-        /// The last register before, if the interval's own log still tells who signed it.
+        /// The last reading before the gap, if its signed event was found.
         before: Option<RegisterRead>,
         /// The first register after.
         after: RegisterRead,
         /// The energy between them.
         total: WattHours,
     },
-    /// A substitute without any history: the rating over a quarter of an hour.
+    /// An estimate without any history: the rated power for 15 minutes.
     OpenGapRating {
         /// Watts.
         rated_w: u32,
@@ -291,28 +291,27 @@ impl Basis {
     }
 }
 
-/// A register and who signed it.
+/// A register reading and its signer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct RegisterRead {
     /// It was read at the end of this interval.
     pub interval: DeliveryInterval,
-    /// What it showed.
+    /// The register value.
     pub register: WattHours,
     /// The entry of the signed event.
     pub entry: u64,
-    /// Whose signature that is: the meter's key, or the registrar's for a meter's first register
-    /// and for a correction.
+    /// The meter's key, or the registrar's for a meter's first reading and for a correction.
     pub signer: PublicKey,
-    /// What the meter had signed, where the registrar corrected it.
+    /// The meter's original reading, if the registrar corrected it.
     pub corrects: Option<Correction>,
 }
 
-/// A register that the registrar corrected.
+/// A reading that the registrar corrected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Correction {
-    /// What it showed.
+    /// The original register value.
     pub register: WattHours,
     /// The entry of the meter's own event.
     pub entry: u64,
@@ -320,11 +319,11 @@ pub struct Correction {
     pub signer: PublicKey,
 }
 
-/// A register that started anew in the course of an interval.
+/// A break in a meter's register during an interval.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Restart {
-    /// Why.
+    /// The cause of the break.
     pub kind: RestartKind,
     /// In which interval.
     pub interval: DeliveryInterval,
@@ -332,21 +331,21 @@ pub struct Restart {
     pub last: WattHours,
     /// The first register after.
     pub start: WattHours,
-    /// What the register's watt-hours are multiplied with from there on.
+    /// The transformer ratio after the break.
     pub ratio: Ratio,
     /// The registrar's event.
     pub entry: u64,
 }
 
-/// Why a register started anew.
+/// The cause of a break in a register.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum RestartKind {
     /// It was reset.
     Reset,
-    /// Another device took its place.
+    /// The meter was replaced.
     Replaced,
-    /// Its transformers changed.
+    /// The transformer ratio changed.
     Ratio,
 }
 
@@ -356,7 +355,7 @@ pub enum RestartKind {
 pub struct Auction {
     /// Its leaf.
     pub entry: u64,
-    /// The one price; none where nothing matched.
+    /// The clearing price, or `None` if nothing matched.
     pub price: Option<Price>,
     /// Watt-hours traded.
     pub volume: WattHours,
@@ -368,7 +367,7 @@ pub struct Auction {
     pub is_halted: bool,
 }
 
-/// The continuous market of the interval, as its gate tells it.
+/// The interval's continuous trading, as recorded at gate closure.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Continuous {
@@ -380,9 +379,9 @@ pub struct Continuous {
     pub volume: WattHours,
     /// Their volume-weighted price; none where nothing traded.
     pub average: Option<Price>,
-    /// Orders to buy that still rested.
+    /// Bids that were still resting.
     pub bids: u32,
-    /// Orders to sell that still rested.
+    /// Offers that were still resting.
     pub offers: u32,
 }
 
@@ -404,13 +403,13 @@ pub struct OrderUsed {
     pub minimum: Option<WattHours>,
     /// Entries that changed quantity and limit to what they are here.
     pub changed_by: Vec<u64>,
-    /// The leaf that says that the auction left it out for its minimum.
+    /// The entry that excluded it from the auction because its minimum was not met.
     pub missed: Option<u64>,
-    /// What of it was traded before the gate, continuously or in a joint auction.
+    /// Its fills before gate closure, from continuous trading or a day-ahead auction.
     pub fills: Vec<FillUsed>,
-    /// It is a bundle's leg; the bundle's least net cash, which counts instead of the limit.
+    /// For a leg of a block order, the block's net cash limit, which replaces the limit price.
     pub bundle: Option<Money>,
-    /// What became of it.
+    /// The order's outcome.
     #[serde(flatten)]
     pub fate: Fate,
 }
@@ -425,20 +424,20 @@ pub struct FillUsed {
     pub filled: WattHours,
     /// At this price.
     pub price: Price,
-    /// Whether it rested or came in, in a continuous market; none: a joint auction filled it.
+    /// Maker or taker in continuous trading, or `None` for a day-ahead fill.
     pub role: Option<TradeRole>,
 }
 
-/// What became of an order.
+/// The outcome of an order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(tag = "fate", rename_all = "snake_case")]
 pub enum Fate {
-    /// A rule refused it.
+    /// The order was rejected.
     Refused {
-        /// The refusal's number.
+        /// The rejection code.
         code: u16,
     },
-    /// It was taken back, or what was left of an immediate order was.
+    /// The order, or the remainder of an immediate order, was cancelled.
     Cancelled {
         /// By the event of this entry.
         by_entry: u64,
@@ -448,7 +447,7 @@ pub enum Fate {
         /// The leaf of its last trade.
         by_entry: u64,
     },
-    /// The gate closed on it.
+    /// The order was closed at gate closure.
     Closed {
         /// The leaf that says so.
         by_entry: u64,
@@ -457,19 +456,19 @@ pub enum Fate {
         /// The auction's price; none where nothing was filled.
         price: Option<Price>,
     },
-    /// Nothing of it is in the log.
+    /// The log has no outcome for the order.
     Unknown,
 }
 
-/// One product that went into the sum.
+/// One line item: a quantity times a price.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Amount {
     /// The posting it is part of.
     pub kind: PostingKind,
-    /// What the quantity is.
+    /// A description of the quantity.
     pub what: &'static str,
-    /// Watt-hours: above zero where the point is paid for them, below where it pays.
+    /// Watt-hours, positive if the point is paid for them and negative if it pays.
     pub quantity: WattHours,
     /// Per kWh.
     pub price: Price,
@@ -519,14 +518,14 @@ pub struct Delivery {
     pub quantity: WattHours,
 }
 
-/// Why nothing is explained.
+/// Why a settlement cannot be explained.
 #[derive(Debug, Error)]
 #[non_exhaustive]
 pub enum ExplainError {
     /// The export cannot be read.
     #[error(transparent)]
     Entries(#[from] EntriesError),
-    /// An entry that the explanation needs has not its form.
+    /// An entry that the explanation needs is malformed.
     #[error("entry {0} is malformed; verify the export")]
     Malformed(u64),
     /// No such point.
@@ -545,7 +544,7 @@ pub enum ExplainError {
         /// The ledger's reason.
         reason: String,
     },
-    /// Nothing is settled there.
+    /// The export has no settlement for this point and interval.
     #[error(
         "the export has no settlement for {point} in interval {interval}; choose interval {from} \
          or later, ending at least an hour before the export was made"
@@ -558,7 +557,7 @@ pub enum ExplainError {
         /// The point's first interval.
         from: DeliveryInterval,
     },
-    /// Figures of the log lie beyond what any settlement can have.
+    /// The log's values are out of range for any valid settlement.
     #[error("an amount for {0} overflows 64 bits; verify the export")]
     OutOfRange(PointId),
 }
@@ -566,7 +565,7 @@ pub enum ExplainError {
 /// Explains one point's settlement of one interval.
 ///
 /// # Errors
-/// [`ExplainError`]. Figures that do not agree with the ledger's are no error but
+/// [`ExplainError`]. Mismatches with the ledger are not errors, and are listed in
 /// [`Explanation::differences`].
 pub fn explain(
     source: &dyn Source,

@@ -1,5 +1,5 @@
-//! Who used the park's green energy, by share of use (rules.md, section 26), and the park's yearly
-//! ratios: from the entries of an export.
+//! Allocates the park's green energy by share of consumption (rules.md, section 26), and collects
+//! the inputs of its yearly ratios from an export.
 
 use crate::opening::Opening;
 use crate::over_issued::OverIssued;
@@ -26,19 +26,19 @@ use wattle_market::trace::Stock;
 
 pub use wattle_market::green::{ParkUse, PointUse};
 
-/// A figure of a year that was signed and not measured.
+/// A yearly figure that was declared rather than metered.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Declared {
     /// The year.
     pub year: u16,
-    /// Who signed it for himself; none: the registrar, for the park.
+    /// The declaring participant, or `None` if the registrar declared it for the park.
     pub participant: Option<ParticipantId>,
-    /// What it is.
+    /// The kind of figure.
     pub input: YearlyInput,
     /// How much, in the input's unit.
     pub quantity: i64,
-    /// Where it stands.
+    /// The source cited for the figure.
     pub source: String,
 }
 
@@ -53,17 +53,17 @@ pub struct GreenTrace {
     pub park: ParkUse,
     /// Its points.
     pub points: BTreeMap<PointId, PointUse>,
-    /// Settled quarters of an hour.
+    /// The number of settled intervals.
     pub intervals: u64,
-    /// Those of them whose final run is still to come.
+    /// The number of those that await final settlement.
     pub provisional: u64,
     /// The first and the last of them; none where nothing is settled.
     pub range: Option<(DeliveryInterval, DeliveryInterval)>,
-    /// Settings by the interval that they hold from; none signed: all plants are the park's.
+    /// The settings by first interval. Without any, all plants count as the park's.
     pub settings: BTreeMap<DeliveryInterval, TraceTerms>,
     /// The capacity that is connected to the public grid, in watts, if that was signed.
     pub connected_w: Option<u32>,
-    /// Whose each point is.
+    /// The owner of each point.
     pub owners: BTreeMap<PointId, ParticipantId>,
     /// Participants' names.
     pub names: BTreeMap<ParticipantId, String>,
@@ -89,8 +89,8 @@ pub struct GreenTrace {
     pub stocks: OpeningStocks,
 }
 
-/// What is read before anything is traced: all but the lines that come in their order, so that
-/// memory does not grow with the log.
+/// The data of the first pass. It omits settlement lines that arrive in order, which the second
+/// pass streams, so that memory does not grow with the log.
 #[derive(Default)]
 struct Reader {
     /// Lines of later runs, and of intervals that were settled late.
@@ -213,7 +213,7 @@ impl GreenTrace {
         GreenTrace::of(&Opening::read(source)?, period, known)
     }
 
-    /// The same for an export that is open, with any draft that it has.
+    /// Like `read_with`, for an open export, including any draft.
     ///
     /// # Errors
     /// If the export cannot be read, or starts after `from`.
@@ -281,7 +281,7 @@ impl GreenTrace {
             {
                 let quarter = LocalQuarter::of(interval, offset).quarter_of_day;
                 let midnight = DeliveryInterval(interval.0.saturating_sub(quarter.into()));
-                // Nothing is shared over midnight.
+                // Allocation never spans midnight.
                 if newest < midnight {
                     day(&mut settled, midnight);
                 }

@@ -1,9 +1,9 @@
-//! What covered each point's use, from the entries of an export: the figures of the carbon report
-//! and of the hourly matched share.
+//! The sources that covered each point's consumption, for the carbon report and the hourly matched
+//! share.
 //!
-//! Every watt-hour is counted where it was used and nowhere else: a producer who sends, sells or
-//! loses a certificate has nothing of it here, and what a storage took in is counted when it was
-//! taken from outside the point, with its losses.
+//! Each watt-hour is counted once, where it was consumed. A certificate that a producer sends,
+//! sells or loses does not count for that producer. Energy charged into a battery from outside the
+//! point is counted at the time of charging, including its losses.
 
 use crate::opening::Opening;
 use serde::Serialize;
@@ -23,14 +23,14 @@ use wattle_market::settlement::PointSettlement;
 use wattle_market::units::WattHours;
 use wattle_ordered::Map;
 
-/// Watt-hours of use and of what covered them.
+/// Consumption and the sources that covered it, in Wh.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
 pub struct Use {
-    /// Used at the point, storage aside.
+    /// Consumed at the point, excluding battery charging.
     pub used: i128,
-    /// Own generation, used at once.
+    /// Own generation, consumed in the same interval.
     pub own: i128,
-    /// Own generation that a storage kept (policy `energytag`).
+    /// Own generation, consumed from a battery (policy `energytag`).
     pub stored: i128,
     /// Taken from outside the point, charging included.
     pub taken: i128,
@@ -38,7 +38,7 @@ pub struct Use {
     pub received: i128,
     /// Certificates that were cancelled for this use.
     pub claimed: i128,
-    /// The least of use and all that covers it, interval by interval.
+    /// The lesser of consumption and its green coverage, summed over intervals.
     pub matched: i128,
     /// Taken from outside and covered by no certificate.
     pub rest: i128,
@@ -46,7 +46,7 @@ pub struct Use {
     pub taken_ug: i128,
     /// Micrograms of CO2 of the rest.
     pub rest_ug: i128,
-    /// Intervals that were settled on a substitute.
+    /// Intervals that were settled on an estimate.
     pub substituted: i128,
 }
 
@@ -93,8 +93,8 @@ impl AddAssign for Use {
     }
 }
 
-/// One point in one interval, as the latest run has it. A year has 35,000 of them for each point,
-/// so it keeps what is counted and nothing else.
+/// One point's latest settlement of one interval. A year has 35,000 of these per point, so only the
+/// values that are summed are kept.
 #[derive(Debug, Clone, Copy, Default)]
 struct Cell {
     is_settled: bool,
@@ -124,11 +124,11 @@ impl Cell {
     }
 }
 
-/// All uses of a period.
+/// The consumption of a period and its coverage.
 #[derive(Debug, Clone, Default)]
 pub struct GreenUse {
     cells: Map<(PointId, DeliveryInterval), Cell>,
-    /// The only point whose use is counted; none: all are.
+    /// The only point to count, or `None` for all points.
     only: Option<PointId>,
     factors: Map<DeliveryInterval, CarbonFactor>,
     restatements: Vec<Restatement>,
@@ -136,23 +136,24 @@ pub struct GreenUse {
     imports: Vec<(Observed<WattHours>, i128)>,
     /// The readings that the period awaits. If it ends before them, all of it has readings.
     pub missing_readings: Option<AwaitedReadings>,
-    /// Whose each point is.
+    /// The owner of each point.
     pub owners: BTreeMap<PointId, ParticipantId>,
     /// Participants' names.
     pub names: BTreeMap<ParticipantId, String>,
-    /// Certificates that left their producers' hands for others or for nobody: in no sum above.
+    /// Certificates that participants sent, transferred or cancelled for others. These are excluded
+    /// from their own totals.
     pub elsewhere: BTreeMap<ParticipantId, Elsewhere>,
 }
 
-/// Certificates of one participant that cover none of his use here.
+/// A participant's certificates that do not cover their own consumption.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Elsewhere {
     /// Sent to neighbors with their energy.
     pub sent: i128,
-    /// Handed to other participants.
+    /// Transferred to other participants.
     pub transferred: i128,
-    /// Cancelled for somebody who was named.
+    /// Cancelled for a named beneficiary.
     pub declared: i128,
 }
 
@@ -169,7 +170,7 @@ impl GreenUse {
         GreenUse::read_of(source, None, from, to)
     }
 
-    /// The same of one point alone, where one is named.
+    /// Like `read`, limited to one point if it is given.
     ///
     /// # Errors
     /// Where the export cannot be read to its end.
@@ -182,7 +183,7 @@ impl GreenUse {
         GreenUse::of(&Opening::read(source)?, point, from, to)
     }
 
-    /// The same for an export that is open, with any draft that it has.
+    /// Like `read_of`, for an open export, including any draft.
     ///
     /// # Errors
     /// Where the export cannot be read to its end.
@@ -304,7 +305,7 @@ impl GreenUse {
         self.only.is_none_or(|only| only == point)
     }
 
-    /// Where a certificate covers use; none: of a point that is not counted.
+    /// The cell of a point and interval, or `None` if the point is not counted.
     fn cell(&mut self, point: PointId, interval: DeliveryInterval) -> Option<&mut Cell> {
         let place = (point, interval);
         self.counts(point)

@@ -1,4 +1,4 @@
-//! What the final run changed for the point, and why.
+//! Explains the changes that final settlement made for the point.
 
 use crate::explain::amounts::{Told, compare_sums, grid_alone};
 use crate::explain::gather::{Gathered, Seen};
@@ -7,7 +7,7 @@ use crate::intervals::{SettledInterval, SettledPoint};
 use wattle_market::settlement::PointSettlement;
 
 impl Told<'_> {
-    /// What the final run changed for the point; none where it changed nothing.
+    /// The point's adjustment, or `None` if final settlement changed nothing.
     pub(super) fn adjustment(
         &self,
         earlier: Option<&SettledInterval>,
@@ -43,7 +43,7 @@ impl Told<'_> {
         }))
     }
 
-    /// What the initial run had found, likewise settled again.
+    /// Recomputes and explains the initial settlement.
     fn before(
         &self,
         earlier: &SettledInterval,
@@ -67,13 +67,13 @@ impl Told<'_> {
     }
 }
 
-/// Whether the point's own energy is another, whatever others did.
+/// Whether the point's own metered energy changed, regardless of other points.
 fn is_metered_otherwise(before: &PointSettlement, after: &PointSettlement) -> bool {
     let own = |line: &PointSettlement| (line.net, line.load, line.green, line.actual);
     own(before) != own(after)
 }
 
-/// The meters that two runs saw differently.
+/// The meters whose data differs between the two settlements.
 fn changes(initial: Option<&Seen>, last: Option<&Seen>) -> Vec<MeterChange> {
     let earlier = |meter: &MeterUsed| {
         let (_, meters) = initial?;

@@ -1,4 +1,4 @@
-//! The explanation put together, settled again and compared with the ledger.
+//! Assembles the explanation, recomputes the settlement and compares it with the ledger.
 
 use crate::explain::gather::{Gathered, Seen};
 use crate::explain::signed::Pinned;
@@ -19,7 +19,7 @@ use wattle_market::settlement::{
 use wattle_market::units::{Money, Price, WattHours};
 use wattle_ordered::Map;
 
-/// Puts together what was gathered.
+/// Builds the explanation from the gathered inputs.
 pub(super) fn explanation(
     checkpoint: &Checkpoint,
     mut gathered: Gathered,
@@ -92,7 +92,7 @@ pub(super) fn explanation(
     })
 }
 
-/// The interval as all runs leave it, and as the initial run did where another followed.
+/// The interval after all settlements and, if it was adjusted, after the initial settlement.
 fn runs(
     gathered: &mut Gathered,
     differences: &mut Vec<String>,
@@ -120,7 +120,7 @@ fn not_settled(gathered: &Gathered, from: DeliveryInterval) -> ExplainError {
     })
 }
 
-/// What both runs share.
+/// The inputs that the initial and final settlements share.
 pub(super) struct Told<'a> {
     pub(super) gathered: &'a Gathered,
     pub(super) terms: &'a TermsUsed,
@@ -129,7 +129,7 @@ pub(super) struct Told<'a> {
 }
 
 impl Told<'_> {
-    /// The products of one run, which is settled again on what it saw.
+    /// Recomputes one settlement from its meter data, and returns its line items.
     pub(super) fn amounts(
         &self,
         settled: &SettledInterval,
@@ -142,8 +142,8 @@ impl Told<'_> {
             return Ok(Vec::new());
         };
         if let Some((energy, meters)) = seen {
-            // A run that finds the same line leaves no leaf, also where a reading has taken the
-            // place of a substitute of the same energy.
+            // Final settlement records no leaf for an unchanged line, even if a reading has
+            // replaced an estimate of the same energy.
             let initial = self.gathered.initial.as_ref();
             let by = match (leaf.run, initial) {
                 (Run::Initial, Some((_, initial))) => initial,
@@ -174,7 +174,7 @@ impl Told<'_> {
 }
 
 impl TermsUsed {
-    /// The same with the prices of another run.
+    /// These terms with the prices of another settlement.
     pub(super) fn of_run(&self, settled: &SettledInterval, leaf: &SettledPoint) -> TermsUsed {
         let retails = || settled.points.values().map(|one| one.terms.retail);
         TermsUsed {
@@ -187,7 +187,7 @@ impl TermsUsed {
     }
 }
 
-/// The prices that the last run ought to have, and the market's that they follow from.
+/// The expected prices of the last settlement, and the spot price that they derive from.
 fn expected(gathered: &Gathered, pinned: &Pinned) -> (Price, ParkTerms, Option<MarketUsed>) {
     let spot = gathered.state().registry.spot();
     let (Some(terms), Some((estimate, entries))) = (spot.at(gathered.interval), pinned.market)
@@ -215,7 +215,7 @@ fn expected(gathered: &Gathered, pinned: &Pinned) -> (Price, ParkTerms, Option<M
     (retail.price(price), park, Some(market))
 }
 
-/// The terms as the leaves have them, compared with those that the state had at the gate.
+/// The terms recorded in the leaves, checked against the state at gate closure.
 fn terms_used(
     gathered: &Gathered,
     settled: &SettledInterval,
@@ -337,7 +337,7 @@ fn product(kind: PostingKind, what: &'static str, quantity: i64, price: Price) -
     })
 }
 
-/// S, B and T of the filled orders, and each of these as an amount.
+/// The forward position (sold, bought and cash) of the filled orders, and a line item per fill.
 fn forward(orders: &[OrderUsed]) -> Option<(ForwardPosition, Vec<Amount>)> {
     let mut position = ForwardPosition::default();
     let mut amounts = Vec::new();
@@ -370,8 +370,8 @@ fn forward(orders: &[OrderUsed]) -> Option<(ForwardPosition, Vec<Amount>)> {
     Some((position, amounts))
 }
 
-/// The products of contract deliveries. These have their own wheeling price, so they are deducted
-/// from the line's need.
+/// The line items of contract deliveries. These have their own wheeling price, so they are deducted
+/// from the line's net demand.
 fn supplied(
     of: PointId,
     deliveries: &[SupplyDelivery],
@@ -407,7 +407,7 @@ fn supplied(
     Some(amounts)
 }
 
-/// The products of steps 3 to 5; none of zero watt-hours.
+/// The line items of settlement steps 3 to 5, omitting zero quantities.
 fn of_line(
     line: &PointSettlement,
     terms: &TermsUsed,
@@ -480,7 +480,7 @@ fn of_line(
         .collect()
 }
 
-/// f·g + f0·(s−g) − r·n.
+/// The line items of the grid-only baseline: f·g + f0·(s−g) − r·n.
 pub(super) fn grid_alone(line: &PointSettlement, terms: &TermsUsed) -> Option<Vec<Amount>> {
     let green = line.green.surplus;
     let other = line.surplus.checked_sub(green)?;

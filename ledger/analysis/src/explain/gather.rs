@@ -1,6 +1,6 @@
-//! What one point's interval follows from, gathered while the ledger is replayed.
+//! Collects the inputs of one point's settlement while the ledger is replayed.
 //!
-//! The state tells what is true; the log's leaves tell where it stands.
+//! The state supplies the values, and the leaves supply the entries that recorded them.
 
 mod certificates;
 mod orders;
@@ -22,10 +22,10 @@ use wattle_state::State;
 use wattle_state::ledger::{Ledger, SignatureCheck};
 use wattle_verify::recovery::contains;
 
-/// The point's energy, and what of it comes from which meter, as one run saw them.
+/// The point's energy and its breakdown by meter, as used by one settlement.
 pub(super) type Seen = (MeteredEnergy, Vec<MeterUsed>);
 
-/// All that was found of one point and interval.
+/// The data collected for one point and interval.
 pub(super) struct Gathered {
     pub(super) of: PointId,
     pub(super) interval: DeliveryInterval,
@@ -37,13 +37,13 @@ pub(super) struct Gathered {
     pub(super) continuous: Option<Continuous>,
     pub(super) orders: Map<OrderId, OrderUsed>,
     intervals: SettledIntervals,
-    /// What the initial run saw.
+    /// The meter data of the initial settlement.
     pub(super) initial: Option<Seen>,
     pub(super) settled: Option<SettledInterval>,
-    /// What the final run saw, where it adjusted anything.
+    /// The meter data of the final settlement, if it adjusted anything.
     pub(super) last: Option<Seen>,
     pub(super) adjusted: Option<AdjustedInterval>,
-    /// The ledger's reason, where the rules held the latest run up, and its leaf.
+    /// The entry and reason, if the latest settlement was put on hold.
     held: Option<(u64, String)>,
     pub(super) issued: Option<Issued>,
     pub(super) deliveries: Map<(PointId, PointId), Delivery>,
@@ -64,7 +64,7 @@ fn next_batch(
     Ok(batch)
 }
 
-/// The run that left a leaf of an interval's points.
+/// The settlement run that produced this leaf, if it is a point's leaf for the interval.
 fn run_of(leaf: &IndexedEntry, of: DeliveryInterval) -> Option<Run> {
     let Entry::Derived { fact, .. } = &leaf.entry else {
         return None;
@@ -141,12 +141,12 @@ impl Gathered {
         &self.ledger
     }
 
-    /// What was true right after the last batch.
+    /// The state after the last replayed batch.
     pub(super) fn state(&self) -> &State {
         self.ledger.state()
     }
 
-    /// Why nothing is settled, where the interval is held.
+    /// The error to report if the interval is on hold.
     pub(super) fn held(&self) -> Option<ExplainError> {
         let (entry, reason) = self.held.clone()?;
         Some(ExplainError::Held {
@@ -156,7 +156,7 @@ impl Gathered {
         })
     }
 
-    /// Whether nothing can follow that matters.
+    /// Whether later entries can no longer affect the explanation.
     fn is_over(&self) -> bool {
         let state = self.state();
         self.interval < state.clock().next_settlement
@@ -165,7 +165,7 @@ impl Gathered {
     }
 
     fn batch(&mut self, batch: &[IndexedEntry]) -> Result<(), ExplainError> {
-        // What is due comes before a batch's events: gates and runs go by what was there already.
+        // Scheduled work precedes a batch's events, so gates and settlements use the prior state.
         if self.interval >= self.state().clock().next_gate {
             self.pinned = self.signed.pinned(self.state());
         }

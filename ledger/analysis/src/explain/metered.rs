@@ -1,4 +1,4 @@
-//! A meter's energy of the interval, with the registers or the substitute's rule behind it.
+//! A meter's energy for the interval, with the readings or the estimation rule behind it.
 
 use crate::explain::gather::{Gathered, Seen};
 use crate::explain::{Basis, MeterUsed};
@@ -10,8 +10,8 @@ use wattle_state::readings::Span;
 use wattle_state::readings::estimates::Estimated;
 
 impl Gathered {
-    /// What a run sees that goes by the present state; none where the log's outcomes are not the
-    /// ledger's, so that a figure has no signed event.
+    /// The meter data that a settlement would use in the current state. `None` if a value has no
+    /// signed event, which means that the recorded outcomes disagree with the replay.
     pub(super) fn metered(&self, run: Run) -> Option<Seen> {
         let state = self.state();
         let (energy, meters) = match run {

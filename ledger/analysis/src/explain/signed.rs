@@ -1,4 +1,4 @@
-//! The signed events behind a state's figures: which entry says it, and whose signature that is.
+//! Finds the entry and signer of the events behind a state's values.
 
 use crate::explain::{Correction, RegisterRead, Restart, RestartKind};
 use wattle_formats::event::{Action, EventBody, Reading};
@@ -18,22 +18,22 @@ use wattle_state::readings::registers::{Break, Read};
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Pinned {
     pub(super) point: PointTerms,
-    /// As they were set; what a fair interval makes of them needs all of its points.
+    /// The prices as set. Adjusting them for a fair interval requires all of its points.
     pub(super) park: ParkTerms,
     pub(super) tariff: TariffId,
     pub(super) tariff_entry: u64,
     pub(super) park_entry: u64,
     pub(super) instruction_entry: Option<u64>,
     pub(super) schedule_entry: Option<u64>,
-    /// The market's price that the gate reckoned with, where prices follow it.
+    /// The spot price used at gate closure, if prices follow the spot market.
     pub(super) market: Option<(Price, MarketEntries)>,
 }
 
-/// Where formulas and the market's price stand.
+/// The entries that set the spot formulas and the spot price.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct MarketEntries {
     pub(super) formulas: u64,
-    /// None: no event has named the price.
+    /// `None` if no event recorded the price.
     pub(super) price: Option<u64>,
 }
 
@@ -44,8 +44,7 @@ pub(super) struct Signed {
     /// The genesis or a cut's opening seal, which stands for everything that precedes the export.
     opening: u64,
     meters: Map<MeterId, u64>,
-    /// The registers next to the interval's end: of each meter the last one before it, and the
-    /// first one from there on.
+    /// Each meter's last reading before the interval's end, and its first at or after the end.
     registers: Map<(MeterId, bool), RegisterRead>,
     restarts: Map<(MeterId, DeliveryInterval), Restart>,
     tariffs: Map<(TariffId, DeliveryInterval), u64>,
@@ -132,7 +131,7 @@ impl Signed {
         }
     }
 
-    /// Where the market's price stands as it was signed after delivery.
+    /// The entries for the actual spot price, which is signed after delivery.
     pub(super) fn final_market_entries(&self) -> MarketEntries {
         self.market_entries(self.spot_price)
     }
@@ -142,7 +141,7 @@ impl Signed {
         self.meters.get(&meter).copied()
     }
 
-    /// Who signed a register next to the interval's end.
+    /// The signed event for a reading, if it is one of the two nearest to the interval's end.
     pub(super) fn register(
         &self,
         meter: MeterId,
@@ -153,7 +152,7 @@ impl Signed {
         is_it.then_some(*read)
     }
 
-    /// Where a register started anew after one interval and up to another.
+    /// A register's breaks in the intervals `(after, until]`.
     pub(super) fn restarts(
         &self,
         meter: MeterId,
@@ -164,7 +163,7 @@ impl Signed {
         restarts.map(|(_, restart)| *restart).collect()
     }
 
-    /// Takes in an event with its entry and its outcome; `state` is what came of its batch.
+    /// Processes an event. `state` is the state after its batch.
     pub(super) fn event(
         &mut self,
         (entry, body, outcome): (u64, &EventBody, &[u16]),
@@ -261,7 +260,7 @@ impl Signed {
     fn read(&mut self, (entry, signer): (u64, PublicKey), meter: MeterId, reading: Reading) {
         let Reading { interval, register } = reading;
         let place = (meter, interval >= self.interval);
-        // The same register once more changes nothing.
+        // A repeated reading keeps the entry of the first.
         let is_nearer = |known: &RegisterRead| match place.1 {
             true => interval < known.interval,
             false => interval > known.interval,

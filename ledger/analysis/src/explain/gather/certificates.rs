@@ -1,4 +1,4 @@
-//! Certificates of the interval that were issued to the point, or came or went.
+//! Collects the interval's certificates that were issued to, sent by or received by the point.
 
 use crate::explain::gather::Gathered;
 use crate::explain::{Delivery, Issued};
@@ -7,7 +7,7 @@ use wattle_market::point::PointId;
 use wattle_market::units::WattHours;
 
 impl Gathered {
-    /// A fact that may be about certificates.
+    /// Records a fact if it concerns the point's certificates.
     pub(super) fn certificates(&mut self, entry: u64, fact: &Fact) {
         let own = (self.interval, self.of);
         match fact {
@@ -37,7 +37,7 @@ impl Gathered {
                 after,
                 ..
             } if (*interval, *point) == own => {
-                // A bundle of zeros is none.
+                // An adjustment to zero removes the bundle.
                 let is_some = after.issued != WattHours::ZERO;
                 self.issued = is_some.then_some(Issued {
                     entry,
@@ -49,7 +49,7 @@ impl Gathered {
                     held: after.held,
                 });
             }
-            // Each of the two ends has a leaf; the first is named.
+            // The sender and receiver each have a leaf. Cite the first.
             Fact::CertificateDelivered {
                 interval,
                 from,

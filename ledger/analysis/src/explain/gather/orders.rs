@@ -1,4 +1,4 @@
-//! A point's orders for the interval, through all that can be said of them until the gate.
+//! Tracks a point's orders for the interval, from placement to gate closure.
 
 use crate::explain::gather::Gathered;
 use crate::explain::{Auction, Continuous, ExplainError, Fate, FillUsed, OrderUsed};
@@ -10,9 +10,9 @@ use wattle_market::point::PointId;
 use wattle_market::units::{Price, WattHours};
 
 impl Gathered {
-    /// An event that may be about orders of the point.
+    /// Records an event if it concerns the point's orders.
     pub(super) fn order_event(&mut self, entry: u64, body: &EventBody, outcome: &[u16]) {
-        // A list that was refused whole has one code for all of it.
+        // A list that was rejected as a whole has a single code.
         let code = |place: usize| outcome.get(place).or(outcome.first()).copied();
         let is_done = |place: usize| outcome.get(place) == Some(&0);
         match &body.action {
@@ -67,8 +67,8 @@ impl Gathered {
             Action::CancelAll { point, interval } if outcome == [0] => {
                 let asked = point.is_none_or(|point| point == self.of)
                     && interval.is_none_or(|interval| interval == self.interval);
-                // An order that was firm, or waits for a gate that is late, is closed by its gate's
-                // leaf, which has the last word.
+                // An order that is firm, or awaits a late gate closure, is not really cancelled.
+                // Its leaf at gate closure then overwrites this outcome.
                 if asked {
                     self.cancel_all(entry, body.author);
                 }
@@ -119,16 +119,16 @@ impl Gathered {
         let holder = registry.points().get(&self.of);
         let holder = holder.map(|point| Role::Tenant(point.participant));
         for (id, order) in self.orders.iter_mut() {
-            // A delegated key sees only what it placed itself.
+            // A delegated key cancels only its own orders.
             let is_his = id.key == author || role == holder;
-            // A bundle is taken back by its own action alone.
+            // Only `CancelBundle` cancels a block order.
             if is_his && order.fate == Fate::Unknown && order.bundle.is_none() {
                 order.fate = Fate::Cancelled { by_entry: entry };
             }
         }
     }
 
-    /// A fact about the gate, if it is one.
+    /// Records a fact if it concerns the interval's trading.
     pub(super) fn gate_fact(&mut self, entry: u64, fact: &Fact) -> Result<(), ExplainError> {
         match fact {
             Fact::IntervalCleared {
@@ -267,11 +267,11 @@ impl Gathered {
 }
 
 impl Gathered {
-    /// An order of which so much was open, or a bundle's leg, was traded before the gate.
+    /// Records a fill before gate closure, for an order or block leg with `open` Wh remaining.
     fn filled(&mut self, order: &OrderId, fill: FillUsed, open: WattHours) {
         if let Some(known) = self.orders.get_mut(order) {
             known.fills.push(fill);
-            // What is used up leaves no other leaf.
+            // A fully filled order has no further leaf.
             if fill.filled == open {
                 known.fate = Fate::Traded {
                     by_entry: fill.entry,
