@@ -1,4 +1,4 @@
-//! What became of each interval, gathered from its leaves.
+//! Assembles each interval's settlement from its leaves.
 
 mod adjusted;
 mod settled;
@@ -8,10 +8,11 @@ pub use settled::{IntervalLeaves, SettledInterval, SettledIntervals, SettledPoin
 
 use wattle_formats::export::{Entries, EntriesError, Source};
 
-/// The initial run of an interval, read again from its first leaf on.
+/// Reads an interval's initial settlement, starting at its first leaf. Returns `None` if the log
+/// ends before the settlement is complete.
 ///
 /// # Errors
-/// [`EntriesError`]; none where the log ends before it is complete.
+/// [`EntriesError`].
 pub fn settled_interval(
     source: &dyn Source,
     first_entry: u64,

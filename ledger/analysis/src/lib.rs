@@ -1,11 +1,10 @@
-//! What people ask of a log that was verified before.
+//! Analyses of a verified log: carbon, green energy, surveillance and explanations.
 //!
-//! Nothing here decides what is true: every figure is the ledger's, or is compared with it. No node
-//! links this package.
+//! Every figure comes from the ledger or is checked against it. Nodes do not link this crate.
 //!
 //! # What this crate does not do
 //!
-//! It verifies nothing: whoever must not trust an export verifies it first.
+//! It does not verify exports. Verify an untrusted export first.
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 pub mod deliveries;

@@ -1,4 +1,4 @@
-//! What an entry is about: who signed it or whom it concerns, and when it was recorded.
+//! Looks up an entry with its time and the party that signed it or that it concerns.
 
 use crate::opening::Opening;
 use serde::Serialize;
@@ -10,7 +10,7 @@ use wattle_formats::holders::Holders;
 use wattle_formats::registration::{MeterId, NodeId, ParticipantId, Role};
 use wattle_market::interval::Timestamp;
 
-/// An entry with its names.
+/// An entry with its time and party.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct Named {
@@ -18,7 +18,7 @@ pub struct Named {
     pub index: u64,
     /// The entry.
     pub entry: Entry,
-    /// The park's time of its batch; none: the export begins with it.
+    /// The park time of its batch, or `None` if no batch header precedes it in the export.
     pub time: Option<Timestamp>,
     /// Who signed it or whom it concerns.
     pub whom: Whom,
@@ -29,21 +29,21 @@ pub struct Named {
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum Whom {
-    /// A participant, with his name as far as the export has it.
+    /// A participant, with their name if the export has it.
     Participant(ParticipantId, String),
-    /// A meter, and whose point it measures.
+    /// A meter, and the owner of its point.
     Meter(MeterId, ParticipantId, String),
-    /// An office, or a meter that measures nobody's point.
+    /// An administrative role, or a meter without a point.
     Role(Role),
     /// The node that led the batch.
     Node(NodeId),
     /// The whole park.
     Park,
-    /// A key that the export does not introduce.
+    /// A key that is not registered in the export.
     Unknown,
 }
 
-/// Looks for an entry. Names are those that the entries before it give.
+/// Finds the entry at `index`. Names are resolved from the preceding entries.
 ///
 /// # Errors
 /// [`EntriesError`].

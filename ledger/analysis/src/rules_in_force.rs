@@ -1,4 +1,4 @@
-//! By which rules and prices an interval was settled, as accepted events set them.
+//! Tracks the rules and prices that apply to each interval, as set by accepted events.
 //!
 //! Only backdating changes this after gate closure, and final settlement then adjusts the interval.
 
@@ -11,17 +11,17 @@ use wattle_market::settlement::{ParkTerms, PoolRule};
 use wattle_market::units::Price;
 use wattle_ordered::Map;
 
-/// What the events of a log have put in force so far.
+/// The rules and prices set by the events read so far.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct RulesInForce {
     finals_from: Option<DeliveryInterval>,
     fair_from: Option<DeliveryInterval>,
     leases_from: Option<DeliveryInterval>,
-    /// The first interval with a meter at the park's boundary.
+    /// The first interval with a main meter.
     connected_from: Option<DeliveryInterval>,
-    /// The park's prices by the interval from which on they hold.
+    /// The park's prices, by their first interval.
     terms: Map<DeliveryInterval, ParkTerms>,
-    /// Whether prices follow the market's, by the interval from which on that holds.
+    /// Whether prices follow the spot market, by first interval.
     spot: Map<DeliveryInterval, bool>,
 }
 
@@ -36,7 +36,7 @@ impl RulesInForce {
         }
     }
 
-    /// Takes in the next leaf of the log.
+    /// Processes the next entry of the log.
     pub(crate) fn gather(&mut self, entry: &Entry) {
         match entry {
             Entry::Genesis(signed) => {
@@ -59,7 +59,7 @@ impl RulesInForce {
         }
     }
 
-    /// Takes in the next accepted action.
+    /// Processes the next accepted action.
     pub(crate) fn accept(&mut self, action: &Action) {
         match action {
             Action::ActivateRules { rules, from } => self.activate(*rules, *from),
@@ -88,7 +88,7 @@ impl RulesInForce {
         }
     }
 
-    /// Whether an interval has a final run.
+    /// Whether an interval gets a final settlement.
     pub(crate) fn has_final_run(&self, interval: DeliveryInterval) -> bool {
         self.finals_from.is_some_and(|from| from <= interval)
     }

@@ -1,10 +1,9 @@
-//! What a supervisor of the market wants to see: who holds how much of it, who takes orders back,
-//! who deals with himself, and whose late orders moved a price
-//! (docs/guides/auditor/surveillance.md).
+//! Market surveillance: concentration, withdrawn orders, self-dealing, and late orders that moved a
+//! price (docs/guides/auditor/surveillance.md).
 //!
-//! One pass over an export. Every figure is a count or a sum over entries, or an auction held again
-//! with the market's own code; each auction is first held as it was and must give what the log
-//! says. Nothing here is an accusation: a figure says where to look.
+//! It takes one pass over an export. Every figure is a count or sum over entries, or comes from
+//! rerunning an auction with the market's own code. Each auction is first rerun unchanged and must
+//! reproduce the recorded result. The figures are leads, not proof of misconduct.
 
 mod conduct;
 mod grid;
@@ -31,10 +30,10 @@ pub use shares::{Concentration, Share};
 pub use short::ShortSeller;
 pub use unbacked::UnbackedPair;
 
-/// An order is *late* if it was placed or last changed so shortly before its gate, and a withdrawal
-/// is if it came so shortly before orders are firm.
+/// An order is *late* if it was placed or last changed within this time of gate closure. A
+/// withdrawal is late within this time of orders becoming firm.
 pub const LATE_MS: u64 = 10 * 60_000;
-/// So many orders of one side, taken back at one point for one interval, are *repeated*.
+/// Withdrawals are *repeated* from this many orders for the same side, point and interval.
 pub const REPEATED_MIN: u64 = 3;
 
 /// The report.
@@ -53,19 +52,19 @@ pub struct Surveillance {
     pub names: BTreeMap<ParticipantId, String>,
     /// Energy traded ahead, over the whole period.
     pub traded: Concentration,
-    /// The same by local day, named by its first interval.
+    /// Energy traded ahead on each local day, keyed by the day's first interval.
     pub days: BTreeMap<DeliveryInterval, Concentration>,
     /// Orders by participant.
     pub conduct: BTreeMap<ParticipantId, Conduct>,
-    /// Orders of one side that were taken back again and again at one point for one interval.
+    /// Repeated withdrawals for the same side, point and interval.
     pub repeated: Vec<Repeated>,
     /// Trades between affiliates.
     pub self_dealing: Vec<SelfDealing>,
-    /// Auctions whose price or volume would have been another without somebody's late orders.
+    /// Auctions whose price or volume would have differed without one participant's late orders.
     pub influences: Vec<Influence>,
-    /// Orders of these that were taken back.
+    /// The individual orders behind `repeated`.
     pub taken_back: Vec<TakenBack>,
-    /// Intervals whose price lay outside what the grid pays and asks.
+    /// Intervals with a price below the feed-in price or above the highest retail price.
     pub far_prices: Vec<FarPrice>,
     /// Sellers who left at least half of their sales undelivered, in eight or more intervals.
     pub short_sellers: Vec<ShortSeller>,
@@ -73,39 +72,38 @@ pub struct Surveillance {
     pub unbacked_pairs: Vec<UnbackedPair>,
     /// Measured generation between 22:00 and 04:00, in Wh, if it totals at least 1 kWh.
     pub night_generation: BTreeMap<ParticipantId, i128>,
-    /// Intervals with trades that are not settled yet: what the grid asks for them is not pinned.
+    /// Intervals with trades that are not settled yet, so their grid prices are not recorded.
     pub not_compared: u64,
-    /// How many auctions were held again.
+    /// The number of auctions that were rerun.
     pub auctions: u64,
     /// Intervals whose settlement is held.
     pub held: BTreeSet<DeliveryInterval>,
     /// Intervals whose orders were released because the market was halted.
     pub halted: BTreeSet<DeliveryInterval>,
-    /// Auctions that did not come out as the log has them when they were held again; empty in a
-    /// verified export.
+    /// Auctions whose rerun did not reproduce the recorded result. Empty for a verified export.
     pub differences: Vec<String>,
 }
 
-/// What a participant did with orders for the period.
+/// A participant's order activity in the period.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
 pub struct Conduct {
     /// Orders that were accepted.
     pub placed: u64,
     /// Watt-hours of these when they were placed.
     pub placed_wh: i128,
-    /// Orders that a rule refused.
+    /// Orders that were rejected.
     pub refused: u64,
-    /// Of these, because they would have met an order of his own.
+    /// Of these, the orders that would have crossed the participant's own.
     pub refused_own: u64,
-    /// Of these, because they would have met an affiliate's.
+    /// Of these, the orders that would have crossed an affiliate's.
     pub refused_affiliate: u64,
     /// Changes that were accepted.
     pub changed: u64,
-    /// Orders taken back.
+    /// Orders withdrawn.
     pub withdrawn: u64,
-    /// Watt-hours that were still open of these.
+    /// Their unfilled watt-hours.
     pub withdrawn_wh: i128,
-    /// Orders taken back late.
+    /// Orders withdrawn late.
     pub withdrawn_late: u64,
     /// Watt-hours of these.
     pub withdrawn_late_wh: i128,
@@ -113,11 +111,11 @@ pub struct Conduct {
     pub traded_wh: i128,
 }
 
-/// Orders of one side that were taken back again and again.
+/// Repeated withdrawals for the same side, point and interval.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Repeated {
-    /// Whose.
+    /// The owner of the orders.
     pub participant: ParticipantId,
     /// For which interval.
     pub interval: DeliveryInterval,
@@ -125,24 +123,24 @@ pub struct Repeated {
     pub point: wattle_market::point::PointId,
     /// On which side.
     pub side: wattle_market::order::Side,
-    /// How many were taken back.
+    /// The number of orders withdrawn.
     pub withdrawn: u64,
-    /// What of that side the point traded for the interval in the end.
+    /// The energy that the point actually traded on that side in the interval.
     pub traded: WattHours,
 }
 
-/// An order that was taken back, where that was done again and again.
+/// One order in a series of repeated withdrawals.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct TakenBack {
     /// Its id.
     #[serde(serialize_with = "as_text")]
     pub order: OrderId,
-    /// Whose.
+    /// Its owner.
     pub participant: ParticipantId,
     /// For which interval.
     pub interval: DeliveryInterval,
-    /// When, by the park's clock.
+    /// The park time of the withdrawal.
     pub at: Timestamp,
 }
 
@@ -156,11 +154,11 @@ fn as_text<S: serde::Serializer>(order: &OrderId, serializer: S) -> Result<S::Ok
 pub struct FarPrice {
     /// The interval.
     pub interval: DeliveryInterval,
-    /// What was traded at; of continuous trades the one farthest off.
+    /// The traded price. With continuous trading, the most extreme one.
     pub price: Price,
-    /// What the grid pays for own solar energy.
+    /// The feed-in price.
     pub feed_in: Price,
-    /// The dearest price that the grid asks of any point.
+    /// The highest retail price of any point.
     pub retail: Price,
     /// Who sold.
     pub sellers: BTreeSet<ParticipantId>,
@@ -168,9 +166,9 @@ pub struct FarPrice {
     pub buyers: BTreeSet<ParticipantId>,
 }
 
-/// Energy that affiliates traded on both sides of an interval. Affiliates are those that are
-/// registered a day after its gate, or at the export's end: while they are registered the rules let
-/// none of them meet.
+/// Energy that affiliates traded on both sides of an interval. The groups are those registered a
+/// day after gate closure, or at the end of the export, because the rules already prevent trades
+/// between registered affiliates.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct SelfDealing {
@@ -180,10 +178,10 @@ pub struct SelfDealing {
     pub group: AffiliateGroupId,
     /// What members sold; in continuous matching, to members.
     pub sold: WattHours,
-    /// What members bought; in continuous matching, of members.
+    /// What members bought; in continuous matching, from members.
     pub bought: WattHours,
-    /// The most that can have gone from member to member. In an auction nobody has a counterparty;
-    /// in continuous matching it is what did.
+    /// The energy traded between members. This is exact in continuous matching, and an upper bound
+    /// in an auction, which has no counterparties.
     pub between: WattHours,
     /// The members that sold.
     pub sellers: BTreeSet<ParticipantId>,
@@ -193,23 +191,23 @@ pub struct SelfDealing {
     pub is_continuous: bool,
 }
 
-/// An auction that would have come out otherwise without a participant's late orders.
+/// An auction whose result would have differed without a participant's late orders.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Influence {
     /// The interval.
     pub interval: DeliveryInterval,
-    /// Whose late orders.
+    /// The owner of the late orders.
     pub participant: ParticipantId,
     /// How many there were.
     pub late_orders: u64,
-    /// What he sold in the auction.
+    /// The energy that the participant sold in the auction.
     pub sold: WattHours,
-    /// What he bought.
+    /// The energy that the participant bought in the auction.
     pub bought: WattHours,
-    /// The price as it was.
+    /// The actual clearing price.
     pub price: Option<Price>,
-    /// The volume as it was.
+    /// The actual volume.
     pub volume: WattHours,
     /// The price without them.
     pub price_without: Option<Price>,
@@ -227,12 +225,12 @@ pub enum SurveillanceError {
     /// The genesis does not decode.
     #[error("entry 0 is not a valid genesis record; export the ledger again")]
     Genesis,
-    /// An entry has not its form.
+    /// An entry is malformed.
     #[error("entry {0} is malformed; verify the export")]
     Malformed(u64),
 }
 
-/// Watches an export's market over a period of delivery.
+/// Computes an export's surveillance report for a delivery period.
 ///
 /// # Errors
 /// [`SurveillanceError`].

@@ -1,10 +1,9 @@
-//! An export's intervals settled once more under other terms, without touching anything.
+//! Recomputes an export's settlements under hypothetical terms, without changing the ledger.
 //!
-//! Readings, trades and certificates' rules stay; prices, the pool or the trades change. The inputs
-//! are restored from the leaves ([`SettledPoint`](crate::intervals::SettledPoint)). Every interval
-//! is first settled unchanged and compared with its leaves, so that a figure never stands on inputs
-//! that do not reproduce the ledger. Where a final run adjusted an interval, its figures take the
-//! place of the initial run's.
+//! Readings and certificate rules stay the same, while prices, the pool or the trades change. The
+//! inputs are reconstructed from the leaves ([`SettledPoint`](crate::intervals::SettledPoint)).
+//! Every interval is first settled unchanged and compared with its leaves, so no result relies on
+//! inputs that fail to reproduce the ledger. Final settlements replace the initial ones.
 
 use crate::intervals::{IntervalLeaves, SettledInterval, SettledIntervals, settled_interval};
 use crate::rules_in_force::{Pricing, RulesInForce};
@@ -29,7 +28,7 @@ use wattle_market::tariff::{CalendarTariff, Tariff};
 use wattle_market::units::{Price, WattHours};
 use wattle_ordered::Map;
 
-/// Retail prices of the other world.
+/// The retail prices of the scenario.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub enum Retail {
     /// Each point's own, as pinned.
@@ -39,21 +38,21 @@ pub enum Retail {
     Flat(Price),
     /// One tariff for every point.
     Tariff(Tariff),
-    /// One that differs between kinds of days, with the calendars that are known. A year without
-    /// one is priced by weekday.
+    /// A tariff that depends on the kind of day, with the known calendars. Years without a calendar
+    /// are priced by weekday.
     Calendar(CalendarTariff, Vec<Calendar>),
 }
 
-/// What is different.
+/// The scenario's changes to the recorded terms.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Change {
     /// Retail prices.
     pub retail: Retail,
-    /// Another f.
+    /// A different feed-in price.
     pub feed_in: Option<Price>,
-    /// Another f0.
+    /// A different export price.
     pub export: Option<Price>,
-    /// Another w.
+    /// A different wheeling charge.
     pub wheeling: Option<Price>,
     /// Nobody takes part in the pool.
     pub no_pool: bool,
@@ -61,7 +60,7 @@ pub struct Change {
     pub no_forward: bool,
 }
 
-/// Which intervals are settled again, both ends included; none: no bound.
+/// An inclusive range of intervals. `None` leaves that end unbounded.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Period {
     /// The first.
@@ -70,7 +69,7 @@ pub struct Period {
     pub to: Option<DeliveryInterval>,
 }
 
-/// Sums of one account in both worlds, in nano-yuan.
+/// One account's actual and hypothetical totals, in nano-yuan.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Compared {
@@ -80,13 +79,13 @@ pub struct Compared {
     pub settled: i128,
     /// As it would have been settled.
     pub what_if: i128,
-    /// The same readings with the grid alone, at the prices that were.
+    /// The grid-only baseline at the actual prices.
     pub grid_alone_settled: i128,
-    /// The same readings with the grid alone, at the prices of the other world.
+    /// The grid-only baseline at the scenario's prices.
     pub grid_alone_what_if: i128,
 }
 
-/// What came of it.
+/// The comparison of actual and hypothetical settlements.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct WhatIf {
@@ -100,9 +99,9 @@ pub struct WhatIf {
     pub last: Option<DeliveryInterval>,
     /// How many there were.
     pub intervals: u64,
-    /// How many of them a final run had adjusted, and are settled again on its figures.
+    /// How many of them were recomputed from an adjusted, final settlement.
     pub adjusted: u64,
-    /// Intervals of the period that the ledger holds and that have no settlement to change.
+    /// Intervals of the period that are on hold, and so have no settlement to recompute.
     pub held: BTreeSet<DeliveryInterval>,
     /// By participant.
     pub participants: BTreeMap<ParticipantId, Compared>,
@@ -171,7 +170,7 @@ pub fn what_if(
     let mut holders = Holders::default();
     let mut rules = RulesInForce::default();
     let mut intervals = SettledIntervals::default();
-    // Where the interval's initial run stands, and its prices, in case it is adjusted later.
+    // Each initial settlement's first entry and pricing, in case it is adjusted later.
     let mut first_entries: Map<DeliveryInterval, (u64, Pricing)> = Map::new();
     for entry in entries {
         let entry = entry?;
@@ -194,7 +193,7 @@ pub fn what_if(
                 let whole = adjusted.on(earlier.as_ref());
                 let whole =
                     whole.map_err(|reason| WhatIfError::NotReproduced { interval, reason })?;
-                // The earlier figures are taken off again.
+                // Subtract the superseded initial settlement.
                 if let Some((earlier, pricing)) = earlier.as_ref().zip(pricing) {
                     answer.interval(earlier, (change, pricing), -1)?;
                 }
@@ -233,7 +232,7 @@ impl Period {
 }
 
 impl Change {
-    /// The park's prices in the other world.
+    /// The park's prices in the scenario.
     fn park(&self, terms: &ParkTerms) -> ParkTerms {
         ParkTerms {
             feed_in: self.feed_in.unwrap_or(terms.feed_in),
@@ -264,7 +263,7 @@ impl Change {
 }
 
 impl WhatIf {
-    /// The park's name, its clock and held intervals.
+    /// Records the park's name, its UTC offset and the intervals on hold.
     fn entry(&mut self, entry: &IndexedEntry, period: Period) -> Result<(), WhatIfError> {
         match &entry.entry {
             Entry::Genesis(signed) => {
@@ -283,7 +282,7 @@ impl WhatIf {
         Ok(())
     }
 
-    /// Settles an interval in both worlds and counts it, or with a sign of −1 takes it off again.
+    /// Adds an interval's actual and hypothetical settlements, or subtracts them if `sign` is -1.
     fn interval(
         &mut self,
         settled: &SettledInterval,

@@ -1,4 +1,4 @@
-//! What a final run made of an interval, on top of what its initial run had settled.
+//! An interval's final settlement, as changes to its initial settlement.
 
 use crate::intervals::settled::{park_sums, sums};
 use crate::intervals::{SettledInterval, SettledPoint};
@@ -9,12 +9,12 @@ use wattle_market::settlement::supply::SupplyDelivery;
 use wattle_market::settlement::{Account, ParkTerms, PointSettlement, PostingKind};
 use wattle_market::units::{Money, Price, WattHours};
 
-/// One point's leaf of a final run. Points whose figures stayed have none.
+/// One point's leaf of a final settlement. Unchanged points have none.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct AdjustedPoint {
-    /// What the leaf says was found before; none where the initial run was held.
+    /// The previous line as recorded in the leaf, or `None` if initial settlement was on hold.
     pub before: Option<PointSettlement>,
-    /// What the final run found; its postings are the differences.
+    /// The final line. Its postings are the differences from the initial settlement.
     pub found: SettledPoint,
 }
 
@@ -44,11 +44,11 @@ fn money<K>(sum: (K, i128)) -> Option<(K, Money)> {
 }
 
 impl AdjustedInterval {
-    /// The interval as both runs together leave it: the lines of the last run that found any, the
-    /// postings of both. `earlier` is none where the initial run was held.
+    /// Combines both settlements, taking each point's latest line and the sum of the postings.
+    /// `earlier` is `None` if the initial settlement was on hold.
     ///
     /// # Errors
-    /// A sentence where the leaves of the two runs do not fit each other.
+    /// A description of the mismatch between the two settlements' leaves.
     pub fn on(&self, earlier: Option<&SettledInterval>) -> Result<SettledInterval, String> {
         let mut whole = SettledInterval {
             entry: self.entry,

@@ -1,4 +1,4 @@
-//! An interval's settlement as its leaves tell it, and inputs that lead to it again.
+//! An interval's recorded settlement, and the reconstruction of its inputs.
 
 use crate::intervals::{AdjustedInterval, AdjustedPoint};
 use std::collections::BTreeMap;
@@ -25,11 +25,11 @@ pub struct SettledPoint {
     pub entry: u64,
     /// Whose account the postings belong to.
     pub participant: Option<ParticipantId>,
-    /// Which run.
+    /// Whether this is the initial or final settlement.
     pub run: Run,
     /// The pinned terms.
     pub terms: PointTerms,
-    /// Meters whose energy is a substitute.
+    /// The kinds of meters whose energy is estimated.
     pub substituted: Vec<MeterKind>,
     /// Quantities and sums.
     pub line: PointSettlement,
@@ -63,9 +63,9 @@ pub struct SettledInterval {
 /// The leaves of one run of an interval.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum IntervalLeaves {
-    /// The initial run.
+    /// The initial settlement.
     Settled(SettledInterval),
-    /// The final run, where it found anything else.
+    /// The final settlement, if it changed anything.
     Adjusted(AdjustedInterval),
 }
 
@@ -79,7 +79,7 @@ pub struct SettledIntervals {
 }
 
 impl SettledIntervals {
-    /// Takes in the next entry; gives the interval that it completes.
+    /// Processes the next entry, and returns the settlement that it completes, if any.
     pub fn entry(&mut self, entry: &IndexedEntry) -> Option<IntervalLeaves> {
         let Entry::Derived {
             participant, fact, ..
@@ -199,10 +199,9 @@ impl SettledPoint {
         forward.map_or(Money::ZERO, |(_, amount)| *amount)
     }
 
-    /// Inputs that settle to this line. A line keeps what its amounts follow from and not every
-    /// register: where a battery was charged and discharged within the interval, the restored
-    /// charge and discharge may both be smaller by the same energy, which changes no figure of the
-    /// line. None where the figures of the line exclude each other.
+    /// Reconstructs inputs that settle to this line, or `None` if the line is inconsistent. A line
+    /// does not store every meter's energy: if a battery both charged and discharged in the
+    /// interval, both values may be too small by the same amount, which does not affect the line.
     pub fn restored_input(&self) -> Option<PointInput> {
         let line = &self.line;
         let green = &line.green;
@@ -272,7 +271,7 @@ impl SettledInterval {
             .collect()
     }
 
-    /// In which points and park figures the leaves differ from a settlement, in sentences.
+    /// Describes each difference between these leaves and a recomputed settlement.
     pub fn differences(&self, settlement: &Settlement) -> Vec<String> {
         let mut found = Vec::new();
         let mut of_points: Map<PointId, Vec<(PostingKind, Money)>> = Map::new();
@@ -320,7 +319,7 @@ impl SettledInterval {
     }
 }
 
-/// The first figure that differs, as a person looks for it: money before energy.
+/// Describes the first value that differs, checking money before energy.
 fn first_difference(leaf: &PointSettlement, settled: &PointSettlement) -> String {
     let told = |name: &str, leaf: String, settled: String| {
         format!("{name} {leaf} recorded, {settled} recomputed")
@@ -349,7 +348,7 @@ fn first_difference(leaf: &PointSettlement, settled: &PointSettlement) -> String
     }
 }
 
-/// Postings by kind, none of zero.
+/// Sums postings by kind, omitting zero sums.
 pub(super) fn sums<'a>(
     postings: impl IntoIterator<Item = &'a (PostingKind, Money)>,
 ) -> Map<PostingKind, i128> {
@@ -361,7 +360,7 @@ pub(super) fn sums<'a>(
     sums
 }
 
-/// The park's postings by kind and account, none of zero.
+/// Sums the park's postings by kind and account, omitting zero sums.
 pub(super) fn park_sums<'a>(
     postings: impl IntoIterator<Item = &'a (Account, PostingKind, Money)>,
 ) -> Map<(PostingKind, Account), i128> {

@@ -1,4 +1,4 @@
-//! What is said of orders until their gate, and what became of them.
+//! Tracks orders from placement to gate closure.
 
 use crate::surveillance::LATE_MS;
 use crate::surveillance::watch::Watch;
@@ -15,25 +15,25 @@ use wattle_market::units::WattHours;
 #[derive(Debug, Clone)]
 pub(super) struct Placed {
     pub(super) participant: ParticipantId,
-    /// With what is still open as its quantity.
+    /// The order, with its unfilled quantity.
     pub(super) item: OrderItem,
     pub(super) minimum: WattHours,
     /// When it was placed or last changed.
     pub(super) said_at: Timestamp,
-    /// When it was taken back.
+    /// When it was withdrawn.
     pub(super) withdrawn_at: Option<Timestamp>,
     pub(super) traded: WattHours,
 }
 
 impl Placed {
-    /// Whether it was brought to its place shortly before the gate.
+    /// Whether it was placed or last changed shortly before gate closure.
     pub(super) fn is_late(&self) -> bool {
         self.said_at.plus_millis(LATE_MS) >= self.item.interval.gate_closure()
     }
 }
 
 impl Watch {
-    /// Whom a key orders for.
+    /// The participant that a key trades for.
     fn owner(&self, key: &PublicKey) -> Option<ParticipantId> {
         match self.holders.role(key) {
             Some(Role::Tenant(participant) | Role::Delegate(participant)) => Some(participant),
@@ -42,7 +42,7 @@ impl Watch {
     }
 
     pub(super) fn order_event(&mut self, body: &EventBody, outcome: &[u16]) {
-        // A list that was refused whole has one code for all of it.
+        // A list that was rejected as a whole has a single code.
         let code = |place: usize| outcome.get(place).or(outcome.first()).copied();
         let none = WattHours::ZERO;
         match &body.action {
@@ -139,8 +139,8 @@ impl Watch {
         }
     }
 
-    /// Takes back what the rule lets go. Which orders are firm depends on how the interval is
-    /// matched; one that stayed shows itself at the gate, and is then not withdrawn.
+    /// Marks the orders that a `CancelAll` covers as withdrawn. Which orders are firm depends on
+    /// the market mode, so the mark is cleared if an order later appears at gate closure.
     fn withdraws_all(
         &mut self,
         author: PublicKey,
@@ -164,7 +164,7 @@ impl Watch {
         }
     }
 
-    /// A part of an order was traded, or its gate closed on it.
+    /// Records a fill, or the order's closing at gate closure.
     pub(super) fn met(&mut self, id: &OrderId, filled: WattHours) {
         if let Some(order) = self.orders.get_mut(id) {
             order.withdrawn_at = None;
@@ -174,8 +174,7 @@ impl Watch {
         }
     }
 
-    /// What was left of an immediate order is gone: it was never meant to stay, so it is not
-    /// withdrawn.
+    /// Drops the remainder of an immediate order. It never rested, so this is not a withdrawal.
     pub(super) fn remainder_gone(&mut self, id: &OrderId) {
         if let Some(order) = self.orders.get_mut(id) {
             order.item.quantity = WattHours::ZERO;

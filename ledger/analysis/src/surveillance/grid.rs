@@ -1,5 +1,5 @@
-//! Prices of the market beside those of the grid. Between what the grid pays and what it asks both
-//! sides gain; outside one of them loses.
+//! Compares traded prices with grid prices. Both sides gain at a price between the feed-in and
+//! retail prices; outside that range, one of them loses.
 
 use crate::surveillance::watch::{Leg, Watch};
 use crate::surveillance::{FarPrice, TakenBack};
@@ -18,7 +18,7 @@ pub(super) struct GridPrices {
     retail: Option<Price>,
 }
 
-/// The least and the greatest price that was traded at.
+/// The lowest and highest traded prices.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct TradedAt {
     least: Price,
@@ -73,7 +73,7 @@ impl Watch {
         });
     }
 
-    /// Names the orders behind what was taken back again and again.
+    /// Lists the individual orders behind repeated withdrawals.
     pub(super) fn name_taken_back(&mut self, orders: &[(OrderId, Placed)]) {
         for (id, order) in orders {
             let item = &order.item;

@@ -1,4 +1,4 @@
-//! Auctions held again, as they were and without somebody's late orders.
+//! Reruns auctions, both unchanged and without each participant's late orders.
 
 use crate::surveillance::Influence;
 use wattle_formats::event::{OrderId, OrderItem};
@@ -29,7 +29,7 @@ pub(super) struct Gate {
     pub(super) entry: u64,
     pub(super) price: Option<Price>,
     pub(super) volume: WattHours,
-    /// Whether lots decide between equal orders.
+    /// Whether ties between equal orders are broken by a draw.
     pub(super) is_fair: bool,
     /// Whether unfilled orders bound the price.
     pub(super) is_clamped: bool,
@@ -72,10 +72,11 @@ impl Gate {
         (clearing.price, clearing.volume)
     }
 
-    /// Each participant whose late orders made another price or volume.
+    /// The participants whose late orders changed the price or volume.
     ///
     /// # Errors
-    /// A sentence where the auction with all orders is not the log's.
+    /// A description of the mismatch, if rerunning with all orders does not give the recorded
+    /// result.
     pub(super) fn influences(
         &self,
         is_allowed: impl Fn(&OrderItem) -> bool,
@@ -186,7 +187,7 @@ mod tests {
     fn auction_that_is_not_the_log_s_is_no_ground_to_judge_on() {
         let difference = gate(499).influences(|_| true).unwrap_err();
         assert!(difference.contains("entry 7"), "{difference}");
-        // The late bid lies outside the bounds, so the log's price cannot have come of it.
+        // The late bid is outside the price bounds, so it cannot have set the recorded price.
         let bounded = gate(500).influences(|item| item.limit < Price(600));
         assert!(bounded.is_err());
     }

@@ -9,7 +9,7 @@ use wattle_market::units::WattHours;
 /// Ten-thousandths of the whole.
 const WHOLE: i128 = 10_000;
 
-/// What of a volume was whose.
+/// The market shares of a traded volume.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Concentration {
@@ -19,10 +19,10 @@ pub struct Concentration {
     pub sellers: BTreeMap<ParticipantId, Share>,
     /// Buyers.
     pub buyers: BTreeMap<ParticipantId, Share>,
-    /// The Herfindahl-Hirschman index of the sellers: the sum of the squares of their shares, of
-    /// 10,000 (one seller alone); rounded down once.
+    /// The sellers' Herfindahl-Hirschman index: the sum of their squared shares, where 10,000 is a
+    /// monopoly. It is rounded down once, at the end.
     pub sellers_hhi: i128,
-    /// The same of the buyers.
+    /// The same index for the buyers.
     pub buyers_hhi: i128,
 }
 
@@ -48,7 +48,7 @@ impl Concentration {
         }
     }
 
-    /// Works the shares out.
+    /// Computes the shares and indices.
     pub(super) fn finish(&mut self) {
         self.volume = self.sellers.values().map(|share| share.quantity).sum();
         self.sellers_hhi = index(&mut self.sellers);

@@ -29,9 +29,9 @@ use wattle_ordered::Map;
 use wattle_state::fairness::lot;
 use wattle_state::trading::delegation::day_of;
 
-/// How long after its gate what was said of an interval is summed up: no gate is that late.
+/// How long after gate closure an interval is summarized. No gate closes later than this.
 const KEPT_MS: u64 = 86_400_000;
-/// How often it is looked for such intervals.
+/// How often to look for intervals to summarize.
 const SUMMED_UP_EVERY_MS: u64 = 3_600_000;
 
 /// A leg of what was traded for an interval.
@@ -42,7 +42,7 @@ pub(super) struct Leg {
     quantity: WattHours,
 }
 
-/// What is known so far. What belongs to one interval is let go a day after its gate.
+/// The state of the pass. An interval's data is dropped a day after its gate closure.
 pub(super) struct Watch {
     pub(super) report: Surveillance,
     pub(super) period: Period,
@@ -52,7 +52,7 @@ pub(super) struct Watch {
     pub(super) orders: Map<OrderId, Placed>,
     groups: Map<AffiliateGroupId, Vec<ParticipantId>>,
     rules: RulesInForce,
-    /// Floors and caps by the interval from which on they hold.
+    /// Price floors and caps, by their first interval.
     bounds: Map<DeliveryInterval, (Price, Price)>,
     gates: Map<DeliveryInterval, Gate>,
     legs: Map<DeliveryInterval, Vec<Leg>>,
@@ -96,7 +96,7 @@ impl Watch {
         }
     }
 
-    /// An interval with an order.
+    /// Extends the report's range to an interval with an accepted order.
     pub(super) fn spoken_of(&mut self, interval: DeliveryInterval) {
         let report = &mut self.report;
         report.first = Some(report.first.map_or(interval, |first| first.min(interval)));
@@ -275,8 +275,8 @@ impl Watch {
         self.leg(participant, item, filled);
     }
 
-    /// What decides between equal orders; the first of a group of affiliates stands for all of it,
-    /// as the group is at the gate.
+    /// The draw that breaks ties between equal orders. Affiliates share the draw of their group's
+    /// first member, as of gate closure.
     fn lot(&self, interval: DeliveryInterval, participant: ParticipantId) -> Hash {
         if !self.rules.is_fair(interval) {
             return Hash::ZERO;
@@ -327,7 +327,7 @@ impl Watch {
         }
     }
 
-    /// Sums up the intervals whose gate is long over, once an hour.
+    /// Once an hour, summarizes the intervals whose gates closed at least `KEPT_MS` ago.
     fn sum_up(&mut self, now: Timestamp) {
         // Clock hours make the result independent of where the export starts.
         if now.0 / SUMMED_UP_EVERY_MS == self.summed_at.0 / SUMMED_UP_EVERY_MS {
@@ -371,7 +371,7 @@ impl Watch {
             let of_day = self.report.days.entry(day).or_default();
             of_day.count(participant, side, leg.quantity);
         }
-        // Continuous trades have counterparties, those of an auction have not.
+        // Continuous trades have counterparties, but auction fills do not.
         let pairs = self.pairs.remove(&interval);
         for (group, members) in &self.groups {
             let is_of = |leg: &&Leg| members.contains(&leg.participant);
