@@ -1,4 +1,5 @@
-//! The page that a regulator signs: what was verified, whether it holds, and how to repeat it.
+//! The printable report that a regulator signs: what was verified, the result, and how to repeat
+//! it.
 
 use std::io::{self, Write};
 
@@ -13,7 +14,7 @@ use crate::told::meaning;
 use crate::verdict::{Verdict, status_text};
 use crate::{corrections, coverage, dropped, figures, months, recovery};
 
-/// How a verification was made.
+/// When and how a verification was run.
 #[derive(Debug, Clone, Copy)]
 pub struct Made<'a> {
     /// When, by the park's clock.
@@ -140,7 +141,7 @@ pub(crate) fn add_recoveries(document: &mut Document, report: &Report, verdict: 
     }
 }
 
-/// What was verified, by whom it is signed, and with what.
+/// Labeled rows that identify the export, its signers, the policy and the program.
 pub fn about(report: &Report, verdict: &Verdict<'_>, on: &str) -> Vec<(String, String)> {
     let offset = report.summary.utc_offset_minutes;
     let mut rows = vec![
@@ -176,7 +177,7 @@ pub fn about(report: &Report, verdict: &Verdict<'_>, on: &str) -> Vec<(String, S
     rows
 }
 
-/// What was checked, and what was found of it.
+/// The description and result of each check.
 pub fn claims(report: &Report) -> Vec<(String, String)> {
     let claims = report.claims.iter().map(|finding| {
         let name = meaning(finding.claim).unwrap_or_else(|| finding.claim.to_owned());

@@ -40,7 +40,7 @@ pub fn describe(record: &Record, offset: i16) -> String {
         moment::minute_text(record.time, offset),
         operation(&record.operation),
     );
-    // The ledger's clock stands at the end of the backup until the restored nodes move it on.
+    // The ledger's clock stays at the end of the backup until the restored nodes advance it.
     let time = match record.operation {
         Operation::Restore(_) => tr!("some time after {}", time),
         _ => time,

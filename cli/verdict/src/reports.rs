@@ -77,7 +77,7 @@ impl Basis {
         Basis::of(&Opening::read(source)?, period, verified)
     }
 
-    /// The same for an export that is open, with any draft that it has.
+    /// Like `read`, for an open export, including any draft.
     ///
     /// # Errors
     /// If the export cannot be read.

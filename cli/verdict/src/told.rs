@@ -1,4 +1,5 @@
-//! Findings in words that one can repeat: who, when, what stands there and what it ought to be.
+//! Describes verification failures in plain language: who, when, and the recorded and expected
+//! values.
 
 use serde::Serialize;
 use serde_json::Value;
@@ -16,23 +17,23 @@ use wattle_words::moment;
 use wattle_words::shown;
 use wattle_words::text::printable;
 
-/// Fields that differ and are shown of one entry.
+/// The maximum number of differing fields shown per entry.
 const FIELDS_SHOWN_MAX: usize = 4;
 
-/// One fault, with the claims that fail for it.
+/// One verification failure, described for people.
 #[derive(Debug, Serialize)]
 pub struct Told {
-    /// The entry at fault, where it lies in one.
+    /// The offending entry, if there is one.
     pub entry: Option<u64>,
     /// What happened, for people.
     pub sentence: String,
     /// The reason as the verifier gives it.
     pub detail: String,
-    /// Arguments of the command that shows more.
+    /// A command that shows more detail.
     pub more: Option<String>,
 }
 
-/// What a claim says where it holds; none of one that explains itself.
+/// Describes what a passed check guarantees, or returns `None` for a name that is not a `Claim`.
 pub fn meaning(claim: &str) -> Option<String> {
     let known = Claim::ALL
         .into_iter()
@@ -57,7 +58,7 @@ pub fn meaning(claim: &str) -> Option<String> {
     })
 }
 
-/// All faults of a report, the most telling first.
+/// Describes all failures of a report, the most informative first.
 pub fn told(report: &Report, source: &dyn Source, folder: &str) -> Vec<Told> {
     if crate::recovery::awaits_acceptance(report).is_some() {
         return Vec::new();
@@ -78,7 +79,7 @@ pub fn told(report: &Report, source: &dyn Source, folder: &str) -> Vec<Told> {
         }
         let place = finding.entry;
         let place = place.and_then(|entry| named(source, entry).ok().flatten());
-        // A changed event changes the head of its batch too.
+        // Modifying an event also invalidates its batch header, which need not be reported again.
         let is_batch = place
             .as_ref()
             .is_some_and(|place| matches!(place.entry, Entry::Batch { .. }));
@@ -93,7 +94,7 @@ pub fn told(report: &Report, source: &dyn Source, folder: &str) -> Vec<Told> {
     all
 }
 
-/// Whether a claim is about figures that follow from others.
+/// Whether a check concerns values that the replay derives.
 fn is_figure(finding: &Finding) -> bool {
     let figures = [
         Claim::Replay,
@@ -142,7 +143,7 @@ fn of_finding(finding: &Finding, place: Option<&Named>, folder: &str, report: &R
     }
 }
 
-/// The command that shows what stands there in a copy from somebody else.
+/// The command that compares the export with an independent copy.
 fn other_copy(folder: &str) -> String {
     let folder = shown::argument(folder);
     format!("wattle log compare {folder} OTHER-COPY --policy FILE")
@@ -213,7 +214,7 @@ fn of_difference(
             );
         }
     }
-    // What people ask for first is what somebody pays.
+    // Show the amount paid or received first.
     fields.sort_by_key(|field: &Field| (!field.is_sum, field.name.len()));
     let shown = fields.iter().take(FIELDS_SHOWN_MAX);
     let shown: Vec<String> = shown.map(Field::text).collect();
@@ -221,7 +222,7 @@ fn of_difference(
         true => message!("finding.other-entry", at),
         false => message!("finding.fields", at, about, shown.join("; ")),
     };
-    // The difference is behind the first claim about figures that fails.
+    // The difference is the cause of the first failed check of derived values.
     let mut failed = report.claims.iter();
     let failed = failed.find(|it| it.status == Status::Failed && is_figure(it));
     Told {
@@ -234,12 +235,12 @@ fn of_difference(
     }
 }
 
-/// A field that has another value than it ought to.
+/// A field whose recorded value differs from the expected one.
 struct Field {
     name: String,
     found: String,
     ought: String,
-    /// Whether it is what a participant pays or receives in all.
+    /// Whether it is the total that a participant pays or receives.
     is_sum: bool,
 }
 
@@ -250,7 +251,7 @@ impl Field {
     }
 }
 
-/// Money, prices and energy by the names of their fields.
+/// The names of fields that hold money. The next two lists name prices and energy.
 const MONEY: [&str; 13] = [
     "credit",
     "postings",

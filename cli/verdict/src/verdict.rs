@@ -1,4 +1,4 @@
-//! What a verification comes to, in one sentence, and all that belongs to it.
+//! The overall result of a verification: one sentence, and the details behind it.
 
 use serde::Serialize;
 use serde_json::Value;
@@ -25,13 +25,13 @@ use wattle_reports::overcharge::PeriodExcess;
 use wattle_words::moment;
 use wattle_words::text::printable;
 
-/// The name that the verdict has among the claims of `--json`.
+/// The verdict's name in the `--json` list of checks.
 const NAME: &str = "verdict";
 
 /// What was verified, against what, and with what result.
 #[derive(Debug, Serialize)]
 pub struct Verdict<'a> {
-    /// As the claims have it.
+    /// These first fields mirror `Finding`, so that the verdict can be listed with the checks.
     claim: &'static str,
     status: Status,
     /// The first entry at fault.
@@ -52,9 +52,9 @@ pub struct Verdict<'a> {
     last_interval: Option<DeliveryInterval>,
     /// SHA-256 of the policy's file.
     pub policy: Hash,
-    /// What verified it.
+    /// The version of the verifying program.
     pub version: &'a str,
-    /// What is at fault.
+    /// The failures that were found.
     pub findings: Vec<Told>,
     #[serde(skip_serializing_if = "Option::is_none")]
     figures: Option<Value>,
@@ -80,8 +80,8 @@ pub struct Verdict<'a> {
 }
 
 impl<'a> Verdict<'a> {
-    /// What a report comes to: with the policy's bytes, what was found at fault, and the version of
-    /// the program that verified.
+    /// Builds the verdict from a report, the policy file's bytes, the described failures and the
+    /// verifying program's version.
     pub fn of(
         report: &'a Report,
         policy: &[u8],
@@ -156,7 +156,7 @@ impl<'a> Verdict<'a> {
         }
     }
 
-    /// The same of one month: without anything settled in it there is no verdict.
+    /// Limits the verdict to one month. A month without settlements is reported as not checked.
     #[must_use]
     pub fn about(mut self, report: &Report, month: Option<LocalMonth>) -> Verdict<'a> {
         if let Some(month) = month.filter(|_| self.holds() && is_empty_month(report, month)) {
@@ -167,7 +167,7 @@ impl<'a> Verdict<'a> {
         self
     }
 
-    /// The same under the regulator's own limit on resale prices.
+    /// Applies the regulator's own limit on resale prices.
     #[must_use]
     pub fn under(mut self, limit: ResaleLimit) -> Verdict<'a> {
         self.reconciliations
@@ -188,12 +188,12 @@ impl<'a> Verdict<'a> {
         self.holds() && (self.withheld.is_none() || !self.reconciliations.is_empty())
     }
 
-    /// Whether everything holds that was asked for.
+    /// Whether all requested checks passed.
     pub fn holds(&self) -> bool {
         self.status == Status::Ok
     }
 
-    /// All claims, and this behind them.
+    /// The checks as JSON, followed by this verdict.
     pub fn among(&self, claims: &[Finding]) -> Vec<Value> {
         let claims = claims.iter().map(serde_json::to_value);
         let all = claims.chain([serde_json::to_value(self)]);
@@ -201,8 +201,8 @@ impl<'a> Verdict<'a> {
     }
 }
 
-/// Whether a copy only fails because nodes vote now that the policy does not name, though it
-/// vouches for those before them.
+/// Whether an export fails only because it has new voters that the policy does not name, although
+/// the policy accepts an earlier checkpoint.
 pub fn has_new_voters(report: &Report) -> bool {
     let failed = report.claims.iter();
     let mut failed = failed.filter(|finding| finding.status == Status::Failed);
@@ -218,7 +218,7 @@ pub fn has_new_voters(report: &Report) -> bool {
         && report.voters.as_ref().is_some_and(follows)
 }
 
-/// What kind of copy does not hold: not each one was forged.
+/// Classifies a failure, because not every export that fails was forged.
 fn failed_sentence(report: &Report, policy: &[u8]) -> String {
     let failed = report.claims.iter();
     let failed = failed.filter(|finding| finding.status == Status::Failed);
@@ -241,7 +241,7 @@ fn failed_sentence(report: &Report, policy: &[u8]) -> String {
         let mut logs = policy.iter().flat_map(|policy| policy.logs());
         logs.any(|log| log.key.name() == origin)
     };
-    // Tiles of a larger log lie there: only the checkpoint is older.
+    // The export has tiles of a larger log, so only the checkpoint is outdated.
     let is_tile = |path: &String| path.parse::<TilePath>().is_ok();
     if only(&[Claim::Form]) && report.not_covered.iter().any(is_tile) {
         return message!("verdict.old-checkpoint");
@@ -310,7 +310,7 @@ fn passed_sentence(report: &Report) -> String {
     }
 }
 
-/// A month whose sums are wanted, of which nothing is settled: no verdict can be given on it.
+/// Whether the requested month has no settlements, so that no verdict on it is possible.
 pub fn is_empty_month(report: &Report, month: Option<LocalMonth>) -> bool {
     month.is_some()
         && !report.summary.has_left_out
@@ -318,7 +318,7 @@ pub fn is_empty_month(report: &Report, month: Option<LocalMonth>) -> bool {
         && report.summary.held.is_empty()
 }
 
-/// What was found of a claim, in a word or two.
+/// A check's status as a short label.
 pub fn status_text(finding: &Finding) -> String {
     match (finding.status, finding.entry) {
         (Status::Ok, _) => message!("status.ok"),

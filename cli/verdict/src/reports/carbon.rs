@@ -19,7 +19,7 @@ use super::usage::RestatedUse;
 use super::{Basis, observed};
 use crate::figures;
 
-/// What is counted, in every output.
+/// The scope statement, included in every output.
 pub const SCOPE: &str = "\
 Scope 2 emissions are each point's purchased electricity multiplied by the emission factor for \
 the interval. Purchases exclude on-site solar and battery discharge, and include charging energy \
@@ -27,7 +27,7 @@ and its losses. `Uncovered` is purchased energy without a park certificate for t
 15-minute interval, either received with a purchase or claimed. Certificates that were \
 delivered, sold, declared or registered elsewhere are excluded to prevent double counting.";
 
-/// What the figures are not, in every output.
+/// The limits of the figures, included in every output.
 pub const LIMITS: &str = "\
 The Shanghai ETS does not treat electricity bought within a park as zero-emission. That \
 requires settled interprovincial purchases through the Beijing Power Exchange Center, supported \
@@ -42,7 +42,7 @@ pub struct Carbon<'a> {
     /// First and last settled interval that is counted.
     first_interval: DeliveryInterval,
     last_interval: DeliveryInterval,
-    /// How many there are, of how many in the month, or between the two.
+    /// The number of settled intervals, and the number of intervals in the period.
     settled_intervals: u64,
     intervals: u64,
     scope: &'static str,
@@ -81,10 +81,10 @@ struct Row {
     name: String,
     #[serde(rename = "use")]
     sums: RestatedUse,
-    /// What it weighs by published factors.
+    /// The emissions under the requested published factors.
     #[serde(skip_serializing_if = "Option::is_none")]
     weight: Option<Weight>,
-    /// Certificates of his that cover use of others, or none here.
+    /// The participant's certificates that do not cover their own consumption.
     elsewhere: Elsewhere,
 }
 

@@ -1,4 +1,4 @@
-//! Whose certificates covered whose use in a month.
+//! A month's certificate deliveries from producers to consumers.
 
 use std::io::{self, Write};
 
@@ -22,14 +22,14 @@ pub struct List {
     #[serde(flatten)]
     basis: Basis,
     month: LocalMonth,
-    /// Whether final runs are over, so that nothing of it changes any more.
+    /// Whether final settlement is complete, so that the list cannot change.
     is_final: bool,
     /// SHA-256 of the contract, if one was given.
     contract: Option<Hash>,
     deliveries: Vec<Delivery>,
 }
 
-/// What one plant gave to one company.
+/// The energy that one plant delivered to one company.
 #[derive(Debug, Serialize)]
 struct Delivery {
     /// The plant's code in the national register, if one was given.
@@ -41,7 +41,7 @@ struct Delivery {
     user_name: String,
     /// Watt-hours.
     energy: i128,
-    /// The user's invoice of the month: its entry in the log, and its sum.
+    /// The entry and amount of the consumer's invoice for the month.
     invoice_entry: Option<u64>,
     invoice: Option<Money>,
 }
@@ -64,7 +64,7 @@ impl List {
     }
 }
 
-/// Energy that a company used of its own plant is no delivery.
+/// Builds the rows, omitting the energy that a company used from its own plant.
 fn rows(found: &Deliveries, projects: &[(u32, String)]) -> Vec<Delivery> {
     let name = |id: &ParticipantId| found.names.get(id).cloned().unwrap_or_default();
     let row = |((point, user), energy): (&(PointId, ParticipantId), &i128)| {

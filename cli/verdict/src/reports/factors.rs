@@ -1,4 +1,4 @@
-//! Named sets of published emission factors, so that one use can be weighed as each reader asks.
+//! Named sets of published emission factors, so that emissions can be reported under each standard.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use wattle_words::{amount, shown};
 
 const SETS: &str = include_str!("../../data/factors.toml");
 
-/// A set as it is written.
+/// A set as written in `factors.toml`.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct SetTable {
@@ -25,14 +25,14 @@ pub struct FactorSet {
     pub(crate) name: String,
     /// The year of the data.
     pub(crate) year: u16,
-    /// Of all power that was taken.
+    /// The location-based factor, which applies to all purchases.
     pub location_mg: u32,
-    /// Of what nothing covers.
+    /// The market-based factor, which applies to purchases without certificates.
     pub market_mg: u32,
     pub(crate) source: String,
 }
 
-/// What a use weighs by a set, in micrograms of CO2.
+/// Emissions under a factor set, in micrograms of CO2.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 pub(crate) struct Weight {
     pub(crate) location_ug: i128,
@@ -49,7 +49,7 @@ impl FactorSet {
         sets.remove(name).ok_or_else(|| sets.into_keys().collect())
     }
 
-    /// What a use weighs: milligrams a kilowatt-hour times watt-hours are micrograms.
+    /// The emissions of a consumption. Multiplying mg/kWh by Wh gives micrograms.
     pub(crate) fn weigh(&self, of: &Use) -> Weight {
         Weight {
             location_ug: of.taken * i128::from(self.location_mg),

@@ -26,18 +26,18 @@ use wattle_formats::export::{EntriesError, Source};
 use wattle_reports::reconciliation::ReconciliationReport;
 use wattle_state::ledger::Ledger;
 
-/// What the figures are, in every output.
+/// The explanation of the figures, included in every output.
 const MEANING: &str = "\
 Green energy is generated in the park and consumed directly or through a battery. It is \
 allocated in proportion to consumption. Park certificates follow trades and are accounted for \
 separately: report the same energy under only one of the two methods. Estimated readings are \
 included in the allocation but do not count as evidence.";
 
-/// What the export cannot know.
+/// The note used if curtailment was not declared.
 const UNKNOWN: &str = "\
 Curtailment is not metered, so shares of generation are upper bounds.";
 
-/// What it knows by a signature alone.
+/// The note used if curtailment was declared.
 const DECLARED: &str = "\
 Curtailment is taken from the registrar's annual declaration.";
 
@@ -126,7 +126,7 @@ pub enum Origin {
     },
 }
 
-/// A participant, or one of his points.
+/// A participant, or one of their points.
 #[derive(Debug, Serialize)]
 struct Row {
     participant: ParticipantId,
@@ -134,10 +134,10 @@ struct Row {
     #[serde(flatten)]
     sums: Totals,
     physical_share: Figure,
-    /// With what was declared; none: nothing was.
+    /// The share including declared figures, or `None` without declarations.
     #[serde(skip_serializing_if = "Option::is_none")]
     non_fossil_share: Option<Figure>,
-    /// The same; none: no factors were named.
+    /// The carbon intensity, or `None` without declarations or emission factors.
     #[serde(skip_serializing_if = "Option::is_none")]
     carbon_per_energy: Option<Figure>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -147,7 +147,7 @@ struct Row {
 /// Settings and the first interval of their use.
 #[derive(Debug, Serialize)]
 struct SettingsSince {
-    /// None: from the beginning on, as nothing was signed.
+    /// `None` for the default settings, which apply from the start.
     from: Option<DeliveryInterval>,
     #[serde(flatten)]
     terms: TraceTerms,
@@ -165,12 +165,12 @@ pub struct Green {
     first_interval: DeliveryInterval,
     last_interval: DeliveryInterval,
     settled_intervals: u64,
-    /// Those of them whose final run is to come.
+    /// The number of those that await final settlement.
     provisional_intervals: u64,
     meaning: &'static str,
     unknown: &'static str,
     settings: Vec<SettingsSince>,
-    /// What is connected to the public grid, in watts, if that is signed.
+    /// The grid connection's capacity in watts, if it was recorded.
     connected_w: Option<u32>,
     park: Totals,
     /// The green energy less outstanding over-issued certificates, if there are any.
@@ -215,7 +215,7 @@ impl Green {
             .then_some(Withheld::Consumption)
             .or(trace.withheld);
         let is_known = is_green_known(trace);
-        // What is declared for a year says nothing of a month.
+        // Yearly declarations apply only to a report on that whole year.
         let of_year = |declared: &&Declared| Some(u32::from(declared.year)) == year;
         let said = |whose: Option<ParticipantId>| -> Vec<Declared> {
             let of_year = trace.declared.iter().filter(of_year);
@@ -491,7 +491,7 @@ fn restated(
     (points, participants)
 }
 
-/// What was declared of each input.
+/// The declared quantity of each input.
 fn quantities(declared: &[Declared]) -> Map<YearlyInput, i128> {
     let said = declared.iter();
     said.map(|one| (one.input, one.quantity.into())).collect()
@@ -515,7 +515,7 @@ fn figures(trace: &GreenTrace, curtailed: Option<i128>, year: u32) -> Vec<Figure
     ]
 }
 
-/// A company's share of energy without fossil fuels; none where it declared nothing.
+/// A company's non-fossil share of energy, or `None` if it declared nothing.
 fn non_fossil(sums: &PointUse, declared: &Map<YearlyInput, i128>) -> Option<Option<i128>> {
     if declared.is_empty() {
         return None;
@@ -531,8 +531,8 @@ fn non_fossil(sums: &PointUse, declared: &Map<YearlyInput, i128>) -> Option<Opti
     Some(share(clean, sums.used + other))
 }
 
-/// What a company emits for its energy, in hundredths of a ton for a ton of coal equivalent; none
-/// where it declared nothing.
+/// A company's carbon intensity, in hundredths of a ton of CO2 per ton of coal equivalent. `None`
+/// unless it declared both its other energy and its other emissions.
 fn carbon_per_energy(
     sums: &PointUse,
     declared: &Map<YearlyInput, i128>,
@@ -544,13 +544,13 @@ fn carbon_per_energy(
         said(YearlyInput::OtherEmissions)?,
     );
     let outside = sums.used - (sums.green - sums.green_not_measured);
-    // Watt-hours times milligrams a kilowatt-hour are micrograms.
+    // Multiplying Wh by mg/kWh gives micrograms.
     let emitted = outside * i128::from(factors.location_mg) / 1_000_000 + emissions;
     let used = sums.used * 2_856 / 10_000 + energy;
     Some((used > 0).then(|| emitted * 100 / used))
 }
 
-/// The settings that held in a period, the earliest first.
+/// The settings that applied during a period, earliest first.
 fn settings(
     trace: &GreenTrace,
     (first, last): (DeliveryInterval, DeliveryInterval),
@@ -612,7 +612,8 @@ mod tests {
                 .map(|one| (one.value.unwrap(), one.is_met))
                 .collect::<Vec<_>>()
         };
-        // 70 % may be less in truth, and 23.33 % of all use is too little whatever was curtailed.
+        // The 70% is only an upper bound, but 23.33% of consumption fails regardless of
+        // curtailment.
         let unknown = [
             (7_000, None),
             (2_333, Some(false)),
@@ -640,10 +641,10 @@ mod tests {
             let declared = rows.iter().copied().collect();
             non_fossil(&sums, &declared).unwrap().unwrap()
         };
-        // 1,500 proven and 4,000 of 8,000 from the grid.
+        // 1,500 Wh are measured, and certificates cover 4,000 of the 8,000 Wh from the grid.
         let certificates = (YearlyInput::Certificates, 9_000);
         assert_eq!(value(&[certificates]), 5_500);
-        // 1,229 grams of coal equivalent are 10 kWh, as much as all power.
+        // 1,229 grams of coal equivalent are 10 kWh, which doubles the total energy.
         assert_eq!(
             value(&[certificates, (YearlyInput::OtherEnergy, 1_229)]),
             2_750

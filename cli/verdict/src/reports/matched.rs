@@ -18,7 +18,7 @@ use super::factors::{FactorSet, Weight};
 use super::usage::RestatedUse;
 use super::{Basis, observed};
 
-/// What the figures are, in every output.
+/// The explanation of the figures, included in every output.
 pub const MEANING: &str = "\
 Energy is matched only within the same 15-minute interval. The share is matched energy divided \
 by consumption, and an hour is fully matched if all of its consumption is. Matching uses park \
@@ -40,15 +40,14 @@ pub struct Matched {
     withheld: Option<Withheld>,
     #[serde(skip_serializing_if = "Option::is_none")]
     awaited: Option<AwaitedReadings>,
-    /// Matched of used, in ten-thousandths; none without use.
+    /// The matched share of consumption in basis points, or `None` without consumption.
     share_bp: Option<i128>,
-    /// Hours with use, and those of them that are wholly matched.
+    /// The number of hours with consumption, and of those that are fully matched.
     hours_with_use: usize,
     hours_wholly_matched: usize,
-    /// The part of the use that was free of carbon hour by hour, the grid's own part included, in
-    /// ten-thousandths.
+    /// The hourly carbon-free share of consumption in basis points, including the grid's share.
     carbon_free_bp: Option<i128>,
-    /// How much of the grid's power has no fossil source, as it was given, in ten-thousandths.
+    /// The grid's non-fossil share as supplied by the caller, in basis points.
     grid_clean_bp: u32,
     /// Published factors that were asked for.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -64,12 +63,12 @@ struct Hour {
     start: String,
     #[serde(flatten)]
     sums: Use,
-    /// Matched of used, in ten-thousandths; none without use.
+    /// The matched share of consumption in basis points, or `None` without consumption.
     share_bp: Option<i128>,
 }
 
-/// Energy of an hour that is free of carbon, in ten-thousandths of a watt-hour: what covers the
-/// use, a surplus never counted, and the clean part of what came from the grid for the rest.
+/// An hour's carbon-free energy, in ten-thousandths of a watt-hour: the covered consumption,
+/// ignoring any surplus, plus the grid's clean share of the rest.
 fn carbon_free(sums: &Use, grid_clean_bp: u32) -> i128 {
     let covered = sums.own + sums.stored + sums.received + sums.claimed;
     let covered = covered.min(sums.used);
@@ -258,13 +257,13 @@ mod tests {
             own,
             ..Use::default()
         };
-        // Noon has twice what it needs, night has nothing: half of the use is free of carbon.
+        // Noon generates twice its consumption and night nothing, so half is carbon-free.
         let score = |clean| {
             let free = carbon_free(&hour(100, 200), clean) + carbon_free(&hour(100, 0), clean);
             free / 200
         };
         assert_eq!(score(0), 5_000);
-        // A third of the grid's power is clean: night counts with it.
+        // If 30% of grid energy is clean, 30% of the night's consumption also counts.
         assert_eq!(score(3_000), 6_500);
     }
 }

@@ -1,4 +1,4 @@
-//! The words for what a figure rests on, and for the readings that it awaits.
+//! Text for whether a figure is measured or estimated, and for the readings that it awaits.
 
 use tr::tr;
 use wattle_formats::books::{AwaitedReadings, Observed};

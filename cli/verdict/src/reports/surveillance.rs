@@ -16,9 +16,9 @@ use wattle_words::table::Table;
 
 use super::Basis;
 
-/// Days in the table of concentration; a longer period has them in `--json` only.
+/// The maximum number of days in the concentration table. `--json` has all of them.
 const DAYS_SHOWN_MAX: usize = 31;
-/// Lines of each list; all are in `--json`.
+/// The maximum number of lines in each list. `--json` has all of them.
 const LINES_SHOWN_MAX: usize = 50;
 
 /// The report with its basis.
@@ -89,7 +89,7 @@ impl Page<'_> {
         self.document.table(table);
     }
 
-    /// What a table had no room for.
+    /// Notes how many lines were omitted from a table.
     fn rest(&mut self, lines: usize, most: usize) {
         match lines.saturating_sub(most) {
             0 => {}

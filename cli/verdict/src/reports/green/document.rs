@@ -225,7 +225,7 @@ fn settings_text(settings: &SettingsSince, offset: i16) -> String {
     )
 }
 
-/// What a declared figure is, in words.
+/// The display name of a declared input.
 fn input_name(input: YearlyInput) -> String {
     match input {
         YearlyInput::Curtailed => tr!("curtailment"),
@@ -249,7 +249,7 @@ fn declared_text(declared: &Declared) -> String {
     tr!("{0} {1} ({2})", input_name(declared.input), amount, source)
 }
 
-/// What was signed and not measured, a paragraph for each signer.
+/// Describes the declarations, in one paragraph per signer.
 fn declarations(report: &Green) -> Vec<String> {
     let list = |declared: &[Declared]| {
         let texts: Vec<String> = declared.iter().map(declared_text).collect();
