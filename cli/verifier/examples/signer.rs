@@ -1,8 +1,8 @@
 //! Ed25519 for browsers whose WebCrypto lacks it. `cli/verifier/make` builds this for wasm32 as
 //! `node/pages/assets/signer.wasm`, which `signer.js` calls.
 //!
-//! The script asks for room, puts a 32-byte seed and a message there, and reads the result. As in
-//! the verifier's bridge, only the exported names count as unsafe.
+//! The script calls `room`, writes a 32-byte seed and a message into the buffer, and reads the
+//! result. As in the verifier's bridge, only the exported names count as unsafe.
 #![allow(unsafe_code)]
 
 use std::cell::RefCell;
@@ -13,7 +13,7 @@ thread_local! {
     static BUFFER: RefCell<Vec<u8>> = const { RefCell::new(Vec::new()) };
 }
 
-/// Room for a seed and a message.
+/// Allocates the buffer for a seed and a message.
 #[unsafe(no_mangle)]
 pub extern "C" fn room(len: usize) -> *mut u8 {
     BUFFER.with_borrow_mut(|buffer| {

@@ -1,8 +1,8 @@
-//! Between the page's script and the verifier. Text and files cross as bytes: who gives some asks
-//! for room first, and puts them there.
+//! The WebAssembly interface between the page's script and the verifier. Text and files are passed
+//! as bytes: the script allocates a buffer with `room` and writes into it.
 //!
-//! Rust counts a function with a name of its own as unsafe, since two could have the same. That is
-//! all that is allowed here: no pointer is followed on this side.
+//! `no_mangle` is unsafe because symbol names can collide. That and the imports are the only unsafe
+//! code here: no raw pointer is dereferenced on this side.
 #![allow(unsafe_code)]
 
 use std::cell::{Cell, RefCell};
@@ -18,29 +18,29 @@ use crate::{Inspection, speak};
 
 #[link(wasm_import_module = "page")]
 unsafe extern "C" {
-    /// Puts a file where [`room`] says; gives its length, -1 where there is none, or -2 where it is
-    /// longer than it may be.
+    /// Writes a file into the [`room`] buffer. Returns its length, -1 if it is missing, or -2 if it
+    /// exceeds `bytes_max`.
     safe fn read(path: *const u8, path_len: usize, bytes_max: usize) -> i32;
-    /// Puts the paths of all files there, one a line; gives the text's length.
+    /// Writes all file paths into the buffer, one per line, and returns the text's length.
     safe fn list() -> i32;
-    /// Puts up to `len` bytes of the ZIP file there, starting at `offset`.
+    /// Writes up to `len` bytes of the ZIP file into the buffer, starting at `offset`.
     safe fn slice(offset: u64, len: usize);
-    /// Gives the page the reason why there is no verdict, which is the last answer.
+    /// Tells the page that there is no verdict. The output buffer holds the reason.
     safe fn reject(len: usize);
-    /// How far the work has come, in thousandths.
+    /// Reports progress, in thousandths.
     safe fn progress(thousandths: u32);
 }
 
 thread_local! {
-    /// What the script gives.
+    /// The input buffer, which the script writes.
     static GIVEN: RefCell<Vec<u8>> = const { RefCell::new(Vec::new()) };
-    /// What it gets.
+    /// The output buffer, which the script reads.
     static ANSWER: RefCell<Vec<u8>> = const { RefCell::new(Vec::new()) };
     static INSPECTION: RefCell<Option<Inspection>> = const { RefCell::new(None) };
     static SHOWN: Cell<u32> = const { Cell::new(u32::MAX) };
 }
 
-/// Room for what the script gives next.
+/// Allocates the buffer for the script's next input.
 #[unsafe(no_mangle)]
 pub(crate) extern "C" fn room(len: usize) -> *mut u8 {
     GIVEN.with_borrow_mut(|given| {
@@ -61,7 +61,7 @@ fn answer(text: String) -> usize {
     })
 }
 
-/// Where the last answer begins.
+/// The address of the output buffer.
 #[unsafe(no_mangle)]
 pub(crate) extern "C" fn answer_at() -> *const u8 {
     ANSWER.with_borrow(|answer| answer.as_ptr())
@@ -169,7 +169,7 @@ pub(crate) extern "C" fn verify() -> usize {
     answer(page)
 }
 
-/// The page of an address like `entry/17`, which was given.
+/// Renders the page whose address, such as `entry/17`, is in the input buffer.
 #[unsafe(no_mangle)]
 pub(crate) extern "C" fn page() -> usize {
     let address = String::from_utf8_lossy(&given()).into_owned();

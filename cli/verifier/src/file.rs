@@ -1,4 +1,4 @@
-//! The page with everything in it: one file, which people open from their own disk.
+//! The self-contained verifier page: one HTML file that users open from their own disk.
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
@@ -14,8 +14,8 @@ const OWN_STYLE: &str = include_str!("../page/verifier.css");
 const WORKER: &str = include_str!("../page/worker.js");
 const SCRIPT: &str = include_str!("../page/verifier.js");
 
-/// The page in the language that is spoken. It loads nothing and can send nothing: its policy
-/// allows its own script and no connection.
+/// The page in the current language. It loads nothing and can send nothing, because its content
+/// security policy allows only its own script and no connections.
 pub fn file() -> String {
     let script = BASE64_STANDARD.encode(sha256(&[SCRIPT.as_bytes()]).0);
     let policy = format!(

@@ -1,4 +1,4 @@
-//! Which entries concern whom: made once, when somebody first asks.
+//! An index from IDs to the entries that mention them, built on first use.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +14,7 @@ use crate::tree;
 /// The page of all seals.
 pub(crate) const SEALS: &str = "seals";
 
-/// Entries by the pages that name them.
+/// Entry indices by page address.
 #[derive(Debug, Default)]
 pub(crate) struct Index {
     by_address: BTreeMap<String, Vec<u64>>,
@@ -23,11 +23,11 @@ pub(crate) struct Index {
 }
 
 impl Index {
-    /// Reads all entries from one on.
+    /// Indexes the entries from `from` onward.
     pub(crate) fn of(source: &dyn Source, leaves: &Leaves, from: u64) -> Index {
         let mut index = Index::default();
         for place in from..leaves.size() {
-            // The verdict has said what is wrong with a leaf that cannot be read.
+            // The verdict already reports an unreadable leaf.
             let Ok(leaf) = leaves.leaf(source, place) else {
                 break;
             };
@@ -67,12 +67,12 @@ impl Index {
         }
     }
 
-    /// Entries that an address stands for, in order.
+    /// The entries listed at an address, in order.
     pub(crate) fn entries(&self, address: &str) -> &[u64] {
         self.by_address.get(address).map_or(&[], Vec::as_slice)
     }
 
-    /// When an entry was recorded; none: the export begins within its batch.
+    /// When an entry was recorded, or `None` if its batch header precedes the export.
     pub(crate) fn time(&self, entry: u64) -> Option<Timestamp> {
         let behind = self.batches.partition_point(|(first, _)| *first <= entry);
         let (_, time) = self.batches.get(behind.checked_sub(1)?)?;

@@ -36,7 +36,7 @@ use monthly::Request;
 use tr::tr;
 use wattle_reports::offline::LoggedAccounts;
 
-/// Entries of one page.
+/// The maximum number of entries listed per page.
 const LISTED_MAX: usize = 200;
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
@@ -48,7 +48,7 @@ pub struct Inspection {
     /// The names of the export and the policy.
     names: [String; 2],
     limit: ResaleLimit,
-    /// Or why there is no verdict.
+    /// The verification result, or why there is none.
     verified: Result<Verified, String>,
     /// The monthly reports made so far, or why one is unavailable.
     documents: RefCell<BTreeMap<Request, Result<Rc<Document>, String>>>,
@@ -160,7 +160,7 @@ impl Inspection {
             .into_string()
     }
 
-    /// The page that a regulator signs, which stands alone; nothing where there is no verdict.
+    /// The standalone report that a regulator signs. Empty if there is no verdict.
     pub fn report(&self) -> String {
         self.printable("")
     }
@@ -219,7 +219,7 @@ impl Inspection {
         }
     }
 
-    /// Where to begin to look.
+    /// Links for browsing the entries, seals, participants and bills.
     fn contents(&self, report: &Report) -> Markup {
         let participants = report.summary.participants.iter();
         html! {
@@ -322,7 +322,7 @@ impl Inspection {
         }
     }
 
-    /// An id with the name that belongs to it.
+    /// The display name for an ID.
     fn label(&self, kind: &str, id: &str) -> String {
         let report = self.result().ok();
         let participants = report.map(|report| report.summary.participants.iter());

@@ -10,7 +10,7 @@ use wattle_formats::genesis::Genesis;
 use wattle_formats::log::tiles::{TILE_WIDTH, TileKind, TilePath, parse_bundle};
 use wattle_words::language::translated;
 
-/// A bundle's number, and its leaves.
+/// A bundle's index and its leaves.
 type Bundle = (u64, Vec<Vec<u8>>);
 
 /// The entries of a log of some size.
@@ -27,7 +27,7 @@ impl Leaves {
         }
     }
 
-    /// How many there are.
+    /// The number of entries.
     pub(crate) fn size(&self) -> u64 {
         self.size
     }
@@ -64,7 +64,7 @@ impl Leaves {
     }
 }
 
-/// What an entry says, as its types print it; signed bytes are read.
+/// An entry's `Debug` text, with its signed bytes decoded.
 pub(crate) fn content(entry: &Entry) -> String {
     match entry {
         Entry::Genesis(signed) => match Genesis::parse(signed) {
@@ -85,7 +85,7 @@ pub(crate) fn content(entry: &Entry) -> String {
     }
 }
 
-/// What an entry is, in a word.
+/// The translated name of an entry's action, fact or kind.
 pub(crate) fn name(entry: &Entry) -> String {
     let name = match entry {
         Entry::Event { signed, .. } => match SignedEvent::parse(signed) {

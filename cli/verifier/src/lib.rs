@@ -1,19 +1,19 @@
-//! The verifier of a park's log, for a browser: the same rules as `wattle verify`, from the
-//! same code, in a page that loads nothing and sends nothing.
+//! The browser verifier: the same code and checks as `wattle verify`, in a page that makes no
+//! network requests.
 //!
-//! `cli/verifier/make` builds this package for wasm32 and puts it, packed, beside the page in
-//! `cli/verifier/page`, from which `wattle log verifier` makes one file.
+//! `cli/verifier/make` builds this package for wasm32 and compresses it. `wattle log verifier`
+//! combines the result with the page in `cli/verifier/page` into one file.
 //!
 //! # Layout
-//! - `bridge`: what the page's script calls, and what it is asked for
-//! - `file`: the page with everything in it
+//! - `bridge`: the functions exported to and imported from the page's script
+//! - `file`: the self-contained HTML file
 //! - `inspection`: an export, its verdict, and every page about it, with monthly reports and bills
-//! - `index`: which entries concern whom; `leaves`: entries by their number
+//! - `index`: the entries that mention each ID; `leaves`: entries by their index
 //! - `tree`: entries as text in which every id is a link
 //!
 //! # What this package does not do
-//! It reads no file and no clock: the page gives it both. It has no threads, so that it takes
-//! several times as long as the command line.
+//! It reads no files and no clock: the page supplies both. It has no threads, so it takes several
+//! times as long as the command line.
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 #[cfg(target_arch = "wasm32")]

@@ -1,7 +1,7 @@
-//! What an entry says, as text in which every id is a link.
+//! Renders an entry as HTML in which every ID is a link.
 //!
-//! All types of the log print themselves (`Debug`). That text is read back as a tree, so that no
-//! kind of entry needs a page of its own, and a new one has one at once.
+//! The entry's `Debug` output is parsed back into a tree, so no kind of entry needs its own
+//! rendering code, and new kinds are supported automatically.
 
 use maud::{Markup, html};
 use wattle_market::interval::{DeliveryInterval, Timestamp};
@@ -14,7 +14,7 @@ use wattle_words::{moment, shown};
 pub(crate) enum Tree {
     /// A word or a number.
     Word(String),
-    /// Text from elsewhere.
+    /// A quoted string, whose content is untrusted.
     Text(String),
     /// `Name(one, other)`, or a tuple without a name.
     Of(String, Vec<Tree>),
@@ -24,7 +24,7 @@ pub(crate) enum Tree {
     List(Vec<Tree>),
 }
 
-/// Deeper than that no value of the log goes.
+/// The nesting limit, which no valid entry reaches.
 const DEPTH_MAX: usize = 40;
 
 struct Reader<'a> {
@@ -51,7 +51,7 @@ impl<'a> Reader<'a> {
         word
     }
 
-    /// A text from behind its first quote.
+    /// Reads a string whose opening quote has been consumed.
     fn text(&mut self) -> String {
         let mut text = String::new();
         let mut characters = self.rest.char_indices();
@@ -79,7 +79,7 @@ impl<'a> Reader<'a> {
             take(self);
             self.skip(',');
             if self.rest.len() == before {
-                // Nothing that a value begins with: it is left out.
+                // No value starts with this character, so skip it.
                 let mut characters = self.rest.chars();
                 characters.next();
                 self.rest = characters.as_str();
@@ -117,7 +117,7 @@ impl<'a> Reader<'a> {
     }
 }
 
-/// Reads what a value has printed.
+/// Parses `Debug` output.
 pub(crate) fn read(text: &str) -> Tree {
     Reader { rest: text }.tree(0)
 }
@@ -146,7 +146,7 @@ impl Tree {
         }
     }
 
-    /// The page of an id.
+    /// The page address, if this is an ID.
     pub(crate) fn address(&self) -> Option<String> {
         let kind = match self {
             Tree::Of(name, _) => match name.as_str() {
@@ -168,7 +168,7 @@ impl Tree {
         Some(format!("{kind}/{}", self.inner()?))
     }
 
-    /// Pages of all ids in it.
+    /// Collects the page addresses of all IDs in the tree.
     pub(crate) fn addresses(&self, found: &mut Vec<String>) {
         found.extend(self.address());
         match self {
