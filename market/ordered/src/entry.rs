@@ -1,8 +1,8 @@
-//! The place of one key in a map.
+//! The entry API of `Map`.
 
 use crate::map::{Map, Place};
 
-/// The place of one key, which may have a row or not.
+/// A map entry, which may be vacant or occupied.
 pub struct Entry<'a, K, V> {
     map: &'a mut Map<K, V>,
     key: K,
@@ -14,12 +14,12 @@ impl<'a, K, V> Entry<'a, K, V> {
         Entry { map, key, place }
     }
 
-    /// The key's value; this one if it has none.
+    /// Returns the value, inserting `value` if the entry is vacant.
     pub fn or_insert(self, value: V) -> &'a mut V {
         self.or_insert_with(|| value)
     }
 
-    /// The key's value; if it has none, one that is made now.
+    /// Returns the value, inserting the result of `value` if the entry is vacant.
     pub fn or_insert_with(self, value: impl FnOnce() -> V) -> &'a mut V {
         let place = match self.place.is_there() {
             true => self.place,
@@ -28,7 +28,7 @@ impl<'a, K, V> Entry<'a, K, V> {
         self.map.row_mut(place)
     }
 
-    /// The key's value; its type's default if it has none.
+    /// Returns the value, inserting the default if the entry is vacant.
     pub fn or_default(self) -> &'a mut V
     where
         V: Default,

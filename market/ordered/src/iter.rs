@@ -1,4 +1,4 @@
-//! Walks through a map's pieces, from both ends.
+//! Double-ended iterators over a map's pieces.
 
 use std::{slice, vec};
 
@@ -10,7 +10,7 @@ pub struct Iter<'a, K, V> {
     back: slice::Iter<'a, (K, V)>,
 }
 
-/// Rows in the order of their keys, with values to be changed.
+/// Rows in key order, with mutable values.
 #[derive(Debug)]
 pub struct IterMut<'a, K, V> {
     front: slice::IterMut<'a, (K, V)>,
@@ -18,7 +18,7 @@ pub struct IterMut<'a, K, V> {
     back: slice::IterMut<'a, (K, V)>,
 }
 
-/// Rows that leave their map, in the order of their keys.
+/// Owned rows in key order.
 #[derive(Debug)]
 pub struct IntoIter<K, V> {
     front: vec::IntoIter<(K, V)>,
@@ -35,7 +35,7 @@ impl<'a, K, V> Iter<'a, K, V> {
         }
     }
 
-    /// From one place up to another, each a piece and a row of it.
+    /// Iterates over `from..until`, where each position is a piece and a row within it.
     pub(crate) fn between(
         pieces: &'a [Vec<(K, V)>],
         from: (usize, usize),
@@ -106,7 +106,7 @@ impl<K, V> IntoIter<K, V> {
     }
 }
 
-/// Says how to walk: the same for all three.
+/// Implements `Iterator` and `DoubleEndedIterator` for each of the three iterators.
 macro_rules! walk {
     ([$($of:tt)*] $name:ty, $item:ty, $piece:ident => $rows:expr, $row:pat => $out:expr) => {
         impl<$($of)*> Iterator for $name {

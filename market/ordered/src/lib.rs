@@ -1,9 +1,10 @@
 //! An ordered map and an ordered set that cost little to compile for each new type.
 //!
 //! A ledger has some two hundred kinds of rows and sums. The standard library's `BTreeMap` is
-//! compiled anew for each of them, in each package that touches one: it was half of what the
-//! compiler had to optimize. A [`Map`] keeps its rows in sorted pieces instead, which takes a tenth
-//! of the code. It has the part of `BTreeMap`'s interface that is used here.
+//! instantiated for each of them in every package that uses it, which would account for half of the
+//! code that the compiler optimizes. A [`Map`] keeps its rows in a list of sorted vectors
+//! (*pieces*) instead, which takes a tenth of the code. It implements the subset of `BTreeMap`'s
+//! interface that Wattle uses.
 //!
 //! ```
 //! use wattle_ordered::Map;
@@ -16,7 +17,7 @@
 //!
 //! # What this crate does not do
 //!
-//! It replaces no `BTreeMap` in public types: who uses them should not have to learn another one.
+//! It does not replace `BTreeMap` in public types, so that their users need not learn another map.
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 mod entry;

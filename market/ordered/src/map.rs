@@ -1,4 +1,4 @@
-//! The map: sorted pieces of memory, one after the other.
+//! The map, stored as a sequence of sorted vectors called pieces.
 
 use crate::entry::Entry;
 use crate::finger::Finger;
@@ -8,12 +8,12 @@ use std::cmp::Ordering;
 use std::fmt;
 use std::ops::{Bound, Index, RangeBounds};
 
-/// A piece is about this long, so that one row is put in or taken out without moving much.
+/// The target size of a piece, small enough that inserting or removing a row moves little data.
 const PIECE_BYTES: usize = 4_096;
 /// The rows that a lookup compares from the previous result on, before it searches the whole map.
 const FINGER_REACH: usize = 4;
 
-/// An ordered map: its interface is that of the standard `BTreeMap`, as far as it goes.
+/// An ordered map with a subset of the standard `BTreeMap`'s interface.
 #[derive(Clone)]
 pub struct Map<K, V> {
     /// Ascending; none is empty.
@@ -23,7 +23,7 @@ pub struct Map<K, V> {
     finger: Option<Finger>,
 }
 
-/// The place of a row, or the one that it would have: its piece, and where in it.
+/// A row's position, or its insertion point if the key is absent.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Place {
     piece: usize,
@@ -32,14 +32,14 @@ pub(crate) struct Place {
 }
 
 impl<K, V> Map<K, V> {
-    /// The most rows of a piece.
+    /// The maximum number of rows per piece.
     const ROOM: usize = match PIECE_BYTES.checked_div(size_of::<(K, V)>()) {
         Some(fit) if fit < 16 => 16,
         Some(fit) if fit < 128 => fit,
         _ => 128,
     };
 
-    /// Without a row.
+    /// Creates an empty map.
     pub const fn new() -> Map<K, V> {
         Map {
             pieces: Vec::new(),
@@ -58,7 +58,7 @@ impl<K, V> Map<K, V> {
         self.count == 0
     }
 
-    /// Takes all rows out.
+    /// Removes all rows.
     pub fn clear(&mut self) {
         self.pieces.clear();
         self.count = 0;
@@ -69,7 +69,7 @@ impl<K, V> Map<K, V> {
         Iter::of(&self.pieces)
     }
 
-    /// All rows in the order of their keys, with values to be changed.
+    /// All rows in key order, with mutable values.
     pub fn iter_mut(&mut self) -> IterMut<'_, K, V> {
         IterMut::of(&mut self.pieces)
     }
@@ -84,7 +84,7 @@ impl<K, V> Map<K, V> {
         self.iter().map(|(_, value)| value)
     }
 
-    /// All values in the order of their keys, to be changed.
+    /// All values in key order, as mutable references.
     pub fn values_mut(&mut self) -> impl Iterator<Item = &mut V> {
         self.iter_mut().map(|(_, value)| value)
     }
@@ -111,7 +111,7 @@ impl<K, V> Map<K, V> {
         Some((key, value))
     }
 
-    /// Takes the row with the least key out.
+    /// Removes and returns the row with the least key.
     pub fn pop_first(&mut self) -> Option<(K, V)> {
         let first = Place {
             piece: 0,
@@ -121,7 +121,7 @@ impl<K, V> Map<K, V> {
         (!self.is_empty()).then(|| self.take(first))
     }
 
-    /// Takes the row with the greatest key out.
+    /// Removes and returns the row with the greatest key.
     pub fn pop_last(&mut self) -> Option<(K, V)> {
         let piece = self.pieces.len().checked_sub(1)?;
         let row = self.pieces[piece].len() - 1;
@@ -133,7 +133,7 @@ impl<K, V> Map<K, V> {
         }))
     }
 
-    /// Keeps the rows that a rule says.
+    /// Keeps only the rows for which `keep` returns true.
     pub fn retain(&mut self, mut keep: impl FnMut(&K, &mut V) -> bool) {
         for piece in &mut self.pieces {
             piece.retain_mut(|(key, value)| keep(key, value));
@@ -146,7 +146,7 @@ impl<K, V> Map<K, V> {
         &mut self.pieces[place.piece][place.row].1
     }
 
-    /// Takes a row out that is there.
+    /// Removes and returns an existing row.
     pub(crate) fn take(&mut self, Place { piece, row, .. }: Place) -> (K, V) {
         let taken = self.pieces[piece].remove(row);
         self.count -= 1;
@@ -159,7 +159,7 @@ impl<K, V> Map<K, V> {
         taken
     }
 
-    /// Puts a small piece together with its neighbor, if the two stay well below their room.
+    /// Merges a small piece with the next one, if that is also less than a quarter full.
     fn join(&mut self, piece: usize) {
         let next = piece + 1;
         let both = self.pieces.get(next).map(|next| next.len());
@@ -169,7 +169,7 @@ impl<K, V> Map<K, V> {
         }
     }
 
-    /// Puts a row at a place where none is; where it lies then.
+    /// Inserts a row at a vacant position, and returns its position after any split.
     pub(crate) fn put(&mut self, place: Place, key: K, value: V) -> Place {
         let Place {
             mut piece, mut row, ..
@@ -181,7 +181,7 @@ impl<K, V> Map<K, V> {
         match self.pieces.get_mut(piece) {
             None => self.pieces.push(Vec::new()),
             Some(rows) if rows.len() < Self::ROOM => {}
-            // Rows that come in order fill their pieces.
+            // Start a new piece instead of splitting, so that ascending inserts fill their pieces.
             Some(_) if row == Self::ROOM => {
                 (piece, row) = (piece + 1, 0);
                 self.pieces.insert(piece, Vec::new());
@@ -204,7 +204,7 @@ impl<K, V> Map<K, V> {
     }
 }
 
-/// The first of so many places of which something does not hold that holds of all before it.
+/// Binary search for the first index in `0..count` at which `holds` is false, or `count`.
 fn first_that_is_not(count: usize, holds: impl Fn(usize) -> bool) -> usize {
     let (mut from, mut until) = (0, count);
     while from < until {
@@ -224,7 +224,7 @@ impl Place {
 }
 
 impl<K: Ord, V> Map<K, V> {
-    /// Where the first row is whose key is not before this one.
+    /// The position of the first row whose key is not less than `key`.
     pub(crate) fn find<Q: Ord + ?Sized>(&self, key: &Q) -> Place
     where
         K: Borrow<Q>,
@@ -304,7 +304,7 @@ impl<K: Ord, V> Map<K, V> {
         is_there.then(|| &self.pieces[piece][row].1)
     }
 
-    /// The value of a key, to be changed.
+    /// A mutable reference to the value of a key.
     pub fn get_mut<Q: Ord + ?Sized>(&mut self, key: &Q) -> Option<&mut V>
     where
         K: Borrow<Q>,
@@ -321,7 +321,7 @@ impl<K: Ord, V> Map<K, V> {
         self.find(key).is_there
     }
 
-    /// Sets the value of a key; gives the one that it had.
+    /// Sets the value of a key, and returns the previous value.
     pub fn insert(&mut self, key: K, value: V) -> Option<V> {
         let place = self.find(&key);
         if place.is_there {
@@ -331,7 +331,7 @@ impl<K: Ord, V> Map<K, V> {
         None
     }
 
-    /// Takes a key's row out; gives its value.
+    /// Removes a key and returns its value.
     pub fn remove<Q: Ord + ?Sized>(&mut self, key: &Q) -> Option<V>
     where
         K: Borrow<Q>,
@@ -340,7 +340,7 @@ impl<K: Ord, V> Map<K, V> {
         place.is_there.then(|| self.take(place).1)
     }
 
-    /// The place of a key, for one search whatever is then done there.
+    /// The entry of a key, for reading or inserting with a single search.
     pub fn entry(&mut self, key: K) -> Entry<'_, K, V> {
         let place = self.find(&key);
         Entry::new(self, key, place)
@@ -355,7 +355,7 @@ impl<K: Ord, V> Map<K, V> {
         Some((key, value))
     }
 
-    /// Takes the rows from a key on out.
+    /// Removes and returns the rows whose keys are at least `key`.
     pub fn split_off(&mut self, key: &K) -> Map<K, V> {
         let Place { piece, row, .. } = self.find(key);
         let mut pieces = self.pieces.split_off((piece + 1).min(self.pieces.len()));
@@ -374,13 +374,13 @@ impl<K: Ord, V> Map<K, V> {
         }
     }
 
-    /// The rows of a range of keys, in order; none where it ends before it begins.
+    /// The rows in a range of keys, in order. An inverted range is empty.
     pub fn range(&self, range: impl RangeBounds<K>) -> Iter<'_, K, V> {
         let (from, until) = (self.from(&range), self.until(&range));
         Iter::between(&self.pieces, from, until)
     }
 
-    /// The rows of a range of keys, in order, with values to be changed.
+    /// The rows in a range of keys, in order, with mutable values.
     pub fn range_mut(&mut self, range: impl RangeBounds<K>) -> IterMut<'_, K, V> {
         let (from, until) = (self.from(&range), self.until(&range));
         IterMut::between(&mut self.pieces, from, until)
@@ -395,7 +395,7 @@ impl<K: Ord, V> Map<K, V> {
         }
     }
 
-    /// The first place behind a range.
+    /// The first position after a range.
     fn until(&self, range: &impl RangeBounds<K>) -> (usize, usize) {
         match range.end_bound() {
             Bound::Unbounded => (self.pieces.len(), 0),
@@ -404,7 +404,7 @@ impl<K: Ord, V> Map<K, V> {
         }
     }
 
-    /// The place of a key, or the one behind its row.
+    /// The position of a key or, if `behind` is set and the key exists, the position after it.
     fn beside(&self, key: &K, behind: bool) -> (usize, usize) {
         let place = self.find(key);
         (
@@ -426,7 +426,7 @@ impl<K: fmt::Debug, V: fmt::Debug> fmt::Debug for Map<K, V> {
     }
 }
 
-/// The rows decide, however they lie.
+/// Compares the rows, regardless of how they are divided into pieces.
 impl<K: PartialEq, V: PartialEq> PartialEq for Map<K, V> {
     fn eq(&self, other: &Map<K, V>) -> bool {
         self.count == other.count && self.iter().eq(other.iter())

@@ -5,14 +5,14 @@ use std::borrow::Borrow;
 use std::fmt;
 use std::ops::RangeBounds;
 
-/// An ordered set: its interface is that of the standard `BTreeSet`, as far as it goes.
+/// An ordered set with a subset of the standard `BTreeSet`'s interface.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Set<K> {
     rows: Map<K, ()>,
 }
 
 impl<K> Set<K> {
-    /// Without a member.
+    /// Creates an empty set.
     pub const fn new() -> Set<K> {
         Set { rows: Map::new() }
     }
@@ -27,7 +27,7 @@ impl<K> Set<K> {
         self.rows.is_empty()
     }
 
-    /// Takes all members out.
+    /// Removes all members.
     pub fn clear(&mut self) {
         self.rows.clear();
     }
@@ -47,12 +47,12 @@ impl<K> Set<K> {
         self.rows.last_key_value().map(|(key, ())| key)
     }
 
-    /// Takes the least member out.
+    /// Removes and returns the least member.
     pub fn pop_first(&mut self) -> Option<K> {
         self.rows.pop_first().map(|(key, ())| key)
     }
 
-    /// Keeps the members that a rule says.
+    /// Keeps only the members for which `keep` returns true.
     pub fn retain(&mut self, mut keep: impl FnMut(&K) -> bool) {
         self.rows.retain(|key, ()| keep(key));
     }
@@ -67,12 +67,12 @@ impl<K: Ord> Set<K> {
         self.rows.contains_key(key)
     }
 
-    /// Puts a member in; whether it is new.
+    /// Adds a member, and returns whether it is new.
     pub fn insert(&mut self, key: K) -> bool {
         self.rows.insert(key, ()).is_none()
     }
 
-    /// Takes a member out; whether it was there.
+    /// Removes a member, and returns whether it was present.
     pub fn remove<Q: Ord + ?Sized>(&mut self, key: &Q) -> bool
     where
         K: Borrow<Q>,
@@ -85,17 +85,17 @@ impl<K: Ord> Set<K> {
         !self.iter().any(|key| other.contains(key))
     }
 
-    /// Whether the other has all members.
+    /// Whether `other` contains all members of this set.
     pub fn is_subset(&self, other: &Set<K>) -> bool {
         self.iter().all(|key| other.contains(key))
     }
 
-    /// The members that the other has not, in order.
+    /// The members that are not in `other`, in order.
     pub fn difference(&self, other: &Set<K>) -> impl Iterator<Item = &K> {
         self.iter().filter(|key| !other.contains(*key))
     }
 
-    /// The members within a range, in order; none where it ends before it begins.
+    /// The members within a range, in order. An inverted range is empty.
     pub fn range(&self, range: impl RangeBounds<K>) -> impl DoubleEndedIterator<Item = &K> {
         self.rows.range(range).map(|(key, ())| key)
     }
@@ -135,7 +135,7 @@ impl<K: Ord, const N: usize> From<[K; N]> for Set<K> {
     }
 }
 
-/// A set's members on their way out.
+/// An owning iterator over a set's members.
 type Keys<K> = std::iter::Map<crate::IntoIter<K, ()>, fn((K, ())) -> K>;
 
 impl<K> IntoIterator for Set<K> {
@@ -150,7 +150,7 @@ impl<K> IntoIterator for Set<K> {
     }
 }
 
-/// A set's members where they lie.
+/// A borrowing iterator over a set's members.
 type KeysIn<'a, K> = std::iter::Map<crate::Iter<'a, K, ()>, fn((&'a K, &'a ())) -> &'a K>;
 
 impl<'a, K> IntoIterator for &'a Set<K> {

@@ -2,13 +2,13 @@
 
 use std::cmp::Ordering;
 
-/// Sorts, and keeps one of each.
+/// Sorts `items` and removes duplicates.
 pub fn sort_once<T: Ord>(items: &mut Vec<T>) {
     if items.is_sorted_by(|one, next| one < next) {
         return;
     }
     let mut order = order(items.len(), &|one, other| items[one].cmp(&items[other]));
-    // Each goes to its place along the circle that the places make.
+    // Apply the permutation in place, one cycle at a time.
     for start in 0..order.len() {
         let mut at = start;
         while order[at] != start {
@@ -21,8 +21,8 @@ pub fn sort_once<T: Ord>(items: &mut Vec<T>) {
     items.dedup();
 }
 
-/// The places of so many things in their order. What is sorted stands behind the comparison, so
-/// that no type has a sort of its own.
+/// The indices `0..count` in sorted order. The comparison is a trait object, so that the sort is
+/// not instantiated for each item type.
 fn order(count: usize, compare: &dyn Fn(usize, usize) -> Ordering) -> Vec<usize> {
     let mut order: Vec<usize> = (0..count).collect();
     order.sort_unstable_by(|one, other| compare(*one, *other));

@@ -1,4 +1,4 @@
-//! Whatever is done to a map, it is what the standard library's would be.
+//! Checks that `Map` and `Set` behave like the standard library's B-tree collections.
 #![allow(clippy::unwrap_used)] // A failed unwrap in a test is its failure.
 
 use proptest::prelude::*;
@@ -120,7 +120,7 @@ proptest! {
             let changed: Vec<u16> = map.range_mut(range).map(|(key, _)| *key).collect();
             prop_assert_eq!(changed, expected);
         }
-        // Equality is of rows, however they came.
+        // Equality does not depend on the insertion order.
         let again: Map<u16, Value> = like.clone().into_iter().rev().collect();
         prop_assert!(again == map);
         for key in [0, 137, 399] {
