@@ -1,5 +1,5 @@
-//! What all programs do alike before they do their own work: they tell their version, refuse wrong
-//! usage, and write their man pages and shell completions, made from the arguments that they know.
+//! Startup code shared by all binaries: `--version`, usage errors, and man pages and shell
+//! completions generated from their arguments.
 //!
 //! ```
 //! use clap::Parser;
@@ -23,7 +23,7 @@
 //! assert!(matches!(arguments.command, Command::All));
 //! ```
 //!
-//! **What this crate does not do.** It knows no command but `manual`, and reads no setting.
+//! **What this crate does not do.** It defines no command except `manual`, and reads no settings.
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 mod manual;
@@ -39,23 +39,23 @@ pub use words::WORDS;
 /// The command that each program has besides its own.
 const MANUAL: &str = "manual";
 
-/// What was typed, of which the first word is the program's name.
+/// Parses the command line, whose first word is the program's name.
 ///
 /// # Errors
-/// If there is nothing left to do but to exit with this code: 0 after the version, a help text or
-/// the manual, 1 if the manual cannot be written, 2 after wrong usage.
+/// The code to exit with: 0 after printing the version or help or writing the manual, 1 if the
+/// manual cannot be written, and 2 after a usage error.
 pub fn parse<P: Parser>(
     version: &'static str,
     arguments: impl IntoIterator<Item = OsString>,
 ) -> Result<P, ExitCode> {
     parse_command(command::<P>(version), version, arguments, |error| {
-        // Help and version are data; whoever closed the pipe has seen enough.
+        // Ignore write errors, because the reader may have closed the pipe.
         let _ = error.print();
     })
 }
 
-/// The same in another language: `translate` has the text for an English one, and gives back what
-/// it does not know. It is asked for every help text, and for [`WORDS`].
+/// Like `parse`, in another language. `translate` maps English text to its translation, and returns
+/// unknown text unchanged. It is called for every help text and for [`WORDS`].
 ///
 /// # Errors
 /// As [`parse`].

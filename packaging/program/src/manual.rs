@@ -1,11 +1,11 @@
-//! Man pages and completions, where `man` and the shells look for them below a `share` folder.
+//! Installs man pages and completions under a `share` directory, where `man` and shells find them.
 
 use clap::Command;
 use clap_complete::Shell;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-/// Writes a page for each command, and a file for each shell. What is there already is replaced.
+/// Writes a man page per command and a completion file per shell, replacing existing files.
 pub(crate) fn write(mut program: Command, share: &Path) -> Result<(), (PathBuf, io::Error)> {
     program = program.disable_help_subcommand(true);
     program.build();

@@ -1,4 +1,4 @@
-//! Help and wrong usage in another language than English.
+//! Translates help texts and usage errors.
 
 use std::io::Write as _;
 
@@ -25,15 +25,15 @@ const CONFLICT: &str = "{0} cannot be used with {1}";
 const SIMILAR: &str = "did you mean: {}";
 const MORE: &str = "For more information, try '--help'.";
 
-/// What this crate says by itself. A `{}` stands for what was typed.
+/// This crate's own translatable messages. Braces mark placeholders.
 pub const WORDS: [&str; 18] = [
     USAGE, COMMANDS, ARGUMENTS, OPTIONS, DEFAULT, VALUES, HELP, VERSION, HELP_OF, ERROR, UNKNOWN,
     NO_COMMAND, INVALID, BAD_VALUE, MISSING, CONFLICT, SIMILAR, MORE,
 ];
 
-/// The command with every text that `translate` knows.
+/// Translates all of a command's help texts.
 pub(crate) fn translated(mut command: Command, translate: &dyn Fn(&str) -> String) -> Command {
-    // The parser adds its own help and version arguments now, so that they are translated too.
+    // Building adds clap's own help and version arguments, so that they are translated too.
     command.build();
     all(command, translate)
 }
@@ -69,7 +69,7 @@ fn translated_or_none(
     Resettable::from(text.map(StyledStr::from))
 }
 
-/// A text of several paragraphs, each of which is translated alone.
+/// Translates each paragraph of a text separately.
 fn paragraphs(text: &str, translate: &dyn Fn(&str) -> String) -> String {
     let parts: Vec<String> = text.split("\n\n").map(translate).collect();
     parts.join("\n\n")
@@ -132,7 +132,7 @@ fn one(argument: Arg, translate: &dyn Fn(&str) -> String) -> Arg {
         .hide_possible_values(true)
 }
 
-/// The template with what was typed in its places: `{}` in a row, or `{0}` and `{1}`.
+/// Fills a template's placeholders, which are either sequential (`{}`) or numbered (`{0}`).
 fn filled(template: &str, values: &[&str]) -> String {
     let mut parts = template.split('{');
     let mut text = parts.next().unwrap_or_default().to_owned();
@@ -144,7 +144,8 @@ fn filled(template: &str, values: &[&str]) -> String {
     text
 }
 
-/// Says what was wrong. Help and version are what the parser made of the translated command.
+/// Prints a translated usage error. Clap itself prints help and version, from the translated
+/// command.
 pub(crate) fn print(error: &clap::Error, translate: &dyn Fn(&str) -> String) {
     let Some(reason) = reason(error, translate) else {
         let _ = error.print();
@@ -169,7 +170,7 @@ pub(crate) fn print(error: &clap::Error, translate: &dyn Fn(&str) -> String) {
     let _ = writeln!(std::io::stderr(), "{text}\n\n{}", translate(MORE));
 }
 
-/// The mistake in one sentence; nothing for what is no mistake or has no sentence here.
+/// The translated error message, or `None` for help, version and errors without a template here.
 fn reason(error: &clap::Error, translate: &dyn Fn(&str) -> String) -> Option<String> {
     let typed = |kind| context(error, kind);
     let say = |template: &str, values: &[&str]| Some(filled(&translate(template), values));
@@ -185,7 +186,7 @@ fn reason(error: &clap::Error, translate: &dyn Fn(&str) -> String) -> Option<Str
             let argument = typed(ContextKind::InvalidArg)?;
             let value = typed(ContextKind::InvalidValue)?;
             match std::error::Error::source(error) {
-                // The sentence of the value's own parser names the value.
+                // The value parser's own message already includes the value.
                 Some(source) => say(BAD_VALUE, &[&source.to_string(), &argument]),
                 None => say(INVALID, &[&argument, &format!("{value:?}")]),
             }

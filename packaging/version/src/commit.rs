@@ -3,10 +3,10 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// Where `git archive` leaves the commit, from the workspace's root.
+/// The file into which `git archive` writes the commit, relative to the workspace root.
 const ARCHIVED: &str = "packaging/version/archived";
 
-/// What was found, and the files that say so.
+/// The commit, and the files that it was read from.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Found {
     /// The commit in hexadecimal digits.
@@ -23,8 +23,8 @@ impl Found {
     }
 }
 
-/// The commit of the workspace in which a package stands. A repository further up is another
-/// project's, into which these sources were copied.
+/// The commit of the workspace that contains `package`. A repository above the workspace root is
+/// ignored, because it belongs to a project that these sources were copied into.
 pub(crate) fn of_sources(package: &Path) -> Found {
     let mut found = Found::default();
     let is_root = |folder: &&Path| folder.join("Cargo.lock").is_file();
@@ -38,7 +38,7 @@ pub(crate) fn of_sources(package: &Path) -> Found {
     found
 }
 
-/// A repository's folder. A further working tree and a submodule have a file that names it.
+/// The git directory. In a linked worktree or a submodule, `.git` is a file that points to it.
 fn git_folder(git: &Path) -> Option<PathBuf> {
     if git.is_dir() {
         return Some(git.to_owned());
@@ -49,7 +49,7 @@ fn git_folder(git: &Path) -> Option<PathBuf> {
 }
 
 fn head(git: &Path, found: &mut Found) -> Option<String> {
-    // Each commit and each checkout adds a line here, wherever git keeps the branch.
+    // Every commit and checkout appends to the reflog, even if the branch's ref is packed.
     let log = git.join("logs/HEAD");
     if log.is_file() {
         found.read.push(log);

@@ -1,15 +1,16 @@
 //! A program's version, with the commit that it was built from: `0.1.0 (3f2a9c81d0be)`.
 //!
-//! It is a macro and no build script, because cargo compiles a whole package again after its
-//! script has run, and this text changes with every commit. The macro stands in a program's
-//! `main.rs` and names the files that it read, so that a commit costs one small crate and a link.
+//! This is a macro rather than a build script, because cargo recompiles a whole package after its
+//! build script runs, and the text changes with every commit. The macro is used in a program's
+//! `main.rs` and declares the files that it read, so a commit only rebuilds one small crate and
+//! relinks.
 //!
 //! ```text
 //! const VERSION: &str = wattle_version::version!();
 //! ```
 //!
-//! **What this crate does not do.** It does not see whether files were changed since the commit,
-//! and runs no `git`: cargo fetches sources without it, too.
+//! **What this crate does not do.** It does not detect uncommitted changes, and does not run `git`,
+//! which may be absent because cargo can fetch sources without it.
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 mod commit;
@@ -21,8 +22,8 @@ use std::path::Path;
 /// Digits of a commit that are shown.
 const DIGITS: usize = 12;
 
-/// The calling package's version and commit, as a `&'static str`. Sources that came without their
-/// commit say so.
+/// The calling package's version and commit, as a `&'static str`. If the commit is unknown, the
+/// text says so.
 #[proc_macro]
 pub fn version(_: TokenStream) -> TokenStream {
     let variable = |name| std::env::var(name).unwrap_or_default();
@@ -30,7 +31,7 @@ pub fn version(_: TokenStream) -> TokenStream {
     let found = commit::of_sources(Path::new(&package));
     let mut code = String::from("{ ");
     for path in found.read.iter().filter_map(|path| path.to_str()) {
-        // The compiler notes what it includes, and cargo looks at it before the next build.
+        // The compiler records included files as dependencies, so cargo rebuilds when they change.
         let _ = write!(code, "const _: &[u8] = include_bytes!({path:?}); ");
     }
     let text = text(&variable("CARGO_PKG_VERSION"), found.commit.as_deref());
